@@ -178,7 +178,7 @@ module.exports = {
         path: "^src/",
         pathNot: [
           "^src/(operator/local|system/watchdog)/",
-          "^src/(cli/shell/run-program|testing/called-process)[.]ts$",
+          "^src/(cli/shell/run-program|testing/rpc-process)[.]ts$",
         ],
       },
       to: { path: "^(node:)?child_process$" },

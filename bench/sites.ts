@@ -3,7 +3,7 @@
  * in `docs/operate/data-centres.md`, and the speed of a mirror whose source or target is far away.
  */
 import { connect, type EnsembleClient } from "../src/client/index.ts";
-import { Mirror, MirrorStatus, PlaceFilter } from "../src/subtree/mirror/index.ts";
+import { Mirror, MirrorStatus, PathFilter } from "../src/subtree/mirror/index.ts";
 import { systemTimers } from "../src/system/timers.ts";
 import { DISTANCE_MS, siteLayouts, withSites } from "../test/integration/support/sites.ts";
 import { SlowLink } from "../test/integration/support/slow-link.ts";
@@ -55,7 +55,7 @@ async function measureMirror(port: number, far: "source" | "target"): Promise<vo
     root: `/${name}`,
     connect: () => clientOf(name === far ? link.port : port),
   });
-  const ends = { source: end("source"), target: end("target"), filter: new PlaceFilter([], []) };
+  const ends = { source: end("source"), target: end("target"), filter: new PathFilter([], []) };
   const rules = { acl: null, rescanMs: 60_000, isOnce: false, acceptsSource: false };
   const status = new MirrorStatus("bench", systemTimers, () => undefined);
   const stop = new AbortController();

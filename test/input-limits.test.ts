@@ -16,7 +16,7 @@ import { SubtreeParser } from "../src/subtree/index.ts";
 import { TextServer, probePage } from "../src/system/http/index.ts";
 import { readStream } from "../src/system/index.ts";
 import { noLimits } from "../src/tree/writes/limits.ts";
-import { parseQuotaFigures } from "../src/tree/quota-figures.ts";
+import { parseQuotaValues } from "../src/tree/quota-values.ts";
 import { ErrorCode, JuteWriter, OpCode, PacketType, TXN_BYTES_MAX } from "../src/wire/index.ts";
 import { quorumPacketSize, writeQuorumPacket } from "../src/wire/quorum-packet.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
@@ -151,5 +151,5 @@ test("the nodes of a quota are short, because each write below it reads them", (
     rig.code(OpCode.setData, setDataBody(`${path}/zookeeper_limits`, `${longest}x`)),
   ]).toEqual([ErrorCode.ok, ErrorCode.badArguments, ErrorCode.ok, ErrorCode.badArguments]);
   const stored = Buffer.from(`${longest.slice(0, 248)},bytes=12345`);
-  expect([...parseQuotaFigures(stored)]).toEqual([["count", 1n]]);
+  expect([...parseQuotaValues(stored)]).toEqual([["count", 1n]]);
 });

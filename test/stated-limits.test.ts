@@ -12,7 +12,7 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
   "an ACL,": ["tree/access/acl EXPANDED_ENTRIES_MAX"],
   "a `uri`": ["tree/access/workload-ids LENGTH_MAX"],
   "the paths of a recursive": ["tree/writes/keeper-prepare REMOVAL_BYTES_MAX"],
-  "the value of a quota": ["tree/quota-figures QUOTA_BYTES_MAX"],
+  "the value of a quota": ["tree/quota-values QUOTA_BYTES_MAX"],
   "a new membership": [
     "tree/writes/next-config CONFIG_BYTES_MAX",
     "wire/quorum-config SERVERS_MAX",
@@ -59,7 +59,7 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
     "kube/kube-responses RESPONSE_BYTES_MAX",
     "kube/json-lines LINE_LENGTH_MAX",
   ],
-  "a value in gzip": ["console/page/tree/value-forms UNPACKED_BYTES_MAX"],
+  "a value in gzip": ["console/page/tree/value-forms DECOMPRESSED_BYTES_MAX"],
   "`zoo.cfg`": ["config/load-server-config CONFIG_FILE_BYTES_MAX"],
   "`java.env`": ["config/load-server-config CONFIG_FILE_BYTES_MAX"],
   "stores,": ["system/files/user-files USER_FILE_BYTES_MAX"],

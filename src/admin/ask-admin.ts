@@ -10,7 +10,7 @@ import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { isLoopback, isRecord } from "../base/index.ts";
 import { ANSWER_BYTES_MAX } from "../system/index.ts";
 import { ADMIN_COMMANDS, type AdminName, type AdminAnswer } from "./commands.ts";
-import { ANSWER_MS_MAX, failure, failureOfError, failureOfTimeout } from "./member.ts";
+import { RESPONSE_TIMEOUT_MS, failure, failureOfError, failureOfTimeout } from "./member.ts";
 import type { AdminAddress, Answer, AskOptions, Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 import type { RootLogin } from "./root-login.ts";
@@ -40,7 +40,7 @@ interface Page {
 /** ZooKeeper has no code for these cases, only these words. */
 const NOT_SERVING = "not currently serving";
 const UNKNOWN_COMMAND = "Unknown command";
-const OTHER_STORES = "admin HTTPS uses the ssl.quorum stores, not the client stores";
+const TLS_STORES_HINT = "admin HTTPS uses the ssl.quorum stores, not the client stores";
 
 /**
  * Returns the admin port of a member: the given one, or else the one in its report. By default it
@@ -107,7 +107,7 @@ export async function askCommand(
   const answer = await askPage(admin, path, options);
   if (!answer.ok) {
     const mayBeTrust = admin.tls !== undefined && ["tlsFailed", "closed"].includes(answer.code);
-    return mayBeTrust ? { ...answer, message: `${answer.message}; ${OTHER_STORES}` } : answer;
+    return mayBeTrust ? { ...answer, message: `${answer.message}; ${TLS_STORES_HINT}` } : answer;
   }
   const { status, body } = answer.value;
   const error = isRecord(body) && typeof body["error"] === "string" ? body["error"] : null;
@@ -138,7 +138,7 @@ export function askPage(
   path: string,
   options: AdminOptions,
 ): Promise<Answer<Page>> {
-  const { timeoutMs = ANSWER_MS_MAX, bytesMax = ANSWER_BYTES_MAX, authorization } = options;
+  const { timeoutMs = RESPONSE_TIMEOUT_MS, bytesMax = ANSWER_BYTES_MAX, authorization } = options;
   return new Promise((resolve) => {
     const headers = authorization === undefined ? {} : { authorization };
     const { method = "GET", signal } = options;

@@ -6,7 +6,7 @@ import { failure, type Answer, type Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 
 /** Options for mutating commands. A leadership transfer times out after 5 s. */
-export const CHANGE = { method: "POST", timeoutMs: 15_000 } as const;
+export const MUTATION_OPTIONS = { method: "POST", timeoutMs: 15_000 } as const;
 
 /** Runs a command whose answer has `server_id`. A failure names the port, and what to check. */
 export async function askOwnAdmin<Name extends AdminName>(

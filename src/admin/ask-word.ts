@@ -6,7 +6,7 @@ import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { isLoopback } from "../base/index.ts";
 import type { ServerAddress } from "../client/index.ts";
-import { ANSWER_MS_MAX, failure, failureOfError, failureOfTimeout } from "./member.ts";
+import { RESPONSE_TIMEOUT_MS, failure, failureOfError, failureOfTimeout } from "./member.ts";
 import type { Answer, AskOptions, Failure } from "./member.ts";
 import { parseSrvr, type ServerReport } from "./parse-words.ts";
 
@@ -56,7 +56,7 @@ export async function askServer(
 function exchange(
   { host, port }: ServerAddress,
   question: string,
-  { tls, timeoutMs = ANSWER_MS_MAX }: AskOptions,
+  { tls, timeoutMs = RESPONSE_TIMEOUT_MS }: AskOptions,
   connected?: (socket: Socket) => void,
 ): Promise<Answer<string>> {
   return new Promise((resolve) => {

@@ -13,7 +13,7 @@ import {
 import type { ClientOptions, ServerAddress, TlsOptions } from "../client/index.ts";
 import { escapeLine } from "../system/index.ts";
 import { askServer } from "./ask-word.ts";
-import { ANSWER_MS_MAX, type AskOptions } from "./member.ts";
+import { RESPONSE_TIMEOUT_MS, type AskOptions } from "./member.ts";
 
 const BYTES_MAX = 1024 ** 3;
 
@@ -37,7 +37,7 @@ export async function connectOnce(servers: string, given: ClientOptions): Promis
 /** Whether a server opens a session in time, which takes a write of the ensemble. */
 export async function canOpenSession(
   address: ServerAddress,
-  { tls, timeoutMs = ANSWER_MS_MAX }: AskOptions,
+  { tls, timeoutMs = RESPONSE_TIMEOUT_MS }: AskOptions,
 ): Promise<boolean> {
   const options = { ...fixedSession, ...(tls && { tls }), firstConnectTimeoutMs: timeoutMs };
   try {

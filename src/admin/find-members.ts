@@ -8,7 +8,7 @@ import { formatAddress } from "../base/index.ts";
 import { parseConnectString, type ServerAddress } from "../client/index.ts";
 import { askServer } from "./ask-word.ts";
 import { identifyServer, type FindOptions } from "./identify-server.ts";
-import { ANSWER_MS_MAX, type Member, type Members } from "./member.ts";
+import { RESPONSE_TIMEOUT_MS, type Member, type Members } from "./member.ts";
 import { chooseConfig, listMembers, placeSeeds } from "./place-members.ts";
 import type { SameAddress, Seed } from "./place-members.ts";
 
@@ -22,7 +22,7 @@ export async function findMembers(servers: string, options: FindOptions = {}): P
   const config = chooseConfig(seeds);
   const listed = config === null ? [] : listMembers(config, seeds, options.tls !== undefined);
   const addresses = [...seeds, ...listed].flatMap(({ address }) => address ?? []);
-  const isSame = await compareByDns(addresses, options.timeoutMs ?? ANSWER_MS_MAX);
+  const isSame = await compareByDns(addresses, options.timeoutMs ?? RESPONSE_TIMEOUT_MS);
   const placed = placeSeeds({ members: listed, config }, seeds, isSame);
   const members = placed.map(async (member, index) => {
     const own = listed[index];

@@ -8,7 +8,7 @@ import { ZkError, accessIn, connect, fixedSession } from "../client/index.ts";
 import type { ClientOptions, ServerAddress } from "../client/index.ts";
 import type { QuorumConfig } from "../wire/index.ts";
 import { askServer, askWord } from "./ask-word.ts";
-import { ANSWER_MS_MAX, type AskOptions } from "./member.ts";
+import { RESPONSE_TIMEOUT_MS, type AskOptions } from "./member.ts";
 import { numberOf, parseConf, parseMembership } from "./parse-words.ts";
 
 /** The time limit, and the TLS options and logins of `accessOf`. */
@@ -42,7 +42,7 @@ export async function identifyServer(
 }
 
 async function readBySession(address: ServerAddress, options: FindOptions): Promise<Identity> {
-  const { timeoutMs = ANSWER_MS_MAX, sessionTimeoutMs = 2 * timeoutMs } = options;
+  const { timeoutMs = RESPONSE_TIMEOUT_MS, sessionTimeoutMs = 2 * timeoutMs } = options;
   try {
     const client = await connect(formatAddress(address), {
       ...fixedSession,

@@ -2,7 +2,7 @@
 export { adminOf, askAdmin, askCommand, askPage, type AdminOptions } from "./ask-admin.ts";
 export { askConnections, askEphemerals, parseConnections, type Ephemerals } from "./ask-clients.ts";
 export { askMonitor, p99Of, textsOf, totalsOf, type Monitor } from "./ask-monitor.ts";
-export { CHANGE, askOwnAdmin } from "./ask-own-admin.ts";
+export { MUTATION_OPTIONS, askOwnAdmin } from "./ask-own-admin.ts";
 export { askServer, askWord } from "./ask-word.ts";
 export type { AdminAnswer, AdminFields, AdminName } from "./commands.ts";
 export { canOpenSession, connectOnce } from "./connect-once.ts";
@@ -11,12 +11,12 @@ export { findMembers, withConfig } from "./find-members.ts";
 export type { FolderReport, HostAnswer, HostReport, PeerReport } from "./host-answer.ts";
 export { identifyServer, type FindOptions } from "./identify-server.ts";
 export type { StagedRestore } from "./member-state.ts";
-export { ANSWER_MS_MAX, failure, memberOptions } from "./member.ts";
+export { RESPONSE_TIMEOUT_MS, failure, memberOptions } from "./member.ts";
 export type {
   AdminAddress,
   Answer,
   AskOptions,
-  AskedEnsemble,
+  TargetEnsemble,
   Failure,
   Member,
   Members,
@@ -28,7 +28,7 @@ export {
   parseCons,
   parseMembership,
   parseMntr,
-  takesClients,
+  acceptsClients,
 } from "./parse-words.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
 export type {

@@ -42,10 +42,10 @@ export interface AskOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-export const ANSWER_MS_MAX = 2000;
+export const RESPONSE_TIMEOUT_MS = 2000;
 
 /** The ensemble that a command looks at, once or repeatedly. */
-export interface AskedEnsemble {
+export interface TargetEnsemble {
   /** Returns the members for the next poll. */
   readonly find: () => Promise<Members>;
   readonly options: AskOptions;

@@ -1,6 +1,6 @@
 /** Parses the answers to `srvr`, `mntr`, `conf` and `cons`, of Ensemble and of ZooKeeper. */
 import { isLoopback } from "../base/index.ts";
-import type { Concern } from "../health/index.ts";
+import type { ActiveAlert } from "../health/index.ts";
 import { QuorumConfigError, WireError, parseQuorumConfig, parseStanding } from "../wire/index.ts";
 import type { QuorumConfig, Standing } from "../wire/index.ts";
 
@@ -80,13 +80,13 @@ export interface ServerReport {
   /** Only a leader or a standalone server reports it. */
   readonly dataRoom: DataRoom | null;
   /** Active alerts; null if the server does not evaluate its own health. */
-  readonly concerns: readonly Concern[] | null;
+  readonly concerns: readonly ActiveAlert[] | null;
   /** Only if the caller may read it. */
   readonly config: QuorumConfig | null;
 }
 
 /** Whether a server accepts clients. With `leaderServes=no`, a healthy leader does not. */
-export function takesClients({ mode, causes }: ServerReport): boolean {
+export function acceptsClients({ mode, causes }: ServerReport): boolean {
   return mode !== null && causes.every(({ code }) => code !== "not-accepting-clients");
 }
 
@@ -152,13 +152,13 @@ function standingOf(text: string | null): Standing | null {
 }
 
 function roomOf(
-  [name, ...figures]: string[],
+  [name, ...values]: string[],
   subtrees: string[][],
   clientBytes: number | null,
 ): DataRoom | null {
   const state = ROOM_STATES.find((known) => known === name);
   if (state === undefined) return null;
-  const [usedBytes = 0, maxBytes = 0, serverId = 0, memoryBytes = 0] = figures.map(Number);
+  const [usedBytes = 0, maxBytes = 0, serverId = 0, memoryBytes = 0] = values.map(Number);
   const largest = subtrees.map(([bytes, nodes, path = ""]) => {
     return { path, bytes: Number(bytes), nodes: Number(nodes) };
   });

@@ -33,18 +33,18 @@ export function listMembers(
   seeds: readonly Seed[],
   isSecure: boolean,
 ): Member[] {
-  const teller = seeds.find((seed) => seed.config === config);
+  const reporter = seeds.find((seed) => seed.config === config);
   const lines = [...config.servers.values()];
-  const hostOf = (line: ServerSpec): string => reachableHost(line, teller?.address.host ?? "");
+  const hostOf = (line: ServerSpec): string => reachableHost(line, reporter?.address.host ?? "");
   // The lines have the plain ports, unless these take TLS too.
   const arePortsUsable =
-    !isSecure || lines.some(({ clientAddress }) => clientAddress?.port === teller?.address.port);
+    !isSecure || lines.some(({ clientAddress }) => clientAddress?.port === reporter?.address.port);
   return lines.map((line) => {
     const [id, host] = [Number(line.sid), hostOf(line)];
     const secure = isSecure ? line.secureClientAddress?.port : undefined;
     const reported = secure ?? (arePortsUsable ? line.clientAddress?.port : undefined);
     const isAlone = lines.every((other) => other === line || hostOf(other) !== host);
-    const port = reported ?? (isAlone ? teller?.address.port : undefined);
+    const port = reported ?? (isAlone ? reporter?.address.port : undefined);
     if (port === undefined) return { name: host, id, address: null };
     return {
       ...memberAt({ host, port }, id),
@@ -73,14 +73,14 @@ export function placeSeeds(
   }
   // Assign seeds without an id to members without an address, if there are enough of those.
   const open = members.filter(({ address }) => address === null);
-  const nameless = rest.filter(({ id, isForeign }) => id === null && isForeign !== true);
-  if (nameless.length > open.length) return [...members, ...rest];
+  const unidentified = rest.filter(({ id, isForeign }) => id === null && isForeign !== true);
+  if (unidentified.length > open.length) return [...members, ...rest];
   const placed = members.map((member) => {
-    const seed = nameless[open.indexOf(member)];
+    const seed = unidentified[open.indexOf(member)];
     if (seed === undefined) return member;
     return { ...seed, id: member.id, ...(open.length > 1 && { isIdGuessed: true }) };
   });
-  return [...placed, ...rest.filter((member) => !nameless.includes(member))];
+  return [...placed, ...rest.filter((member) => !unidentified.includes(member))];
 }
 
 /** Returns null if another server has the same id and holds that id's ports. */
@@ -95,11 +95,11 @@ function memberAt(address: ServerAddress, id: number | null): Member {
 }
 
 /** A wildcard or loopback address in a line means the machine of the server that reported it. */
-function reachableHost({ clientAddress, addresses }: ServerSpec, tellerHost: string): string {
+function reachableHost({ clientAddress, addresses }: ServerSpec, reporterHost: string): string {
   const hosts = [clientAddress, ...addresses].flatMap((address) => address?.host ?? []);
   const isUsable = (host: string): boolean =>
-    !isWildcard(host) && (!isLoopback(host) || isLoopback(tellerHost));
-  return hosts.find(isUsable) ?? tellerHost;
+    !isWildcard(host) && (!isLoopback(host) || isLoopback(reporterHost));
+  return hosts.find(isUsable) ?? reporterHost;
 }
 
 /** Whether two configurations have a server in common. */

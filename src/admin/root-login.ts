@@ -25,7 +25,7 @@ export class RootLogin {
   readonly #logins: () => AdminLogins | Promise<AdminLogins>;
   #negotiator: Negotiator | undefined;
   /** Index of the last accepted login. It is tried first, because every failure is audited. */
-  #worked = 0;
+  #lastAccepted = 0;
 
   /** @param logins - called only when the own address is refused. */
   constructor(logins: () => AdminLogins | Promise<AdminLogins>) {
@@ -38,11 +38,11 @@ export class RootLogin {
     ask: (authorization: string) => Promise<Answer<Value>>,
   ): Promise<Answer<Value>> {
     const refusals: string[] = [];
-    for await (const [place, login] of this.#inTurn(admin)) {
+    for await (const [index, login] of this.#inTurn(admin)) {
       const header = await headerOf(login, admin);
       const answer = header.ok ? await ask(header.value) : header;
       if (answer.ok || answer.code !== "notAllowed") {
-        this.#worked = place;
+        this.#lastAccepted = index;
         return answer;
       }
       refusals.push(`${login.scheme}: ${answer.message}`);
@@ -51,11 +51,11 @@ export class RootLogin {
   }
 
   async *#inTurn(admin: AdminAddress): AsyncGenerator<readonly [number, Login]> {
-    const first = this.#worked;
+    const first = this.#lastAccepted;
     if (first === 0) yield [0, BY_ADDRESS];
     const all = [...this.#list(await this.#logins(), admin).entries()];
     if (first !== 0) yield* all.slice(first, first + 1);
-    yield* all.filter(([place]) => place !== first);
+    yield* all.filter(([index]) => index !== first);
   }
 
   #list({ auth, tokenFile, sasl }: AdminLogins, { host, tls }: AdminAddress): Login[] {

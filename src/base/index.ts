@@ -38,6 +38,12 @@ export { parseDuration, parseTime } from "./parse-time.ts";
 export { randomInt, seededRandom, type Random } from "./random.ts";
 export { nextRate, type Rate } from "./rate.ts";
 export { SampledTimer } from "./sampled-timer.ts";
-export { describeStreak, extendStreak, hasLasted, isWorthLogging, type Streak } from "./streak.ts";
+export {
+  describeStreak,
+  extendStreak,
+  hasTimedOut,
+  isWorthLogging,
+  type Streak,
+} from "./streak.ts";
 export { Summary } from "./summary.ts";
 export { formatBytes, formatCount, formatDuration, orDash } from "./units.ts";

@@ -35,6 +35,6 @@ export function isWorthLogging({ count }: Streak): boolean {
   return count >= 8 && (count & (count - 1)) === 0;
 }
 
-export function hasLasted({ sinceMs, lastMs }: Streak): boolean {
+export function hasTimedOut({ sinceMs, lastMs }: Streak): boolean {
   return lastMs - sinceMs >= FIRST_SUCCESS_MS_MAX;
 }

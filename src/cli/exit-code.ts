@@ -21,14 +21,14 @@ export const ExitCode = {
 /**
  * Returns the exit code of `status` for the state of an ensemble.
  *
- * @param isTurnedAway - whether a server runs, but refuses this caller.
+ * @param isRejected - whether a server runs, but refuses this caller.
  */
 export function exitCodeOfState(
   state: "well" | "degraded" | "down" | "unknown",
-  isTurnedAway = false,
+  isRejected = false,
 ): number {
   if (state === "well") return ExitCode.ok;
-  const isRefused = state === "degraded" || (state === "unknown" && isTurnedAway);
+  const isRefused = state === "degraded" || (state === "unknown" && isRejected);
   return isRefused ? ExitCode.refused : ExitCode.notServing;
 }
 

@@ -110,9 +110,9 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
     ...deps,
     loadServerConfig,
     print,
-    checkSurroundings: async (config) => {
-      const { checkSurroundings } = await import("../server/index.ts");
-      return checkSurroundings(config, clock);
+    checkEnvironment: async (config) => {
+      const { checkEnvironment } = await import("../server/index.ts");
+      return checkEnvironment(config, clock);
     },
     checkSafety: async (config) => {
       const { checkSafety } = await import("../server/index.ts");

@@ -42,7 +42,7 @@ export function checkArgument(action: string, name: string, value: unknown, rule
 /**
  * Checks an object of options. The object, and each option, may be undefined: that is the default.
  *
- * @throws ZkError `badArguments` for a wrong value, and for a key without a rule; see `isMistake`.
+ * @throws ZkError `badArguments` for a wrong value or an unknown key; see `isMisspeltOption`.
  */
 export function checkOptions<T extends object>(
   action: string,
@@ -55,7 +55,7 @@ export function checkOptions<T extends object>(
   const reason =
     isRecord(options) && !isSignal(options)
       ? fieldProblem(options, rules, "")
-      : mismatch("options", kindOf(options), `an object with any of ${keysOf(rules)}`);
+      : mismatch("options", describeType(options), `an object with any of ${keysOf(rules)}`);
   if (reason !== undefined) throw ZkError.because("badArguments", action, { path, reason });
 }
 
@@ -103,15 +103,15 @@ function milliseconds(min = 0): Rule {
 function oneOf(choices: readonly string[]): Rule {
   const expected = `one of ${choices.map((choice) => `"${choice}"`).join(", ")}`;
   return (value, name) => {
-    if (typeof value !== "string") return mismatch(name, shown(value), expected);
+    if (typeof value !== "string") return mismatch(name, describeValue(value), expected);
     if (choices.includes(value)) return undefined;
-    return mismatch(name, shown(value), expected) + hint(value, choices);
+    return mismatch(name, describeValue(value), expected) + hint(value, choices);
   };
 }
 
 function listOf(rule: Rule): Rule {
   return (value, name) => {
-    if (!Array.isArray(value)) return mismatch(name, kindOf(value), "an array");
+    if (!Array.isArray(value)) return mismatch(name, describeType(value), "an array");
     for (const [index, item] of value.entries()) {
       const problem = rule(item, `${name}[${index}]`);
       if (problem !== undefined) return problem;
@@ -123,7 +123,8 @@ function listOf(rule: Rule): Rule {
 /** An object with these keys. Only those in `required` must be there. */
 function fields<T>(rules: Rules<T>, required: readonly (keyof T & string)[] = []): Rule {
   return (value, name) => {
-    if (!isRecord(value)) return mismatch(name, kindOf(value), `an object with ${keysOf(rules)}`);
+    if (!isRecord(value))
+      return mismatch(name, describeType(value), `an object with ${keysOf(rules)}`);
     const problem = fieldProblem(value, rules, `${name}.`);
     const missing = required.find((key) => value[key] === undefined);
     return problem ?? (missing === undefined ? undefined : `'${name}.${missing}' is missing`);
@@ -136,19 +137,21 @@ function optional(rule: Rule): Rule {
 
 /** Any other rule; `expected` completes "expected …". */
 function where(expected: string, accepts: (value: unknown) => boolean): Rule {
-  return (value, name) => (accepts(value) ? undefined : mismatch(name, shown(value), expected));
+  return (value, name) =>
+    accepts(value) ? undefined : mismatch(name, describeValue(value), expected);
 }
 
 /** As `where`, but does not show the value, which may be a password in the wrong place. */
 function ofKind(expected: string, accepts: (value: unknown) => boolean): Rule {
-  return (value, name) => (accepts(value) ? undefined : mismatch(name, kindOf(value), expected));
+  return (value, name) =>
+    accepts(value) ? undefined : mismatch(name, describeType(value), expected);
 }
 
 function validText(expected: string, problemOf: (text: string) => string | undefined): Rule {
   return (value, name) => {
     const problem = typeof value === "string" ? problemOf(value) : "it is not a string";
     if (problem === undefined) return undefined;
-    return mismatch(name, shown(value), `${expected}, but ${problem}`);
+    return mismatch(name, describeValue(value), `${expected}, but ${problem}`);
   };
 }
 
@@ -183,7 +186,7 @@ function unknownKey(
 ): string | undefined {
   const known = Object.keys(rules);
   const expected = `expected any of ${keysOf(rules)}`;
-  if (isMistake(key, values, known)) {
+  if (isMisspeltOption(key, values, known)) {
     return `'${prefix}${key}' is unknown: ${expected}${hint(key, known)}`;
   }
   const warning = `Ignoring unknown option '${key}': ${expected}`;
@@ -198,7 +201,7 @@ function unknownKey(
  * Whether an unknown key was meant as an option. A program may also pass an object of its own that
  * has options among other things. The compiler allows that, so such a program must keep running.
  */
-function isMistake(key: string, values: object, known: readonly string[]): boolean {
+function isMisspeltOption(key: string, values: object, known: readonly string[]): boolean {
   const lower = key.toLowerCase();
   const lacksUnit = known.some((name) => name.replace(/(?:Ms|Max)$/u, "").toLowerCase() === lower);
   const hasOptions = known.some((name) => name in values);
@@ -231,14 +234,14 @@ function keysOf(rules: object): string {
   return Object.keys(rules).join(", ");
 }
 
-function shown(value: unknown): string {
+function describeValue(value: unknown): string {
   if (typeof value === "bigint") return `${value}n`;
-  if (typeof value !== "string") return kindOf(value);
+  if (typeof value !== "string") return describeType(value);
   const isLong = value.length > SHOWN_LENGTH_MAX;
   return JSON.stringify(isLong ? `${value.slice(0, SHOWN_LENGTH_MAX)}…` : value);
 }
 
-function kindOf(value: unknown): string {
+function describeType(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   if (Array.isArray(value)) return "an array";

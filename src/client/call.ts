@@ -84,7 +84,7 @@ export class Call<T> implements SessionRequest {
     } catch (error) {
       // A signal's reason belongs to the program, and keeps its stack.
       throw this.#failure !== undefined && error === this.#failure
-        ? withCallersStack(this.#failure)
+        ? withCallerStack(this.#failure)
         : error;
     }
   }
@@ -94,8 +94,8 @@ export class Call<T> implements SessionRequest {
  * Gives an error the current async stack, which includes the awaiting callers. Capturing a stack
  * for every request would cost more than the request.
  */
-export function withCallersStack(error: ZkError): ZkError {
-  Error.captureStackTrace(error, withCallersStack);
+export function withCallerStack(error: ZkError): ZkError {
+  Error.captureStackTrace(error, withCallerStack);
   return error;
 }
 

@@ -5,7 +5,7 @@
 import { formatAddress, seededRandom, type Random } from "../base/index.ts";
 import { systemTimers, type Timers } from "../system/index.ts";
 import { JuteWriter, OpCode, openAcl, type Acl } from "../wire/index.ts";
-import { Call, operationOf, withCallersStack, type CallParts } from "./call.ts";
+import { Call, operationOf, withCallerStack, type CallParts } from "./call.ts";
 import { Chroot } from "./chroot.ts";
 import { ClientEvents } from "./client-events.ts";
 import type { ClientOptions, ReadOptions, RequestOptions } from "./client-options.ts";
@@ -15,9 +15,9 @@ import { parseConnectString, type ServerAddress } from "./servers/connect-string
 import { MemberFollower, type FollowParts } from "./servers/follow-members.ts";
 import { ServerList, type BackoffOptions } from "./servers/server-list.ts";
 import { OutageDetector } from "./session/outage-detector.ts";
-import { paceOf } from "./session/pace.ts";
+import { timingOf } from "./session/session-timing.ts";
 import { readOnlyFallback } from "./session/read-only-fallback.ts";
-import { wasLostOnItsWay } from "./session/request-failure.ts";
+import { wasLostInFlight } from "./session/request-failure.ts";
 import { RequestLimit } from "./session/request-limit.ts";
 import { requestBytesOf } from "./session/request-queue.ts";
 import { SessionDriver } from "./session/session-driver.ts";
@@ -103,8 +103,8 @@ export class Caller {
       ...side,
       session,
       report: (error) => this.events.failed(error, keepSession),
-      beginAnew: (cause) => {
-        driver.beginAnew(cause);
+      resetAfterDataLoss: (cause) => {
+        driver.resetAfterDataLoss(cause);
         this.events.failed(cause, keepSession);
       },
     });
@@ -186,7 +186,7 @@ export class Caller {
     const cause = this.#driver.lastFailure;
     await this.close();
     signal?.throwIfAborted();
-    if (cause instanceof ZkError && isRefusedLogin(cause)) throw withCallersStack(cause);
+    if (cause instanceof ZkError && isRefusedLogin(cause)) throw withCallerStack(cause);
     const last = cause === null ? "" : ` (last error: ${cause.message})`;
     const reason =
       state === "connecting"
@@ -246,7 +246,7 @@ export class Caller {
       this.#authCalls.set(entry, resolve);
       this.#driver.addAuth(entry);
     });
-    if (failure !== null) throw withCallersStack(failure);
+    if (failure !== null) throw withCallerStack(failure);
   }
 
   /** Ends the session; resolves when it has ended. */
@@ -353,7 +353,7 @@ export class Caller {
       this.#limit.answered(call);
       this.chroot.succeeded(call);
       call.settle(null);
-    } else if (wasLostOnItsWay(failure)) {
+    } else if (wasLostInFlight(failure)) {
       this.#limit.lost({ request: call, failure, fail: (error) => call.settle(error) });
     } else {
       call.settle(this.chroot.explain(failure));
@@ -401,7 +401,7 @@ function sessionOptionsOf(options: ClientOptions, serverCount: number): SessionO
     connectTimeoutMs: options.connectTimeoutMs ?? connectTimeoutMs,
     readOnly: options.readOnly ?? false,
     renewSession: options.renewSession ?? true,
-    pace: paceOf(options),
+    pace: timingOf(options),
     auth: (options.auth ?? []).map(({ scheme, auth }) => authEntry(scheme, auth)),
     requestBytesMax: options.requestBytesMax ?? clientDefaults.requestBytesMax,
     replyBytesMax: options.replyBytesMax ?? clientDefaults.replyBytesMax,

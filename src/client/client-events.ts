@@ -23,7 +23,7 @@ export interface FailureContext {
 export type ErrorListener = (error: Error, context: FailureContext) => unknown;
 
 /** The context of the tracing channel `ensemble:client:request`, besides its `client`. */
-export interface RequestFacts {
+export interface RequestTraceContext {
   /** The protocol's name, such as "getData". */
   readonly operation: string;
   readonly path: string | undefined;
@@ -31,7 +31,7 @@ export interface RequestFacts {
 }
 
 /** A message of the channel `ensemble:client:state`, besides its `client`. */
-export interface StateFacts {
+export interface StateMessage {
   readonly state: SessionState;
   readonly sessionId: bigint;
   /** `host:port` while the client is connected; else null. */
@@ -68,11 +68,11 @@ export class ClientEvents {
     return listen(this.#errorListeners, listener);
   }
 
-  trace<T>(facts: RequestFacts, request: () => Promise<T>): Promise<T> {
+  trace<T>(facts: RequestTraceContext, request: () => Promise<T>): Promise<T> {
     return requests.tracePromise(request, { client: this.client, ...facts });
   }
 
-  stateChanged(facts: StateFacts): void {
+  stateChanged(facts: StateMessage): void {
     if (states.hasSubscribers) states.publish({ client: this.client, ...facts });
     const onFailure = (error: unknown): void => {
       this.failed(error, { action: "call a listener for states" });

@@ -14,8 +14,8 @@ import * as rules from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
 import type { CallParts } from "./call.ts";
 import { Caller } from "./caller.ts";
-import { createOrSet, createProtected, createWithParents } from "./careful-create.ts";
-import { ensurePath, isCareful } from "./careful-create.ts";
+import { createOrSet, createProtected, createWithParents } from "./protected-create.ts";
+import { ensurePath, needsSeveralRequests } from "./protected-create.ts";
 import { followChanges, type ChangeSet } from "./changes/follow-changes.ts";
 import { fixedSession } from "./client-options.ts";
 import type { AddWatchOptions, ClientOptions, CreateOptions } from "./client-options.ts";
@@ -95,7 +95,7 @@ export class EnsembleClient extends ClientSession {
   async create(path: string, data: NodeData = "", options: CreateOptions = {}): Promise<string> {
     rules.checkWrite("create", path, data);
     checkOptions("create", options, rules.createRules);
-    if (isCareful(options)) return (await this.createWithStat(path, data, options)).path;
+    if (needsSeveralRequests(options)) return (await this.createWithStat(path, data, options)).path;
     return (await this.#create(path, { data, options, wantsStat: false })).path;
   }
 

@@ -6,7 +6,7 @@
 import { systemTimers } from "../system/index.ts";
 import { isZooKeeperPath, joinPath } from "../wire/index.ts";
 import type { DeleteSubtreeOptions, RequestOptions } from "./client-options.ts";
-import { repeatWhilePassing } from "./failure-kind.ts";
+import { retryTransient } from "./failure-kind.ts";
 import type { ChildrenAndStat } from "./replies.ts";
 import type { TransactionOp } from "./transaction.ts";
 import { ZkError, hasCode } from "./zk-error.ts";
@@ -45,7 +45,7 @@ export async function deleteSubtree(
     return;
   }
   // The root is kept, so no `notEmpty` would reveal a stale listing.
-  await deletion.repeat(() => client.sync(root, deletion.options));
+  await deletion.retry(() => client.sync(root, deletion.options));
   const children = (await deletion.childrenOf(root)) ?? [];
   await deletion.remove(children.filter((path) => !isZooKeeperPath(client.chroot + path)));
 }
@@ -80,7 +80,7 @@ class Deletion {
   /** Returns the paths of a node's children; null when the node is gone. */
   async childrenOf(path: string): Promise<string[] | null> {
     try {
-      const { children } = await this.repeat(() => this.#client.getChildren(path, this.options));
+      const { children } = await this.retry(() => this.#client.getChildren(path, this.options));
       return children.map((name) => joinPath(path, name));
     } catch (error) {
       if (hasCode(error, "noNode")) return null;
@@ -88,9 +88,9 @@ class Deletion {
     }
   }
 
-  repeat<T>(attempt: () => Promise<T>): Promise<T> {
+  retry<T>(attempt: () => Promise<T>): Promise<T> {
     const limits = { ...this.options, forMs: this.#client.sessionTimeoutMs };
-    return repeatWhilePassing(this.#client, limits, attempt);
+    return retryTransient(this.#client, limits, attempt);
   }
 
   #batchAt(paths: readonly string[], at: number): string[] {
@@ -110,11 +110,11 @@ class Deletion {
     await this.remove(children.flatMap((paths) => paths ?? []));
     const left = batch.filter((_, at) => children[at] !== null);
     if (await this.#deleteTogether(left)) return;
-    for (const path of await this.#deleteEach(left)) await this.#outrun(path);
+    for (const path of await this.#deleteEach(left)) await this.#deleteContended(path);
   }
 
   /** Deletes a node below which others keep creating, or gives up after a session timeout. */
-  async #outrun(path: string): Promise<void> {
+  async #deleteContended(path: string): Promise<void> {
     const forMs = this.#client.sessionTimeoutMs;
     const untilMs = systemTimers.monotonicMs() + forMs;
     let children: string[] | null = [];
@@ -141,7 +141,7 @@ class Deletion {
     if (paths.length <= 1) return (await this.#deleteEach(paths)).length === 0;
     const ops = paths.map((path) => ({ type: "delete", path }) as const);
     try {
-      await this.repeat(() => this.#client.multi(ops, this.options));
+      await this.retry(() => this.#client.multi(ops, this.options));
       return true;
     } catch (error) {
       if (hasCode(error, "noNode", "notEmpty")) return false;
@@ -153,7 +153,7 @@ class Deletion {
   async #deleteEach(paths: readonly string[]): Promise<string[]> {
     const deletions = paths.map(async (path) => {
       try {
-        await this.repeat(() => this.#client.delete(path, this.options));
+        await this.retry(() => this.#client.delete(path, this.options));
       } catch (error) {
         if (hasCode(error, "notEmpty")) return [path];
         if (!hasCode(error, "noNode")) throw error;

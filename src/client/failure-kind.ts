@@ -29,13 +29,13 @@ export function endOf(
 }
 
 /** The delay between retries, in milliseconds. */
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
  * Retries an idempotent operation. Throws a permanent error at once, and a transient one when
  * `forMs` have elapsed since the first failure.
  */
-export async function repeatWhilePassing<T>(
+export async function retryTransient<T>(
   client: { readonly hasEnded: boolean },
   { forMs, signal }: { readonly forMs: number; readonly signal?: AbortSignal | undefined },
   attempt: () => Promise<T>,
@@ -50,6 +50,6 @@ export async function repeatWhilePassing<T>(
       const isOver = signal?.aborted === true || nowMs >= untilMs;
       if (isOver || failureKind(client, error) === "lasting") throw error;
     }
-    await pause(systemTimers, PAUSE_MS, signal);
+    await pause(systemTimers, RETRY_DELAY_MS, signal);
   }
 }

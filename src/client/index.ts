@@ -1,8 +1,8 @@
 /** Public API of `client/`: connects to an ensemble and sends requests. */
 /// <reference types="node" preserve="true" />
 export { checkArgument, checkOptions, is, type Rule, type Rules } from "./arguments.ts";
-export { createMarked, deleteForSure } from "./careful-create.ts";
-export type { CreatedNode } from "./careful-create.ts";
+export { createMarked, deleteForSure } from "./protected-create.ts";
+export type { CreatedNode } from "./protected-create.ts";
 export type { ChangeSet } from "./changes/follow-changes.ts";
 export { callGuarded } from "./client-events.ts";
 export type { ErrorListener, FailureContext, StateListener } from "./client-events.ts";

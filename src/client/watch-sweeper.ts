@@ -52,14 +52,14 @@ export class WatchSweeper {
     const setters = this.#setters.get(path) ?? [];
     if (setters.length <= 1) this.#setters.delete(path);
     else setters.splice(setters.indexOf(call), 1);
-    if (watch.watcher === nobody) this.#forget(path, nobody);
+    if (watch.watcher === noopWatcher) this.#forget(path, noopWatcher);
     else if (this.#unused.has(path)) this.#sweep(path);
   }
 
   /** The watch that this request may still set is not wanted. */
   cancel(call: WatchingCall): void {
     const { watch } = call;
-    if (watch !== undefined && "watcher" in watch) call.watch = { ...watch, watcher: nobody };
+    if (watch !== undefined && "watcher" in watch) call.watch = { ...watch, watcher: noopWatcher };
   }
 
   removeWatcher(path: string, watcher: Watcher): void {
@@ -131,6 +131,6 @@ function removalsFor(
   return removals;
 }
 
-function nobody(): void {
+function noopWatcher(): void {
   // Stands in for a watcher that was removed before its watch was set.
 }

@@ -39,7 +39,7 @@ export interface ClientConfig {
   readonly warnings: readonly string[];
 }
 
-export interface ClientConfigNeeds {
+export interface ClientConfigOptions {
   /** Reads the environment, in which zkCli's start script finds Java's own properties. */
   readonly variable: (name: string) => string | undefined;
   /** Whether the user asks for TLS, whatever the file has. */
@@ -49,7 +49,7 @@ export interface ClientConfigNeeds {
 }
 
 /** @throws ConfigError */
-export function loadClientConfig(file: string, needs: ClientConfigNeeds): ClientConfig {
+export function loadClientConfig(file: string, needs: ClientConfigOptions): ClientConfig {
   const text = readTextFile(file, "properties");
   if (text === null) throw new ConfigError({ file, expected: "a properties file that exists" });
   const entries = [...javaProperties(needs), ...parseProperties(text, file)];
@@ -69,7 +69,7 @@ export function loadClientConfig(file: string, needs: ClientConfigNeeds): Client
   return { tls, login, warnings: values.unused() };
 }
 
-function javaProperties({ variable }: ClientConfigNeeds): Property[] {
+function javaProperties({ variable }: ClientConfigOptions): Property[] {
   return ["CLIENT_JVMFLAGS", "JVMFLAGS"].flatMap((origin) => {
     const { properties = [] } = readJvmFlags({ common: variable(origin), commandLine: [] });
     const own = properties.filter(({ key }) => key.startsWith("java.security."));

@@ -26,7 +26,7 @@ export const FOUR_LETTER_WORDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns the entries of a whitelist that are not four-letter words, and so never answered. */
-export function findWrongWords(whitelist: string): string[] {
+export function findUnknownWords(whitelist: string): string[] {
   const words = whitelist.split(",").map((word) => word.trim());
   return words.filter((word) => word !== "" && word !== "*" && !FOUR_LETTER_WORDS.has(word));
 }

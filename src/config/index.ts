@@ -1,6 +1,6 @@
 /** Public API of `config/`: a server's settings, read from the text of its files. */
 export { checkSettings, findSettingProblems } from "./checks/check-settings.ts";
-export { findDataFolders, isFolder, loadMeantConfig } from "./checks/did-you-mean.ts";
+export { findDataFolders, isFolder, loadConfigWithHint } from "./checks/did-you-mean.ts";
 export { findUnsafeSettings, provesIdentity } from "./checks/unsafe-settings.ts";
 export { loadClientConfig, type ClientTls } from "./client-config.ts";
 export { ConfigError } from "./config-error.ts";

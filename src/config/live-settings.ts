@@ -1,6 +1,6 @@
 /**
  * The settings that may change while a server runs. All parts of a server share this one object,
- * and read it each time they need a value. Only `SettingsInForce` changes it. `ConfigKey.live`
+ * and read it each time they need a value. Only `ActiveSettings` changes it. `ConfigKey.live`
  * marks the keys that these settings come from.
  */
 import type { IdentityLimits } from "./security/identity-limits.ts";

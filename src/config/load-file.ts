@@ -1,7 +1,7 @@
 /** Loads a configuration as its server would, and gets as far as possible if that fails. */
 import path from "node:path";
 import { EnsembleError } from "../base/index.ts";
-import { loadMeantConfig } from "./checks/did-you-mean.ts";
+import { loadConfigWithHint } from "./checks/did-you-mean.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { loadServerConfig, readTextFile } from "./load-server-config.ts";
@@ -33,7 +33,7 @@ export function loadFile(file: string, flags: ConfigSource): LoadedFile {
 
 /** @throws ConfigError */
 export function loadAsItsServer(file: string, flags: ConfigSource): ServerConfig {
-  return loadMeantConfig(file, () => loadServerConfig(file, sourceOf(file, flags)));
+  return loadConfigWithHint(file, () => loadServerConfig(file, sourceOf(file, flags)));
 }
 
 /** A member of `ensemble up` or of the operator has other defaults, and ignores JVM flags. */

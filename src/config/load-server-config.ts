@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { TextError, decodeText, decodeTextOrLatin1 } from "../base/index.ts";
 import { pathExists } from "../system/files/index.ts";
-import { readUserBytes, whyUnread } from "../system/files/user-files.ts";
+import { readUserBytes, readFailureReason } from "../system/files/user-files.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { parseServerConfig } from "./parse-server-config.ts";
@@ -40,7 +40,7 @@ export function readTextFile(path: string, kind?: TextFileKind): string | null {
   try {
     bytes = readUserBytes(path, CONFIG_FILE_BYTES_MAX);
   } catch (error) {
-    const code = whyUnread(error);
+    const code = readFailureReason(error);
     if (code === "ENOENT" || code === "ENOTDIR") return null;
     const expected = `a file that can be read (${code})`;
     throw new ConfigError({ file: path, expected }, { cause: error });

@@ -55,7 +55,7 @@ export function readMetricsConfig(
   { isOwnFile }: ConfigSource,
 ): MetricsConfig {
   const expected = `one of ${[...providers.keys()].join(", ")}`;
-  const className = values.filledText("metricsProvider.className", expected);
+  const className = values.nonEmptyText("metricsProvider.className", expected);
   const provider = className === null ? "default" : providers.get(className);
   if (provider === undefined) throw values.error("metricsProvider.className", expected);
   const readPort = (key: string): number => {

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { DEFAULT_JUTE_MAX_BYTES, isEnsembleId } from "../wire/index.ts";
 import { checkPaths } from "./checks/check-paths.ts";
 import { findDataFolders } from "./checks/find-data-folders.ts";
-import { warnOfDangers, warnOfSilence } from "./checks/warn-of-settings.ts";
+import { warnIfUnsafe, warnIfUnreachable } from "./checks/warn-of-settings.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { accountForFlags } from "./launch/account-for-flags.ts";
 import { readHost, readMembership } from "./members/membership.ts";
@@ -58,14 +58,14 @@ export function parseServerConfig(
   const dataDir = values.text("dataDir");
   if (dataDir === null) throw values.error("dataDir", "a data directory");
   if (source.isOwnFile !== true) checkPaths(values, warnings);
-  warnOfDangers(values, warnings);
+  warnIfUnsafe(values, warnings);
   const times = readTimes(values);
   const membership = readMembership({ file, values, serverLines, dataDir, readFile, warnings });
   const quorumTls = readQuorumTls(values, { ...source, ...membership }, warnings);
   const ownHost = membership.servers.get(membership.myId ?? -1n)?.addresses[0]?.host;
   const quorumSasl = readQuorumSasl(values, { ...membership, ownHost, readFile }, warnings);
   const saslGuests = quorumSasl === null ? [] : readGuests(values, SASL_GUESTS_KEY);
-  warnOfSilence(values, membership.clientPort, warnings);
+  warnIfUnreachable(values, membership.clientPort, warnings);
   const tls = readTlsSettings(values);
   return {
     file,
@@ -154,7 +154,7 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: ConfigWarning
     warnings.push(values.warning("no_purge", "autopurge.purgeInterval", what));
   }
   return {
-    dataLogDir: values.filledText("dataLogDir", "a transaction log directory") ?? dataDir,
+    dataLogDir: values.nonEmptyText("dataLogDir", "a transaction log directory") ?? dataDir,
     dataDirAutocreate: values.boolean("datadir.autocreate"),
     dbAutocreate: values.boolean("db.autocreate"),
     snapshotTrustEmpty: values.boolean("snapshot.trust.empty"),
@@ -284,7 +284,7 @@ function readHostNames(values: ConfigValues): string[] | null {
   const expected = "names without ports, separated by commas, or *";
   const names =
     values
-      .filledText(key, expected)
+      .nonEmptyText(key, expected)
       ?.split(",")
       .map((name) => name.trim()) ?? null;
   if (names?.some((name) => !/^(?:[\w.-]+|\*)$/u.test(name)) === true)

@@ -2,7 +2,7 @@
  * Reads the settings of a running ZooKeeper server, as it reports them. Unlike
  * `parseServerConfig`, it needs no other file, and skips the entries that Ensemble would refuse.
  */
-import { warnOfWrongWords } from "./checks/warn-of-settings.ts";
+import { warnOfUnknownWords } from "./checks/warn-of-settings.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigWarning } from "./config-warning.ts";
 import { findConfigKey, findExactKey, suggestConfigKey } from "./keys/index.ts";
@@ -26,7 +26,7 @@ export function readReportedSettings(
 ): Pick<ServerConfig, "settings" | "warnings"> {
   const lines = parseProperties(text, FILE).filter((line) => isAccepted([line], []));
   const { values, warnings } = sort(lines, []);
-  warnOfWrongWords(values, warnings);
+  warnOfUnknownWords(values, warnings);
   // Ensemble reads two keys from lines that ZooKeeper takes from its command line only.
   const effective = lines.filter(({ key }) => findExactKey(key)?.from !== "jvm");
   return {
@@ -45,7 +45,7 @@ export function readReportedProperties(
   const flags = acceptedFlags(properties).filter(({ key }) => !MEMBER_KEY.test(key));
   const known = flags.filter(({ key }) => findConfigKey(key) !== null);
   const { values, warnings } = sort([], known);
-  warnOfWrongWords(values, warnings);
+  warnOfUnknownWords(values, warnings);
   for (const flag of flags) {
     const isUnknown = flag.key.startsWith("zookeeper.") && !known.includes(flag);
     const meant = isUnknown ? suggestConfigKey(flag.key) : null;

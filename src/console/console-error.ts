@@ -26,12 +26,12 @@ const codes: Partial<Record<ZkErrorCode, FailureCode>> = {
 };
 
 /** Returns the error for the user, or null for a bug. Expected errors have a code. */
-export function explain(error: unknown): ConsoleError | null {
+export function toConsoleError(error: unknown): ConsoleError | null {
   if (error instanceof ConsoleError) return error;
   if (error instanceof ActionError) return new ConsoleError(error.code, error.message);
   if (error instanceof ZkError) {
-    const doubt = error.outcomeUnknown ? ". It may have been applied: check before retrying" : "";
-    return new ConsoleError(codes[error.code] ?? "failed", error.message + doubt);
+    const caveat = error.outcomeUnknown ? ". It may have been applied: check before retrying" : "";
+    return new ConsoleError(codes[error.code] ?? "failed", error.message + caveat);
   }
   const isExpected =
     error instanceof Error && "code" in error && !String(error.code).startsWith("ERR_");

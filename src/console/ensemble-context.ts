@@ -82,19 +82,20 @@ export class EnsembleContext extends AdminContext<EnsembleContextOptions> {
   }
 
   /** Keeps the session and the parts while `work` runs. */
-  async during(work: () => Promise<void>): Promise<void> {
+  async keepAliveDuring(work: () => Promise<void>): Promise<void> {
     this.#calls += 1;
     clearTimeout(this.#idleTimer);
     try {
       await work();
     } finally {
       this.#calls -= 1;
-      if (this.#calls === 0) this.#idleTimer = setTimeout(() => void this.rest(), IDLE_MS).unref();
+      if (this.#calls === 0)
+        this.#idleTimer = setTimeout(() => void this.release(), IDLE_MS).unref();
     }
   }
 
   /** Closes the session, and drops the parts. The next call begins again. */
-  async rest(): Promise<void> {
+  async release(): Promise<void> {
     const reader = this.#reader;
     this.#reader = undefined;
     this.parts.clear();

@@ -1,8 +1,8 @@
 /** The type of the handlers for calls. */
 import type { Call, Calls, InputOf } from "./api/call.ts";
-import type { Admission } from "./gate.ts";
+import type { Authorization } from "./authorizer.ts";
 
-export interface Context extends Admission {
+export interface Context extends Authorization {
   /** Aborts when the browser disconnects, except for changes, which must not stop halfway. */
   readonly signal: AbortSignal;
 }

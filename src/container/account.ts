@@ -3,7 +3,7 @@ import { generalWarning, parseProperties, type ConfigWarning } from "../config/i
 import type { ChosenImage } from "./choose-image.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 
-const PROTECTING =
+const SECURITY_SETTING =
   /auth|acl|tls|ssl|sasl|passw|secur|secret|kerberos|jaas|super|(?:key|trust)store/iu;
 const OFF = /^(?:no|false|0|none)$/iu;
 
@@ -19,10 +19,10 @@ export function accountForVariables(
   { image, file }: ChosenImage,
   ownText: string | null,
 ): ConfigWarning[] {
-  const reasons = new Map(draft.idle);
+  const reasons = new Map(draft.ignored);
   for (const [name, value] of draft.unused) {
     const why = `the emulated image (${image.title}) does not read it`;
-    const isProtecting = PROTECTING.test(name === "ZOO_CFG_EXTRA" ? value : name);
+    const isProtecting = SECURITY_SETTING.test(name === "ZOO_CFG_EXTRA" ? value : name);
     if (isProtecting && !OFF.test(value)) throw refusal(name, why);
     reasons.set(name, why);
   }
@@ -31,7 +31,8 @@ export function accountForVariables(
     for (const [key, { value, variable }] of draft.lines) {
       if (variable === null || own.get(key) === value) continue;
       const why = `${file} exists, and ${own.has(key) ? "sets a different" : "lacks"} ${key}`;
-      if (PROTECTING.test(key) && (own.has(key) || !OFF.test(value))) throw refusal(variable, why);
+      if (SECURITY_SETTING.test(key) && (own.has(key) || !OFF.test(value)))
+        throw refusal(variable, why);
       reasons.set(variable, why);
     }
   }
@@ -50,7 +51,7 @@ export function traceWarnings(draft: Draft, warnings: readonly ConfigWarning[]):
     const { code, key, remark, message } = warning;
     const { variable = null, value = "" } = draft.lines.get(key ?? "") ?? {};
     if (key === null || variable === null) return warning;
-    if (DROPPED.includes(code) && PROTECTING.test(key) && !OFF.test(value)) {
+    if (DROPPED.includes(code) && SECURITY_SETTING.test(key) && !OFF.test(value)) {
       throw refusal(variable, `${key}: ${remark}`);
     }
     return { ...warning, message: `${variable}: ${message}` };

@@ -17,7 +17,7 @@ export function addLogins(draft: Draft, folder: string): void {
     addUsers(draft, "Server", draft.rootUsers);
     addLogin(draft, "Client", "ZOO_CLIENT");
   }
-  draft.passOver(/^ZOO_(?:CLIENT|SERVER)_(?:USER|PASSWORD)/u, `${forClients} is not yes`);
+  draft.markIgnored(/^ZOO_(?:CLIENT|SERVER)_(?:USER|PASSWORD)/u, `${forClients} is not yes`);
   const isAnonymous = draft.takeSwitch("ALLOW_ANONYMOUS_LOGIN");
   const isEmpty = draft.takeSwitch("ALLOW_EMPTY_PASSWORD");
   if (!hasLogins && (isAnonymous ?? isEmpty) === false) {
@@ -36,7 +36,7 @@ export function addLogins(draft: Draft, folder: string): void {
       throw wrongVariable(forServers, `${needed} to be set as well`);
     }
   }
-  draft.passOver(/^ZOO_QUORUM_(?:LEARNER|SERVER)_/u, `${forServers} is not yes`);
+  draft.markIgnored(/^ZOO_QUORUM_(?:LEARNER|SERVER)_/u, `${forServers} is not yes`);
 }
 
 function takeUsers(draft: Draft, start: string): Login[] {
@@ -60,7 +60,7 @@ function addUsers(draft: Draft, section: string, logins: readonly Login[]): void
 function addLogin(draft: Draft, section: string, start: string): boolean {
   const user = draft.take(`${start}_USER`);
   if (user === undefined) {
-    draft.passOver(new RegExp(`^${start}_PASSWORD`, "u"), `${start}_USER is not set`);
+    draft.markIgnored(new RegExp(`^${start}_PASSWORD`, "u"), `${start}_USER is not set`);
     return false;
   }
   const password = draft.take(`${start}_PASSWORD`);

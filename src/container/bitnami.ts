@@ -34,13 +34,13 @@ const ANY_KEY = "ZOO_CFG_";
 export const bitnami: Image = {
   name: "bitnami",
   title: "bitnami/zookeeper",
-  sign: new RegExp(
+  signature: new RegExp(
     "^ALLOW_|^ZOO_(?:SERVER_|PORT_NUMBER|ENABLE_|TLS_|HEAP_SIZE|LOG_LEVEL|LISTEN_|RECONFIG_|" +
       "AUTOPURGE_(?:INTERVAL|RETAIN)|CFG_(?!EXTRA=)|SERVERS=[^=]*$)",
     "u",
   ),
 
-  placesOf: (_, root) => ({
+  pathsOf: (_, root) => ({
     file: join(root, "opt/bitnami/zookeeper/conf/zoo.cfg"),
     dataDir: join(root, "bitnami/zookeeper/data"),
   }),
@@ -66,7 +66,7 @@ export const bitnami: Image = {
     draft.takeLogLevel("ZOO_LOG_LEVEL");
     // The name of a pod may not resolve yet.
     draft.fallbacks.set("electionPortBindRetry", "0");
-    draft.passOver(/^ZOO_(?:HEAP_SIZE|FIPS_MODE)/u, "this server is not a Java program");
+    draft.markIgnored(/^ZOO_(?:HEAP_SIZE|FIPS_MODE)/u, "this server is not a Java program");
   },
 };
 
@@ -97,7 +97,7 @@ function addMetrics(draft: Draft): void {
     draft.set("metricsProvider.className", provider, name);
     draft.map("ZOO_PROMETHEUS_METRICS_PORT_NUMBER", "metricsProvider.httpPort", "7000");
   }
-  draft.passOver(/^ZOO_PROMETHEUS_METRICS_PORT_NUMBER/u, `${name} is not yes`);
+  draft.markIgnored(/^ZOO_PROMETHEUS_METRICS_PORT_NUMBER/u, `${name} is not yes`);
 }
 
 function addTls(draft: Draft): void {
@@ -108,7 +108,7 @@ function addTls(draft: Draft): void {
     const name = `ZOO_TLS_${side}_ENABLE`;
     if (draft.takeSwitch(name) !== true) {
       const own = side === "CLIENT" ? /^ZOO_TLS_(?:CLIENT_|PORT_)/u : /^ZOO_TLS_QUORUM_/u;
-      draft.passOver(own, `${name} is not true`);
+      draft.markIgnored(own, `${name} is not true`);
       continue;
     }
     if (side === "CLIENT") {

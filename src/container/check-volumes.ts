@@ -18,15 +18,15 @@ export function checkVolumes(
 ): ConfigWarning[] {
   const hint =
     image.name === "confluent" ? ". Only the -root tag keeps Confluent's anonymous volumes" : "";
-  return findFleeting(config, root).map(([folder, problem]) =>
+  return findEphemeral(config, root).map(([folder, problem]) =>
     generalWarning("data_folder", `${folder} ${problem}${hint}`),
   );
 }
 
 /** A new container gets new anonymous volumes, so a command would miss the server's data. */
-export function refuseThrowaway(config: ServerConfig, root: string): void {
+export function rejectEphemeral(config: ServerConfig, root: string): void {
   const [folder] =
-    findFleeting(config, root).find(([one]) => !existsSync(join(one, VERSION_FOLDER))) ?? [];
+    findEphemeral(config, root).find(([one]) => !existsSync(join(one, VERSION_FOLDER))) ?? [];
   if (folder === undefined) return;
   throw new EnsembleError(
     "refused",
@@ -35,7 +35,7 @@ export function refuseThrowaway(config: ServerConfig, root: string): void {
   );
 }
 
-function findFleeting({ dataDir, dataLogDir }: ServerConfig, root: string): [string, string][] {
+function findEphemeral({ dataDir, dataLogDir }: ServerConfig, root: string): [string, string][] {
   return [...new Set([dataDir, dataLogDir])].flatMap((folder) => {
     const storage = storageOf(folder, root) ?? "volume";
     return storage === "volume" ? [] : [[folder, PROBLEMS[storage]]];

@@ -11,7 +11,7 @@ import { bitnami } from "./bitnami.ts";
 import { confluent } from "./confluent.ts";
 import type { ImageVariables } from "./draft.ts";
 import { imageVariables } from "./image-variables.ts";
-import { IMAGE_NAMES, type Image, type ImageName, type Places } from "./image.ts";
+import { IMAGE_NAMES, type Image, type ImageName, type ImagePaths } from "./image.ts";
 import { official } from "./official.ts";
 import { findRunFolder, whyUnwritable } from "./run-folder.ts";
 
@@ -21,7 +21,7 @@ export interface ImageChoice {
   readonly root: string;
 }
 
-export interface ChosenImage extends Places {
+export interface ChosenImage extends ImagePaths {
   readonly image: Image;
   readonly variables: ImageVariables;
 }
@@ -41,17 +41,17 @@ export function chooseImage(env: Environment, { like, root }: ImageChoice): Chos
     const value = env[name] ?? "";
     if (value !== "") variables.set(name, value);
   }
-  const hasData = ({ dataDir }: Places): boolean =>
+  const hasData = ({ dataDir }: ImagePaths): boolean =>
     ["myid", VERSION_FOLDER].some((name) => pathExists(join(dataDir, name)));
   const signs: ((one: ChosenImage) => boolean)[] = [
     ({ image }) => image.name === like,
     ({ file }) => pathExists(file),
     hasData,
     ({ dataDir }) => storageOf(dataDir, root) === "volume",
-    ({ image }) => [...variables].some(([name, value]) => image.sign.test(`${name}=${value}`)),
+    ({ image }) => [...variables].some(([name, value]) => image.signature.test(`${name}=${value}`)),
   ];
   let left = IMAGES.map((image) => {
-    const { file, dataDir } = image.placesOf(variables, root);
+    const { file, dataDir } = image.pathsOf(variables, root);
     return { image, variables, file: writablePlaceOf(file, image, root), dataDir };
   });
   for (const hasSign of signs) {
@@ -71,7 +71,7 @@ export function choiceOf({ ENSEMBLE_LIKE, ENSEMBLE_ROOT: root = "/" }: Environme
 
 /** True if `file` is a bare name, or the place of the configuration in one of the images. */
 export function isUsualFile(file: string, env: Environment): boolean {
-  const places = IMAGES.map((image) => image.placesOf(imageVariables(env), choiceOf(env).root));
+  const places = IMAGES.map((image) => image.pathsOf(imageVariables(env), choiceOf(env).root));
   return basename(file) === file || places.some((one) => one.file === file);
 }
 

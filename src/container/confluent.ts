@@ -5,7 +5,7 @@ import type { Image } from "./image.ts";
 
 const PREFIX = "ZOOKEEPER_";
 
-const OF_TLS = [
+const TLS_KEYS = [
   ...["keyStore", "trustStore"].flatMap((store) =>
     ["location", "password", "type"].map((part) => `${store}.${part}`),
   ),
@@ -27,7 +27,7 @@ const KEYS = [
     (key) => `admin.${key}`,
   ),
   ...["sslQuorum", "ssl.authProvider"],
-  ...OF_TLS.flatMap((key) => [`ssl.${key}`, `ssl.quorum.${key}`]),
+  ...TLS_KEYS.flatMap((key) => [`ssl.${key}`, `ssl.quorum.${key}`]),
 ];
 
 const LISTS = [
@@ -39,9 +39,9 @@ const LISTS = [
 export const confluent: Image = {
   name: "confluent",
   title: "confluentinc/cp-zookeeper",
-  sign: /^ZOOKEEPER_(?:(?:SECURE_)?CLIENT_PORT|SERVER_ID|SERVERS|TICK_TIME)=/u,
+  signature: /^ZOOKEEPER_(?:(?:SECURE_)?CLIENT_PORT|SERVER_ID|SERVERS|TICK_TIME)=/u,
 
-  placesOf: (_, root) => ({
+  pathsOf: (_, root) => ({
     file: join(root, "etc/kafka/zookeeper.properties"),
     dataDir: join(root, "var/lib/zookeeper/data"),
   }),

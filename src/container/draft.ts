@@ -1,6 +1,6 @@
 /** The settings derived from environment variables, and a record of which variables were used. */
 import { ConfigError } from "../config/index.ts";
-import { FileError, readUserText, whyUnread } from "../system/files/index.ts";
+import { FileError, readUserText, readFailureReason } from "../system/files/index.ts";
 
 /** The variables of the images that are set. */
 export type ImageVariables = ReadonlyMap<string, string>;
@@ -31,7 +31,7 @@ export class Draft {
   /** The sections of the JAAS file. */
   readonly logins: string[] = [];
   /** The reason for each variable that is deliberately ignored. */
-  readonly idle = new Map<string, string>();
+  readonly ignored = new Map<string, string>();
   /** The users who alone get access to the root of a new ensemble. */
   rootUsers: readonly Login[] = [];
   /** The variable with the server's id, and its value. */
@@ -61,7 +61,11 @@ export class Draft {
       return readUserText(file).replace(/(?<![\r\n])[\r\n]+$/u, "") || undefined;
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      throw wrongVariable(name + SUFFIX, `a file that can be read (${whyUnread(error)})`, file);
+      throw wrongVariable(
+        name + SUFFIX,
+        `a file that can be read (${readFailureReason(error)})`,
+        file,
+      );
     }
   }
 
@@ -91,7 +95,7 @@ export class Draft {
       if (before.variable === variable && key.startsWith("server.")) {
         throw wrongVariable(variable, "each server id once", key);
       }
-      this.idle.set(`${before.variable}: ${key}`, `${variable ?? "the image"} overrides it`);
+      this.ignored.set(`${before.variable}: ${key}`, `${variable ?? "the image"} overrides it`);
     }
     this.lines.set(key, { value, variable });
   }
@@ -104,10 +108,10 @@ export class Draft {
   }
 
   /** Marks the matching unused variables as ignored, with the reason. */
-  passOver(names: RegExp, why: string): void {
+  markIgnored(names: RegExp, why: string): void {
     for (const [name] of this.unused.filter(([one]) => names.test(one))) {
       this.#used.add(name);
-      this.idle.set(name, why);
+      this.ignored.set(name, why);
     }
   }
 }

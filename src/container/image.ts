@@ -5,7 +5,7 @@ export const IMAGE_NAMES = ["zookeeper", "bitnami", "confluent"] as const;
 
 export type ImageName = (typeof IMAGE_NAMES)[number];
 
-export interface Places {
+export interface ImagePaths {
   readonly file: string;
   readonly dataDir: string;
 }
@@ -15,9 +15,9 @@ export interface Image {
   /** The name under which people know it. */
   readonly title: string;
   /** Matches `NAME=value` of the variables that only this image has. */
-  readonly sign: RegExp;
+  readonly signature: RegExp;
   /** @param root - the directory that stands for `/` in the image's own paths. */
-  placesOf(variables: ImageVariables, root: string): Places;
+  pathsOf(variables: ImageVariables, root: string): ImagePaths;
   /** Turns the variables into settings. @throws ConfigError */
-  describe(draft: Draft, places: Places, root: string): void;
+  describe(draft: Draft, places: ImagePaths, root: string): void;
 }

@@ -2,6 +2,6 @@
 export { choiceOf, chooseImage, isUsualFile } from "./choose-image.ts";
 export { dropRoot } from "./drop-root.ts";
 export { type ImageName } from "./image.ts";
-export { isMadeFile, prepareContainer, prepareForCommand } from "./prepare.ts";
+export { isGeneratedFile, prepareContainer, prepareForCommand } from "./prepare.ts";
 export { protectRoot } from "./protect-root.ts";
 export { notePort } from "./run-folder.ts";

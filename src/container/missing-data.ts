@@ -35,9 +35,9 @@ function findDataElsewhere(
   isAlone: boolean,
 ): string | null {
   if (hasSnapshots(dataDir)) return null;
-  const usual = image.placesOf(new Map(), root).dataDir;
+  const usual = image.pathsOf(new Map(), root).dataDir;
   const known = IMAGES.flatMap((one) =>
-    [new Map<string, string>(), variables].map((set) => one.placesOf(set, root).dataDir),
+    [new Map<string, string>(), variables].map((set) => one.pathsOf(set, root).dataDir),
   );
   const found = [...new Set([...known, ...NEARBY.map((one) => join(root, one))])].filter(
     hasSnapshots,

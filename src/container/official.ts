@@ -19,9 +19,9 @@ const SETTINGS: readonly (readonly [name: string, key: string, fallback?: string
 export const official: Image = {
   name: "zookeeper",
   title: "zookeeper",
-  sign: /^ZOO_(?:MY_ID=|CFG_EXTRA=|STANDALONE_|ADMINSERVER_|SERVERS=\s*server\.)/u,
+  signature: /^ZOO_(?:MY_ID=|CFG_EXTRA=|STANDALONE_|ADMINSERVER_|SERVERS=\s*server\.)/u,
 
-  placesOf: (variables, root) => ({
+  pathsOf: (variables, root) => ({
     file: join(variables.get("ZOO_CONF_DIR") ?? join(root, "conf"), "zoo.cfg"),
     dataDir: variables.get("ZOO_DATA_DIR") ?? join(root, "data"),
   }),
@@ -41,7 +41,7 @@ export const official: Image = {
     );
     // Lines without a client port were made for the images of ZooKeeper 3.4, which add it.
     if (!namesPort) draft.map("ZOO_PORT", "clientPort", "2181");
-    draft.passOver(/^ZOO_PORT$/u, "ZOO_SERVERS or ZOO_CFG_EXTRA names the client port");
+    draft.markIgnored(/^ZOO_PORT$/u, "ZOO_SERVERS or ZOO_CFG_EXTRA names the client port");
     draft.id = ["ZOO_MY_ID", draft.take("ZOO_MY_ID")];
     draft.takeLogLevel("ZOO_LOG4J_PROP");
     draft.fallbacks.set("admin.serverAddress", "0.0.0.0");

@@ -19,7 +19,7 @@ import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
 import { accountForVariables, traceWarnings } from "./account.ts";
 import { JAAS_KEY } from "./bitnami-logins.ts";
-import { checkVolumes, refuseThrowaway } from "./check-volumes.ts";
+import { checkVolumes, rejectEphemeral } from "./check-volumes.ts";
 import { choiceOf, chooseImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
@@ -58,7 +58,7 @@ export async function prepareForCommand(env: Environment, changesData: boolean):
 }
 
 /** True if the file was generated from variables, so that the next container regenerates it. */
-export function isMadeFile(file: string): boolean {
+export function isGeneratedFile(file: string): boolean {
   return isUnchanged(readTextFile(file, "properties") ?? "");
 }
 
@@ -71,9 +71,9 @@ export async function prepareContainer(
   const { image, file } = chosen;
   const draft = new Draft(chosen.variables);
   image.describe(draft, chosen, choice.root);
-  draft.passOver(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
-  draft.passOver(/^KAFKA_JMX_/u, "this server has no JMX");
-  draft.passOver(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
+  draft.markIgnored(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
+  draft.markIgnored(/^KAFKA_JMX_/u, "this server has no JMX");
+  draft.markIgnored(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
   allowOneVoter(draft);
   const found = readTextFile(file, "properties");
   const ownText = found === null || isUnchanged(found) ? null : found;
@@ -124,7 +124,7 @@ export async function prepareContainer(
     warnings.push(...(await checkMissingData(config, chosen, choice)));
     newFiles.set(startNoteFile(dataDir), formatStartNote(note));
   } else if (choice.changesData) {
-    refuseThrowaway(config, choice.root);
+    rejectEphemeral(config, choice.root);
   }
 
   const isNew = isStart && storedId === null && !pathExists(join(dataDir, VERSION_FOLDER));

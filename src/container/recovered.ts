@@ -7,7 +7,7 @@ import { recoveredMainFile, recoveredMembership, type ServerConfig } from "../co
 import { peekVolume } from "../storage/index.ts";
 import { readTextIfExists } from "../system/files/index.ts";
 import { hasVoterBesides, makeZxid } from "../wire/index.ts";
-import { leaveToServer, readEpochsOf } from "./run-alone.ts";
+import { ignoreStorageError, readEpochsOf } from "./run-alone.ts";
 
 export interface Recovered {
   /** The main file, in place of the text that the variables make. */
@@ -21,7 +21,7 @@ export interface Recovered {
 /** Returns null if no recovery is in force. */
 export async function findRecovered(config: ServerConfig, text: string): Promise<Recovered | null> {
   const { file, dataDir, servers, myId: sid } = config;
-  const { isAlone, origin } = (await peekVolume(config).catch(leaveToServer))?.branch ?? {};
+  const { isAlone, origin } = (await peekVolume(config).catch(ignoreStorageError))?.branch ?? {};
   if (isAlone !== true || origin?.cause !== "recovery") return null;
   if (sid === null || servers.get(sid)?.role !== "participant") return null;
   const isOpen = origin.replaces.length > 0 || (await readEpochsOf(config)).current < origin.epoch;

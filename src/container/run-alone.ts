@@ -46,7 +46,7 @@ export async function hasTakenPart(dataDir: string): Promise<boolean> {
 
 export async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
   const folder = new Folder(nodeFiles, join(dataDir, VERSION_FOLDER));
-  const epochs = await readEpochs(folder).catch(leaveToServer);
+  const epochs = await readEpochs(folder).catch(ignoreStorageError);
   return { accepted: epochs?.acceptedEpoch ?? 0, current: epochs?.currentEpoch ?? 0 };
 }
 
@@ -66,7 +66,7 @@ function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {
 }
 
 /** Ignores a storage error: the server hits it too, and reports it with a fix. */
-export function leaveToServer(error: unknown): null {
+export function ignoreStorageError(error: unknown): null {
   if (error instanceof StorageError) return null;
   throw error;
 }

@@ -10,7 +10,7 @@ export { gatherStatus, reportOf, type Probe } from "./status/gather-status.ts";
 export {
   describeProblem,
   isFault,
-  isTurnedAway,
+  isCallerRejected,
   problemOfCause,
   type Problem,
 } from "./status/problems.ts";

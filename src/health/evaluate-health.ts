@@ -8,7 +8,7 @@ import { LIMITS } from "./limits.ts";
 import type { Counts, Vitals } from "./vitals.ts";
 
 /** An active alert. */
-export interface Concern {
+export interface ActiveAlert {
   readonly alert: string;
   /** A fault has just harmed clients, or may at any moment. Anything else is a warning. */
   readonly isFault: boolean;
@@ -17,14 +17,14 @@ export interface Concern {
 }
 
 /** Earlier samples of a member, oldest first, at fixed intervals. */
-export interface Past {
+export interface VitalsHistory {
   readonly hour: readonly Vitals[];
   readonly day: readonly Vitals[];
 }
 
 interface Subject {
   readonly now: Vitals;
-  readonly past: Past;
+  readonly past: VitalsHistory;
   readonly nameOf: (path: string) => string;
 }
 
@@ -45,7 +45,7 @@ const SLOW_WINDOWS = 3;
 
 const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleTreesDiffer: (subject) => {
-    if (subject.now.hasOtherData === true)
+    if (subject.now.hasDiverged === true)
       return { fault: "its data has diverged from the other servers" };
     const count = growth(subject, "mismatches", LIMITS.mismatchHours * 60);
     return count > 0 && "it had a digest mismatch in the last hour";
@@ -58,7 +58,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     return (
       isOver &&
       growth(subject, "stalledSeconds", minutes) > 0 &&
-      lately("its disk stalled", minutes)
+      inLastMinutes("its disk stalled", minutes)
     );
   },
   EnsembleDiskSlow: (subject) =>
@@ -84,7 +84,7 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleLeaderFlaps: (subject) => {
     const { count, minutes } = LIMITS.newLeaders;
     const leaders = growth(subject, "newLeaders", minutes);
-    return leaders > count && lately(`the leader changed ${leaders} times`, minutes);
+    return leaders > count && inLastMinutes(`the leader changed ${leaders} times`, minutes);
   },
   EnsembleQuotaNearlyUsed: ({ now: { quotas = [] }, nameOf }) => {
     const [worst] = quotas.toSorted((left, right) => right.share - left.share);
@@ -101,14 +101,14 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     const { count, share, minutes } = LIMITS.expiredSessions;
     const expired = growth(subject, "expiredSessions", minutes);
     const isMany = expired > count + share * (subject.now.sessions ?? 0);
-    return isMany && lately(`${formatCount(expired)} sessions expired`, minutes);
+    return isMany && inLastMinutes(`${formatCount(expired)} sessions expired`, minutes);
   },
   EnsembleConnectionsRefused: (subject) =>
     growth(subject, "refusedConnections", LIMITS.refusalMinutes) > 0 &&
-    lately("it hit a limit and rejected connections", LIMITS.refusalMinutes),
+    inLastMinutes("it hit a limit and rejected connections", LIMITS.refusalMinutes),
   EnsembleRequestsTooLarge: (subject) =>
     growth(subject, "tooLarge", LIMITS.tooLargeMinutes) > 0 &&
-    lately("a reply or a request was too large", LIMITS.tooLargeMinutes),
+    inLastMinutes("a reply or a request was too large", LIMITS.tooLargeMinutes),
   EnsembleMemoryRunsOut: ({ now: { memoryShare = 0, heapShare = 0 } }) => {
     const [share, what] = heapShare > memoryShare ? [heapShare, "heap"] : [memoryShare, "memory"];
     return share > LIMITS.memoryShare && `it uses ${percent(share)} of its ${what}`;
@@ -116,9 +116,14 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
   EnsembleFilesRunOut: ({ now: { filesShare = 0 } }) =>
     filesShare > LIMITS.filesShare && `it uses ${percent(filesShare)} of its file descriptors`,
   EnsembleCertificateExpires: ({ now }) =>
-    evaluateEnd(now, "chainLeftSeconds", "certificate", LIMITS.certificateDays * DAY_MS),
+    evaluateExpiry(now, "chainLeftSeconds", "certificate", LIMITS.certificateDays * DAY_MS),
   EnsembleCrlExpires: ({ now }) =>
-    evaluateEnd(now, "listsLeftSeconds", "revocation list", LIMITS.revocationListHours * HOUR_MS),
+    evaluateExpiry(
+      now,
+      "listsLeftSeconds",
+      "revocation list",
+      LIMITS.revocationListHours * HOUR_MS,
+    ),
   EnsembleTlsFilesRefused: ({ now: { credentials = [] } }) => {
     const refused = credentials.find(({ isRefused }) => isRefused);
     return refused !== undefined && `it failed to reload its ${refused.use} certificates`;
@@ -135,9 +140,9 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
 /** @param nameOf - returns the words for a path, which the reader may not be allowed to know. */
 export function evaluateHealth(
   now: Vitals,
-  past: Past = { hour: [], day: [] },
+  past: VitalsHistory = { hour: [], day: [] },
   nameOf = (path: string): string => path,
-): Concern[] {
+): ActiveAlert[] {
   return Object.entries(RULES).flatMap(([alert, rule]) => {
     const found = rule({ now, past, nameOf });
     if (found === false) return [];
@@ -180,14 +185,14 @@ function evaluateCounters(subject: Subject): ReturnType<Rule> {
   return `${subject.nameOf(busy.path)} has used ${used}`;
 }
 
-function evaluateEnd(
+function evaluateExpiry(
   { credentials = [] }: Vitals,
-  figure: "chainLeftSeconds" | "listsLeftSeconds",
+  metric: "chainLeftSeconds" | "listsLeftSeconds",
   what: string,
   noticeMs: number,
 ): ReturnType<Rule> {
   const [first] = credentials
-    .map((one) => ({ use: one.use, leftMs: one[figure] * 1000 }))
+    .map((one) => ({ use: one.use, leftMs: one[metric] * 1000 }))
     .filter(({ leftMs }) => leftMs < noticeMs)
     .sort((left, right) => left.leftMs - right.leftMs);
   if (first === undefined) return false;
@@ -227,7 +232,7 @@ function predict(
   return meanY + slope * (days * DAY_MS - meanX);
 }
 
-function lately(what: string, minutes: number): string {
+function inLastMinutes(what: string, minutes: number): string {
   return `${what} in the last ${minutes} minutes`;
 }
 

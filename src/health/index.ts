@@ -1,5 +1,5 @@
 /** Public API of `health/`: the one evaluation that alerts, commands and conditions share. */
-export { evaluateHealth, type Concern, type Past } from "./evaluate-health.ts";
+export { evaluateHealth, type ActiveAlert, type VitalsHistory } from "./evaluate-health.ts";
 export { ALERT_CATALOG, describeFix, findAlertEntry, type AlertName } from "./alert-catalog.ts";
 export { findIdle, planShedding, totalClients } from "./balance.ts";
 export { LIMITS } from "./limits.ts";

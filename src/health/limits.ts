@@ -9,14 +9,20 @@ export const LIMITS = {
   diskStallMinutes: 5,
   /** The 99th percentiles of the last `latencyMinutes`. */
   syncMs: 100,
-  sync: { earlyMs: 20, graveMs: 500, stallMs: 1000 },
+  sync: { earlyMs: 20, criticalMs: 500, stallMs: 1000 },
   writeMs: 500,
   latencyMinutes: 5,
   snapshotFailureHours: 1,
   deletedFileHours: 1,
   mismatchHours: 1,
   quotaShare: 0.9,
-  childCounter: { earlyShare: 0.5, share: 0.8, graveShare: 0.95, trendShare: 0.25, trendDays: 14 },
+  childCounter: {
+    earlyShare: 0.5,
+    share: 0.8,
+    criticalShare: 0.95,
+    trendShare: 0.25,
+    trendDays: 14,
+  },
   /** The window over which trends are computed. */
   trendHours: 6,
   outstanding: 100,

@@ -6,7 +6,7 @@ export interface Vitals {
   /** Counts since the start of the server. */
   readonly counts?: Counts;
   /** Whether its tree differs now from the leader's, or from a quorum's. */
-  readonly hasOtherData?: boolean;
+  readonly hasDiverged?: boolean;
   readonly disks?: readonly Disk[];
   /** About the size of the next snapshot. */
   readonly snapshotBytes?: number;

@@ -31,7 +31,7 @@ const BURST_MAX = 25;
 const REFILL_MS = 5 * 60_000;
 
 /** How many series, and how many budgets, are remembered. */
-const MEMORY_MAX = 2048;
+const CACHE_ENTRIES_MAX = 2048;
 
 /** How many Events may wait to be sent, so that an API server that accepts none costs no memory. */
 const PENDING_MAX = 128;
@@ -81,7 +81,7 @@ interface Series {
   writtenMs: number;
 }
 
-interface Budget {
+interface TokenBucket {
   left: number;
   refilledMs: number;
 }
@@ -91,7 +91,7 @@ export class EventRecorder {
   readonly #options: EventRecorderOptions;
   /** The series by content, the least recently recorded first. */
   readonly #series = new Map<string, Series>();
-  readonly #budgets = new Map<string, Budget>();
+  readonly #budgets = new Map<string, TokenBucket>();
   readonly #pending = new Set<Series>();
   #sending: Promise<void> | undefined;
   #made = 0;
@@ -112,7 +112,7 @@ export class EventRecorder {
     const key = [subject.uid, note.type, note.reason, note.action, note.note].join("\n");
     const before = this.#series.get(key);
     const isNew = before === undefined || nowMs - before.lastMs >= SERIES_MS;
-    if (isNew && !this.#spend(`${subject.uid} ${note.reason}`, nowMs)) {
+    if (isNew && !this.#takeToken(`${subject.uid} ${note.reason}`, nowMs)) {
       this.#dropped += 1;
       return;
     }
@@ -122,7 +122,7 @@ export class EventRecorder {
       series.lastMs = nowMs;
       series.lastTime = this.#time();
     }
-    remember(this.#series, key, series);
+    touchLru(this.#series, key, series);
     // Write the second occurrence at once: it is news that the event repeats.
     if (series.count <= 2 || nowMs - series.writtenMs >= REWRITE_MS) this.#send(series, nowMs);
   }
@@ -149,12 +149,12 @@ export class EventRecorder {
   }
 
   /** Takes one Event from a budget. Returns false if the budget is used up. */
-  #spend(key: string, nowMs: number): boolean {
+  #takeToken(key: string, nowMs: number): boolean {
     const budget = this.#budgets.get(key) ?? { left: BURST_MAX, refilledMs: nowMs };
     const refills = Math.floor((nowMs - budget.refilledMs) / REFILL_MS);
     budget.left = Math.min(BURST_MAX, budget.left + refills);
     budget.refilledMs += refills * REFILL_MS;
-    remember(this.#budgets, key, budget);
+    touchLru(this.#budgets, key, budget);
     if (budget.left === 0) return false;
     budget.left -= 1;
     return true;
@@ -191,7 +191,7 @@ export class EventRecorder {
       reportingInstance: instance,
       action: note.action,
       reason: note.reason,
-      note: cutNote(note.note),
+      note: truncateNote(note.note),
       type: note.type,
       regarding: subject,
       ...(count === 1 ? {} : { series: { count, lastObservedTime: series.lastTime } }),
@@ -210,16 +210,16 @@ export class EventRecorder {
 }
 
 /** Cuts a text to the length that a note may have, in whole characters. */
-function cutNote(text: string): string {
+function truncateNote(text: string): string {
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(NOTE_BYTES_MAX));
   return text.slice(0, read);
 }
 
 /** Marks an entry as most recently used, and evicts the oldest if there are too many. */
-function remember<T>(entries: Map<string, T>, key: string, value: T): void {
+function touchLru<T>(entries: Map<string, T>, key: string, value: T): void {
   entries.delete(key);
   entries.set(key, value);
-  if (entries.size <= MEMORY_MAX) return;
+  if (entries.size <= CACHE_ENTRIES_MAX) return;
   const [oldest] = entries.keys();
   if (oldest !== undefined) entries.delete(oldest);
 }

@@ -14,9 +14,9 @@ import { KubeError, errorOfResponse } from "./kube-error.ts";
 import { collectionPath, objectPath, parseObject } from "./kube-object.ts";
 import type { KubeObject, Manifest, ObjectName, ResourceType } from "./kube-object.ts";
 import {
-  joinFields,
+  mergeFields,
   parsePage,
-  ownersOfFields,
+  managedFieldsOf,
   parseEvent,
   readText,
   parseResponse,
@@ -81,7 +81,7 @@ export interface WatchOptions {
   readonly firstByteMs?: number;
   readonly signal: AbortSignal;
   /** Called whenever the server has sent something. */
-  readonly onHeard: () => void;
+  readonly onActivity: () => void;
 }
 
 /** A client of one API server. All methods throw `KubeError`. */
@@ -168,7 +168,7 @@ export class KubeClient {
     // A patch that changes nothing returns the field owners, even where reading is not allowed.
     const value = [{ op: "test", path: "/metadata/uid", value: name.uid }];
     const body = { contentType: "application/json-patch+json", value };
-    const owners = ownersOfFields(await this.#call("PATCH", objectPath(type, name), body));
+    const owners = managedFieldsOf(await this.#call("PATCH", objectPath(type, name), body));
     const [created, applied] = ["Update", "Apply"].map((wanted) =>
       owners.find(
         ({ manager, operation, subresource = "" }) =>
@@ -176,7 +176,7 @@ export class KubeClient {
       ),
     );
     if (created === undefined) return;
-    const joined = { ...(joinFields(created, applied) as object), operation: "Apply" };
+    const joined = { ...(mergeFields(created, applied) as object), operation: "Apply" };
     const others = owners.filter((owner) => owner !== created && owner !== applied);
     await this.patch(type, name, [
       { op: "test", path: "/metadata/managedFields", value: owners },
@@ -244,13 +244,13 @@ export class KubeClient {
     deadline.set(this.#requestTimeoutMs);
     try {
       const response = await this.#open({ method: "GET", path, signal });
-      const heard = (): void => {
+      const onChunk = (): void => {
         deadline.set(options.inactivityMs);
-        options.onHeard();
+        options.onActivity();
       };
       deadline.set(options.firstByteMs ?? options.inactivityMs);
-      options.onHeard();
-      for await (const line of jsonLines(response, heard)) yield parseEvent(line);
+      options.onActivity();
+      for await (const line of jsonLines(response, onChunk)) yield parseEvent(line);
     } catch (error) {
       throw KubeError.from(signal.aborted ? signal.reason : error, `GET ${path}`);
     } finally {

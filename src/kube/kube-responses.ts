@@ -32,16 +32,16 @@ interface FieldOwner {
   readonly subresource?: string;
 }
 
-export function ownersOfFields(object: unknown): readonly FieldOwner[] {
+export function managedFieldsOf(object: unknown): readonly FieldOwner[] {
   const { metadata } = object as { metadata?: { managedFields?: readonly FieldOwner[] } };
   return metadata?.managedFields ?? [];
 }
 
 /** Returns the union of two trees of owned fields. */
-export function joinFields(left: unknown, right: unknown): unknown {
+export function mergeFields(left: unknown, right: unknown): unknown {
   if (!isRecord(left) || !isRecord(right)) return left ?? right;
   const keys = Object.keys({ ...left, ...right });
-  return Object.fromEntries(keys.map((key) => [key, joinFields(left[key], right[key])]));
+  return Object.fromEntries(keys.map((key) => [key, mergeFields(left[key], right[key])]));
 }
 
 export function parseEvent(line: unknown): WatchEvent {

@@ -15,7 +15,7 @@ import type { KubeClient } from "./kube-client.ts";
 import { KubeError } from "./kube-error.ts";
 import type { KubeObject, ObjectName } from "./kube-object.ts";
 import { LEASE, formatLeaseSpec, formatMicroTime, type LeaseRecord } from "./lease-record.ts";
-import { LEASE_MS, ObservedLease, type LeaseSeen } from "./observed-lease.ts";
+import { LEASE_MS, ObservedLease, type LeaseObservation } from "./observed-lease.ts";
 
 /** How long a leader leads without a renewal. The rest of `LEASE_MS` is for its work to end. */
 const RENEW_DEADLINE_MS = 10_000;
@@ -128,7 +128,7 @@ export class LeaderElection {
       // Observe both leases from the start, so that nobody waits for one after the other.
       const predecessor = await this.#findPredecessor();
       const holder = holderOf(this.#lease, seen) || predecessor;
-      this.#tellWhoLeads(holder);
+      this.#logLeader(holder);
       if (holder !== "") return false;
     }
     if (this.#abort.signal.aborted) return false;
@@ -144,7 +144,7 @@ export class LeaderElection {
     return predecessor.isHeldBy(holder) ? holder : "";
   }
 
-  #tellWhoLeads(holder: string): void {
+  #logLeader(holder: string): void {
     if (holder !== "" && holder !== this.#awaited) {
       this.#dependencies.logger.info("Another operator is the leader; waiting", { holder });
     }
@@ -152,7 +152,7 @@ export class LeaderElection {
   }
 
   /** Returns false when the lease has changed since this process last wrote it. */
-  async #renew(known: LeaseSeen): Promise<boolean> {
+  async #renew(known: LeaseObservation): Promise<boolean> {
     try {
       await this.#write(known);
       return true;
@@ -164,7 +164,7 @@ export class LeaderElection {
   }
 
   /** Takes or renews the lease, if it is still as observed. */
-  async #write(observed: LeaseSeen | undefined): Promise<void> {
+  async #write(observed: LeaseObservation | undefined): Promise<void> {
     const { client, timers } = this.#dependencies;
     const { lease: name, identity } = this.#options;
     const annotations = this.#options.annotations?.() ?? {};
@@ -188,7 +188,7 @@ export class LeaderElection {
     }
   }
 
-  #isOurs({ record }: LeaseSeen): boolean {
+  #isOurs({ record }: LeaseObservation): boolean {
     return record.holder === this.#options.identity;
   }
 
@@ -235,8 +235,8 @@ export class LeaderElection {
 }
 
 /** Returns the lease's holder; empty if it is missing, released or expired. */
-function holderOf(lease: ObservedLease, seen: LeaseSeen | undefined): string {
-  return seen === undefined || lease.hasEnded(seen) ? "" : seen.record.holder;
+function holderOf(lease: ObservedLease, seen: LeaseObservation | undefined): string {
+  return seen === undefined || lease.hasExpired(seen) ? "" : seen.record.holder;
 }
 
 function withAnnotations(

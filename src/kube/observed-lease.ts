@@ -13,7 +13,7 @@ import { LEASE, parseLease, type LeaseRecord } from "./lease-record.ts";
 export const LEASE_MS = 15_000;
 
 /** The lease as it was read, and since when it has been unchanged. */
-export interface LeaseSeen {
+export interface LeaseObservation {
   readonly lease: KubeObject;
   readonly record: LeaseRecord;
   readonly sinceMs: number;
@@ -24,7 +24,7 @@ export class ObservedLease {
   readonly #client: KubeClient;
   readonly #timers: Timers;
   readonly #name: Required<ObjectName>;
-  #last: LeaseSeen | undefined;
+  #last: LeaseObservation | undefined;
 
   constructor(client: KubeClient, timers: Timers, name: Required<ObjectName>) {
     this.#client = client;
@@ -33,12 +33,12 @@ export class ObservedLease {
   }
 
   /** The lease as it was last seen; undefined if there was none. */
-  get last(): LeaseSeen | undefined {
+  get last(): LeaseObservation | undefined {
     return this.#last;
   }
 
   /** Reads the lease. Returns undefined if there is none. */
-  async read(): Promise<LeaseSeen | undefined> {
+  async read(): Promise<LeaseObservation | undefined> {
     try {
       return this.note(await this.#client.get(LEASE, this.#name));
     } catch (error) {
@@ -49,7 +49,7 @@ export class ObservedLease {
   }
 
   /** Records the current state of the lease. An unchanged lease keeps its `sinceMs`. */
-  note(lease: KubeObject): LeaseSeen {
+  note(lease: KubeObject): LeaseObservation {
     const { uid, resourceVersion } = lease.metadata;
     const before = this.#last;
     const { metadata } = before?.lease ?? {};
@@ -61,7 +61,7 @@ export class ObservedLease {
   }
 
   /** Whether the lease has been released or has expired. */
-  hasEnded({ record, sinceMs }: LeaseSeen): boolean {
+  hasExpired({ record, sinceMs }: LeaseObservation): boolean {
     if (record.holder === "") return true;
     const heldMs = Math.max(record.durationMs, LEASE_MS);
     return this.#timers.monotonicMs() - sinceMs >= heldMs;

@@ -26,21 +26,21 @@ export interface PodSpec {
   readonly topologySpreadConstraints?: readonly object[];
 }
 
-export interface Explained {
+export interface StatusReason {
   readonly reason?: string;
   readonly message?: string;
 }
 
 interface ContainerState {
   readonly running?: object;
-  readonly waiting?: Explained;
-  readonly terminated?: Explained & { readonly exitCode: number; readonly finishedAt?: string };
+  readonly waiting?: StatusReason;
+  readonly terminated?: StatusReason & { readonly exitCode: number; readonly finishedAt?: string };
 }
 
-export interface PodStatus extends Explained {
+export interface PodStatus extends StatusReason {
   readonly phase?: string;
   readonly podIP?: string;
-  readonly conditions?: readonly (Explained & {
+  readonly conditions?: readonly (StatusReason & {
     readonly type: string;
     readonly status: string;
     readonly lastTransitionTime?: string;
@@ -88,7 +88,7 @@ export function isPodReady(pod: KubeObject | undefined): boolean {
 }
 
 /** Returns the scheduler's answer if it has found no node for a pod. */
-export function unscheduledOf(pod: KubeObject | undefined): Explained | undefined {
+export function unscheduledOf(pod: KubeObject | undefined): StatusReason | undefined {
   const scheduled = conditionOf(statusOf(pod), "PodScheduled");
   return scheduled?.status === "False" ? scheduled : undefined;
 }

@@ -69,7 +69,7 @@ export class Reflector {
   readonly #abort = new AbortController();
   #loop: Promise<void> | undefined;
   #isSynced = false;
-  #lastHeardMs = -Infinity;
+  #lastActivityMs = -Infinity;
 
   /** The version from which the next watch continues; undefined if a list must come first. */
   #resourceVersion: string | undefined;
@@ -96,7 +96,7 @@ export class Reflector {
 
   /** Milliseconds since the last list, event or bookmark. */
   get silentForMs(): number {
-    return this.#dependencies.timers.monotonicMs() - this.#lastHeardMs;
+    return this.#dependencies.timers.monotonicMs() - this.#lastActivityMs;
   }
 
   /** Starts the loop; only once per reflector. */
@@ -157,7 +157,7 @@ export class Reflector {
     const list = await client.list(this.#options.type, this.#options.selection, signal);
     const changed = this.#store.replace(list.objects);
     this.#isSynced = true;
-    this.#heard();
+    this.#recordActivity();
     for (const key of changed) this.#notify(key);
     return list.resourceVersion;
   }
@@ -171,18 +171,18 @@ export class Reflector {
       inactivityMs: INACTIVITY_MS,
       firstByteMs: Math.min(INACTIVITY_MS, RELIST_MS - this.silentForMs),
       signal,
-      onHeard: () => {
+      onActivity: () => {
         this.#openedMs ??= timers.monotonicMs();
       },
     });
     for await (const event of events) {
       if (signal.aborted) return;
-      this.#take(event);
+      this.#applyEvent(event);
     }
   }
 
   /** Applies one event to the store. */
-  #take(event: WatchEvent): void {
+  #applyEvent(event: WatchEvent): void {
     const { type } = this.#options;
     if (event.type === "ERROR") {
       this.#resourceVersion = undefined;
@@ -213,11 +213,11 @@ export class Reflector {
   #progress(resourceVersion: string): void {
     this.#resourceVersion = resourceVersion;
     this.#failures = 0;
-    this.#heard();
+    this.#recordActivity();
   }
 
-  #heard(): void {
-    this.#lastHeardMs = this.#dependencies.timers.monotonicMs();
+  #recordActivity(): void {
+    this.#lastActivityMs = this.#dependencies.timers.monotonicMs();
   }
 
   #notify(key: string): void {

@@ -19,6 +19,6 @@ function report(message: Report): void {
 }
 
 const watchdog = new Watchdog(report);
-process.on("message", (order: Order) => watchdog.obey(order));
+process.on("message", (order: Order) => watchdog.handle(order));
 process.on("disconnect", () => watchdog.holderIsGone());
 report({ type: "ready" });

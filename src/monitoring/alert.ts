@@ -19,7 +19,7 @@ export interface Step {
 }
 
 /** The place where an ensemble runs. */
-export type Place = "machine" | "kubernetes";
+export type Platform = "machine" | "kubernetes";
 
 export interface Alert {
   /** People route alerts by this name, so it never changes. */

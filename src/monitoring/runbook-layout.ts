@@ -2,7 +2,7 @@
  * The order and the wording of a runbook's parts. Pages and the terminal show the same, each in its
  * own style.
  */
-import type { Place, Step } from "./alert.ts";
+import type { Platform, Step } from "./alert.ts";
 import type { Runbook } from "./runbook.ts";
 
 /** Turns each kind of part into lines. */
@@ -16,7 +16,7 @@ export interface RunbookStyle {
   page(name: string): string;
 }
 
-const placeNames: readonly (readonly [Place, string])[] = [
+const placeNames: readonly (readonly [Platform, string])[] = [
   ["machine", "On a machine"],
   ["kubernetes", "On Kubernetes"],
 ];
@@ -25,7 +25,7 @@ const placeNames: readonly (readonly [Place, string])[] = [
 export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
   const { severity, diagnosis, mitigation, variables } = runbook;
   // An interactive zsh runs a comment as a command. The semicolon lets it set the variable anyway.
-  const settings = (place: Place): string[] =>
+  const settings = (place: Platform): string[] =>
     variables
       .filter((variable) => variable.place === place)
       .map(({ name, example, meaning }) => `${name}=${example};  # ${meaning}`);

@@ -1,5 +1,5 @@
 /** The runbook of an alert, with the steps and commands for the place where the ensemble runs. */
-import type { Alert, Place, Step } from "./alert.ts";
+import type { Alert, Platform, Step } from "./alert.ts";
 import { fillVariables, findVariables, type Variable } from "./variables.ts";
 
 export interface Runbook extends Pick<
@@ -15,7 +15,7 @@ export interface Runbook extends Pick<
 /** The known facts about the reader's ensemble. */
 export interface RunbookContext {
   /** Unless set, the runbook has the commands for both places. */
-  readonly place?: Place;
+  readonly place?: Platform;
   /** Values of variables, by name. */
   readonly values?: Readonly<Record<string, string | undefined>>;
 }
@@ -37,7 +37,7 @@ export function buildRunbook(alert: Alert, { place, values = {} }: RunbookContex
 }
 
 /** Returns the steps that apply at a place, with only the commands for it. */
-export function stepsAt(steps: readonly Step[], place: Place | undefined): readonly Step[] {
+export function stepsAt(steps: readonly Step[], place: Platform | undefined): readonly Step[] {
   if (place === undefined) return steps;
   return steps
     .filter((step) => step[place] !== undefined || commandsOf(step).length === 0)

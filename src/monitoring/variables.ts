@@ -1,15 +1,15 @@
 /** The shell variables that commands of runbooks use. A reader sets them once, then pastes. */
-import type { Place } from "./alert.ts";
+import type { Platform } from "./alert.ts";
 
 export interface Variable {
   readonly name: string;
-  readonly place: Place;
+  readonly place: Platform;
   readonly example: string;
   readonly meaning: string;
 }
 
 /** The examples fit `npm start` and `manifests/examples/three.yaml`. */
-const rows: readonly (readonly [Place, name: string, example: string, meaning: string])[] = [
+const rows: readonly (readonly [Platform, name: string, example: string, meaning: string])[] = [
   ["machine", "SERVERS", "127.0.0.1:2181", "client addresses, separated by commas"],
   ["machine", "ADMIN", "127.0.0.1:8080", "the admin address of the member"],
   ["machine", "DATA", "data/default/quickstart/member-1/data", "the dataDir of the member"],

@@ -1,5 +1,5 @@
 /** Public API of `operator/`: ensembles as users describe them, and the operators that run them. */
-export { MOMENT_FIELDS, type StoreSpec } from "./api/backup-schemas.ts";
+export { RECOVERY_TARGET_FIELDS, type StoreSpec } from "./api/backup-schemas.ts";
 export type { ScheduleStatus } from "./api/backup-status.ts";
 export { CONDITIONS, buildCondition, mergeConditions, type Condition } from "./api/conditions.ts";
 export type { Ensemble } from "./api/ensemble.ts";
@@ -22,7 +22,7 @@ export { buildServices } from "./desired/services.ts";
 export { buildStatefulSet } from "./desired/stateful-set.ts";
 export { dialsTls, memberTlsName } from "./desired/tls.ts";
 export { watchText } from "./local/file-watch.ts";
-export { LocalConsole, type ConsoleEvent, type ConsoleOrders } from "./local/local-console.ts";
+export { LocalConsole, type ConsoleEvent, type ConsoleConfig } from "./local/local-console.ts";
 export { LocalEnsemble, type LocalEvent } from "./local/local-ensemble.ts";
 export { findUnusableFiles } from "./local/local-files.ts";
 export type { MemberReport } from "./local/local-member.ts";

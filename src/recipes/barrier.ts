@@ -3,8 +3,8 @@
  * `DistributedBarrier` and kazoo's `Barrier`.
  */
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
-import { checkPlace, signalOf } from "./checks.ts";
-import { keepLooking } from "./keep-looking.ts";
+import { checkClientAndPath, signalOf } from "./checks.ts";
+import { watchLoop } from "./watch-loop.ts";
 import { catchUp, ensureNode } from "./nodes.ts";
 import { inAnySession, requestOptions, orNull } from "./retry.ts";
 
@@ -14,7 +14,7 @@ export class Barrier {
   readonly #client: EnsembleClient;
 
   constructor(client: EnsembleClient, path: string) {
-    checkPlace("make a Barrier", client, path);
+    checkClientAndPath("make a Barrier", client, path);
     this.#client = client;
     this.path = path;
   }
@@ -38,7 +38,7 @@ export class Barrier {
     const signal = signalOf("wait at the barrier", options);
     await catchUp(this.#client, signal);
     let awaited: bigint | undefined;
-    await keepLooking(this.#client, this.path, signal, async (watch) => {
+    await watchLoop(this.#client, this.path, signal, async (watch) => {
       const found = await orNull(this.#client.getData(this.path, { watch }), "noNode");
       awaited ??= found?.stat.czxid;
       return found !== null && found.stat.czxid === awaited;

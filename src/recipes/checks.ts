@@ -18,7 +18,7 @@ export function checkClient(action: string, client: EnsembleClient): void {
 }
 
 /** Checks the first two arguments of a recipe. @throws ZkError `badArguments` */
-export function checkPlace(action: string, client: EnsembleClient, path: string): void {
+export function checkClientAndPath(action: string, client: EnsembleClient, path: string): void {
   checkClient(action, client);
   checkArgument(action, "path", path, is.path);
 }

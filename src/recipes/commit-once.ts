@@ -21,24 +21,24 @@ export async function commitOnce(
 ): Promise<void> {
   const path = ops[1]?.path;
   /** The session in which a reply was lost. */
-  let doubted: bigint | null = null;
+  let inDoubtSession: bigint | null = null;
   const isKnown = await inAnySession(client, signal, async () => {
     // Without a session, the one that sends the transaction would be unknown.
     if (client.sessionId === 0n) await client.sync("/", requestOptions(signal));
     const { sessionId } = client;
-    if (doubted !== null && doubted !== sessionId) return false;
+    if (inDoubtSession !== null && inDoubtSession !== sessionId) return false;
     try {
       await client.multi(ops, requestOptions(signal));
     } catch (error) {
-      if (error instanceof ZkError && error.outcomeUnknown) doubted = sessionId;
-      if (doubted !== null && hasCode(error, "sessionExpired")) return false;
+      if (error instanceof ZkError && error.outcomeUnknown) inDoubtSession = sessionId;
+      if (inDoubtSession !== null && hasCode(error, "sessionExpired")) return false;
       const isFirst = error instanceof MultiError && error.failedIndex === 0;
       if (!isFirst || !hasCode(error, "nodeExists", "badVersion")) throw error;
     }
     return true;
   }).catch((cause: unknown) => {
     const isFinal = cause instanceof MultiError || cause === signal?.reason;
-    if (doubted === null || isFinal || !(cause instanceof ZkError)) throw cause;
+    if (inDoubtSession === null || isFinal || !(cause instanceof ZkError)) throw cause;
     throw ZkError.withCode(cause.code, "change", { path, cause, outcomeUnknown: true });
   });
   if (isKnown) return;

@@ -1,9 +1,9 @@
 /** A distributed counter. Each update applies exactly once, even if its reply is lost. */
 import { ZkError, checkArgument, checkOptions, hasCode, is } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
-import { checkPlace, signalOf } from "./checks.ts";
+import { checkClientAndPath, signalOf } from "./checks.ts";
 import { commitWithReceipt } from "./commit-once.ts";
-import { inCall } from "./in-call.ts";
+import { withErrorContext } from "./error-context.ts";
 import { catchUp, ensureNode } from "./nodes.ts";
 import { inAnySession, requestOptions, orNull, pauseBeforeRetry } from "./retry.ts";
 
@@ -32,7 +32,7 @@ export class Counter {
   readonly #format: CounterFormat;
 
   constructor(client: EnsembleClient, path: string, options: CounterOptions = {}) {
-    checkPlace("make a Counter", client, path);
+    checkClientAndPath("make a Counter", client, path);
     checkOptions("make a Counter", options, { format: is.oneOf(["int64", "int32", "text"]) });
     this.#client = client;
     this.path = path;
@@ -46,7 +46,7 @@ export class Counter {
    */
   async get(options: RequestOptions = {}): Promise<bigint> {
     const signal = signalOf(READ, options);
-    await inCall(READ, this.path, signal, () => catchUp(this.#client, signal));
+    await withErrorContext(READ, this.path, signal, () => catchUp(this.#client, signal));
     return (await this.#read(signal))?.value ?? 0n;
   }
 
@@ -71,7 +71,9 @@ export class Counter {
       const found = await this.#read(signal);
       if (found === null) {
         const zero = this.#encode(0n);
-        await inCall(CHANGE, path, signal, () => ensureNode(this.#client, path, signal, zero));
+        await withErrorContext(CHANGE, path, signal, () =>
+          ensureNode(this.#client, path, signal, zero),
+        );
         continue;
       }
       const value = change(found.value);
@@ -83,7 +85,9 @@ export class Counter {
         version: found.version,
       } as const;
       try {
-        await inCall(CHANGE, path, signal, () => commitWithReceipt(this.#client, path, op, signal));
+        await withErrorContext(CHANGE, path, signal, () =>
+          commitWithReceipt(this.#client, path, op, signal),
+        );
         return value;
       } catch (error) {
         if (!hasCode(error, "badVersion", "noNode")) throw error;
@@ -95,7 +99,9 @@ export class Counter {
   async #read(signal: AbortSignal | undefined): Promise<{ value: bigint; version: number } | null> {
     const [client, path] = [this.#client, this.path];
     const read = () => orNull(client.getData(path, requestOptions(signal)), "noNode");
-    const found = await inCall(READ, path, signal, () => inAnySession(client, signal, read));
+    const found = await withErrorContext(READ, path, signal, () =>
+      inAnySession(client, signal, read),
+    );
     return found && { value: this.#decode(found.data), version: found.stat.version };
   }
 

@@ -6,10 +6,10 @@
 import { ZkError, checkArgument, is } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions, Watcher } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
-import { checkPlace, signalOf } from "./checks.ts";
+import { checkClientAndPath, signalOf } from "./checks.ts";
 import { KeptNode } from "./kept-node.ts";
 import { Lifetime } from "./lifetime.ts";
-import { childrenOf, ensureNode, isThere } from "./nodes.ts";
+import { childrenOf, ensureNode, watchIfExists } from "./nodes.ts";
 import { inAnySession, requestOptions, orNull, unlessAborted } from "./retry.ts";
 import { endWatches, untilWoken } from "./wake-up.ts";
 
@@ -32,7 +32,7 @@ export class DoubleBarrier implements AsyncDisposable {
 
   /** @throws ZkError `badArguments` when `size` is not a whole number above 0. */
   constructor(client: EnsembleClient, path: string, size: number) {
-    checkPlace("make a DoubleBarrier", client, path);
+    checkClientAndPath("make a DoubleBarrier", client, path);
     checkArgument("make a DoubleBarrier", "size", size, is.integer(1));
     this.#client = client;
     this.path = path;
@@ -48,12 +48,12 @@ export class DoubleBarrier implements AsyncDisposable {
    *     the path has a child that is not a member.
    */
   enter(options: RequestOptions = {}): Promise<void> {
-    return this.#alone("enter the barrier", options, (signal) => this.#enter(signal));
+    return this.#exclusive("enter the barrier", options, (signal) => this.#enter(signal));
   }
 
   /** Resolves when all members have left, or have lost their sessions. Throws as `enter` does. */
   leave(options: RequestOptions = {}): Promise<void> {
-    return this.#alone("leave the barrier", options, (signal) => this.#leave(signal));
+    return this.#exclusive("leave the barrier", options, (signal) => this.#leave(signal));
   }
 
   /** Ends the membership without waiting for the others. A call that waits fails. */
@@ -62,7 +62,7 @@ export class DoubleBarrier implements AsyncDisposable {
     return this.#withdraw();
   }
 
-  async #alone(
+  async #exclusive(
     action: string,
     options: RequestOptions,
     step: (signal: AbortSignal) => Promise<void>,
@@ -128,7 +128,7 @@ export class DoubleBarrier implements AsyncDisposable {
         if (awaited === undefined) return;
         if (!isFirst) void this.#withdraw();
         const path = joinPath(this.path, awaited);
-        await untilWoken(client, [path], signal, (watch) => isThere(client, path, watch));
+        await untilWoken(client, [path], signal, (watch) => watchIfExists(client, path, watch));
       }
     } finally {
       await this.#withdraw();

@@ -10,7 +10,7 @@ import type {
   Transaction,
   TransactionResult,
 } from "../client/index.ts";
-import { keepLooking } from "./keep-looking.ts";
+import { watchLoop } from "./watch-loop.ts";
 import { onAbort } from "./lifetime.ts";
 import { whileConnected } from "./retry.ts";
 
@@ -144,7 +144,7 @@ export class Hold implements AsyncDisposable {
   async #watchNode(): Promise<void> {
     const [client, path] = [this.#client, this.path];
     try {
-      await keepLooking(client, path, this.#watching.signal, async (watch) => {
+      await watchLoop(client, path, this.#watching.signal, async (watch) => {
         if (!this.#isReleased) await client.getData(path, { watch });
         return !this.#isReleased;
       });

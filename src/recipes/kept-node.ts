@@ -6,10 +6,10 @@
 import { ZkError, checkArgument, copyData, hasCode, is } from "../client/index.ts";
 import type { EnsembleClient, NodeData, RequestOptions } from "../client/index.ts";
 import type { Stat } from "../wire/index.ts";
-import { checkPlace, signalOf } from "./checks.ts";
-import { keepLooking } from "./keep-looking.ts";
+import { checkClientAndPath, signalOf } from "./checks.ts";
+import { watchLoop } from "./watch-loop.ts";
 import { Lifetime } from "./lifetime.ts";
-import { Namesakes, type Keeper } from "./namesakes.ts";
+import { SharedNode, type Keeper } from "./shared-node.ts";
 import { isRefusal, orNull, unlessAborted, whileConnected } from "./retry.ts";
 
 /** Data that the node should have, with the caller that waits for it. */
@@ -21,7 +21,7 @@ interface Update {
 
 const KEEP = "keep the node";
 /** A node that outlasts so many session timeouts does not belong to a process that has crashed. */
-const RIVAL_TIMEOUTS = 2;
+const CONFLICT_TIMEOUTS = 2;
 
 /** An ephemeral node that is recreated after session loss, like Curator's `PersistentNode`. */
 export class KeptNode implements AsyncDisposable {
@@ -29,21 +29,21 @@ export class KeptNode implements AsyncDisposable {
   readonly #client: EnsembleClient;
   readonly #life: Lifetime;
   readonly #keeper: Keeper = { isRemoved: () => this.#isRemoved, wake: () => this.#wake() };
-  readonly #shared: Namesakes;
+  readonly #shared: SharedNode;
   /** What is not written yet, oldest first. */
   readonly #updates: Update[] = [];
   #written: Update | undefined;
-  #keeping = Promise.resolve();
+  #running = Promise.resolve();
   #isRemoved = false;
   #problem: unknown = null;
-  #rivalTimer: NodeJS.Timeout | undefined;
+  #conflictTimer: NodeJS.Timeout | undefined;
   #wake: () => void = () => undefined;
 
   private constructor(client: EnsembleClient, path: string) {
     this.#client = client;
     this.path = path;
     this.#life = new Lifetime(client, { action: KEEP, path });
-    this.#shared = Namesakes.join(client, path, this.#keeper);
+    this.#shared = SharedNode.join(client, path, this.#keeper);
   }
 
   /**
@@ -60,12 +60,12 @@ export class KeptNode implements AsyncDisposable {
     data: NodeData = "",
     options: RequestOptions = {},
   ): Promise<KeptNode> {
-    checkPlace(KEEP, client, path);
+    checkClientAndPath(KEEP, client, path);
     checkArgument(KEEP, "data", data, is.data);
     signalOf(KEEP, options)?.throwIfAborted();
     const node = new KeptNode(client, path);
     const written = node.update(data, options);
-    node.#keeping = node.#keep();
+    node.#running = node.#run();
     try {
       await written;
       return node;
@@ -111,23 +111,23 @@ export class KeptNode implements AsyncDisposable {
     // An update without a reply may have been carried out.
     if (this.#updates.length > 0) this.#shared.written = undefined;
     this.#rejectUpdates(wasRemoved(this.path));
-    this.#waitForRival(false);
+    this.#trackConflict(false);
     this.#wake();
-    await whileConnected(this.#client, this.#keeping);
+    await whileConnected(this.#client, this.#running);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.remove();
   }
 
-  async #keep(): Promise<void> {
+  async #run(): Promise<void> {
     const forget = this.#client.onState(() => {
       if (this.#problem !== null) this.#wake();
     });
     try {
-      await keepLooking(this.#client, this.path, this.#life.signal, (wake) => {
+      await watchLoop(this.#client, this.path, this.#life.signal, (wake) => {
         this.#wake = wake;
-        return this.#look();
+        return this.#reconcile();
       });
     } catch (error) {
       this.#life.fail(error);
@@ -137,13 +137,13 @@ export class KeptNode implements AsyncDisposable {
     } finally {
       forget();
       this.#shared.leave(this.#keeper);
-      this.#waitForRival(false);
+      this.#trackConflict(false);
       this.#life.close();
     }
   }
 
   /** Reconciles the node with the desired state. Returns false after `remove`. */
-  async #look(): Promise<boolean> {
+  async #reconcile(): Promise<boolean> {
     for (;;) {
       const wanted = this.#isRemoved ? undefined : (this.#updates.at(-1) ?? this.#written);
       try {
@@ -171,8 +171,8 @@ export class KeptNode implements AsyncDisposable {
     const [client, path] = [this.#client, this.path];
     const stat = await client.exists(path, { watch: this.#wake });
     const { sessionId } = client;
-    if (wanted === this.#written && this.#shared.inCharge !== this.#keeper) {
-      this.#waitForRival(false);
+    if (wanted === this.#written && this.#shared.activeKeeper !== this.#keeper) {
+      this.#trackConflict(false);
       this.#problem = null;
       return true;
     }
@@ -182,7 +182,7 @@ export class KeptNode implements AsyncDisposable {
       throw ZkError.because("nodeExists", "create", { path, reason });
     }
     if (this.#isRemoved || (isOthers && (await this.#deleteIfOwn(stat)))) return false;
-    this.#waitForRival(isOthers);
+    this.#trackConflict(isOthers);
     if (isOthers) return true;
     if (sessionId !== 0n) this.#shared.sessions.add(sessionId);
     if (stat === null) {
@@ -206,7 +206,9 @@ export class KeptNode implements AsyncDisposable {
     // The create of a lost connection may not have arrived yet at this server.
     await this.#client.sync(this.path);
     const stat = await this.#client.exists(this.path);
-    return stat === null || this.#shared.inCharge !== undefined || !(await this.#deleteIfOwn(stat));
+    return (
+      stat === null || this.#shared.activeKeeper !== undefined || !(await this.#deleteIfOwn(stat))
+    );
   }
 
   /** Deletes the node if a session of this client has made it; resolves with whether one has. */
@@ -217,16 +219,16 @@ export class KeptNode implements AsyncDisposable {
   }
 
   /** The wait for another session's node has no timeout, so a long wait is reported. */
-  #waitForRival(isWaiting: boolean): void {
+  #trackConflict(isWaiting: boolean): void {
     if (!isWaiting || this.#isRemoved) {
-      clearTimeout(this.#rivalTimer);
-      this.#rivalTimer = undefined;
+      clearTimeout(this.#conflictTimer);
+      this.#conflictTimer = undefined;
       return;
     }
-    this.#rivalTimer ??= setTimeout(() => {
+    this.#conflictTimer ??= setTimeout(() => {
       const reason = "another session owns this node; waiting for it to be deleted";
       this.#report(ZkError.because("nodeExists", "create", { path: this.path, reason }));
-    }, RIVAL_TIMEOUTS * this.#client.sessionTimeoutMs);
+    }, CONFLICT_TIMEOUTS * this.#client.sessionTimeoutMs);
   }
 
   #report(problem: unknown): void {

@@ -13,7 +13,7 @@ export async function childrenOf(
 }
 
 /** Sets a watch unless the node is gone. `exists` would leave a watch on a node that is gone. */
-export async function isThere(
+export async function watchIfExists(
   client: EnsembleClient,
   path: string,
   watch: Watcher,

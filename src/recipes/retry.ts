@@ -6,8 +6,8 @@ import { pause, systemTimers } from "../system/index.ts";
 export { unlessAborted } from "../system/index.ts";
 
 /** Milliseconds between attempts that fail at once. */
-const PAUSE_MS = 100;
-const LIVING = { hasEnded: false };
+const RETRY_DELAY_MS = 100;
+const OPEN_CLIENT = { hasEnded: false };
 
 /**
  * Retries `attempt`, which must be idempotent, on transient errors until `signal` aborts.
@@ -24,14 +24,14 @@ export async function withRetry<T>(
       return await attempt();
     } catch (error) {
       // The next attempt of a client that has ended fails at once, with the cause of its end.
-      if (failureKind(LIVING, error) !== "passing") throw error;
+      if (failureKind(OPEN_CLIENT, error) !== "passing") throw error;
     }
     await pauseBeforeRetry(signal);
   }
 }
 
 /** Resolves after `ms`, or when `signal` aborts. */
-export async function pauseBeforeRetry(signal?: AbortSignal, ms = PAUSE_MS): Promise<void> {
+export async function pauseBeforeRetry(signal?: AbortSignal, ms = RETRY_DELAY_MS): Promise<void> {
   await pause(systemTimers, ms, signal);
 }
 

@@ -3,7 +3,7 @@ import { tellOfRemoval, type EnsembleClient, type Watcher } from "../client/inde
 import { inAnySession, unlessAborted } from "./retry.ts";
 
 /** The fallback polling interval, in milliseconds. */
-export const LOOK_AGAIN_MS = 30_000;
+export const POLL_INTERVAL_MS = 30_000;
 
 /**
  * Also calls `wake` when its watch may have been lost silently: when the application removes it,
@@ -12,7 +12,7 @@ export const LOOK_AGAIN_MS = 30_000;
  */
 export function guardWatcher(wake: () => void): () => void {
   tellOfRemoval(wake);
-  const timer = setInterval(wake, LOOK_AGAIN_MS).unref();
+  const timer = setInterval(wake, POLL_INTERVAL_MS).unref();
   return () => clearInterval(timer);
 }
 

@@ -12,7 +12,7 @@ import { createNodeLimits } from "./limits/index.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { MemoryBudget, MemoryGuard } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
-import type { PeerOddities } from "./peers/peer-oddities.ts";
+import type { PeerAnomalies } from "./peers/peer-anomalies.ts";
 import type { PeerTransport } from "./peers/peer-transport.ts";
 import { bindEndpoint, createReconfigGate, findLastSeen } from "./reconfig/index.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
@@ -35,7 +35,7 @@ export interface CreateReplicaOptions {
   /** The disk's record: which ensemble it belongs to, and whether its data is complete. */
   readonly volume: VolumeRecord;
   readonly gate: PeerTransport;
-  readonly oddities: PeerOddities;
+  readonly anomalies: PeerAnomalies;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
   readonly clock: Clock;
@@ -53,7 +53,7 @@ export function createReplica(
   listener: ReplicaListener,
 ): Replica {
   const { config, sid, view, storage, load, clock, logger, metrics } = options;
-  const { oddities, lookup, volume, budget } = options;
+  const { anomalies, lookup, volume, budget } = options;
   const { recovered, configText } = loaded;
   loaded.tree.setListener(listener.treeListener);
   const { active } = view;
@@ -87,7 +87,7 @@ export function createReplica(
         return own === undefined ? undefined : bindEndpoint(own, config);
       },
       observerMasterPort: config.observerMasterPort,
-      oddities,
+      anomalies,
       lookup,
       transport: options.gate,
       peerEndpoints: view.quorumEndpoints,
@@ -105,7 +105,7 @@ export function createReplica(
       snapshotEvery: (nodeCount) => snapshotInterval(config, random, nodeCount),
       snapshotSizeFactor: config.snapshotSizeFactor,
       diskStallLimitMs: config.diskStallLimitMs,
-      lacksRoom: () => [config.dataDir, config.dataLogDir].some(isDiskFull),
+      lacksSpace: () => [config.dataDir, config.dataLogDir].some(isDiskFull),
       resyncs: config.resyncOnMismatch,
       purges: config.autopurgeEnabled,
       treeListener: listener.treeListener,

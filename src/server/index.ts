@@ -1,5 +1,5 @@
 /** Public API of `server/`: one server process. */
-export { checkRestart, checkSurroundings } from "./check-surroundings.ts";
+export { checkRestart, checkEnvironment } from "./check-environment.ts";
 export { readHost } from "./host/read-host.ts";
 export { probePort, resolveHost } from "./host/read-network.ts";
 export { describeMetrics } from "./metrics/describe-metrics.ts";

@@ -45,8 +45,8 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   const mayBeginEmpty = load.mayBeginEmpty && !storage.isQuarantined;
   const found = { loaded, mayBeginEmpty, isInitial };
-  const { volume, isCut } = await settleVolume(storage, config, found, logger);
-  if (isCut) {
+  const { volume, isTruncated } = await settleVolume(storage, config, found, logger);
+  if (isTruncated) {
     const shownEpoch = loaded.recovered.acceptedEpoch;
     loaded = { ...(await loadState(storage, load)), shownEpoch };
   }

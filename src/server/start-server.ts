@@ -35,16 +35,16 @@ import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
 import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
-import { PeerOddities } from "./peers/peer-oddities.ts";
-import { PeerReach } from "./peers/peer-reach.ts";
+import { PeerAnomalies } from "./peers/peer-anomalies.ts";
+import { PeerReachability } from "./peers/peer-reachability.ts";
 import { SaslTransport } from "./peers/sasl-transport.ts";
 import { findMembers, type Members } from "./reconfig/find-members.ts";
 import { bindEndpoint, listenHost } from "./reconfig/index.ts";
-import { recordPast } from "./record-past.ts";
+import { recordHistory } from "./record-history.ts";
 import type { Replica } from "./replica/replica.ts";
 import { NodeReaper } from "./requests/node-reaper.ts";
 import { RequestProcessor, type RequestProcessorOptions } from "./requests/request-processor.ts";
-import { SettingsInForce, type Reloaded } from "./settings-in-force.ts";
+import { ActiveSettings, type Reloaded } from "./active-settings.ts";
 import { ServerTls } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
 
@@ -105,7 +105,7 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   checkWorkers(config);
   const tls = new ServerTls(config, clock, logger);
   const gate = new PeerGate(tls);
-  const settings = new SettingsInForce(config, readConfig, logger, tls);
+  const settings = new ActiveSettings(config, readConfig, logger, tls);
   const facts = new ServerFacts({ config, settings, sid, clock, tls, gate });
   const traceMask = new TraceMask();
   const readiness = new Readiness();
@@ -200,18 +200,18 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const { fileWatch } = facts;
   await fileWatch.search();
   const { promise: done, resolve, reject } = Promise.withResolvers<undefined>();
-  const complaints = new RateLimitedLog(logger, clock);
-  const oddities = new PeerOddities(complaints, metrics, audit?.access);
-  const options = await processorOptions(context, { complaints, metrics, failed: reject });
-  const quotaReport = new QuotaReport(complaints);
-  const memory = createMemoryGuard(context, complaints, () => processor);
-  const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, oddities, memory };
-  const reach = new PeerReach(context.sasl ?? context.gate, context);
+  const limitedLog = new RateLimitedLog(logger, clock);
+  const anomalies = new PeerAnomalies(limitedLog, metrics, audit?.access);
+  const options = await processorOptions(context, { limitedLog, metrics, failed: reject });
+  const quotaReport = new QuotaReport(limitedLog);
+  const memory = createMemoryGuard(context, limitedLog, () => processor);
+  const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, anomalies, memory };
+  const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
   const newReplica = createReplica.bind(null, loaded, { ...parts, gate: reach.transport });
   const processor: RequestProcessor = new RequestProcessor(options, newReplica);
   const { replica } = processor;
-  processor.leadership.findUnreachable = () => reach.closedVoters;
+  processor.leadership.findUnreachable = () => reach.unreachableVoters;
   const metricsService = createMetricsService({ ...parts, processor, replica, fileWatch });
   facts.attach({
     replica,
@@ -223,7 +223,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     metrics: metricsService,
   });
   const election = createElectionNetwork({ ...parts, failed: reject }, replica, reach);
-  const clients = createClientPorts(context, complaints, processor);
+  const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(replica, config, clock);
   followEnsemble(context, election, clients);
@@ -256,7 +256,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   if (context.triesPeers !== false) reach.start();
   reaper.start();
   memory.start();
-  const recorder = recordPast(facts, context.readiness, storage.stats.syncMs);
+  const recorder = recordHistory(facts, context.readiness, storage.stats.syncMs);
   processor.authenticator.tokens?.keys.start();
   audit?.serverStarted();
   const { plainPort: clientPort, securePort: secureClientPort } = clients;
@@ -281,7 +281,7 @@ function controlsOf(
 
 async function processorOptions(
   { config, logger, clock, sid, facts, words, audit, budget }: MemberContext,
-  parts: Pick<RequestProcessorOptions, "complaints" | "metrics" | "failed">,
+  parts: Pick<RequestProcessorOptions, "limitedLog" | "metrics" | "failed">,
 ): Promise<RequestProcessorOptions> {
   return {
     ...parts,
@@ -292,7 +292,7 @@ async function processorOptions(
     events: facts.events,
     requestBytesMax: budget.requestBytes,
     audit,
-    kerberos: await openKerberos(config.auth, clock, parts.complaints),
+    kerberos: await openKerberos(config.auth, clock, parts.limitedLog),
     tokens: await openTokens(config.auth, clock, logger),
     fourLetterWord: (connection, word, rest) => words.answer(connection, word, rest),
   };
@@ -355,11 +355,11 @@ function createReaper(replica: Replica, config: ServerConfig, clock: Clock): Nod
 }
 
 function createElectionNetwork(
-  context: MemberContext & Pick<ElectionNetworkOptions, "oddities" | "failed">,
+  context: MemberContext & Pick<ElectionNetworkOptions, "anomalies" | "failed">,
   replica: Replica,
-  reach: PeerReach,
+  reach: PeerReachability,
 ): ElectionNetwork | undefined {
-  const { config, sid, view, lookup, logger, oddities, failed } = context;
+  const { config, sid, view, lookup, logger, anomalies, failed } = context;
   const own = view.electionEndpoints.get(sid);
   if (!config.replicated || own === undefined) return undefined;
   return new ElectionNetwork({
@@ -372,7 +372,7 @@ function createElectionNetwork(
     tcpKeepAlive: config.tcpKeepAlive,
     lookup,
     logger,
-    oddities,
+    anomalies,
     transport: reach.transport,
     listenTriesMax: config.electionListenTriesMax,
     failed,
@@ -385,12 +385,12 @@ function createElectionNetwork(
 
 function createClientPorts(
   { config, tls }: MemberContext,
-  complaints: RateLimitedLog,
+  limitedLog: RateLimitedLog,
   processor: RequestProcessor,
 ): ClientPorts {
   return new ClientPorts({
     config,
-    complaints,
+    limitedLog,
     gate: processor,
     added: (connection) => {
       processor.add(connection);
@@ -401,7 +401,7 @@ function createClientPorts(
 
 function createMemoryGuard(
   { config, clock, logger }: MemberContext,
-  complaints: RateLimitedLog,
+  limitedLog: RateLimitedLog,
   processor: () => RequestProcessor,
 ): MemoryGuard {
   const limit = () => {
@@ -410,7 +410,7 @@ function createMemoryGuard(
   };
   const clientBytes = () => processor().clientMemory.mostAmong(processor().replica.peer.learners());
   const tree = () => processor().replica.tree;
-  return new MemoryGuard({ limit, clientBytes, tree, clock, logger, complaints });
+  return new MemoryGuard({ limit, clientBytes, tree, clock, logger, limitedLog });
 }
 
 /**
@@ -461,7 +461,7 @@ function createStop(
   let closing: Promise<void> | undefined;
   return async ({ handsOver = true } = {}) => {
     if (handsOver) await processor.leadership.resign();
-    if (handsOver) await processor.departure.stop();
+    if (handsOver) await processor.drain.stop();
     await (closing ??= close());
   };
 }

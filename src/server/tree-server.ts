@@ -48,7 +48,7 @@ export class TreeServer implements ClientGate {
   readonly authenticator: ClientAuthenticator;
   readonly #clock: Clock;
   readonly #config: ServerConfig;
-  readonly #complaints: RateLimitedLog;
+  readonly #limitedLog: RateLimitedLog;
   readonly #watches = new WatchTable();
   readonly #ports: ClientPorts;
   readonly #connections = new Set<ClientConnection>();
@@ -64,10 +64,10 @@ export class TreeServer implements ClientGate {
     this.#config = config;
     const { requestLimits, live, auth, skipAcl, tls } = config;
     this.#clock = clock;
-    this.#complaints = new RateLimitedLog(logger, clock);
+    this.#limitedLog = new RateLimitedLog(logger, clock);
     this.reads = new ReadService(tree, this.#watches, { skipAcl });
     this.lastZxid = tree.lastProcessedZxid;
-    this.accounts = new Accounts(live, clock, this.#complaints);
+    this.accounts = new Accounts(live, clock, this.#limitedLog);
     this.traffic = new Traffic(clock);
     this.limits = new RequestLimits(requestLimits, live);
     this.metrics = new ServerMetrics(clock.monotonicMs());
@@ -75,7 +75,7 @@ export class TreeServer implements ClientGate {
     this.#sessionIds = new SessionIds(0n, clock.wallMs(), (id) => this.#sessions.has(id));
     this.#ports = new ClientPorts({
       config: this.#config,
-      complaints: this.#complaints,
+      limitedLog: this.#limitedLog,
       gate: this,
       added: (connection) => {
         this.#connections.add(connection);
@@ -133,7 +133,7 @@ export class TreeServer implements ClientGate {
       const isKnown = this.#sessions.has(sessionId);
       // The client of another server learns that its session is gone, and opens a new one.
       if (!isKnown || password?.equals(sessionPassword(sessionId)) !== true) {
-        connection.welcome(0n, 0);
+        connection.sendConnectResponse(0n, 0);
         return;
       }
     }
@@ -145,7 +145,7 @@ export class TreeServer implements ClientGate {
     connection.isLocal = true;
     // Clients that did not ask for read-only mode may give up when they are told of it.
     connection.isReadOnly = request.readOnly === true;
-    connection.welcome(id, timeoutMs);
+    connection.sendConnectResponse(id, timeoutMs);
     connection.isReadOnly = true;
     connection.socket.setTimeout(timeoutMs, () => {
       connection.destroy();
@@ -178,7 +178,7 @@ export class TreeServer implements ClientGate {
   }
 
   refused(connection: ClientConnection, error: WireError): void {
-    this.#complaints.warn("Closing client connection: invalid request", {
+    this.#limitedLog.warn("Closing client connection: invalid request", {
       remote: connection.remoteAddress,
       session: formatHex(connection.sessionId),
       reason: error.message,
@@ -189,13 +189,13 @@ export class TreeServer implements ClientGate {
     this.#connections.delete(connection);
     this.#watches.removeWatcher(connection);
     while (this.#watches.sweep());
-    this.accounts.keep();
+    this.accounts.tick();
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {
     // The client reports a long reply that it got, and nothing here can change it.
     if (typeof output !== "string") return;
-    warnOfLongOutput(this.#complaints, connection, output, this.#config.juteMaxBufferBytes);
+    warnOfLongOutput(this.#limitedLog, connection, output, this.#config.juteMaxBufferBytes);
   }
 
   touch(): void {

@@ -20,7 +20,7 @@ export { hasLostLog } from "./folders/lost-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
 export { peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
-export { SWITCH_GUARD_NAME, refuseHalfSwitched } from "./folders/switch-guard.ts";
+export { SWITCH_GUARD_NAME, rejectInterruptedRestore } from "./folders/switch-guard.ts";
 export { scanLogFile } from "./log/log-file-reader.ts";
 export { isNextZxid } from "./log/log-folder.ts";
 export {
@@ -32,12 +32,12 @@ export {
 export { LogHistory } from "./log/log-history.ts";
 export { inspectLogFile, repairLogFile } from "./log/log-inspection.ts";
 export type { InspectedRecord, LogInspection } from "./log/log-inspection.ts";
-export { isDamage } from "./recovery/quarantine.ts";
-export type { RecoveryTarget } from "./recovery/recovery.ts";
+export { isCorruption } from "./recovery/quarantine.ts";
+export type { RecoverySink } from "./recovery/recovery.ts";
 export {
   ASIDE_DRAFT_NAME,
   ASIDE_NOTE_NAME,
-  homeOf,
+  versionDirOf,
   moveAside,
   moveFiles,
   setFoldersAside,

@@ -21,13 +21,13 @@ import type { DiskKeys } from "./encryption/disk-keys.ts";
 import { recoverEpochs, saveAcceptedEpoch, saveCurrentEpoch } from "./epoch-files.ts";
 import { openDataFolders, type DataFolders } from "./folders/data-folders.ts";
 import { logFileName } from "./folders/file-names.ts";
-import { FileKeeper, type FileCheck } from "./keeping/file-keeper.ts";
+import { FileProtector, type FileCheck } from "./protection/file-protector.ts";
 import { listLogs, truncateLogs } from "./log/log-folder.ts";
 import { LogHistory } from "./log/log-history.ts";
 import { LogRetention } from "./log/log-retention.ts";
 import { TxnLog } from "./log/txn-log.ts";
-import { MARK_NAME, Quarantine, type Damage } from "./recovery/quarantine.ts";
-import { recoverHistory, type RecoveryTarget } from "./recovery/recovery.ts";
+import { MARK_NAME, Quarantine, type QuarantineReason } from "./recovery/quarantine.ts";
+import { recoverHistory, type RecoverySink } from "./recovery/recovery.ts";
 import { NEWEST_LOG_NAME } from "./folders/lost-log.ts";
 import { SnapshotStore, type SnapshotInfo } from "./snapshots/snapshot-store.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
@@ -44,7 +44,7 @@ export class Storage {
   readonly #log: TxnLog;
   readonly #retention: LogRetention;
   readonly #quarantine: Quarantine;
-  readonly #keeper: FileKeeper;
+  readonly #protector: FileProtector;
   /** Zxid of the last appended or recovered transaction; null until `recover`. */
   #lastZxid: bigint | null = null;
   #hasSnapshot = false;
@@ -73,7 +73,7 @@ export class Storage {
       syncWarningMs: options.fsyncWarningThresholdMs ?? FSYNC_WARNING_THRESHOLD_MS,
       created: (zxid, writer) => {
         this.#retention.files.push({ name: logFileName(zxid), zxid });
-        this.#keeper.logCreated(zxid, writer);
+        this.#protector.logCreated(zxid, writer);
         void folders.keyRing?.recount();
       },
       reclaim: () => folders.reclaim(),
@@ -85,7 +85,7 @@ export class Storage {
         if (upTo > this.#retention.floor) this.#retention.floor = upTo;
       },
     };
-    this.#keeper = new FileKeeper(folders, log, options);
+    this.#protector = new FileProtector(folders, log, options);
   }
 
   /**
@@ -143,13 +143,13 @@ export class Storage {
   }
 
   /** What `checkFiles` has found. */
-  get kept(): Readonly<Pick<FileKeeper, "deletedCount" | "missingCount" | "lostUpTo">> {
-    return this.#keeper;
+  get kept(): Readonly<Pick<FileProtector, "deletedCount" | "missingCount" | "lostUpTo">> {
+    return this.#protector;
   }
 
   /** Recreates deleted files that are needed for restart. @throws StorageError */
   checkFiles(how: FileCheck): Promise<void> {
-    return this.#isClosed ? Promise.reject(closed()) : this.#keeper.check(how);
+    return this.#isClosed ? Promise.reject(closed()) : this.#protector.check(how);
   }
 
   /** The number of logs and snapshots by the id of their key; empty without a key file. */
@@ -180,14 +180,14 @@ export class Storage {
    * epoch is saved. With `isGivenUp` the directory is `given-up-<n>`, and nothing counts as
    * corrupt.
    */
-  quarantine(damage: Damage): Promise<void> {
+  quarantine(damage: QuarantineReason): Promise<void> {
     this.#generation += 1;
     return this.#exclusive(async () => {
       await this.#log.finishFile();
-      await this.#keeper.prepare();
-      await this.#keeper.letGo();
+      await this.#protector.prepare();
+      await this.#protector.untrack();
       this.#lastZxid = null;
-      await this.#keeper.changeTexts(() => this.#quarantine.begin(damage));
+      await this.#protector.changeMetadata(() => this.#quarantine.begin(damage));
     });
   }
 
@@ -201,7 +201,7 @@ export class Storage {
    * `missing-key`, `unknown-format`, `unknown-txn` or `corrupt-epoch`: the server must not start.
    */
   recover(
-    target: RecoveryTarget,
+    target: RecoverySink,
     recentCount: number,
     recentBytes = Infinity,
   ): Promise<RecoveredState> {
@@ -222,10 +222,10 @@ export class Storage {
         bytes: recentBytes,
       });
       const lastEpoch = zxidEpoch(history.lastZxid);
-      const epochs = await this.#keeper.changeTexts(() =>
+      const epochs = await this.#protector.changeMetadata(() =>
         recoverEpochs(this.#folders.snapshots, lastEpoch, this.#options.logger),
       );
-      await this.#keeper.takeStock(history.snapshotZxid, history.lastZxid);
+      await this.#protector.track(history.snapshotZxid, history.lastZxid);
       this.#retention.files = await listLogs(this.#folders.logs);
       this.#lastZxid = history.lastZxid;
       this.#hasSnapshot = history.snapshotZxid >= 0n;
@@ -241,8 +241,8 @@ export class Storage {
 
   /** @throws StorageError with `code` if the files would show less than this server has. */
   async #prepareToRead(code: "corrupt-log" | "missing-snapshot"): Promise<void> {
-    await this.#keeper.prepare();
-    if (this.#keeper.lostUpTo === null) return;
+    await this.#protector.prepare();
+    if (this.#protector.lostUpTo === null) return;
     const file = this.#folders.logs.path;
     throw new StorageError(code, `Cannot read the history in '${file}': files are lost`, { file });
   }
@@ -298,7 +298,7 @@ export class Storage {
         const message = `Cannot truncate to ${formatHex(zxid)}: no older snapshot in '${file}'`;
         throw new StorageError("missing-snapshot", message, { file });
       }
-      await this.#keeper.letGo();
+      await this.#protector.untrack();
       await this.#snapshots.removeAbove(zxid);
       await truncateLogs(this.#folders.logs, zxid, this.#options.logger);
       if (this.#lastZxid !== null && this.#lastZxid > zxid) this.#lastZxid = zxid;
@@ -307,14 +307,14 @@ export class Storage {
 
   /** Durably sets `acceptedEpoch`. */
   saveAcceptedEpoch(epoch: number): Promise<void> {
-    return this.#saveEpoch(() => saveAcceptedEpoch(this.#keeper.texts, epoch));
+    return this.#saveEpoch(() => saveAcceptedEpoch(this.#protector.texts, epoch));
   }
 
   /** Durably sets `currentEpoch`. The initial history of that epoch must be on the disk. */
   saveCurrentEpoch(epoch: number): Promise<void> {
     return this.#saveEpoch(async () => {
-      await saveCurrentEpoch(this.#keeper.texts, epoch);
-      this.#keeper.texts.forget(MARK_NAME);
+      await saveCurrentEpoch(this.#protector.texts, epoch);
+      this.#protector.texts.forget(MARK_NAME);
       await this.#quarantine.end();
     });
   }
@@ -335,13 +335,13 @@ export class Storage {
 
   /** Durably replaces the disk's volume record. */
   saveVolume(record: VolumeRecord): Promise<void> {
-    return this.#saveEpoch(() => saveVolumeRecord(this.#keeper.texts, record));
+    return this.#saveEpoch(() => saveVolumeRecord(this.#protector.texts, record));
   }
 
   /** Durably changes some fields of the volume record, as the earlier calls have left it. */
   amendVolume(changes: Partial<VolumeRecord>): Promise<void> {
     return this.#saveEpoch(async () => {
-      const { texts } = this.#keeper;
+      const { texts } = this.#protector;
       const record = (await readVolumeRecord(texts)) ?? plainVolume;
       await saveVolumeRecord(texts, { ...record, ...changes });
     });
@@ -354,7 +354,7 @@ export class Storage {
 
   /** Durably saves the configuration that is in force. */
   saveActiveConfig(text: string): Promise<void> {
-    return this.#saveEpoch(() => saveActiveConfig(this.#keeper.texts, text));
+    return this.#saveEpoch(() => saveActiveConfig(this.#protector.texts, text));
   }
 
   /**
@@ -368,8 +368,8 @@ export class Storage {
     const isCancelled = (): boolean => this.#generation !== generation || this.#isClosed;
     const zxid = info.lastProcessedZxid;
     return this.#withUnfinishedSnapshot(async () => {
-      await this.#snapshots.writeAside(chunks, info, isCancelled);
-      await this.#keeper.addSnapshot(zxid, () => this.#snapshots.publish(zxid));
+      await this.#snapshots.writeTemporary(chunks, info, isCancelled);
+      await this.#protector.addSnapshot(zxid, () => this.#snapshots.publish(zxid));
       this.#hasSnapshot = true;
     });
   }
@@ -387,13 +387,13 @@ export class Storage {
     this.#generation += 1;
     const zxid = info.lastProcessedZxid;
     return this.#withUnfinishedSnapshot(async () => {
-      await this.#keeper.prepare(true);
-      await this.#snapshots.writeAside(chunks, info, () => this.#isClosed);
+      await this.#protector.prepare(true);
+      await this.#snapshots.writeTemporary(chunks, info, () => this.#isClosed);
       await this.#log.finishFile();
-      await this.#keeper.letGo();
+      await this.#protector.untrack();
       await this.#snapshots.decideInstall(zxid);
       await this.#finishInstall();
-      await this.#keeper.takeStock(zxid, zxid);
+      await this.#protector.track(zxid, zxid);
       this.#hasSnapshot = true;
       this.#lastZxid = zxid;
       // The rest of the log may be the end of the history that was replaced.
@@ -439,7 +439,7 @@ export class Storage {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await Promise.all([this.#queue, this.#keeper.texts.inTurn(() => Promise.resolve())]);
+    await Promise.all([this.#queue, this.#protector.texts.serialize(() => Promise.resolve())]);
     try {
       if (this.#log.failure === null) await this.#log.finishFile();
     } catch (error) {
@@ -448,7 +448,7 @@ export class Storage {
       const bytes = this.#log.pendingBytes;
       this.#options.logger.warn("Disk full at shutdown: dropping unacknowledged writes", { bytes });
     } finally {
-      await this.#keeper.close();
+      await this.#protector.close();
       await this.#log.abandon().finally(() => this.#folders.unlock());
     }
   }
@@ -468,7 +468,7 @@ export class Storage {
 
   /** Epochs and other small files must not wait for a snapshot. */
   #saveEpoch(save: () => Promise<void>): Promise<void> {
-    return this.#isClosed ? Promise.reject(closed()) : this.#keeper.texts.inTurn(save);
+    return this.#isClosed ? Promise.reject(closed()) : this.#protector.texts.serialize(save);
   }
 
   /** Completes the replacement of the history by a snapshot, if one was decided. */

@@ -5,7 +5,7 @@
  */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
 import { parentPath, isZooKeeperPath } from "../wire/index.ts";
-import { changedMeanwhile, explainRefusal, explainSize } from "./explain-refusal.ts";
+import { conflictError, explainRejection, explainSize } from "./explain-rejection.ts";
 import { batchSteps, countChanges, type Batch } from "./plan-batches.ts";
 import { planImport, type ImportOptions, type ImportPlan, type ImportStep } from "./plan-import.ts";
 import { protectAcls } from "./protection.ts";
@@ -14,7 +14,7 @@ import { SubtreeError } from "./subtree-error.ts";
 import { pathAt, type Subtree } from "./subtree-format.ts";
 
 /** Maximum transactions in flight. */
-const BATCHES_AT_ONCE = 16;
+const BATCHES_IN_FLIGHT = 16;
 /** How often an import continues after a lost connection. */
 const TRIES_MAX = 10;
 
@@ -43,7 +43,7 @@ export async function compareSubtree({
 }: SubtreeImport): Promise<ComparedPlan> {
   const { root } = options;
   const serverRoot = root === "/" ? client.chroot || "/" : client.chroot + root;
-  if (nodes.some(({ place }) => isZooKeeperPath(pathAt(serverRoot, place)))) {
+  if (nodes.some(({ subpath }) => isZooKeeperPath(pathAt(serverRoot, subpath)))) {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
   const { nodes: present } = await readSubtree(client, root, { passes: 1, onProgress });
@@ -52,11 +52,11 @@ export async function compareSubtree({
     const problem = `'${parentPath(root)}' does not exist: create it first`;
     throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
-  const acls = new Map(present.map(({ place, acl }) => [place, acl]));
-  const changes = (options.allowsOpen === true ? [] : nodes).map(({ place, acl }) => {
-    const old = acls.get(place);
+  const acls = new Map(present.map(({ subpath, acl }) => [subpath, acl]));
+  const changes = (options.allowsOpen === true ? [] : nodes).map(({ subpath, acl }) => {
+    const old = acls.get(subpath);
     return {
-      path: pathAt(root, place),
+      path: pathAt(root, subpath),
       old,
       acl: options.keepsPresent === true ? (old ?? acl) : acl,
     };
@@ -64,7 +64,7 @@ export async function compareSubtree({
   const { kept, exposed } = await protectAcls(client, root, changes);
   const wanted = nodes.map((node) => ({
     ...node,
-    acl: kept.get(pathAt(root, node.place)) ?? node.acl,
+    acl: kept.get(pathAt(root, node.subpath)) ?? node.acl,
   }));
   const tops = [...exposed].filter((path) => !exposed.has(parentPath(path)));
   return { ...planImport(wanted, present, options), present, keptAcls: kept.size, exposed: tops };
@@ -90,23 +90,23 @@ export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Prom
   let { steps } = plan;
   for (let tries = 1; ; tries++) {
     try {
-      await carryOut(client, steps, onProgress);
+      await execute(client, steps, onProgress);
       if (options.allowsOpen !== true) return;
-      await carryOut(client, (await compare()).filter(opensNew), onProgress);
+      await execute(client, (await compare()).filter(opensNew), onProgress);
       return;
     } catch (error) {
       const isLost = error instanceof ZkError && error.code === "connectionLoss";
-      if (!isLost || tries === TRIES_MAX) throw explainRefusal(error, subtree, options.root);
+      if (!isLost || tries === TRIES_MAX) throw explainRejection(error, subtree, options.root);
     }
     steps = await compare();
     const unplanned = steps.filter((step) => !planned.has(keyOf(step)));
     const foreign = unplanned.find((step) => options.allowsOpen !== true || !opensNew(step));
-    if (foreign !== undefined) throw changedMeanwhile(foreign.path);
+    if (foreign !== undefined) throw conflictError(foreign.path);
   }
 }
 
 /** Sends all steps. After a failure it stops sending, and awaits the outstanding replies. */
-async function carryOut(
+async function execute(
   client: EnsembleClient,
   steps: readonly ImportStep[],
   onProgress: OnProgress,
@@ -125,7 +125,7 @@ async function carryOut(
     );
     const settled = work.then(() => void pending.delete(settled));
     pending.add(settled);
-    if (pending.size === BATCHES_AT_ONCE) await Promise.race(pending);
+    if (pending.size === BATCHES_IN_FLIGHT) await Promise.race(pending);
     if (failures.length > 0) break;
   }
   await Promise.all(pending);

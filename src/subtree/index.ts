@@ -10,10 +10,10 @@ export { isHidden, readSubtree, type LiveNode, type LiveSubtree } from "./read-s
 export { SubtreeError } from "./subtree-error.ts";
 export {
   SubtreeParser,
-  byPlace,
+  bySubpath,
   formatEntry,
   formatSubtree,
   pathAt,
-  placeIn,
+  subpathIn,
 } from "./subtree-format.ts";
 export type { Subtree, SubtreeNode } from "./subtree-format.ts";

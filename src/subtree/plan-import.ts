@@ -7,7 +7,7 @@ import { CHILD_COUNTER_MAX } from "../tree/index.ts";
 import { isSameAcl, type Acl } from "../wire/index.ts";
 import type { LiveNode } from "./read-subtree.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { pathAt, parentPlace, type SubtreeNode } from "./subtree-format.ts";
+import { pathAt, parentSubpath, type SubtreeNode } from "./subtree-format.ts";
 
 /** To skip more numbers would take days. */
 const RAISE_FEASIBLE_MAX = 999_999_999;
@@ -65,7 +65,7 @@ export function planImport(
   options: ImportOptions,
 ): ImportPlan {
   const usedUp: string[] = [];
-  const live = new Map(present.map((node) => [node.place, node]));
+  const live = new Map(present.map((node) => [node.subpath, node]));
   const wanted = completeAcls(given, live, options);
   const children = groupByParent(wanted);
   const creates: ImportStep[] = [];
@@ -73,14 +73,15 @@ export function planImport(
   const acls: ImportStep[] = [];
   const changed = new Set<string>();
   const create = (node: SubtreeNode): void => {
-    creates.push({ type: "create", path: pathAt(options.root, node.place), node });
+    creates.push({ type: "create", path: pathAt(options.root, node.subpath), node });
   };
   for (const node of wanted) {
-    const path = pathAt(options.root, node.place);
-    const old = live.get(node.place);
+    const path = pathAt(options.root, node.subpath);
+    const old = live.get(node.subpath);
     const isCompared = old !== undefined && options.keepsPresent !== true;
-    if (old?.isEphemeral === true && (isCompared || children.has(node.place))) throw occupied(path);
-    if (old === undefined && node.place === "") create(node);
+    if (old?.isEphemeral === true && (isCompared || children.has(node.subpath)))
+      throw occupied(path);
+    if (old === undefined && node.subpath === "") create(node);
     if (isCompared && !isSameData(old.data, node.data)) {
       changes.push({ type: "setData", path, node, version: old.version });
       changed.add(path);
@@ -89,7 +90,7 @@ export function planImport(
       acls.push({ type: "setAcl", path, node, aversion: old.aversion });
       changed.add(path);
     }
-    const missing = (children.get(node.place) ?? []).filter(({ place }) => !live.has(place));
+    const missing = (children.get(node.subpath) ?? []).filter(({ subpath }) => !live.has(subpath));
     const count = node.counter - (old?.counter ?? 0) - missing.length;
     const [first, ...others] = missing;
     // The first child comes before the raise, because a container that has lost its last child is
@@ -98,14 +99,14 @@ export function planImport(
     // With an exhausted counter, the parent could not create any sequential child.
     if (count > 0 && node.counter === CHILD_COUNTER_MAX) usedUp.push(path);
     else if (count > 0) {
-      if (count > options.raiseMax) throw tooFar(path, count, options.raiseMax);
+      if (count > options.raiseMax) throw raiseLimitError(path, count, options.raiseMax);
       creates.push({ type: "raise", path, count });
       if (old !== undefined) changed.add(path);
     }
     for (const other of others) create(other);
   }
-  const known = new Set(wanted.map(({ place }) => place));
-  const extra = present.filter(({ place }) => !known.has(place));
+  const known = new Set(wanted.map(({ subpath }) => subpath));
+  const extra = present.filter(({ subpath }) => !known.has(subpath));
   const deletes = options.deletesExtra ? planDeletes(extra, options.root) : [];
   return {
     steps: [...creates, ...changes, ...deletes, ...acls],
@@ -130,13 +131,13 @@ function completeAcls(
   if (nodes.every(({ acl }) => acl.length > 0)) return nodes;
   const after = new Map<string, readonly Acl[]>();
   return nodes.map((node) => {
-    const old = live.get(node.place)?.acl;
-    const acl = node.acl.length > 0 ? node.acl : (old ?? after.get(parentPlace(node.place)));
+    const old = live.get(node.subpath)?.acl;
+    const acl = node.acl.length > 0 ? node.acl : (old ?? after.get(parentSubpath(node.subpath)));
     if (acl === undefined) {
       const expected = "expected 'acl' in its line, because it is new and is the subtree root";
-      throw new SubtreeError("file", `Cannot import '${pathAt(root, node.place)}': ${expected}`);
+      throw new SubtreeError("file", `Cannot import '${pathAt(root, node.subpath)}': ${expected}`);
     }
-    after.set(node.place, keepsPresent ? (old ?? acl) : acl);
+    after.set(node.subpath, keepsPresent ? (old ?? acl) : acl);
     return { ...node, acl };
   });
 }
@@ -145,8 +146,8 @@ function completeAcls(
 function groupByParent(nodes: readonly SubtreeNode[]): Map<string, SubtreeNode[]> {
   const children = new Map<string, SubtreeNode[]>();
   for (const node of nodes) {
-    if (node.place === "") continue;
-    const parent = parentPlace(node.place);
+    if (node.subpath === "") continue;
+    const parent = parentSubpath(node.subpath);
     const siblings = children.get(parent);
     if (siblings === undefined) children.set(parent, [node]);
     else siblings.push(node);
@@ -157,14 +158,14 @@ function groupByParent(nodes: readonly SubtreeNode[]): Map<string, SubtreeNode[]
 /** Deletes children before their parents. Keeps ephemeral nodes, and the nodes above them. */
 function planDeletes(extra: readonly LiveNode[], root: string): ImportStep[] {
   const kept = new Set<string>();
-  for (const { place, isEphemeral } of extra) {
+  for (const { subpath, isEphemeral } of extra) {
     if (!isEphemeral) continue;
-    for (let at = place; at !== "" && !kept.has(at); at = parentPlace(at)) kept.add(at);
+    for (let at = subpath; at !== "" && !kept.has(at); at = parentSubpath(at)) kept.add(at);
   }
   return extra
-    .filter(({ place }) => !kept.has(place))
-    .map(({ place, version }): ImportStep => {
-      return { type: "delete", path: pathAt(root, place), version };
+    .filter(({ subpath }) => !kept.has(subpath))
+    .map(({ subpath, version }): ImportStep => {
+      return { type: "delete", path: pathAt(root, subpath), version };
     })
     .reverse();
 }
@@ -178,7 +179,7 @@ function occupied(path: string): SubtreeError {
   return new SubtreeError("conflict", `Cannot import '${path}': ${state}`);
 }
 
-function tooFar(path: string, count: number, max: number): SubtreeError {
+function raiseLimitError(path: string, count: number, max: number): SubtreeError {
   const needed = `its sequence counter must rise by ${count}`;
   const limit = `each increment costs a write. The limit is ${max}`;
   const allow = count > RAISE_FEASIBLE_MAX ? "" : `--raise-max ${count} allows it, and `;

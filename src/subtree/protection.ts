@@ -6,7 +6,7 @@ import { hasCode, type EnsembleClient } from "../client/index.ts";
 import { orNull } from "../recipes/index.ts";
 import { publicPerms } from "../tree/index.ts";
 import { PROTECTION_PROBE, joinPath, openAcl, parentPath, type Acl } from "../wire/index.ts";
-import { NODES_AT_ONCE, isHidden, retry } from "./read-subtree.ts";
+import { NODES_IN_FLIGHT, isHidden, retry } from "./read-subtree.ts";
 
 export interface AclChange {
   readonly path: string;
@@ -51,8 +51,8 @@ export async function protectAcls(
     result.exposed.add(path);
     return acl;
   };
-  for (let at = 0; at < changes.length; at += NODES_AT_ONCE) {
-    const batch = changes.slice(at, at + NODES_AT_ONCE);
+  for (let at = 0; at < changes.length; at += NODES_IN_FLIGHT) {
+    const batch = changes.slice(at, at + NODES_IN_FLIGHT);
     for (const change of batch) after.set(change.path, decide(change));
     await Promise.all(batch.map(({ path }) => aclOf(path)));
   }

@@ -11,10 +11,10 @@ import { walkSubtree } from "../client/walk-subtree.ts";
 import { counterOf } from "../tree/index.ts";
 import { joinPath, isZooKeeperPath, type Acl, type Stat } from "../wire/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { byPlace, pathAt, type SubtreeNode } from "./subtree-format.ts";
+import { bySubpath, pathAt, type SubtreeNode } from "./subtree-format.ts";
 
 /** Nodes whose requests are sent together. */
-export const NODES_AT_ONCE = 250;
+export const NODES_IN_FLIGHT = 250;
 /** How often a read is tried whose connection is lost. */
 const TRIES_MAX = 10;
 
@@ -85,31 +85,31 @@ class SubtreeReader {
   }
 
   /** Reads the data of these nodes, and of everything below them that is not known yet. */
-  async read(places: readonly string[]): Promise<void> {
-    const visit = async (place: string): Promise<string[]> => {
-      const found = await this.#readData(place);
-      if (found === null) this.#found.delete(place);
-      else this.#found.set(place, found);
-      const children = found?.children.map((name) => `${place}/${name}`) ?? [];
+  async read(subpaths: readonly string[]): Promise<void> {
+    const visit = async (subpath: string): Promise<string[]> => {
+      const found = await this.#readData(subpath);
+      if (found === null) this.#found.delete(subpath);
+      else this.#found.set(subpath, found);
+      const children = found?.children.map((name) => `${subpath}/${name}`) ?? [];
       return children.filter((child) => !this.#isOwn(child) && !this.#found.has(child));
     };
-    for await (const { done, known } of walkSubtree(places, visit)) this.#onProgress(done, known);
+    for await (const { done, known } of walkSubtree(subpaths, visit)) this.#onProgress(done, known);
   }
 
   /** Reads the ACLs. Returns the nodes that are no longer as they were read. */
   async check(): Promise<string[]> {
     const all = [...this.#found];
     const changed: string[] = [];
-    for (let at = 0; at < all.length; at += NODES_AT_ONCE) {
-      const batch = all.slice(at, at + NODES_AT_ONCE);
-      const answers = await Promise.all(batch.map(([place]) => this.#readAcl(place)));
+    for (let at = 0; at < all.length; at += NODES_IN_FLIGHT) {
+      const batch = all.slice(at, at + NODES_IN_FLIGHT);
+      const answers = await Promise.all(batch.map(([subpath]) => this.#readAcl(subpath)));
       for (const [index, answer] of answers.entries()) {
-        const [place, found] = batch[index]!;
-        if (answer === null || !isSame(answer.stat, found.stat)) changed.push(place);
-        if (answer === null) this.#found.delete(place);
+        const [subpath, found] = batch[index]!;
+        if (answer === null || !isSame(answer.stat, found.stat)) changed.push(subpath);
+        if (answer === null) this.#found.delete(subpath);
         else {
           const { acl, stat } = answer;
-          this.#found.set(place, { ...found, acl, aversion: stat.aversion });
+          this.#found.set(subpath, { ...found, acl, aversion: stat.aversion });
         }
       }
       this.#onProgress(at + batch.length, all.length);
@@ -120,18 +120,19 @@ class SubtreeReader {
   /** Returns the nodes whose parents are there, too. */
   nodes(): LiveNode[] {
     const nodes: LiveNode[] = [];
-    const places = [""];
-    for (let place = places.pop(); place !== undefined; place = places.pop()) {
-      const found = this.#found.get(place);
+    const subpaths = [""];
+    for (let subpath = subpaths.pop(); subpath !== undefined; subpath = subpaths.pop()) {
+      const found = this.#found.get(subpath);
       if (found === undefined) continue;
-      nodes.push(toNode(place, found));
-      for (const name of found.children) places.push(joinPath(place === "" ? "/" : place, name));
+      nodes.push(toNode(subpath, found));
+      for (const name of found.children)
+        subpaths.push(joinPath(subpath === "" ? "/" : subpath, name));
     }
-    return nodes.sort(byPlace);
+    return nodes.sort(bySubpath);
   }
 
-  #readData(place: string): Promise<Found | null> {
-    return this.#ask(place, async (path) => {
+  #readData(subpath: string): Promise<Found | null> {
+    return this.#ask(subpath, async (path) => {
       const { data, stat } = await this.#client.getData(path);
       const old = { acl: [], aversion: stat.aversion };
       if (stat.numChildren === 0) return { ...old, data, stat, children: [] };
@@ -142,8 +143,8 @@ class SubtreeReader {
     });
   }
 
-  #readAcl(place: string): Promise<{ acl: Acl[]; stat: Stat } | null> {
-    return this.#ask(place, async (path) => {
+  #readAcl(subpath: string): Promise<{ acl: Acl[]; stat: Stat } | null> {
+    return this.#ask(subpath, async (path) => {
       const answer = await this.#client.getAcl(path);
       if (answer.acl.some(isHidden)) throw ZkError.withCode("noAuth", "get the ACL of", { path });
       return answer;
@@ -151,8 +152,8 @@ class SubtreeReader {
   }
 
   /** Returns null for a node that does not exist. */
-  async #ask<T>(place: string, read: (path: string) => Promise<T>): Promise<T | null> {
-    const path = pathAt(this.#root, place);
+  async #ask<T>(subpath: string, read: (path: string) => Promise<T>): Promise<T | null> {
+    const path = pathAt(this.#root, subpath);
     try {
       return await retry(() => read(path));
     } catch (error) {
@@ -162,15 +163,15 @@ class SubtreeReader {
     }
   }
 
-  #isOwn(place: string): boolean {
+  #isOwn(subpath: string): boolean {
     const root = this.#client.chroot + (this.#root === "/" ? "" : this.#root);
-    return isZooKeeperPath(root + place);
+    return isZooKeeperPath(root + subpath);
   }
 }
 
-function toNode(place: string, { data, stat, acl, aversion }: Found): LiveNode {
+function toNode(subpath: string, { data, stat, acl, aversion }: Found): LiveNode {
   return {
-    place,
+    subpath,
     data,
     acl,
     kind: "persistent",

@@ -24,7 +24,7 @@ const NODE_FIELDS = ["path", "data", "base64", "acl", "kind", "ttlMs", "counter"
 
 export interface SubtreeNode {
   /** Path below the root of the subtree: "" for the root itself, else it begins with "/". */
-  readonly place: string;
+  readonly subpath: string;
   readonly data: Buffer | null;
   /** Empty if a file does not say: the node then keeps its ACL, or gets that of its parent. */
   readonly acl: readonly Acl[];
@@ -56,13 +56,13 @@ export interface Subtree extends SubtreeHeader {
 }
 
 /** Returns the path of a node in a subtree at `root`. */
-export function pathAt(root: string, place: string): string {
-  if (place === "") return root;
-  return root === "/" ? place : `${root}${place}`;
+export function pathAt(root: string, subpath: string): string {
+  if (subpath === "") return root;
+  return root === "/" ? subpath : `${root}${subpath}`;
 }
 
 /** Returns the relative path of `path` in the subtree at `root`; null if it is outside. */
-export function placeIn(root: string, path: string): string | null {
+export function subpathIn(root: string, path: string): string | null {
   if (path === root) return "";
   if (root === "/") return path;
   return path.startsWith(`${root}/`) ? path.slice(root.length) : null;
@@ -82,18 +82,21 @@ export function* formatSubtree(subtree: Subtree): Generator<string> {
     consistent: isConsistent,
     kinds: hasKinds,
     ephemeralsLeftOut: ephemeralCount,
-    last: pathAt(path, nodes.at(-1)?.place ?? ""),
+    last: pathAt(path, nodes.at(-1)?.subpath ?? ""),
   });
   for (const node of nodes) yield formatNode(path, node);
 }
 
-function formatNode(root: string, { place, data, acl, kind, ttlMs, counter }: SubtreeNode): string {
+function formatNode(
+  root: string,
+  { subpath, data, acl, kind, ttlMs, counter }: SubtreeNode,
+): string {
   const content =
     data === null || isUtf8(data)
       ? { data: data === null ? null : data.toString("utf8") }
       : { base64: data.toString("base64") };
   return JSON.stringify({
-    path: pathAt(root, place),
+    path: pathAt(root, subpath),
     ...content,
     acl: acl.map(formatEntry),
     kind,
@@ -105,7 +108,7 @@ function formatNode(root: string, { place, data, acl, kind, ttlMs, counter }: Su
 /** Reads a file line by line, and checks that it is whole. */
 export class SubtreeParser {
   readonly #file: string;
-  readonly #places = new Set<string>();
+  readonly #subpaths = new Set<string>();
   readonly #nodes: SubtreeNode[] = [];
   #header: SubtreeHeader | null = null;
   #expected = 0;
@@ -128,7 +131,7 @@ export class SubtreeParser {
     if (this.#header === null) this.#header = this.#readHeader(fields);
     else this.#nodes.push(this.#readNode(fields, this.#header.path));
     if (Math.max(this.#expected, this.#nodes.length) > NODES_MAX) {
-      throw this.#wrong(`expected at most ${formatCount(NODES_MAX)} nodes: export smaller parts`);
+      throw this.#invalid(`expected at most ${formatCount(NODES_MAX)} nodes: export smaller parts`);
     }
   }
 
@@ -136,31 +139,32 @@ export class SubtreeParser {
   end(): Subtree {
     const header = this.#header;
     if (header === null)
-      throw this.#notWhole("it is empty: expected a subtree from 'ensemble export'");
+      throw this.#truncated("it is empty: expected a subtree from 'ensemble export'");
     const count = this.#nodes.length;
     if (count < this.#expected) {
       const found = `it has ${count} znodes, but its first line says ${this.#expected}`;
       const advice = "If you have removed lines, correct 'nodes' there";
-      throw this.#notWhole(`${found}: the file may be truncated. ${advice}`);
+      throw this.#truncated(`${found}: the file may be truncated. ${advice}`);
     }
     // Added lines could make up for those that were cut off.
     const hasAdditions = count > this.#expected || this.#hasShortLines;
-    const isLast = ({ place }: SubtreeNode): boolean => pathAt(header.path, place) === this.#last;
+    const isLast = ({ subpath }: SubtreeNode): boolean =>
+      pathAt(header.path, subpath) === this.#last;
     if (hasAdditions && this.#last !== undefined && !this.#nodes.some(isLast)) {
       const found = `it lacks '${this.#last}', the last node of the export`;
       const advice = "If you have removed that node, remove 'last' from the first line";
-      throw this.#notWhole(`${found}: the file may be truncated. ${advice}`);
+      throw this.#truncated(`${found}: the file may be truncated. ${advice}`);
     }
     return { ...header, nodes: this.#nodes };
   }
 
-  #notWhole(problem: string): SubtreeError {
+  #truncated(problem: string): SubtreeError {
     return new SubtreeError("file", `Cannot read '${this.#file}': ${problem}`);
   }
 
   #parseObject(line: string): Record<string, unknown> {
     const excess = findJsonExcess(line);
-    if (excess !== null) throw this.#wrong(`expected ${excess}`);
+    if (excess !== null) throw this.#invalid(`expected ${excess}`);
     let value: unknown;
     try {
       value = JSON.parse(line);
@@ -168,26 +172,26 @@ export class SubtreeParser {
       if (!(error instanceof SyntaxError)) throw error;
     }
     if (typeof value === "object" && value !== null) return value as Record<string, unknown>;
-    throw this.#wrong("expected a JSON object on this line");
+    throw this.#invalid("expected a JSON object on this line");
   }
 
   #readHeader(fields: Record<string, unknown>): SubtreeHeader {
     const { type, format, path, nodes, zxid, time, source, ephemeralsLeftOut, last } = fields;
-    if (type !== TYPE) throw this.#wrong("expected a subtree from 'ensemble export'");
-    if (format !== FORMAT) throw this.#wrongField("format", format, `${FORMAT}`);
+    if (type !== TYPE) throw this.#invalid("expected a subtree from 'ensemble export'");
+    if (format !== FORMAT) throw this.#invalidField("format", format, `${FORMAT}`);
     if (typeof path !== "string" || pathProblem(path) !== undefined) {
-      throw this.#wrongField("path", path, "a znode path");
+      throw this.#invalidField("path", path, "a znode path");
     }
     this.#expected = this.#readCount("nodes", nodes, Number.MAX_SAFE_INTEGER);
-    if (this.#expected === 0) throw this.#wrongField("nodes", nodes, "at least 1");
+    if (this.#expected === 0) throw this.#invalidField("nodes", nodes, "at least 1");
     if (last !== undefined && typeof last !== "string") {
-      throw this.#wrongField("last", last, "a znode path");
+      throw this.#invalidField("last", last, "a znode path");
     }
     this.#last = last;
     const isZxid = typeof zxid === "string" && /^0x[0-9a-f]{1,16}$/u.test(zxid);
-    if (!isZxid) throw this.#wrongField("zxid", zxid, "a zxid such as 0x100000001");
+    if (!isZxid) throw this.#invalidField("zxid", zxid, "a zxid such as 0x100000001");
     const timeMs = typeof time === "string" ? Date.parse(time) : Number.NaN;
-    if (Number.isNaN(timeMs)) throw this.#wrongField("time", time, "a time");
+    if (Number.isNaN(timeMs)) throw this.#invalidField("time", time, "a time");
     return {
       path,
       zxid: BigInt(zxid),
@@ -202,19 +206,19 @@ export class SubtreeParser {
   #readNode(fields: Record<string, unknown>, root: string): SubtreeNode {
     const { acl, kind = "persistent", ttlMs, counter = 0 } = fields;
     if (["acl", "kind", "counter"].some((field) => !(field in fields))) this.#checkShort(fields);
-    const place = this.#readPlace(fields["path"], root);
+    const subpath = this.#readSubpath(fields["path"], root);
     if (acl !== undefined && (!Array.isArray(acl) || acl.length === 0)) {
-      throw this.#wrongField("acl", acl, "a list of strings like 'world:anyone:cdrwa'");
+      throw this.#invalidField("acl", acl, "a list of strings like 'world:anyone:cdrwa'");
     }
     if (kind !== "persistent" && kind !== "container" && kind !== "ttl") {
-      throw this.#wrongField("kind", kind, "'persistent', 'container' or 'ttl'");
+      throw this.#invalidField("kind", kind, "'persistent', 'container' or 'ttl'");
     }
     const hasTtl = kind === "ttl";
     if (hasTtl !== (ttlMs !== undefined) || ttlMs === 0) {
-      throw this.#wrongField("ttlMs", ttlMs, "at least 1 ms, and only for znodes of kind 'ttl'");
+      throw this.#invalidField("ttlMs", ttlMs, "at least 1 ms, and only for znodes of kind 'ttl'");
     }
     return {
-      place,
+      subpath,
       data: this.#readData(fields),
       acl: acl?.map((entry) => this.#readEntry(entry)) ?? [],
       kind,
@@ -228,52 +232,52 @@ export class SubtreeParser {
     this.#hasShortLines = true;
     const unknown = Object.keys(fields).find((field) => !NODE_FIELDS.includes(field));
     if (unknown === undefined) return;
-    throw this.#wrong(`'${unknown}' is unknown: expected ${NODE_FIELDS.join(", ")}`);
+    throw this.#invalid(`'${unknown}' is unknown: expected ${NODE_FIELDS.join(", ")}`);
   }
 
-  #readPlace(path: unknown, root: string): string {
+  #readSubpath(path: unknown, root: string): string {
     const isPath = typeof path === "string" && pathProblem(path) === undefined;
-    const place = isPath ? placeIn(root, path) : null;
-    if (place === null) throw this.#wrongField("path", path, `a path below '${root}'`);
-    if (this.#places.has(place)) throw this.#wrong(`'${String(path)}' appears twice`);
-    const parent = parentPath(place);
-    if (place !== "" && !this.#places.has(parent === "/" ? "" : parent)) {
-      throw this.#wrong(`'${String(path)}' comes before its parent: expected the parent first`);
+    const subpath = isPath ? subpathIn(root, path) : null;
+    if (subpath === null) throw this.#invalidField("path", path, `a path below '${root}'`);
+    if (this.#subpaths.has(subpath)) throw this.#invalid(`'${String(path)}' appears twice`);
+    const parent = parentPath(subpath);
+    if (subpath !== "" && !this.#subpaths.has(parent === "/" ? "" : parent)) {
+      throw this.#invalid(`'${String(path)}' comes before its parent: expected the parent first`);
     }
-    this.#places.add(place);
-    return place;
+    this.#subpaths.add(subpath);
+    return subpath;
   }
 
   #readData({ data, base64 }: Record<string, unknown>): Buffer | null {
     if (typeof base64 === "string" && data === undefined) {
       const bytes = Buffer.from(base64, "base64");
       if (bytes.toString("base64") === base64) return bytes;
-      throw this.#wrongField("base64", base64.slice(0, 40), "padded base64");
+      throw this.#invalidField("base64", base64.slice(0, 40), "padded base64");
     }
     if (data === null && base64 === undefined) return null;
     if (typeof data === "string" && base64 === undefined) return Buffer.from(data, "utf8");
-    throw this.#wrong("expected 'data' as text or null, or 'base64'");
+    throw this.#invalid("expected 'data' as text or null, or 'base64'");
   }
 
   #readEntry(entry: unknown): Acl {
     const acl = typeof entry === "string" ? parseEntry(entry) : null;
     if (acl !== null) return acl;
-    throw this.#wrongField("acl", entry, "'scheme:id:perms' with perms out of 'cdrwa'");
+    throw this.#invalidField("acl", entry, "'scheme:id:perms' with perms out of 'cdrwa'");
   }
 
   #readCount(field: string, value: unknown, max: number): number {
     const isCount = typeof value === "number" && Number.isInteger(value);
     if (isCount && value >= 0 && value <= max) return value;
-    throw this.#wrongField(field, value, `an integer from 0 to ${max}`);
+    throw this.#invalidField(field, value, `an integer from 0 to ${max}`);
   }
 
-  #wrongField(field: string, value: unknown, expected: string): SubtreeError {
+  #invalidField(field: string, value: unknown, expected: string): SubtreeError {
     const found = value === undefined ? "missing" : JSON.stringify(value);
     const quote = found.length > QUOTE_LENGTH_MAX ? `${found.slice(0, QUOTE_LENGTH_MAX)}…` : found;
-    return this.#wrong(`'${field}' is ${quote}: expected ${expected}`);
+    return this.#invalid(`'${field}' is ${quote}: expected ${expected}`);
   }
 
-  #wrong(problem: string): SubtreeError {
+  #invalid(problem: string): SubtreeError {
     return new SubtreeError("file", `Cannot read '${this.#file}', line ${this.#line}: ${problem}`);
   }
 }
@@ -293,14 +297,14 @@ function parseEntry(text: string): Acl | null {
 }
 
 /** Returns the relative path of a node's parent. The relative path of the root is "". */
-export function parentPlace(place: string): string {
-  return place.slice(0, place.lastIndexOf("/"));
+export function parentSubpath(subpath: string): string {
+  return subpath.slice(0, subpath.lastIndexOf("/"));
 }
 
 /** Sorts parents before their children, and the same nodes always in the same order. */
-export function byPlace(
-  { place: left }: Pick<SubtreeNode, "place">,
-  { place: right }: Pick<SubtreeNode, "place">,
+export function bySubpath(
+  { subpath: left }: Pick<SubtreeNode, "subpath">,
+  { subpath: right }: Pick<SubtreeNode, "subpath">,
 ): number {
   if (left === right) return 0;
   return left < right ? -1 : 1;

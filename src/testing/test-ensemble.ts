@@ -10,7 +10,7 @@ import { isRecord, messageOf } from "../base/index.ts";
 import { EnsembleClient, checkArgument, is } from "../client/index.ts";
 import type { ClientOptions, RequestOptions } from "../client/index.ts";
 import { commandOf } from "../system/installation.ts";
-import { CalledProcess } from "./called-process.ts";
+import { RpcProcess } from "./rpc-process.ts";
 import type { SupervisorCalls } from "./calls.ts";
 import { readOptions, type TestEnsembleOptions } from "./options.ts";
 import { removeFolder } from "./remove-folder.ts";
@@ -118,7 +118,7 @@ export async function startEnsemble(options: TestEnsembleOptions = {}): Promise<
 /** The supervisor's process, and the directory that it creates. */
 class Supervision {
   readonly folder = resolve(tmpdir(), `ensemble-testing-${randomUUID()}`);
-  readonly #process = new CalledProcess<SupervisorCalls>(
+  readonly #process = new RpcProcess<SupervisorCalls>(
     "the supervisor",
     commandOf("testing-supervisor"),
   );
@@ -238,9 +238,9 @@ class RunningEnsemble implements TestEnsemble {
     const closed = [...this.#routes.keys()].map((client) => client.close());
     await this.#supervision.close();
     // Under fake timers a client never closes. They do not affect the `sleep` imported here.
-    const patience = new AbortController();
-    const limit = sleep(CLIENTS_END_MS_MAX, undefined, { signal: patience.signal });
-    await Promise.race([Promise.all(closed), limit]).finally(() => patience.abort());
+    const closeTimeout = new AbortController();
+    const limit = sleep(CLIENTS_END_MS_MAX, undefined, { signal: closeTimeout.signal });
+    await Promise.race([Promise.all(closed), limit]).finally(() => closeTimeout.abort());
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -265,7 +265,7 @@ export class DataTree implements SnapshotSource {
         continue;
       }
       // ZooKeeper leaders log the operations before the failing one unchanged; their result is 0.
-      if (isCreateOp(op.type) || op.type === OpCode.setACL) this.#store.acls.passOver(op.acl);
+      if (isCreateOp(op.type) || op.type === OpCode.setACL) this.#store.acls.recordSkipped(op.acl);
       const skipped = index > firstError ? ErrorCode.runtimeInconsistency : ErrorCode.ok;
       reply?.failedPart(op.type === OpCode.error ? op.err : skipped);
       if (op.type === OpCode.error) err ||= op.err;
@@ -309,7 +309,7 @@ export class DataTree implements SnapshotSource {
 
   /** The ACL of an operation that found nothing to do is in the log anyway. */
   #notingAcl(op: Operation, outcome: Outcome): Outcome {
-    if (typeof outcome === "number") this.#store.acls.passOver(op.acl);
+    if (typeof outcome === "number") this.#store.acls.recordSkipped(op.acl);
     return outcome;
   }
 

@@ -70,7 +70,7 @@ export class DigestCheck {
     this.#unsureUntil = settlesAtZxid > 0n ? settlesAtZxid : newestChange(tree);
     const epoch = zxidEpoch(tree.lastProcessedZxid);
     for (const { path } of parents) {
-      const node = this.#atEnd(path);
+      const node = this.#saturatedNode(path);
       if (node === undefined || zxidEpoch(lastUse(node)) < epoch) continue;
       this.#phantoms.set(path, { creation: null, nodeDigest: node.digest, error: 0 });
     }
@@ -87,11 +87,11 @@ export class DigestCheck {
   /** Whether the tree is right. Call this after `apply`, for every transaction. */
   accepts(txn: TxnView): boolean {
     // A new leader begins without an error.
-    if (this.#phantoms.size > 0 && zxidCounter(txn.zxid) === 1) this.#startAnew(true);
+    if (this.#phantoms.size > 0 && zxidCounter(txn.zxid) === 1) this.#reset(true);
     const { view, digestAt } = txn;
     if (digestAt === -1 || view.getInt32(digestAt) !== DIGEST_VERSION) return true;
-    if (this.#tree.digestSum.isAt(view, digestAt + 4)) return this.#startAnew(true);
-    if (this.#hasNoExcuse()) {
+    if (this.#tree.digestSum.isAt(view, digestAt + 4)) return this.#reset(true);
+    if (this.#mustMatchExactly()) {
       this.#isFirst = false;
       return false;
     }
@@ -99,7 +99,7 @@ export class DigestCheck {
   }
 
   /** Saves decoding each transaction that is replayed over a snapshot with later ones in it. */
-  #hasNoExcuse(): boolean {
+  #mustMatchExactly(): boolean {
     const isClear = this.#phantoms.size === 0 && this.#error === 0 && this.#unsureUntil === null;
     return isClear && !this.#tree.hasBusyParents;
   }
@@ -124,11 +124,11 @@ export class DigestCheck {
       const isUnknown = zxid === unsureUntil || changes.some(({ isKnown }) => !isKnown);
       if (this.#hadPhantoms && (isFirst || isUnknown)) return true;
     }
-    return canMake(error - carried, changes) || this.#startAnew(false);
+    return canMake(error - carried, changes) || this.#reset(false);
   }
 
   /** From now on, only errors of later transactions count. */
-  #startAnew(verdict: boolean): boolean {
+  #reset(verdict: boolean): boolean {
     if (this.#phantoms.size > 0) this.#phantoms.clear();
     this.#error = 0;
     this.#unsureUntil = null;
@@ -143,7 +143,11 @@ export class DigestCheck {
       created.set(parentPath(part.path), { counter: part.parentCVersion, zxid });
     }
     return [...new Set([...this.#phantoms.keys(), ...created.keys()])].flatMap((path) => {
-      const [old, node, fresh] = [this.#phantoms.get(path), this.#atEnd(path), created.get(path)];
+      const [old, node, fresh] = [
+        this.#phantoms.get(path),
+        this.#saturatedNode(path),
+        created.get(path),
+      ];
       if (node === undefined) {
         if (old === undefined) return [];
         this.#phantoms.delete(path);
@@ -158,7 +162,7 @@ export class DigestCheck {
     });
   }
 
-  #atEnd(path: string): ZNode | undefined {
+  #saturatedNode(path: string): ZNode | undefined {
     const node = this.#tree.getNode(path);
     return node?.cversion === CHILD_COUNTER_MAX ? node : undefined;
   }

@@ -12,8 +12,8 @@ import { baseName, parentPath } from "../wire/index.ts";
 import type { NodeTable } from "./nodes/node-table.ts";
 import type { PathKey } from "./nodes/path-key.ts";
 import type { ZNode } from "./nodes/znode.ts";
-import { figure, formatQuotaFigures, parseQuotaFigures } from "./quota-figures.ts";
-import type { QuotaFigures } from "./quota-figures.ts";
+import { quotaValue, formatQuotaValues, parseQuotaValues } from "./quota-values.ts";
+import type { QuotaValues } from "./quota-values.ts";
 
 const QUOTA_FOLDER = "/zookeeper/quota/";
 const LIMITS_NAME = "zookeeper_limits";
@@ -56,13 +56,13 @@ export class Quotas {
   }
 
   /** Returns the limits of a quota; empty if the limits node is gone. */
-  limitsOf(path: string): QuotaFigures {
-    return parseQuotaFigures(this.#tree.nodes.get(quotaNode(path, LIMITS_NAME))?.data ?? null);
+  limitsOf(path: string): QuotaValues {
+    return parseQuotaValues(this.#tree.nodes.get(quotaNode(path, LIMITS_NAME))?.data ?? null);
   }
 
   /** Returns the usage of a quota; empty if nobody created the stats node. */
-  usageOf(path: string): QuotaFigures {
-    return parseQuotaFigures(this.#tree.nodes.get(quotaNode(path, STATS_NAME))?.data ?? null);
+  usageOf(path: string): QuotaValues {
+    return parseQuotaValues(this.#tree.nodes.get(quotaNode(path, STATS_NAME))?.data ?? null);
   }
 
   /** Counts a node that was added to the tree. */
@@ -89,7 +89,7 @@ export class Quotas {
       const limited = limitedPath(path);
       if (limited === null) continue;
       this.#add(limited);
-      this.#countAnew(limited);
+      this.#recount(limited);
     }
   }
 
@@ -101,7 +101,7 @@ export class Quotas {
   #createdQuotaNode(path: string): void {
     const limited = limitedPath(path);
     if (limited !== null) this.#add(limited);
-    else if (baseName(path) === STATS_NAME) this.#countAnew(subjectOf(path));
+    else if (baseName(path) === STATS_NAME) this.#recount(subjectOf(path));
   }
 
   #count(path: string, count: number, bytes: number): void {
@@ -109,13 +109,13 @@ export class Quotas {
     if (limited === undefined) return;
     const stats = this.#tree.nodes.get(quotaNode(limited, STATS_NAME));
     if (stats === undefined) return;
-    const figures = parseQuotaFigures(stats.data);
-    figures.set("count", figure(figures, "count") + BigInt(count));
-    figures.set("bytes", figure(figures, "bytes") + BigInt(bytes));
-    this.#write(stats, figures);
+    const values = parseQuotaValues(stats.data);
+    values.set("count", quotaValue(values, "count") + BigInt(count));
+    values.set("bytes", quotaValue(values, "bytes") + BigInt(bytes));
+    this.#write(stats, values);
   }
 
-  #countAnew(path: string): void {
+  #recount(path: string): void {
     const stats = this.#tree.nodes.get(quotaNode(path, STATS_NAME));
     if (stats === undefined) return;
     let [count, bytes] = [0, 0];
@@ -123,18 +123,18 @@ export class Quotas {
       count += 1;
       bytes += node.dataLength;
     }
-    const figures: QuotaFigures = new Map();
-    figures.set("count", BigInt(count)).set("bytes", BigInt(bytes));
-    this.#write(stats, figures);
+    const values: QuotaValues = new Map();
+    values.set("count", BigInt(count)).set("bytes", BigInt(bytes));
+    this.#write(stats, values);
   }
 
-  #write(stats: ZNode, figures: QuotaFigures): void {
-    this.#tree.rewrite(stats, Buffer.from(formatQuotaFigures(figures)));
+  #write(stats: ZNode, values: QuotaValues): void {
+    this.#tree.rewrite(stats, Buffer.from(formatQuotaValues(values)));
   }
 }
 
 /** Whether a node holds the limits or the usage of a quota. */
-export function holdsQuotaFigures(path: string): boolean {
+export function holdsQuotaValues(path: string): boolean {
   return isQuotaPath(path) && [LIMITS_NAME, STATS_NAME].includes(baseName(path));
 }
 

@@ -11,34 +11,34 @@ const POWER_MAX = 24;
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
 /** The free blocks of one size. */
-interface Shelf {
+interface FreeList {
   readonly kept: Block[];
   /** Further ones serve the next burst, unless the garbage collector needs their memory first. */
   readonly spare: WeakRef<Block>[];
 }
 
-const shelves = Array.from({ length: POWER_MAX + 1 }, (): Shelf => ({ kept: [], spare: [] }));
+const freeLists = Array.from({ length: POWER_MAX + 1 }, (): FreeList => ({ kept: [], spare: [] }));
 
 export class Block {
   readonly bytes: Buffer;
   readonly view: DataView;
-  readonly #shelf: Shelf | undefined;
+  readonly #freeList: FreeList | undefined;
   #weak: WeakRef<Block> | undefined;
 
-  private constructor(size: number, shelf: Shelf | undefined) {
+  private constructor(size: number, freeList: FreeList | undefined) {
     this.bytes = Buffer.allocUnsafeSlow(size + SPARE_BYTES).subarray(0, size);
     this.view = new DataView(this.bytes.buffer);
-    this.#shelf = shelf;
+    this.#freeList = freeList;
   }
 
   /** Returns a block of at least `size` bytes, with any content. It need not be released. */
   static acquire(size: number): Block {
     const power = Math.max(POWER_MIN, 32 - Math.clz32(size - 1));
-    const shelf = shelves[power];
-    if (shelf === undefined) return new Block(size, undefined);
-    let block = shelf.kept.pop();
-    while (block === undefined && shelf.spare.length > 0) block = shelf.spare.pop()?.deref();
-    return block ?? new Block(1 << power, shelf);
+    const freeList = freeLists[power];
+    if (freeList === undefined) return new Block(size, undefined);
+    let block = freeList.kept.pop();
+    while (block === undefined && freeList.spare.length > 0) block = freeList.spare.pop()?.deref();
+    return block ?? new Block(1 << power, freeList);
   }
 
   /**
@@ -46,9 +46,9 @@ export class Block {
    * used again, because the system may still read it.
    */
   readonly release = (error?: Error | null): void => {
-    const shelf = this.#shelf;
-    if (shelf === undefined || (error !== undefined && error !== null)) return;
-    if ((shelf.kept.length + 1) * this.bytes.length <= KEPT_BYTES_MAX) shelf.kept.push(this);
-    else shelf.spare.push((this.#weak ??= new WeakRef(this)));
+    const freeList = this.#freeList;
+    if (freeList === undefined || (error !== undefined && error !== null)) return;
+    if ((freeList.kept.length + 1) * this.bytes.length <= KEPT_BYTES_MAX) freeList.kept.push(this);
+    else freeList.spare.push((this.#weak ??= new WeakRef(this)));
   };
 }

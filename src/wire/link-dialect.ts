@@ -42,7 +42,7 @@ export class LinkDialect {
   /** Returns the packets that go on the link for `packet`. */
   spell(packet: LinkPacket): QuorumPacket[] {
     const { run, data } = packet;
-    if (run !== undefined) return this.#speaksRuns ? [packet] : spellOut(packet.type, run);
+    if (run !== undefined) return this.#speaksRuns ? [packet] : expandRun(packet.type, run);
     if (data !== null && isIntroduction(packet) && this.#offersRuns) {
       const writer = new JuteWriter();
       writeLearnerInfo(writer, { ...readLearnerInfo(new JuteReader(data)), takesRuns: true });
@@ -96,7 +96,7 @@ export function runIn(zxid: bigint, payload: Buffer | null): Run {
   throw new WireError("bad-value", `Invalid transaction ${formatHex(zxid)}: ${problem}`);
 }
 
-function spellOut(type: PacketType, run: Run): QuorumPacket[] {
+function expandRun(type: PacketType, run: Run): QuorumPacket[] {
   const packets: QuorumPacket[] = [];
   const payloads = isRunPacket(type) ? payloadsOf(run) : [];
   for (let index = 0, zxid = run.first; index < run.count; index++, zxid++) {

@@ -214,9 +214,9 @@ function readFrameLimit(reader: JuteReader): number {
 }
 
 function writePairs(writer: JuteWriter, pairs: readonly (readonly [bigint, number])[]): void {
-  writer.writeVector(pairs, ([sid, figure]) => {
+  writer.writeVector(pairs, ([sid, value]) => {
     writer.writeLong(sid);
-    writer.writeInt(figure);
+    writer.writeInt(value);
   });
 }
 

@@ -94,22 +94,22 @@ function rankOf(session: ListedSession, order: SessionOrder): string {
 }
 
 function keyOf(session: ListedSession, order: SessionOrder): string {
-  const rising = (figure: number): string => String(Math.round(figure)).padStart(16, "0");
-  const falling = (figure: number | null): string => rising(COUNT_MAX - (figure ?? 0) * 10);
+  const ascending = (value: number): string => String(Math.round(value)).padStart(16, "0");
+  const descending = (value: number | null): string => ascending(COUNT_MAX - (value ?? 0) * 10);
   switch (order) {
     case "address":
       return (session.address ?? "").replace(/\d+/gu, (digits) => digits.padStart(5, "0"));
     case "session":
       return "";
     case "server":
-      return rising(session.serverId ?? 0);
+      return ascending(session.serverId ?? 0);
     case "timeout":
-      return falling(session.timeoutMs);
+      return descending(session.timeoutMs);
     case "ephemerals":
-      return falling(session.ephemerals);
+      return descending(session.ephemerals);
     case "watches":
-      return falling(session.watches);
+      return descending(session.watches);
     case "requests":
-      return falling(session.perSecond);
+      return descending(session.perSecond);
   }
 }

@@ -53,7 +53,7 @@ export class Configurations {
     const isNewer = lastSeen !== undefined && lastSeen.version > active.version;
     this.#lastSeen = isChangeable && isNewer ? lastSeen : undefined;
     this.#electors = new Voters([active], options.rule);
-    this.#voters = this.#reckon();
+    this.#voters = this.#computeVoters();
   }
 
   /** The newest configuration that is known to be committed. */
@@ -148,7 +148,7 @@ export class Configurations {
     this.#electors = new Voters([next], this.#options.rule);
     const wasSeen = this.#lastSeen;
     if (wasSeen !== undefined && wasSeen.version <= next.version) this.#lastSeen = undefined;
-    this.#voters = this.#reckon();
+    this.#voters = this.#computeVoters();
     logger.info("Configuration activated", {
       version: formatHex(next.version),
       voters: next.voters,
@@ -205,7 +205,7 @@ export class Configurations {
 
   #setLastSeen(next: Membership | undefined): void {
     this.#lastSeen = next;
-    this.#voters = this.#reckon();
+    this.#voters = this.#computeVoters();
     this.#report();
   }
 
@@ -214,7 +214,7 @@ export class Configurations {
     this.#options.outbox.pending.events.push({ kind: "config", ...known });
   }
 
-  #reckon(): Voters {
+  #computeVoters(): Voters {
     const seen = this.#lastSeen;
     if (seen === undefined) return this.#electors;
     return new Voters([this.#active, seen], this.#options.rule);

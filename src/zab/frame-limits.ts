@@ -39,7 +39,7 @@ export class FrameLimits {
   }
 
   /** The limit that this server reports to its learners; undefined if there is none. */
-  get told(): number | undefined {
+  get advertised(): number | undefined {
     const limit = this.#ofLeader ?? this.own;
     return limit === Infinity ? undefined : limit;
   }
@@ -50,12 +50,12 @@ export class FrameLimits {
   }
 
   /** The limit of the ensemble, if it is below `told`. */
-  get toldLeast(): number | undefined {
-    return this.ofEnsemble < (this.told ?? Infinity) ? this.ofEnsemble : undefined;
+  get advertisedMin(): number | undefined {
+    return this.ofEnsemble < (this.advertised ?? Infinity) ? this.ofEnsemble : undefined;
   }
 
-  receivePing(said: ServerExtensions): void {
-    this.#ofOthers = said.leastFrameBytes;
+  receivePing(extensions: ServerExtensions): void {
+    this.#ofOthers = extensions.leastFrameBytes;
   }
 
   /** Drops the limit of the former leader, because this server begins to lead. */
@@ -64,14 +64,14 @@ export class FrameLimits {
   }
 
   /** Applies the limit that the leader of this server has reported. */
-  follow(said: ServerExtensions): void {
-    this.#ofLeader = Math.min(this.own, this.#limitOf(said));
-    this.#ofOthers = said.leastFrameBytes;
+  follow(extensions: ServerExtensions): void {
+    this.#ofLeader = Math.min(this.own, this.#limitOf(extensions));
+    this.#ofOthers = extensions.leastFrameBytes;
   }
 
   /** Adds the limit of a learner that joins. */
-  admit(sid: bigint, said: ServerExtensions): void {
-    this.#ofLearners.set(sid, this.#limitOf(said));
+  admit(sid: bigint, extensions: ServerExtensions): void {
+    this.#ofLearners.set(sid, this.#limitOf(extensions));
     this.#findLeast();
   }
 

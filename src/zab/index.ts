@@ -13,7 +13,7 @@ export {
   isEmptyReady,
   type Dial,
   type DiskOp,
-  type LearnerOddity,
+  type LearnerAnomaly,
   type LinkId,
   type LogPlace,
   type Lookup,

@@ -25,7 +25,7 @@ export class MemoryLimits {
   }
 
   /** Returns what this server reports to another. */
-  told(voters: VoterSet): MemoryLimit[] | undefined {
+  advertised(voters: VoterSet): MemoryLimit[] | undefined {
     const limits = this.#limits().filter(({ sid }) => sid === this.#sid || voters.has(sid));
     return limits.length === 0 ? undefined : limits;
   }

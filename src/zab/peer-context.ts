@@ -17,7 +17,7 @@ import type { MasterRotation } from "./following/master-rotation.ts";
 import type { Features } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { History } from "./history.ts";
-import type { RenewalPace } from "./leading/renewal-pace.ts";
+import type { RenewalLimiter } from "./leading/renewal-limiter.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
 import type { ObserverOptions } from "./observer-options.ts";
 import type { LearnerLimits, PeerTiming } from "./peer-options.ts";
@@ -37,7 +37,7 @@ export interface PeerContext {
   readonly features: Features;
   readonly memoryLimits: MemoryLimits;
   readonly comparesTrees: boolean;
-  readonly leavesGently: boolean;
+  readonly leavesGracefully: boolean;
   readonly observers: ObserverOptions;
   /** The followers that this server tries when it is an observer. */
   readonly masters: MasterRotation;
@@ -73,9 +73,9 @@ export interface PeerContext {
   /** Returns why its disk or its tree makes this server ineligible for leadership. */
   findIneligibility: () => Ineligibility | undefined;
   /** Limits how often this server, as a leader, steps down for a server of a later epoch. */
-  readonly renewals: RenewalPace;
+  readonly renewals: RenewalLimiter;
   /** The voters' settings, as the leader's PINGs report them. The core only relays them. */
-  readonly told: { inheritance: ServerExtensions["inheritance"] };
+  readonly advertised: { inheritance: ServerExtensions["inheritance"] };
   /** Time of the current input. */
   nowMs: number;
 }
@@ -212,17 +212,17 @@ export function observerPauseMs({ observers, configs, sid }: PeerContext, maxMs:
 }
 
 /** Returns the body of a PING. It repeats what may change while a learner is connected. */
-export function pingBody({ frameLimits, told: { inheritance } }: PeerContext): Buffer | null {
-  const leastFrameBytes = frameLimits.toldLeast;
+export function pingBody({ frameLimits, advertised: { inheritance } }: PeerContext): Buffer | null {
+  const leastFrameBytes = frameLimits.advertisedMin;
   const isEmpty = leastFrameBytes === undefined && inheritance === undefined;
   return isEmpty ? null : encodeLeaderInfo({ leastFrameBytes, inheritance });
 }
 
 /** @throws WireError if the body of the leader's PING is malformed. */
 export function receivePingBody(context: PeerContext, body: Buffer | null): void {
-  const said = decodeLeaderInfo(body);
-  context.frameLimits.receivePing(said);
-  context.told.inheritance = said.inheritance;
+  const extensions = decodeLeaderInfo(body);
+  context.frameLimits.receivePing(extensions);
+  context.advertised.inheritance = extensions.inheritance;
 }
 
 /** Makes a run part of the state. */

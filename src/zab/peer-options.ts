@@ -108,7 +108,7 @@ export interface PeerOptions {
   /** Whether the driver answers a `DigestRequest`. @default false */
   readonly comparesTrees?: boolean;
   /** Whether the driver handles the event `leaving`. @default false */
-  readonly leavesGently?: boolean;
+  readonly leavesGracefully?: boolean;
   readonly disk: PeerDisk;
   readonly logger: Logger;
   /** Injected so that the simulator can show that it notices a broken rule. */

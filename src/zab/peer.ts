@@ -25,7 +25,7 @@ import { History } from "./history.ts";
 import { Leader } from "./leading/leader.ts";
 import type { Learner } from "./leading/learner-table.ts";
 import type { ObserverMaster } from "./leading/observer-master.ts";
-import { RenewalPace } from "./leading/renewal-pace.ts";
+import { RenewalLimiter } from "./leading/renewal-limiter.ts";
 import type { SyncOrigin } from "./leading/sync-queue.ts";
 import { parseMembership, type Membership } from "./membership.ts";
 import { MemoryLimits } from "./memory-limits.ts";
@@ -40,7 +40,7 @@ const FIRST_DIALLED_LINK = 1;
 
 export class Peer {
   /** The leader's driver sets it, and PINGs take it to the learners. */
-  readonly told: PeerContext["told"];
+  readonly advertised: PeerContext["advertised"];
   readonly #context: PeerContext;
   readonly #outbox = new Outbox();
   readonly #search: RoleSearch;
@@ -56,7 +56,7 @@ export class Peer {
 
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
-    this.told = this.#context.told;
+    this.advertised = this.#context.advertised;
     this.#search = new RoleSearch(this.#context);
     this.#firstFences = this.#context.volume.fenced;
   }
@@ -249,7 +249,7 @@ export class Peer {
 
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
-    if (from === this.leaderSid && this.#search.isGivenUp(notification, this.joinIdleMs))
+    if (from === this.leaderSid && this.#search.hasSteppedDown(notification, this.joinIdleMs))
       this.stepDown("The leader stepped down");
     if (this.#role === undefined) {
       this.#search.receive(from, notification);
@@ -377,7 +377,7 @@ export class Peer {
       this.#leaveRole("Leadership transfer", successor);
     }
     if (this.#role === undefined && !this.#isFenced()) {
-      if (this.#diskOps.length === 0) this.#search.giveWay();
+      if (this.#diskOps.length === 0) this.#search.yieldIfAuthorised();
       this.#diskOps.record(undefined);
       const next = this.#search.advance(this.#diskOps.length === 0);
       if (next !== undefined) this.#enterRole(next);
@@ -488,11 +488,11 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
     timing,
     learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
     frameLimits: options.frameLimits ?? new FrameLimits(),
-    told: { inheritance: undefined },
+    advertised: { inheritance: undefined },
     features: new Features(options.features),
     memoryLimits: new MemoryLimits(sid, options.memoryLimitMiB),
     comparesTrees: options.comparesTrees ?? false,
-    leavesGently: options.leavesGently ?? false,
+    leavesGracefully: options.leavesGracefully ?? false,
     observers,
     masters: new MasterRotation(observers.random),
     counterMax: options.counterMax ?? 0xffffffff,
@@ -513,7 +513,7 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
     rejection: undefined,
     isReachable: true,
     findIneligibility: () => undefined,
-    renewals: new RenewalPace(),
+    renewals: new RenewalLimiter(),
     nowMs: 0,
   };
 }

@@ -128,7 +128,7 @@ export type Role = "looking" | "following" | "leading" | "observing";
  * - `fenced`: it was replaced by another server of its id.
  * - `absurd-epoch`: its accepted epoch is so high that the ensemble would run out of epochs.
  */
-export type LearnerOddity =
+export type LearnerAnomaly =
   "joiner" | "archiver" | "stranger" | "duplicate" | "foreign" | "fenced" | "absurd-epoch";
 
 /** An event for the layer above, which handles sessions and requests. */
@@ -176,7 +176,7 @@ export type PeerEvent =
   /** An unexpected learner has connected. All but joiners are rejected. */
   | {
       readonly kind: "odd-learner";
-      readonly oddity: LearnerOddity;
+      readonly oddity: LearnerAnomaly;
       readonly sid: bigint;
       readonly link: LinkId;
     }

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
-import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import type { WantedMoment } from "../../src/backup/names/wanted-moment.ts";
-import { findRaises, noteCounters, settleTree } from "../../src/backup/restore/settle-tree.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
-import { prune } from "../../src/backup/upkeep/prune.ts";
+import { findRanges } from "../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import type { RecoveryTarget } from "../../src/backup/names/recovery-target.ts";
+import { findRaises, noteCounters, prepareTree } from "../../src/backup/restore/prepare-tree.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
 import { OpCode } from "../../src/wire/index.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
 
@@ -26,12 +26,12 @@ beforeEach(async () => {
   await history.addSegment(8, 9);
 });
 
-async function nodesAt(target: WantedMoment): Promise<number> {
-  const { tree } = await readMoment(history.store, "demo", target);
+async function nodesAt(target: RecoveryTarget): Promise<number> {
+  const { tree } = await readTreeAt(history.store, "demo", target);
   return tree.getNode("/")!.childCount - 1;
 }
 
-describe("readMoment()", () => {
+describe("readTreeAt()", () => {
   test.each([
     ["after transaction 2", { kind: "zxid", zxid: zxidOf(2) }, 2],
     ["after transaction 4", { kind: "zxid", zxid: zxidOf(4) }, 4],
@@ -126,13 +126,13 @@ test("prune() removes what no kept moment needs, in the run after the grace peri
   expect(await nodesAt({ kind: "zxid", zxid: zxidOf(8) })).toBe(8);
 });
 
-test("settleTree() ends sessions, begins an epoch, and gives no sequence number out twice", () => {
+test("prepareTree() ends sessions, begins an epoch, and gives no sequence number out twice", () => {
   const { tree } = history;
   history.commit({ type: OpCode.createSession, timeoutMs: 1000 }, 7n);
   history.create("/n1/lock", 1, true);
   const counters = new Map<string, number>();
   noteCounters(counters, new ArchivedHistory().create("/n1/later", 42));
-  settleTree(tree, 0x900000001n, findRaises(tree, counters));
+  prepareTree(tree, 0x900000001n, findRaises(tree, counters));
   expect([...tree.globalSessions]).toEqual([]);
   expect(tree.getNode("/n1/lock")).toBeUndefined();
   expect(tree.getNode("/n1")).toMatchObject({ cversion: 42, childCount: 0 });

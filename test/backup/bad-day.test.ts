@@ -5,20 +5,20 @@ import { findOrigin } from "../../src/backup/archive/find-origin.ts";
 import { claimHistory, listHistories } from "../../src/backup/archive/histories.ts";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { readTransactions } from "../../src/backup/archive/read-history.ts";
-import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import type { WantedMoment } from "../../src/backup/names/wanted-moment.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
-import { prune } from "../../src/backup/upkeep/prune.ts";
-import { verifyArchive } from "../../src/backup/upkeep/verify-archive.ts";
+import { findRanges } from "../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import type { RecoveryTarget } from "../../src/backup/names/recovery-target.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
+import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
 import { ArchivedHistory, START_MS, toFormat1 } from "./support/archived-history.ts";
 
 const zxidOf = (count: number): bigint => 0x100000000n + BigInt(count);
-const minute = (count: number): WantedMoment => ({
+const minute = (count: number): RecoveryTarget => ({
   kind: "time",
   timeMs: START_MS + count * 60_000,
 });
-const LATEST: WantedMoment = { kind: "latest" };
+const LATEST: RecoveryTarget = { kind: "latest" };
 
 describe.each([1, 2])("an archive of format %i", (format) => {
   /** Transaction N creates /nN at minute N, and has a segment of its own. Bases are after 1 and 4. */
@@ -35,8 +35,8 @@ describe.each([1, 2])("an archive of format %i", (format) => {
     const named = (part: string): string[] =>
       [...store.objects.keys()].filter((it) => it.includes(part));
     const segment = (count: number): string => named("/log/").sort()[count - 2]!;
-    const read = async (target: WantedMoment) => {
-      const { tree, warnings } = await readMoment(store, "demo", target);
+    const read = async (target: RecoveryTarget) => {
+      const { tree, warnings } = await readTreeAt(store, "demo", target);
       const nodes = [...tree.getNode("/")!.childPaths].filter((path) => path !== "/zookeeper");
       return { nodes: nodes.sort().join("").replaceAll("/n", ""), warnings: warnings.join("\n") };
     };
@@ -161,7 +161,7 @@ test("a clock step is noticed in a segment that was written after the next base"
   await history.addSegment(2, 2);
   await history.addSegment(3, 600);
   await history.addSegment(601, 603);
-  await expect(readMoment(history.store, "demo", minute(601.5))).rejects.toMatchObject({
+  await expect(readTreeAt(history.store, "demo", minute(601.5))).rejects.toMatchObject({
     code: "ambiguous",
   });
 });
@@ -173,7 +173,7 @@ test("a time between two bases is refused if only the archiver's clock dates the
   history.create("/n2", 2);
   history.skewMs = 600_000;
   await history.addBase({ isLeaderTime: false });
-  await expect(readMoment(history.store, "demo", minute(5))).rejects.toThrow(
+  await expect(readTreeAt(history.store, "demo", minute(5))).rejects.toThrow(
     /between 0x100000001 .* and 0x100000002/u,
   );
 });

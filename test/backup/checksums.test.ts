@@ -4,8 +4,8 @@ import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { parseManifest } from "../../src/backup/archive/manifest-format.ts";
 import { readBaseLog, visitNodes } from "../../src/backup/archive/read-base.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import { Replay } from "../../src/backup/moments/rebuild-tree.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import { Replay } from "../../src/backup/point-in-time/rebuild-tree.ts";
 import { createIdentity, readIdentity } from "../../src/backup/stores/seal-keys.ts";
 import { unwrapKey, wrapKey } from "../../src/backup/stores/wrap-key.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -63,7 +63,7 @@ test("a transaction with a wrong digest is refused, in a segment and in a base b
   Object.defineProperty(history.tree, "digest", { value: 1n });
   history.create("/b", 2);
   await history.addSegment(2, 2);
-  await expect(readMoment(store, "demo", { kind: "latest" })).rejects.toThrow("wrong digest");
+  await expect(readTreeAt(store, "demo", { kind: "latest" })).rejects.toThrow("wrong digest");
   const log = { ...base.snapshot, name: [...store.objects.keys()].at(-1) ?? "", sha256: null };
   await expect(Replay.begin(store, { ...base, exactFrom: history.zxid, log })).rejects.toThrow(
     "wrong digest",

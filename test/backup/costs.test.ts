@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";
-import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
+import { findRanges } from "../../src/backup/archive/recovery-ranges.ts";
 import { readForRestore } from "../../src/backup/restore/read-for-restore.ts";
 import { OpCode } from "../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore } from "./support/archived-history.ts";

@@ -15,7 +15,7 @@ import { baseFolder, segmentName } from "../../src/backup/names/object-names-for
 import { FolderStore } from "../../src/backup/index.ts";
 import { listNames } from "../../src/backup/stores/store.ts";
 import { writeFile } from "../../src/cli/subtree/write-lines.ts";
-import { homeOf } from "../../src/storage/index.ts";
+import { versionDirOf } from "../../src/storage/index.ts";
 import { withFailingCalls } from "../support/failing-calls.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
@@ -167,7 +167,7 @@ describe("a failed listing is not an empty directory", () => {
 
   test("for the files of a server", async () => {
     const root = temporaryFolder();
-    const { error } = await withFailingCalls(root, isListing, () => homeOf(root));
+    const { error } = await withFailingCalls(root, isListing, () => versionDirOf(root));
     expect(error).toMatchObject({ cause: { code: "EIO" } });
   });
 });

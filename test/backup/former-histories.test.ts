@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import { listHistories } from "../../src/backup/archive/histories.ts";
 import { summariseHistories } from "../../src/backup/archive/summarise-histories.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
-import type { Retention } from "../../src/backup/upkeep/plan-pruning.ts";
-import { prune } from "../../src/backup/upkeep/prune.ts";
-import { Upkeep } from "../../src/backup/upkeep/upkeep.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
+import type { Retention } from "../../src/backup/maintenance/plan-pruning.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
+import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
 const MINUTE_MS = 60_000;
@@ -76,7 +76,7 @@ test("a removal that stops anywhere leaves the true end or none, and is finished
     let left = removals;
     store.remove = (name) => (left-- > 0 ? remove(name) : Promise.reject(new Error("stopped")));
     await expect(prune(store, "old", options)).rejects.toThrow("stopped");
-    const newest = await readMoment(store, "old", { kind: "latest" }).catch(() => null);
+    const newest = await readTreeAt(store, "old", { kind: "latest" }).catch(() => null);
     expect(newest?.zxid).toBe(removals < 2 ? zxid : undefined);
     left = Infinity;
     await prune(store, "old", options);
@@ -96,7 +96,7 @@ test.each([
   const status = new ArchiverStatus(store, clock);
   status.receive({ kind: "following", ensemble: "new", from: zxid });
   status.receive({ kind: "archived", zxid, timeMs, atMs: nowMs });
-  const upkeep = new Upkeep(
+  const upkeep = new Maintenance(
     {
       ...{ store, clock, schedule: null, baseAfter: 1000 },
       retention: { ...WEEK, former: ["old", "new", "gone"] },
@@ -107,7 +107,7 @@ test.each([
     (event) => status.receive(event),
   );
   for (let day = 0; day < 3; day++, nowMs += DAY_MS) {
-    await upkeep.look(new AbortController().signal);
+    await upkeep.tick(new AbortController().signal);
   }
   expect(status.report().lastError).toBeNull();
   expect((await listHistories(store)).names).toEqual(expected);

@@ -1,14 +1,14 @@
 /** Which history a command reads if the user names none. */
 import { expect, test } from "vitest";
 import { inferHistory } from "../../src/backup/archive/infer-history.ts";
-import type { WantedMoment } from "../../src/backup/index.ts";
-import { settleTree } from "../../src/backup/restore/settle-tree.ts";
+import type { RecoveryTarget } from "../../src/backup/index.ts";
+import { prepareTree } from "../../src/backup/restore/prepare-tree.ts";
 import { makeZxid } from "../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
 const MINUTE_MS = 60_000;
-const LATEST: WantedMoment = { kind: "latest" };
-const minute = (count: number): WantedMoment => ({
+const LATEST: RecoveryTarget = { kind: "latest" };
+const minute = (count: number): RecoveryTarget => ({
   kind: "time",
   timeMs: START_MS + count * MINUTE_MS,
 });
@@ -25,18 +25,25 @@ async function layOut(second: "restored" | "rebuilt" | "elsewhere", from = 12) {
   }
   next.skewMs = second === "rebuilt" ? 1 : 0;
   next.create("/n1", 1);
-  if (second !== "rebuilt") settleTree(next.tree, (next.zxid = makeZxid(1024, 7)), []);
+  if (second !== "rebuilt") prepareTree(next.tree, (next.zxid = makeZxid(1024, 7)), []);
   next.skewMs = (from - 2) * MINUTE_MS;
   next.create("/later", 2);
   await next.addBase();
   next.create("/last", 3);
   await next.addSegment(3, 3);
-  return (target: WantedMoment, names = ["zk", "zk~2"]) => inferHistory(store, names, target);
+  return (target: RecoveryTarget, names = ["zk", "zk~2"]) => inferHistory(store, names, target);
 }
 
 test("after a restore the moment decides, and without one the newest history is meant", async () => {
   const infer = await layOut("restored");
-  const targets: WantedMoment[] = [LATEST, minute(0), minute(3), minute(8), minute(12), minute(99)];
+  const targets: RecoveryTarget[] = [
+    LATEST,
+    minute(0),
+    minute(3),
+    minute(8),
+    minute(12),
+    minute(99),
+  ];
   targets.push({ kind: "before", zxid: makeZxid(1, 3) }, { kind: "zxid", zxid: makeZxid(1024, 9) });
   const names = await Promise.all(targets.map((target) => infer(target)));
   expect(names).toEqual(["zk~2", "zk", "zk", "zk", "zk~2", "zk~2", "zk", "zk~2"]);

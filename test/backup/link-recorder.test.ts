@@ -5,8 +5,8 @@ import { ArchiveLink, OtherHistoryError } from "../../src/backup/archiver/archiv
 import { createBase } from "../../src/backup/archiver/archiver.ts";
 import { LinkRecorder } from "../../src/backup/archiver/link-recorder.ts";
 import { joinHistory } from "../../src/backup/archiver/join-history.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import { verifyArchive } from "../../src/backup/upkeep/verify-archive.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
 import { ModelEnsemble } from "../sim/archives/model-ensemble.ts";
 import { MemoryStore, START_MS, toFormat1 } from "./support/archived-history.ts";
 
@@ -33,7 +33,7 @@ function setUp(store = new MemoryStore()) {
     return { base, minutes, name: link.place.ensemble };
   };
   const find = (part: string): string => [...store.objects.keys()].find((it) => it.includes(part))!;
-  const latest = (name = "zk") => readMoment(store, name, { kind: "latest" });
+  const latest = (name = "zk") => readTreeAt(store, name, { kind: "latest" });
   return { store, time, ensemble, told, start, find, latest };
 }
 
@@ -93,7 +93,7 @@ test("proves a quiet time after two minutes", async () => {
   const { store, time, ensemble, start } = setUp();
   await (await start()).minutes(10, false);
   const at = (agoMs: number) =>
-    readMoment(store, "zk", { kind: "time", timeMs: time.nowMs - agoMs });
+    readTreeAt(store, "zk", { kind: "time", timeMs: time.nowMs - agoMs });
   expect(await at(120_000)).toMatchObject({ zxid: ensemble.last.zxid });
   await expect(at(0)).rejects.toThrow("has no information");
 });
@@ -124,7 +124,7 @@ test("records progress but pauses merging while deletes fail, and then cleans up
   await minutes(70, true);
   expect(await count("log")).toBe(before + 70);
   await minutes(4, false);
-  await readMoment(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
+  await readTreeAt(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
   remove.mockRestore();
   await minutes(65, true);
   expect(await count("log")).toBe(before + 70 - 60 + 6);
@@ -140,7 +140,7 @@ test("records progress again after an outage", async () => {
   expect(told.splice(0)).toHaveLength(1);
   create.mockRestore();
   await minutes(5, false);
-  await readMoment(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
+  await readTreeAt(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
 });
 
 test("continues a history of format 1 by its log, or by its snapshot, but no other", async () => {

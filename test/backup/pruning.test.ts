@@ -6,13 +6,13 @@ import { describe, expect, test } from "vitest";
 import { BaseWriter } from "../../src/backup/archive/base-writer.ts";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { UNKNOWN_ORIGIN } from "../../src/backup/archive/origin.ts";
-import { findRanges, type MomentRange } from "../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import type { WantedMoment } from "../../src/backup/names/wanted-moment.ts";
+import { findRanges, type RecoveryRange } from "../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import type { RecoveryTarget } from "../../src/backup/names/recovery-target.ts";
 import { FolderStore } from "../../src/backup/stores/folder-store.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
-import type { Retention } from "../../src/backup/upkeep/plan-pruning.ts";
-import { prune } from "../../src/backup/upkeep/prune.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
+import type { Retention } from "../../src/backup/maintenance/plan-pruning.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
 import { randomInt, seededRandom, type Random } from "../../src/base/index.ts";
 import { payloadZxid, zxidEpoch } from "../../src/wire/index.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
@@ -21,12 +21,12 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-async function listRanges({ store }: ArchivedHistory): Promise<MomentRange[]> {
+async function listRanges({ store }: ArchivedHistory): Promise<RecoveryRange[]> {
   return findRanges(await openArchive(store, "demo"));
 }
 
-async function childrenAt({ store }: ArchivedHistory, target: WantedMoment): Promise<number> {
-  return (await readMoment(store, "demo", target)).tree.getNode("/")!.childCount;
+async function childrenAt({ store }: ArchivedHistory, target: RecoveryTarget): Promise<number> {
+  return (await readTreeAt(store, "demo", target)).tree.getNode("/")!.childCount;
 }
 
 /** An archiver with a random fate: leaders change, it is away, bases come from both sources. */
@@ -88,7 +88,7 @@ describe("prune()", () => {
         const zxid = payloadZxid(payload);
         const timeMs = START_MS + number * MINUTE_MS;
         const isOffered = ranges.some(({ from, to }) => from.zxid <= zxid && zxid <= to.zxid);
-        const targets: WantedMoment[] = [
+        const targets: RecoveryTarget[] = [
           { kind: "zxid", zxid },
           { kind: "time", timeMs },
         ];

@@ -1,7 +1,7 @@
 /** Tests of the epoch that restored data begins with, and of the mark in its tree. */
 import { expect, test } from "vitest";
 import { epochByClock } from "../../src/backup/restore/restore-epoch.ts";
-import { settleTree } from "../../src/backup/restore/settle-tree.ts";
+import { prepareTree } from "../../src/backup/restore/prepare-tree.ts";
 import { DataTree } from "../../src/tree/index.ts";
 import { OpCode, makeZxid } from "../../src/wire/index.ts";
 
@@ -36,7 +36,7 @@ test("a restore marks /zookeeper, and keeps its data and version", () => {
   const data = Buffer.from("kept");
   tree.apply(header, { type: OpCode.setData, path: "/zookeeper", data, version: 3 });
   const mzxid = makeZxid(CLOCK, 1);
-  settleTree(tree, mzxid, []);
+  prepareTree(tree, mzxid, []);
   expect(tree.getNode("/zookeeper")).toMatchObject({ data, version: 3, mzxid, mtimeMs: 5 });
   expect(tree.lastProcessedZxid).toBe(mzxid);
 });

@@ -16,7 +16,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import { switchBack, switchFolders } from "../../src/backup/restore/switch-folders.ts";
+import { rollBackSwitch, switchFolders } from "../../src/backup/restore/switch-folders.ts";
 import { formatHost } from "../../src/base/index.ts";
 import { registerRestore } from "../../src/cli/index.ts";
 import { Folder, checkDataFolders, nodeFiles, peekVolume } from "../../src/storage/index.ts";
@@ -327,7 +327,7 @@ test("after a kill at any step no server starts on a mix, and the next restore f
     expect(refusal).toContain("a restore was interrupted");
     // The way back is killed too.
     const second = dyingAt(2 + (step % 9));
-    await Promise.race([second.died, switchBack(foldersOn(second.files))]);
+    await Promise.race([second.died, rollBackSwitch(foldersOn(second.files))]);
     const { aside } = await into(server.data, "--zxid", "0x100000003");
     expect(await state()).toMatchObject({ childCount: 2, counter: 9 });
     expect(await stateOf(aside!, aside!.replace(server.data, server.log))).toMatchObject({

@@ -1,7 +1,7 @@
 /** A transient store failure fails a restore; it never yields an incomplete result. */
 import { expect, test } from "vitest";
 import { UNKNOWN_ORIGIN } from "../../src/backup/archive/origin.ts";
-import { writeNote } from "../../src/backup/archive/seen-notes.ts";
+import { writeProgress } from "../../src/backup/archive/progress-records.ts";
 import { BackupError } from "../../src/backup/backup-error.ts";
 import { readForRestore } from "../../src/backup/restore/read-for-restore.ts";
 import { ArchivedHistory, MemoryStore } from "./support/archived-history.ts";
@@ -68,7 +68,12 @@ test("a forced restore skips a progress record that may not be read", async () =
   await addHistory(store, "demo", 2);
   const read = () => readForRestore(store, "demo", { kind: "latest", isForced: true });
   const { zxid, timeMs } = await read();
-  const note = await writeNote(store, "demo", { zxid, timeMs, untilMs: timeMs }, UNKNOWN_ORIGIN);
+  const note = await writeProgress(
+    store,
+    "demo",
+    { zxid, timeMs, untilMs: timeMs },
+    UNKNOWN_ORIGIN,
+  );
   store.fails = (name) => name === note;
   await expect(read()).rejects.toMatchObject({ code: "unavailable" });
   store.status = 403;

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { connect, type AddressInfo } from "node:net";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { openStore, type ArchiveStore, type StoreWaiting } from "../../src/backup/index.ts";
+import { openStore, type ArchiveStore, type RetryOptions } from "../../src/backup/index.ts";
 import { parseS3Location } from "../../src/backup/stores/s3-location.ts";
 import { chooseProxy } from "../../src/backup/stores/s3-proxy.ts";
 import { readS3Settings } from "../../src/backup/stores/s3-settings.ts";
@@ -31,7 +31,7 @@ afterEach(async () => {
   await s3.stop();
 });
 
-function open(waiting: StoreWaiting = {}, { endpoint } = s3): Promise<ArchiveStore> {
+function open(waiting: RetryOptions = {}, { endpoint } = s3): Promise<ArchiveStore> {
   return openStore(`s3://backups/zk?endpoint=${endpoint}`, {}, waiting);
 }
 

@@ -1,6 +1,6 @@
 /** When an archiver makes bases, also while clocks change to and from summer time. */
 import { describe, expect, test } from "vitest";
-import { Schedule } from "../../src/backup/upkeep/schedule.ts";
+import { Schedule } from "../../src/backup/maintenance/schedule.ts";
 
 const DAY_MS = 86_400_000;
 

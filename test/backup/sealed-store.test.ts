@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
-import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
+import { findRanges } from "../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import {
   createIdentity,
   readIdentity,
@@ -13,10 +13,10 @@ import {
 } from "../../src/backup/stores/seal-keys.ts";
 import { SealedStore } from "../../src/backup/stores/sealed-store.ts";
 import { readWhole } from "../../src/backup/stores/store.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
-import { mergeSegments } from "../../src/backup/upkeep/merge-segments.ts";
-import { prune } from "../../src/backup/upkeep/prune.ts";
-import { verifyArchive } from "../../src/backup/upkeep/verify-archive.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
+import { mergeSegments } from "../../src/backup/maintenance/merge-segments.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
+import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
 const MIB = 1024 * 1024;
@@ -196,9 +196,9 @@ describe("an encrypted archive", () => {
 
   test("is restored and drilled with one, and shows no data", async () => {
     const latest = { kind: "latest" } as const;
-    expect(await readMoment(reader, "demo", latest)).toMatchObject({ zxid: 0x100000006n });
+    expect(await readTreeAt(reader, "demo", latest)).toMatchObject({ zxid: 0x100000006n });
     expect(await verifyArchive(reader, "demo", () => undefined)).toEqual([]);
-    await expect(readMoment(writer, "demo", latest)).rejects.toThrow("expected the private key of");
+    await expect(readTreeAt(writer, "demo", latest)).rejects.toThrow("expected the private key of");
     await expect(verifyArchive(writer, "demo", () => undefined)).rejects.toThrow("the private key");
     await expect(drill(writer, "demo", { nowMs: START_MS })).rejects.toThrow(
       "expected the private key of",

@@ -5,12 +5,12 @@ import { ArchiveReader } from "../../src/backup/archive/archive-reader.ts";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { UNKNOWN_ORIGIN } from "../../src/backup/archive/origin.ts";
 import { readTransactions } from "../../src/backup/archive/read-history.ts";
-import { writeNote } from "../../src/backup/archive/seen-notes.ts";
+import { writeProgress } from "../../src/backup/archive/progress-records.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
 import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";
-import { findRanges } from "../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
-import { drill } from "../../src/backup/upkeep/drill.ts";
+import { findRanges } from "../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
 import { randomInt, seededRandom, type Random } from "../../src/base/index.ts";
 import { payloadZxid } from "../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
@@ -105,7 +105,7 @@ test("a gap is in the status, and a restore into it names the moments on both si
   const [from, to] = ["2026-12-01T00:03:00.000Z", "2026-12-01T00:07:00.000Z"];
   expect(status.report().gaps).toEqual([{ from, to }]);
   const timeMs = START_MS + 5 * 60_000;
-  await expect(readMoment(history.store, "demo", { kind: "time", timeMs })).rejects.toThrow(
+  await expect(readTreeAt(history.store, "demo", { kind: "time", timeMs })).rejects.toThrow(
     `The archive has no recovery point between 0x100000003 (${from}) and 0x100000007 (${to})`,
   );
 });
@@ -121,7 +121,7 @@ test("a manifest has the zxid, time and node count that its parts alone lead to"
   const parts = [...history.store.objects].filter(([name]) => !name.includes("/log/"));
   history.store.objects.clear();
   for (const [name, content] of parts) history.store.objects.set(name, content);
-  const alone = await readMoment(history.store, "demo", { kind: "latest" });
+  const alone = await readTreeAt(history.store, "demo", { kind: "latest" });
   expect(alone).toMatchObject({ zxid: exactFrom, timeMs });
   expect(alone.tree.nodeCount - 1).toBe(nodeCount);
   expect(alone.tree.digest).toBe(history.tree.digest);
@@ -168,11 +168,16 @@ test("a time after hours without writes is restored as far as an archiver has se
   history.create("/b", 2);
   await history.addSegment(2, 2);
   const target = { kind: "time", timeMs: history.timeMs + 5 * HOUR_MS } as const;
-  await expect(readMoment(history.store, "demo", target)).rejects.toThrow("use --zxid 0x100000002");
+  await expect(readTreeAt(history.store, "demo", target)).rejects.toThrow("use --zxid 0x100000002");
   const { zxid, timeMs } = history;
-  await writeNote(history.store, "demo", { zxid, timeMs, untilMs: target.timeMs }, UNKNOWN_ORIGIN);
-  expect(await readMoment(history.store, "demo", target)).toMatchObject({ zxid });
+  await writeProgress(
+    history.store,
+    "demo",
+    { zxid, timeMs, untilMs: target.timeMs },
+    UNKNOWN_ORIGIN,
+  );
+  expect(await readTreeAt(history.store, "demo", target)).toMatchObject({ zxid });
   await expect(
-    readMoment(history.store, "demo", { ...target, timeMs: target.timeMs + 1 }),
+    readTreeAt(history.store, "demo", { ...target, timeMs: target.timeMs + 1 }),
   ).rejects.toThrow("has no information after 2026-12-01T05:02:00.000Z");
 });

@@ -6,7 +6,7 @@ import { Command } from "commander";
 import { expect, test } from "vitest";
 import { registerServer } from "../../src/cli/index.ts";
 import { ConfigError, parseServerConfig } from "../../src/config/index.ts";
-import { checkSafety, checkSurroundings } from "../../src/server/index.ts";
+import { checkSafety, checkEnvironment } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 
 const file = "zoo.cfg";
@@ -38,7 +38,7 @@ async function check(
     onStopSignal: unwanted,
     onStdinEnd: unwanted,
     print: (line) => printed.push(line),
-    checkSurroundings: (config) => checkSurroundings(config, systemTimers),
+    checkEnvironment: (config) => checkEnvironment(config, systemTimers),
     checkSafety: (config) => checkSafety(config, systemTimers),
     compareRunning: () => Promise.resolve(null),
     env: { SERVER_JVMFLAGS: "-Xmx1g -Dzookeeper.snapCount=5" },

@@ -1,7 +1,7 @@
 /** Progress of commands that take long, as a terminal, a program and a plain log see it. */
 import { Writable } from "node:stream";
 import { expect, test } from "vitest";
-import { drill } from "../../src/backup/upkeep/drill.ts";
+import { drill } from "../../src/backup/maintenance/drill.ts";
 import { watchStore } from "../../src/cli/backup/watch-store.ts";
 import { Output } from "../../src/cli/shared/output/output.ts";
 import { ArchivedHistory, START_MS } from "../backup/support/archived-history.ts";

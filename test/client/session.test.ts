@@ -3,7 +3,7 @@
  * is a number.
  */
 import { describe, expect, test } from "vitest";
-import { paceOf } from "../../src/client/session/pace.ts";
+import { timingOf } from "../../src/client/session/session-timing.ts";
 import type {
   SessionEffect,
   SessionOptions,
@@ -31,7 +31,7 @@ const options: SessionOptions = {
   connectTimeoutMs: 2000,
   readOnly: false,
   renewSession: false,
-  pace: paceOf({}),
+  pace: timingOf({}),
   auth: [],
   requestBytesMax: 1000,
   replyBytesMax: 1000,

@@ -4,7 +4,7 @@
  */
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { EnsembleChoice } from "../../src/console/index.ts";
+import type { EnsembleList } from "../../src/console/index.ts";
 import { ConsoleAddress } from "../integration/console/support/console-process.ts";
 import type { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
@@ -45,7 +45,7 @@ describe("The chart's console", () => {
   };
   const listFor = async (token: string): Promise<string[]> => {
     const response = await post("/api/ensembles", { authorization: `Bearer ${token}` });
-    const { result } = (await response.json()) as { result: EnsembleChoice };
+    const { result } = (await response.json()) as { result: EnsembleList };
     return result.ensembles.map(({ namespace, name }) => `${namespace}/${name}`);
   };
   const search = (token: string) => as(token).call("searchValues", { path: "/", text: "a" });

@@ -1,7 +1,7 @@
 /** The console backs up an Apache ZooKeeper ensemble, and restores a part of it. */
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { ImportOrder } from "../../src/console/api/imports.ts";
+import type { ImportRequest } from "../../src/console/api/imports.ts";
 import { ConsoleProcess } from "../integration/console/support/console-process.ts";
 import { finish } from "../integration/console/support/finish-job.ts";
 import { connect } from "../support/strict-client.ts";
@@ -30,7 +30,7 @@ await describeWithPeers("Backups in the console", [() => installApacheZooKeeper(
     await client.delete("/app/config");
     await client.create("/app/lock", "", { mode: "ephemeral" });
     const from = { kind: "backup", when: { kind: "latest" } } as const;
-    const order: ImportOrder = { from, path: "/", mode: "exact", counters: true };
+    const order: ImportRequest = { from, path: "/", mode: "exact", counters: true };
     const { zxid, fingerprint, ...counts } = await finish(site.call("compareImport", order));
     expect(counts).toMatchObject({ created: 1, changed: 0, deleted: 0, extra: 1 });
     const when = { kind: "zxid", zxid } as const;

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { CHANGE, RootLogin, askCommand } from "../../src/admin/index.ts";
+import { MUTATION_OPTIONS, RootLogin, askCommand } from "../../src/admin/index.ts";
 import { TicketSource } from "../../src/auth/kerberos/index.ts";
 import { nameServerWith } from "../auth/kerberos/support/name-server.ts";
 import { nullLogger } from "../../src/base/index.ts";
@@ -168,7 +168,7 @@ security.auth_to_local=RULE:[1:$1]`);
     const reloadAs = (keytab: string) => {
       const sasl = { mechanism: "kerberos", configFile: kdc.env.KRB5_CONFIG, keytab } as const;
       const login = new RootLogin(() => ({ auth: [], sasl }));
-      return askCommand(admin, "reload", { ...CHANGE, login });
+      return askCommand(admin, "reload", { ...MUTATION_OPTIONS, login });
     };
     expect(await reloadAs(alice)).toMatchObject({ ok: true });
     expect(await reloadAs(await kdc.add("dave", "dave.keytab"))).toMatchObject({

@@ -6,7 +6,7 @@
 import { appendFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { loadServerConfig } from "../../src/config/index.ts";
-import { checkSurroundings } from "../../src/server/index.ts";
+import { checkEnvironment } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { complaintsOf } from "../support/checks/complaints.ts";
@@ -57,7 +57,7 @@ await describeWithPeers(
       const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
       const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
       await expect
-        .poll(() => checkSurroundings(config, systemTimers), { timeout: 60_000 })
+        .poll(() => checkEnvironment(config, systemTimers), { timeout: 60_000 })
         .toEqual(warnings);
       const writer = await connectTo(group, 1);
       await writer.create("/large", Buffer.alloc(300_000, 1));

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { registerBlame, registerInspect } from "../../src/cli/index.ts";
-import { findDataFolders, loadMeantConfig } from "../../src/config/checks/did-you-mean.ts";
+import { findDataFolders, loadConfigWithHint } from "../../src/config/checks/did-you-mean.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -40,11 +40,11 @@ test("data folders are found from their parent folders and from version-2", asyn
   expect(await failureOf("inspect", "log", member)).toContain(hint);
 });
 
-test("loadMeantConfig() suggests the server's zoo.cfg when it gets the member's settings", () => {
+test("loadConfigWithHint() suggests the server's zoo.cfg when it gets the member's settings", () => {
   const member = join(layFolder(), "member-1");
   const meant = join(member, "data", "zoo.cfg");
   for (const file of [member, join(member, "zoo.cfg")]) {
-    expect(() => loadMeantConfig(file, loadServerConfig)).toThrow(`did you mean '${meant}'?`);
+    expect(() => loadConfigWithHint(file, loadServerConfig)).toThrow(`did you mean '${meant}'?`);
   }
-  expect(loadMeantConfig(meant, loadServerConfig)).toMatchObject({ clientPort: 2181 });
+  expect(loadConfigWithHint(meant, loadServerConfig)).toMatchObject({ clientPort: 2181 });
 });

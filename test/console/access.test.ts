@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nullLogger as logger } from "../../src/base/index.ts";
 import { calls } from "../../src/console/api/calls.ts";
-import { acceptToken } from "../../src/console/gate.ts";
-import { EnsembleContext, createTokenGate, startConsole } from "../../src/console/index.ts";
+import { acceptToken } from "../../src/console/authorizer.ts";
+import { EnsembleContext, createTokenAuthorizer, startConsole } from "../../src/console/index.ts";
 import { systemTimers } from "../../src/system/index.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
 import { startLocal } from "../server/support/local-server.ts";
@@ -39,7 +39,7 @@ async function start({ serverPort = 0, isRelay = false } = {}) {
     },
   };
   const relay = { ...acceptToken("token"), token: vi.fn(), lacks: {}, send: vi.fn() };
-  const gate = isRelay ? relay : createTokenGate("token", admission);
+  const gate = isRelay ? relay : createTokenAuthorizer("token", admission);
   const running = await startConsole({
     host,
     port: 0,
@@ -49,7 +49,7 @@ async function start({ serverPort = 0, isRelay = false } = {}) {
     clock,
     logger,
   });
-  onTestFinished(() => running.close().then(() => ensemble.rest()));
+  onTestFinished(() => running.close().then(() => ensemble.release()));
   // No call accepts `null`, so status 400 shows that a caller has passed all access checks.
   const post = (name: string, headers: object, input: object | null = null) =>
     askAdmin(running.port, `/api/${name}`, {

@@ -10,7 +10,7 @@ function node(place: string, data = "", version = 0): LiveNode {
   const kind = { kind: "persistent", ttlMs: null, isEphemeral: false } as const;
   return {
     ...kind,
-    place,
+    subpath: place,
     data: Buffer.from(data),
     acl: openAcl,
     counter: 0,

@@ -1,6 +1,6 @@
 /** In a cluster, the console gives each user only what Kubernetes RBAC allows that user. */
 import { expect, test, vi } from "vitest";
-import { ClusterGate } from "../../src/console/kubernetes/cluster-gate.ts";
+import { ClusterAuthorizer } from "../../src/console/kubernetes/cluster-authorizer.ts";
 import type { ResourceType } from "../../src/kube/index.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
 
@@ -43,7 +43,7 @@ function gateWith(rules: readonly string[], lacks = {}) {
   };
   return {
     cluster,
-    gate: new ClusterGate({ cluster: cluster as never, namespaces: ["shop"], lacks, clock }),
+    gate: new ClusterAuthorizer({ cluster: cluster as never, namespaces: ["shop"], lacks, clock }),
   };
 }
 

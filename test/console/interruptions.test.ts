@@ -9,7 +9,7 @@ import type { EnsembleClient } from "../../src/client/index.ts";
 import {
   ConsoleError,
   EnsembleContext,
-  createTokenGate,
+  createTokenAuthorizer,
   startConsole,
 } from "../../src/console/index.ts";
 import { reachArchive } from "../../src/console/kubernetes/archiver-pod.ts";
@@ -29,7 +29,7 @@ test("shutdown waits for a running change, but not for a stalled upload", async 
   const session = Promise.withResolvers<EnsembleClient>();
   const connect = vi.fn(() => session.promise);
   const admission = { caller: { name: "ada", lacks: {} }, ensemble: contextOf(connect) };
-  const gate = createTokenGate("token", admission);
+  const gate = createTokenAuthorizer("token", admission);
   const admit = vi.spyOn(gate, "admit");
   const options = { host, port: 0, publicUrls: [], gate, page: {}, clock, logger: nullLogger };
   const running = await startConsole(options);

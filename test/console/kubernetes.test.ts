@@ -1,8 +1,8 @@
 /** The parts of the console on Kubernetes that need no cluster. */
 import { describe, expect, test } from "vitest";
-import { describeHoldings } from "../../src/console/kubernetes/describe-holdings.ts";
+import { summariseArchive } from "../../src/console/kubernetes/summarise-archive.ts";
 import { summarise } from "../../src/console/kubernetes/ensemble-summary.ts";
-import { findLacks } from "../../src/console/kubernetes/rights.ts";
+import { findMissingPermissions } from "../../src/console/kubernetes/permissions.ts";
 import { TimedCache } from "../../src/console/kubernetes/timed-cache.ts";
 import type { KubeObject } from "../../src/kube/index.ts";
 
@@ -14,10 +14,10 @@ function objectWith(status: object, spec: object = {}): KubeObject {
   return { apiVersion: "ensemble.dev/v1", kind: "Any", metadata, spec, status };
 }
 
-describe("findLacks()", () => {
+describe("findMissingPermissions()", () => {
   const lacksWith = (...allowed: string[]) => {
     const place = { namespace: "shop", name: "zk" };
-    return findLacks(async ({ verb, subresource = "" }) => {
+    return findMissingPermissions(async ({ verb, subresource = "" }) => {
       return allowed.includes(`${verb} ${subresource}`.trim());
     }, place);
   };
@@ -45,14 +45,14 @@ test("TimedCache asks once for each key, and again after its time", async () => 
   expect(await get("b")).toBe(3);
 });
 
-describe("describeHoldings()", () => {
+describe("summariseArchive()", () => {
   const holdingsOf = (schedule: object | null, ...backups: object[]) => {
     const objects = {
       storeName: "disk",
       schedule: schedule === null ? undefined : objectWith(schedule),
       backups: backups.map((status) => objectWith(status)),
     };
-    return describeHoldings({ status: { ensembleUid: "now" } }, objects, NOW_MS);
+    return summariseArchive({ status: { ensembleUid: "now" } }, objects, NOW_MS);
   };
 
   test("ends the range where a stopped archiver has ended", () => {

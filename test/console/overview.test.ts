@@ -4,10 +4,10 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { parseSrvr } from "../../src/admin/parse-words.ts";
 import { EventList } from "../../src/console/overview/event-list.ts";
-import { MemberPast } from "../../src/console/overview/member-past.ts";
+import { MemberHistory } from "../../src/console/overview/member-history.ts";
 import { MemberSamples, stepsFor } from "../../src/console/overview/member-samples.ts";
-import { compareProbes } from "../../src/console/overview/seen-events.ts";
-import { wordEvent } from "../../src/console/overview/server-events.ts";
+import { compareProbes } from "../../src/console/overview/inferred-events.ts";
+import { formatEvent } from "../../src/console/overview/server-events.ts";
 import type { Probe, MemberStatus, Status } from "../../src/diagnose/index.ts";
 
 const NOW = 1_800_000_000;
@@ -62,7 +62,7 @@ test("a step keeps a peak of the write time, and a step without samples is a gap
 test("without an admin server, the console samples by itself while somebody looks", async () => {
   let second = NOW;
   const clock = { wallMs: () => second * 1000, monotonicMs: () => second * 1000 };
-  const past = new MemberPast(clock, new EventList());
+  const past = new MemberHistory(clock, new EventList());
   for (const [at, writes] of [
     [0, 0],
     [2, 100],
@@ -98,7 +98,7 @@ test("the past of a server whose clock is an hour ahead gets the console's time"
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const list = new EventList();
-  const past = new MemberPast({ wallMs: () => NOW * 1000, monotonicMs: () => 0 }, list);
+  const past = new MemberHistory({ wallMs: () => NOW * 1000, monotonicMs: () => 0 }, list);
   const probe = lookAt(0, (server.address() as AddressInfo).port);
   expect(await past.update(probe, { timeoutMs: 30_000 })).toBe(true);
   expect(list.newest(9)).toMatchObject([{ ms: (NOW - 5) * 1000, text: "Server 1 started" }]);
@@ -125,11 +125,11 @@ test("the console notes only what the members do not tell themselves", () => {
 
 test("events are in the order of their times, and one that all members tell shows once", () => {
   const list = new EventList();
-  const members = wordEvent({ kind: "members", voters: [1, 2], observers: [] }, 1)!;
+  const members = formatEvent({ kind: "members", voters: [1, 2], observers: [] }, 1)!;
   list.add("one", 9000, members);
   list.add("two", 9010, members);
-  list.add("two", 1000, wordEvent({ kind: "problem", code: "disk-full" }, 2)!);
-  list.add("two", 5000, wordEvent({ kind: "sessions_expired", count: 1200 }, 2)!);
+  list.add("two", 1000, formatEvent({ kind: "problem", code: "disk-full" }, 2)!);
+  list.add("two", 5000, formatEvent({ kind: "sessions_expired", count: 1200 }, 2)!);
   expect(list.newest(9).map(({ text }) => text)).toEqual([
     "Membership changed: voters 1, 2",
     "1,200 sessions expired",

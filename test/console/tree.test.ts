@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { auditName } from "../../src/admin/actions/admin-context.ts";
 import { ROW_PX, Scrolling } from "../../src/console/page/tree/scrolling.ts";
 import { previewOf, toBytes, toValue } from "../../src/console/tree/node-value.ts";
-import { Unfolded } from "../../src/console/tree/unfolded.ts";
+import { ExpandedTree } from "../../src/console/tree/expanded-tree.ts";
 import { joinPath } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
@@ -21,7 +21,7 @@ test("the rows are those of a plain walk through the open nodes", () => {
         ...(listings.get(from) ?? []).flatMap((child) => walk(joinPath(from, child))),
       ];
       const expected = walk("/");
-      const unfolded = new Unfolded(listings);
+      const unfolded = new ExpandedTree(listings);
       expect(unfolded.total).toBe(expected.length);
       expect(expected.map((_, index) => unfolded.at(index).path)).toEqual(expected);
       for (const each of [...expected, ...listings.keys(), "/c"]) {

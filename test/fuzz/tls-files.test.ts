@@ -8,7 +8,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ConfigError, parseQuorumTls } from "../../src/config/index.ts";
 import { describeNames } from "../../src/server/tls/certificate-names.ts";
-import { chainEndMs, findFlaws, findMemberFlaws } from "../../src/server/tls/flaws.ts";
+import {
+  chainExpiryMs,
+  findTlsProblems,
+  findMemberProblems,
+} from "../../src/server/tls/tls-problems.ts";
 import { revokes } from "../../src/server/tls/revocation-lists.ts";
 import { loadTlsFiles, type TlsFiles } from "../../src/server/tls/tls-files.ts";
 import { findSecrets } from "../support/secrets/find-secrets.ts";
@@ -44,10 +48,10 @@ ensemble.ssl.quorum.crlFile=${folder}/lists`;
 }
 
 function use(files: TlsFiles): void {
-  findFlaws(files, Date.UTC(2030, 0));
-  findMemberFlaws(files, ["one", "127.0.0.1"]);
+  findTlsProblems(files, Date.UTC(2030, 0));
+  findMemberProblems(files, ["one", "127.0.0.1"]);
   const times = [
-    chainEndMs(files),
+    chainExpiryMs(files),
     ...files.lists.flatMap((one) => [one.startsAtMs, one.endsAtMs]),
   ];
   for (const certificate of [...files.keys.flatMap(({ chain }) => chain), ...files.trusted]) {
@@ -86,7 +90,7 @@ test("a certificate with an odd name is read, and one that cannot be read counts
   const sequence = 0x30;
   const retag: Damage = (der) => Buffer.from(der.with(der.indexOf("authority") - 2, sequence));
   const files = load(inside(good.trust, retag));
-  expect(findFlaws(files, Date.UTC(2030, 0))).toEqual([]);
+  expect(findTlsProblems(files, Date.UTC(2030, 0))).toEqual([]);
   expect(revokes(files.lists[0]!, files.trusted[0]!)).toBe(false);
   // OpenSSL accepts a length that is left open.
   const unreadable = Object.create(files.trusted[0]!, {

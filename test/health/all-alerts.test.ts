@@ -10,7 +10,12 @@ import { evaluate } from "../../src/diagnose/doctor/evaluate.ts";
 import { askArchiver } from "../../src/diagnose/status/ask-archiver.ts";
 import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";
 import type { Probe } from "../../src/diagnose/status/gather-status.ts";
-import { ALERT_CATALOG, evaluateHealth, type Past, type Vitals } from "../../src/health/index.ts";
+import {
+  ALERT_CATALOG,
+  evaluateHealth,
+  type VitalsHistory,
+  type Vitals,
+} from "../../src/health/index.ts";
 import { ALERTS } from "../../src/monitoring/alert-table.ts";
 import { buildCondition } from "../../src/operator/index.ts";
 import type { ClusterState } from "../../src/operator/inspect/cluster-state.ts";
@@ -35,14 +40,14 @@ const stopped = (id: number): Probe => {
 const statusOf = (...probes: Probe[]) => evaluateStatus({ config, probes }, "doctor");
 
 /** Returns the status while server 1 has these figures. */
-function statusWith(now: Partial<Vitals>, past?: Past) {
+function statusWith(now: Partial<Vitals>, past?: VitalsHistory) {
   const lines = evaluateHealth({ ...healthy, ...now }, past).map(({ alert, isFault, message }) => {
     return `Alert: ${alert} ${isFault ? "fault" : "warning"}: ${message}`;
   });
   return statusOf(follows(1, ...lines), follows(2), leads([1, 2]));
 }
 
-const ago = (ms: number, then: Partial<Vitals> = {}): Past => {
+const ago = (ms: number, then: Partial<Vitals> = {}): VitalsHistory => {
   const vitals = [{ ...healthy, ...then, atMs: healthy.atMs - ms }];
   return { hour: vitals, day: vitals };
 };
@@ -50,7 +55,7 @@ const disk = (freeBytes: number) => ({ disks: [{ folder: "data", freeBytes, size
 const counter = (share: number) => ({ childCounters: [{ path: "/queue", share }] });
 const tls = (changes: object) => ({ credentials: [{ ...healthy.credentials[0]!, ...changes }] });
 
-type Case = readonly [state: "well" | "degraded", now: Partial<Vitals>, past?: Past];
+type Case = readonly [state: "well" | "degraded", now: Partial<Vitals>, past?: VitalsHistory];
 
 const ON_A_MEMBER: Record<string, readonly Case[]> = {
   EnsembleLeaderFlaps: [["well", counted({ newLeaders: 4 })]],
@@ -63,7 +68,7 @@ const ON_A_MEMBER: Record<string, readonly Case[]> = {
   EnsembleDiskSlow: [["well", counted({ slowSyncs: 11 })]],
   EnsembleSnapshotsFail: [["well", counted({ snapshotFailures: 1 })]],
   EnsembleTreesDiffer: [
-    ["degraded", { hasOtherData: true }],
+    ["degraded", { hasDiverged: true }],
     ["well", counted({ mismatches: 1 })],
   ],
   EnsembleFilesDeleted: [

@@ -20,7 +20,7 @@ function setUp() {
     }
   };
   const names = (list: readonly { alert: string }[]) => list.map(({ alert }) => alert);
-  return { pass, now: () => names(watch.concerns()), lasting: () => names(watch.lasting()) };
+  return { pass, now: () => names(watch.activeAlerts()), lasting: () => names(watch.sustained()) };
 }
 
 test("an event counts for as long as its alert looks back", async () => {
@@ -59,6 +59,6 @@ test("what lasts does not follow a figure that moves around its limit", async ()
     seen.push(lasting().length);
   }
   expect(seen.join("")).toMatch(/^0{5,6}1{15,}0+$/u);
-  await pass(0, { hasOtherData: true });
+  await pass(0, { hasDiverged: true });
   expect(lasting()).toEqual(["EnsembleTreesDiffer"]);
 });

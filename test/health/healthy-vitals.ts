@@ -12,7 +12,7 @@ export const healthy = {
     ...{ syncs: 1000, slowSyncs: 10, writes: 1000, slowWrites: 10 },
     ...{ expiredSessions: 20, refusedConnections: 0, tooLarge: 0 },
   },
-  hasOtherData: false,
+  hasDiverged: false,
   disks: [{ folder: "data", freeBytes: 11e9, sizeBytes: 100e9 }],
   snapshotBytes: 1e8,
   quarantines: 0,

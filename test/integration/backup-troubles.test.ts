@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { ArchiverReport } from "../../src/backup/archiver/archiver-status.ts";
 import { FolderStore, createBase, createSource, openArchive } from "../../src/backup/index.ts";
-import { Replay } from "../../src/backup/moments/rebuild-tree.ts";
+import { Replay } from "../../src/backup/point-in-time/rebuild-tree.ts";
 import { nullLogger } from "../../src/base/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";

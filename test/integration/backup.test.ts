@@ -17,7 +17,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { isHistoryFile } from "../../src/storage/index.ts";
 import { FolderStore, findRanges, openArchive } from "../../src/backup/index.ts";
-import { readMoment } from "../../src/backup/moments/read-moment.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { seededRandom, randomInt } from "../../src/base/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
@@ -126,7 +126,7 @@ test("every moment under writes is restored as it was", async () => {
   for (let count = 0; count < 20; count++) {
     const { zxid } = known[randomInt(random, 0, known.length)]!;
     const target = { kind: "zxid", zxid } as const;
-    const { tree } = await readMoment(store, name, target);
+    const { tree } = await readTreeAt(store, name, target);
     for (const side of ["l", "r"]) {
       const values = Array.from({ length: PAIRS }, (_, pair) =>
         tree.getNode(`/pairs/${side}${pair}`)?.data?.toString(),

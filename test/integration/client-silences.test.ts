@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Group, KeptNode, LiveConfig, Lock, Perms, TreeCache } from "../../src/index.ts";
 import { connect, openAcl, toJson } from "../../src/index.ts";
 import type { ClientOptions, EnsembleClient } from "../../src/index.ts";
-import { LOOK_AGAIN_MS } from "../../src/recipes/wake-up.ts";
+import { POLL_INTERVAL_MS } from "../../src/recipes/wake-up.ts";
 import { startEnsemble, type TestEnsemble } from "../../src/testing/index.ts";
 import { reportsOf } from "../client/support/fake-client.ts";
 import { eventually } from "../support/eventually.ts";
@@ -30,7 +30,7 @@ async function open(options: ClientOptions = {}): Promise<EnsembleClient> {
 function holdLooks(): () => void {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
-  return () => void vi.advanceTimersByTime(LOOK_AGAIN_MS);
+  return () => void vi.advanceTimersByTime(POLL_INTERVAL_MS);
 }
 
 /** Makes a lock's waiter, and resolves when it watches the holder's node. */

@@ -284,7 +284,7 @@ describe("LocalEnsemble", () => {
     const run = await Run.open(folder, ensembleOf(1));
     await expect(Run.open(folder)).rejects.toThrow("another 'ensemble up'");
     await run.next("serving");
-    expect(() => run.local.want(ensembleOf(1, "other"))).toThrow("the name is immutable");
+    expect(() => run.local.setDesired(ensembleOf(1, "other"))).toThrow("the name is immutable");
     await run.stop();
     await expect(Run.open(folder, ensembleOf(1, "other"))).rejects.toThrow(
       "it has the data of ensemble 'default/demo', not of 'default/other'",

@@ -1,6 +1,6 @@
 /** The rules of a mirror: what it copies, what it leaves alone, and what it refuses. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { PlaceFilter, StoredState } from "../../src/subtree/mirror/index.ts";
+import { PathFilter, StoredState } from "../../src/subtree/mirror/index.ts";
 import { TargetWriter } from "../../src/subtree/mirror/target-writer.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
 import {
@@ -44,7 +44,7 @@ describe("copies", () => {
 
   test("filters apply to events, and what they leave out stays at the target", async () => {
     await mirrorOnce(east, west);
-    const mirror = startMirror(east, west, { filter: new PlaceFilter(["/a"], ["/**/tmp*"]) });
+    const mirror = startMirror(east, west, { filter: new PathFilter(["/a"], ["/**/tmp*"]) });
     await mirror.reaches("following");
     await east.create({ "/app/a/tmp1/x": "", "/app/d": "", "/app/a/new": "4" });
     await east.client.delete("/app/c");

@@ -3,7 +3,7 @@ import { connect as connectPlain, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { loadServerConfig } from "../../src/config/index.ts";
-import { checkSurroundings } from "../../src/server/index.ts";
+import { checkEnvironment } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 import {
   JuteWriter,
@@ -147,7 +147,7 @@ describe("With sslQuorum", LONG, () => {
     expect(leader.warnings).toContain("expected a host of server.N or ensemble.ssl.quorum.guests");
     const { zooCfgPath, ports } = joiner.layout;
     joiner.set(`${joiner.secret.lines()}sslQuorum=true\nreconfigEnabled=true`);
-    const check = () => checkSurroundings(loadServerConfig(zooCfgPath), systemTimers);
+    const check = () => checkEnvironment(loadServerConfig(zooCfgPath), systemTimers);
     const refusal: unknown = expect.stringContaining("it refuses this server's certificate");
     await expect.poll(check, PATIENTLY).toEqual([refusal, refusal]);
     // With reconfiguration, servers rewrite their files, so a line may be needed again.
@@ -213,7 +213,7 @@ describe("A running ensemble", LONG, () => {
       ],
     });
     expect(
-      await checkSurroundings(loadServerConfig(first.layout.zooCfgPath), systemTimers),
+      await checkEnvironment(loadServerConfig(first.layout.zooCfgPath), systemTimers),
     ).toContainEqual(expect.stringMatching(/^server 3 at .* is not ready for TLS/u));
     last.set(`${last.secret.lines()}portUnification=true`);
     await expect.poll(readiness, PATIENTLY).toMatchObject({ ready: true });

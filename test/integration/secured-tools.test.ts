@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import type { Command } from "commander";
 import { expect, onTestFinished, test } from "vitest";
-import { CHANGE, RootLogin, askCommand } from "../../src/admin/index.ts";
+import { MUTATION_OPTIONS, RootLogin, askCommand } from "../../src/admin/index.ts";
 import { createIdleProgram } from "../../src/cli/idle-program.ts";
 import { SAFETY_CODES } from "../../src/server/safety/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
@@ -146,8 +146,12 @@ async function administer(tools: Tools): Promise<void> {
   const { site, tls } = tools;
   const admin = { host: "127.0.0.1", port: site.ports.admin, tls: site.tls };
   const login = new RootLogin(() => ({ auth: [] }));
-  expect(await askCommand(admin, "reload", { ...CHANGE, login })).toMatchObject({ ok: true });
-  expect(await askCommand({ ...admin, tls: { ca: site.tls.ca } }, "ruok", CHANGE)).toMatchObject({
+  expect(await askCommand(admin, "reload", { ...MUTATION_OPTIONS, login })).toMatchObject({
+    ok: true,
+  });
+  expect(
+    await askCommand({ ...admin, tls: { ca: site.tls.ca } }, "ruok", MUTATION_OPTIONS),
+  ).toMatchObject({
     message: expect.stringContaining("uses the ssl.quorum stores"),
   });
   const snapshot = { login, parameters: { streaming: "false" }, timeoutMs: 60_000 };

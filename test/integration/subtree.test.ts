@@ -210,7 +210,7 @@ test("an export under writes is of one moment, or reports that it is not", async
   const found = { one: 0, several: 0 };
   for (let count = 0; count < 100; count++) {
     const { nodes, isConsistent } = await exportNow("/pairs");
-    const values = new Map(nodes.map(({ place, data }) => [place, data?.toString()]));
+    const values = new Map(nodes.map(({ subpath: place, data }) => [place, data?.toString()]));
     found[isConsistent ? "one" : "several"] += 1;
     for (let pair = 0; isConsistent && pair < 100; pair++) {
       expect(values.get(`/n${pair}`)).toBe(values.get(`/n${100 + pair}`));
@@ -334,7 +334,7 @@ test("what the servers refuse is explained", async () => {
   await client.create("/small");
   const subtree = await exportNow("/small");
   const [first] = subtree.nodes;
-  const large: SubtreeNode = { ...first!, place: "/large", data: Buffer.alloc(2e6), counter: 0 };
+  const large: SubtreeNode = { ...first!, subpath: "/large", data: Buffer.alloc(2e6), counter: 0 };
   const roomy = await connect(ensemble.connectString(), { requestBytesMax: 1e7 });
   const call = importTo("/small", { ...subtree, nodes: [...subtree.nodes, large] });
   const plan = await compareSubtree(call);

@@ -221,7 +221,12 @@ test("calls and watches leave no listeners on a signal that outlives them", asyn
   const { resourceVersion } = await client.list(CONFIG_MAP, {}, signal);
   server.next("LIST", (response) => sendStatus(response, 503, "ServiceUnavailable"));
   await failureOf(client.list(CONFIG_MAP, {}, signal));
-  const options = { timeoutSeconds: 300, inactivityMs: 100_000, signal, onHeard: () => undefined };
+  const options = {
+    timeoutSeconds: 300,
+    inactivityMs: 100_000,
+    signal,
+    onActivity: () => undefined,
+  };
   server.put("configmaps", "one", { data: { a: "1" } });
   for await (const event of client.watch(CONFIG_MAP, {}, { ...options, resourceVersion })) {
     expect([event.type, getEventListeners(signal, "abort").length]).toEqual(["MODIFIED", 1]);

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../src/kube/index.ts";
 import { Cluster } from "../../src/kube/user/cluster.ts";
-import { Mover } from "../../src/operator/adopt/stateful-set/mover.ts";
+import { Migrator } from "../../src/operator/adopt/stateful-set/migrator.ts";
 import { AppliedChildren } from "../../src/operator/objects/applied-children.ts";
 import { deleteChild, deleteUnwatched, putChild } from "../../src/operator/objects/child-writer.ts";
 import { addFinalizer, removeFinalizer } from "../../src/operator/objects/finalizer.ts";
-import { carryOut } from "../../src/operator/reconcile/carry-out.ts";
+import { executeAction } from "../../src/operator/reconcile/execute-action.ts";
 import { putAdded } from "../../src/operator/reconcile/children/common-metadata.ts";
 import { recallVolume, releaseVolume } from "../../src/operator/reconcile/children/kept-volumes.ts";
 import { labelCopies } from "../../src/operator/reconcile/children/volumes.ts";
@@ -67,7 +67,7 @@ test.for([
     live: { sets: { members: object } },
   };
   const observation = { ...seen, ensemble, observed: { members: [{ sid: 1 }] } };
-  await carryOut(
+  await executeAction(
     action as never,
     observation as never,
     tools() as never,
@@ -150,10 +150,10 @@ test("beginning and cancelling the adoption of a StatefulSet", async () => {
       before: { variables: [], updateStrategy: {} },
     },
   };
-  await expect(new Mover(cluster, stale, options).begin(move)).rejects.toMatchObject({
+  await expect(new Migrator(cluster, stale, options).begin(move)).rejects.toMatchObject({
     code: "refused",
   });
-  const mover = new Mover(cluster, set, options);
+  const mover = new Migrator(cluster, set, options);
   await mover.begin(move);
   const annotations = { "ensemble.dev/adopts": set.metadata.uid };
   create(

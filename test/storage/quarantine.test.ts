@@ -3,7 +3,7 @@ import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, test } from "vitest";
 import { nullLogger, seededRandom } from "../../src/base/index.ts";
-import { Storage, isDamage, type StorageError } from "../../src/storage/index.ts";
+import { Storage, isCorruption, type StorageError } from "../../src/storage/index.ts";
 import { plainVolume } from "../../src/wire/index.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
 import { PowerCutDisk, survivals } from "../support/power-cut-disk.ts";
@@ -39,7 +39,7 @@ async function recoverOrQuarantine(storage: Storage): Promise<StorageError | nul
     await storage.recover(new RememberingTarget(), 0);
     return null;
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
     await storage.quarantine(error);
     await storage.recover(new RememberingTarget(), 0);
     return error;

@@ -12,7 +12,7 @@ const options = { root: "/app", deletesExtra: true, raiseMax: 100 } as const;
 
 function node(place: string, fields: Partial<SubtreeNode> = {}): SubtreeNode {
   const plain = { data: null, acl: openAcl, kind: "persistent", ttlMs: null, counter: 0 } as const;
-  return { ...plain, place, ...fields };
+  return { ...plain, subpath: place, ...fields };
 }
 
 function live(place: string, fields: Partial<LiveNode> = {}): LiveNode {

@@ -44,7 +44,7 @@ test("a subtree comes back as it was, whatever its data", () => {
     fc.property(fc.array(nodes, { minLength: 1 }), (list) => {
       const places = list.map((node, index): SubtreeNode => ({
         ...node,
-        place: "/a".repeat(index),
+        subpath: "/a".repeat(index),
       }));
       const subtree = { ...header, nodes: places };
       expect(parse(formatSubtree(subtree))).toEqual(subtree);
@@ -54,8 +54,8 @@ test("a subtree comes back as it was, whatever its data", () => {
 
 test("data is text where that loses nothing, and base64 otherwise", () => {
   const nodes: SubtreeNode[] = [
-    { ...plain, place: "", data: Buffer.from("größe\n") },
-    { ...plain, place: "/b", data: Buffer.from([0xff, 0]) },
+    { ...plain, subpath: "", data: Buffer.from("größe\n") },
+    { ...plain, subpath: "/b", data: Buffer.from([0xff, 0]) },
   ];
   const [, text, binary] = [...formatSubtree({ ...header, nodes })];
   expect(JSON.parse(text ?? "")).toEqual({
@@ -73,8 +73,8 @@ test("a subtree of the root has plain paths", () => {
     ...header,
     path: "/",
     nodes: [
-      { ...plain, place: "" },
-      { ...plain, place: "/a" },
+      { ...plain, subpath: "" },
+      { ...plain, subpath: "/a" },
     ],
   };
   const lines = [...formatSubtree(subtree)];
@@ -86,8 +86,8 @@ const good = [
   ...formatSubtree({
     ...header,
     nodes: [
-      { ...plain, place: "" },
-      { ...plain, place: "/a" },
+      { ...plain, subpath: "" },
+      { ...plain, subpath: "/a" },
     ],
   }),
 ];
@@ -95,7 +95,7 @@ const good = [
 const added = '{"path":"/app/new","data":"1"}';
 
 test("an added line needs only a path and data, with or without a corrected count", () => {
-  const node: SubtreeNode = { ...plain, place: "/new", data: Buffer.from("1"), acl: [] };
+  const node: SubtreeNode = { ...plain, subpath: "/new", data: Buffer.from("1"), acl: [] };
   expect(parse([...good, added]).nodes.at(-1)).toEqual(node);
   const [first = "", root = "", last = ""] = good;
   expect(parse([first.replace('"nodes":2', '"nodes":3'), root, added, last]).nodes[1]).toEqual(

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { fetchRestored } from "../../src/backup/restore/fetch-restored.ts";
-import { holdFolders } from "../../src/backup/restore/hold-folders.ts";
+import { withLockedFolders } from "../../src/backup/restore/lock-folders.ts";
 import { switchFolders } from "../../src/backup/restore/switch-folders.ts";
 import { writeFolder } from "../../src/backup/restore/write-folder.ts";
 import { FolderStore } from "../../src/backup/stores/folder-store.ts";
@@ -74,7 +74,7 @@ test.for<[string, (root: string) => unknown]>([
   ["a new directory", (root) => createFolder(join(root, "a/b"))],
   [
     "a restore's new version-2",
-    (root) => holdFolders({ dataDir: root, dataLogDir: root }, vi.fn()),
+    (root) => withLockedFolders({ dataDir: root, dataLogDir: root }, vi.fn()),
   ],
   [
     "a repaired log",

@@ -14,7 +14,7 @@ test.each([8, 12, 13, 252, 253, 508, 509, 1050, 70_000, 200_000])(
     const remove = (owner: number, slot: number): void => {
       expect(recordAt(slot).equals(Buffer.alloc(length, `${owner},`))).toBe(true);
       slots.delete(owner);
-      const moved = slab.giveBack(slot);
+      const moved = slab.free(slot);
       if (moved !== NO_ROW) slots.set(moved, slot);
       expect(slab.heldBytes).toBeLessThan(slots.size * (length * 1.032 + 12) + 200_000);
     };

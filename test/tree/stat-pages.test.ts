@@ -49,7 +49,7 @@ describe("StatPages", () => {
     const pages = new StatPages(STAT_ROW_BYTES);
     const rows = Array.from({ length: 3000 }, (_, seed) => takeRow(pages, stat(seed)));
     const kept = rows.filter((_, seed) => seed % 3 !== 0);
-    for (const seed of rows.keys()) if (seed % 3 === 0) pages.giveBack(seed + 1);
+    for (const seed of rows.keys()) if (seed % 3 === 0) pages.free(seed + 1);
     const later = Array.from({ length: 1000 }, (_, at) => takeRow(pages, stat(10_000 + at)));
     expect(pages.take()).toBe(3001);
     expect(kept.map((row) => row.czxid % 3n)).not.toContain(0n);
@@ -59,9 +59,9 @@ describe("StatPages", () => {
   test("frees a large block with its last row, and fills the first blocks first", () => {
     const pages = new StatPages(1024);
     const rows = Array.from({ length: 10_000 }, (_, seed) => takeRow(pages, stat(seed)));
-    for (let row = 2; row < 10_000; row++) pages.giveBack(row);
+    for (let row = 2; row < 10_000; row++) pages.free(row);
     expect(pages).toMatchObject({ spareRows: 9998, droppedBytes: 0 });
-    pages.giveBack(10_000);
+    pages.free(10_000);
     expect(pages).toMatchObject({ spareRows: 4094, droppedBytes: (10_001 - 4096) * 1024 });
     expect(fieldsOf(rows[0]!)).toEqual(stat(0));
     const again = Array.from({ length: 9999 }, () => pages.take());

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bareSession } from "../../src/admin/actions/share.ts";
+import { bareSession } from "../../src/admin/actions/server-sessions.ts";
 import { SESSION_ORDERS, SessionPage } from "../../src/wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../src/wire/index.ts";
 

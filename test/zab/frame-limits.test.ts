@@ -25,11 +25,11 @@ test("a leader applies the lowest request limit of itself and its learners", () 
 
 test("a learner applies and reports the lower of its own and its leader's request limit", () => {
   const limits = new FrameLimits(4000, 1000);
-  expect(limits.told).toBe(4000);
+  expect(limits.advertised).toBe(4000);
   limits.follow({});
-  expect([limits.inForce, limits.told]).toEqual([1000, 1000]);
+  expect([limits.inForce, limits.advertised]).toEqual([1000, 1000]);
   limits.follow({ ...ours, frameBytesMax: 5000 });
-  expect([limits.inForce, limits.told]).toEqual([4000, 4000]);
+  expect([limits.inForce, limits.advertised]).toEqual([4000, 4000]);
   limits.lead();
   expect(limits.inForce).toBe(4000);
 });
@@ -37,5 +37,5 @@ test("a learner applies and reports the lower of its own and its leader's reques
 test("no request limit applies when no server has one", () => {
   const limits = new FrameLimits();
   limits.admit(2n, {});
-  expect([limits.inForce, limits.told]).toEqual([Infinity, undefined]);
+  expect([limits.inForce, limits.advertised]).toEqual([Infinity, undefined]);
 });

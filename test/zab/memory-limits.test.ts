@@ -23,9 +23,12 @@ test("a learner hears of an absent voter from its leader, and keeps its own limi
   leader.admit(2n, of(2n, 128), voters);
   leader.admit(3n, of(3n, 256), voters);
   const learner = new MemoryLimits(2n, 2048);
-  learner.follow(1n, decodeLeaderInfo(encodeLeaderInfo({ memoryLimits: leader.told(voters) })));
+  learner.follow(
+    1n,
+    decodeLeaderInfo(encodeLeaderInfo({ memoryLimits: leader.advertised(voters) })),
+  );
   expect(learner.least(voters)).toEqual({ sid: 3n, mib: 256 });
-  expect(learner.told(voters)).toContainEqual({ sid: 2n, mib: 2048 });
+  expect(learner.advertised(voters)).toContainEqual({ sid: 2n, mib: 2048 });
 });
 
 test("a new leader believes a voter about a third, unless that one has spoken for itself", () => {

@@ -1,10 +1,10 @@
 /** Runs admin commands that require all permissions on `/`, with the program's credentials. */
 import { formatAddress } from "../../base/index.ts";
-import { askAdmin, CHANGE } from "../index.ts";
+import { askAdmin, MUTATION_OPTIONS } from "../index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer, AdminOptions } from "../index.ts";
 import { ActionError, auditName, type ActionScope, type AdminContext } from "./admin-context.ts";
 
-export const APACHE_CANNOT_HAND_OVER =
+export const ZOOKEEPER_TRANSFER_UNSUPPORTED =
   "Apache ZooKeeper does not support leadership transfer. Restart the leader instead; clients " +
   "must then reconnect";
 
@@ -31,7 +31,7 @@ export async function postAdmin<Name extends AdminName>(
 ): Promise<AdminAnswer<Name>> {
   const parameters = { ...given, on_behalf_of: auditName(caller.name, ensemble.options.program) };
   const login = ensemble.rootLogin;
-  const answer = await askAdmin(admin, command, { ...CHANGE, parameters, body, login });
+  const answer = await askAdmin(admin, command, { ...MUTATION_OPTIONS, parameters, body, login });
   if (answer.ok) return answer.value;
   if (answer.code === "notAllowed") {
     throw new ActionError("notAllowed", `${needsRoot(ensemble)}. Tried ${answer.message}`);
@@ -63,6 +63,6 @@ function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
     code === "connectionRefused"
       ? ". By default it listens on loopback: run this on its machine"
       : "";
-  const doubt = mayHaveArrived ? ". The change may have been applied: check first" : where;
-  return new ActionError("notServing", `${server} is not responding: ${message}${doubt}`);
+  const hint = mayHaveArrived ? ". The change may have been applied: check first" : where;
+  return new ActionError("notServing", `${server} is not responding: ${message}${hint}`);
 }

@@ -1,6 +1,6 @@
 /** The context in which a command or the console uses an ensemble's admin ports. */
 import { CodedError, type Clock } from "../../base/index.ts";
-import { RootLogin, type AdminLogins, type AskedEnsemble } from "../index.ts";
+import { RootLogin, type AdminLogins, type TargetEnsemble } from "../index.ts";
 
 export class ActionError extends CodedError<
   "badInput" | "notAllowed" | "notFound" | "conflict" | "notServing" | "failed"
@@ -11,7 +11,7 @@ export class ActionError extends CodedError<
 export interface AdminContextOptions {
   /** What messages and the audit log call this program. @default "console" */
   readonly program?: "console" | "command";
-  readonly target: AskedEnsemble;
+  readonly target: TargetEnsemble;
   /** Returns the logins to try at an admin server that refuses `ip`. */
   readonly adminLogins?: () => AdminLogins | Promise<AdminLogins>;
   /** How to give the program such a login. @default the advice to use an access option */

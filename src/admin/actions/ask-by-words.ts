@@ -6,9 +6,9 @@ import { nextRate, type Rate } from "../../base/index.ts";
 import { formatHex, matchesFilter, type ListedSession } from "../../wire/index.ts";
 import { askConnections, askEphemerals, type Answer, type Ephemerals } from "../index.ts";
 import type { AdminContext } from "./admin-context.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import { ResponseCache } from "./response-cache.ts";
 import type { Server } from "./reach-servers.ts";
-import { bareSession, type Share } from "./share.ts";
+import { bareSession, type ServerSessions } from "./server-sessions.ts";
 
 interface Listing {
   readonly sessions: Answer<readonly ListedSession[]>;
@@ -24,7 +24,7 @@ export async function askByWords(
   ensemble: AdminContext,
   server: Server,
   filter: string,
-): Promise<Answer<Share>> {
+): Promise<Answer<ServerSessions>> {
   const { sessions, ephemerals } = await readListing(ensemble, server);
   if (!sessions.ok) return sessions;
   const owners = ephemerals.ok ? ephemerals.value : null;
@@ -36,7 +36,7 @@ export async function askByWords(
     .filter(([id]) => !connectedIds.has(id))
     .map(([id, paths]) => ({ ...bareSession(id), ephemerals: paths.length }));
   const matching = pick(sessions.value, filter);
-  const share: Share = {
+  const share: ServerSessions = {
     sessions: matching,
     connected: connectedIds.size,
     matching: matching.length,
@@ -45,7 +45,7 @@ export async function askByWords(
     localCount: 0,
     listOthers: async (text) => owners && pick(others, text),
     connectedIds,
-    knowsNodes: ephemerals.ok,
+    hasEphemeralPaths: ephemerals.ok,
     canEnd: false,
     lacks: ephemerals.ok ? [] : [`Ephemeral znodes are unknown: ${ephemerals.message}.`],
   };
@@ -53,7 +53,7 @@ export async function askByWords(
 }
 
 export function readListing(ensemble: AdminContext, server: Server): Promise<Listing> {
-  return ensemble.part(AnswerCache).get(["cons", server.name], async () => {
+  return ensemble.part(ResponseCache).get(["cons", server.name], async () => {
     const { address, admin, options } = server;
     // In this order, a new session never seems to have nodes but no connection.
     const ephemerals = await askEphemerals(address, admin, options);

@@ -3,9 +3,9 @@ import type { ListedSession, SessionQuery } from "../../wire/index.ts";
 import type { Answer } from "../index.ts";
 import { needsRoot } from "./admin-access.ts";
 import type { AdminContext } from "./admin-context.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import { ResponseCache } from "./response-cache.ts";
 import { askEnsemble, type Server } from "./reach-servers.ts";
-import { bareSession, type Share } from "./share.ts";
+import { bareSession, type ServerSessions } from "./server-sessions.ts";
 
 /** Long backoff, because each failed authentication is written to the audit log. */
 const ANONYMOUS_MS = 600_000;
@@ -18,7 +18,7 @@ export async function askSessions(
   ensemble: AdminContext,
   server: Server,
   query: SessionQuery,
-): Promise<Answer<Share>> {
+): Promise<Answer<ServerSessions>> {
   const { answer, isAnonymous } = await askPage(ensemble, server, query);
   if (!answer.ok) return answer;
   const { value } = answer;
@@ -34,7 +34,7 @@ export async function askSessions(
     lastOperation: row.last_operation,
     isLocal: row.local,
   }));
-  const share: Share = {
+  const share: ServerSessions = {
     sessions,
     connected: value.connected,
     matching: value.matching,
@@ -43,10 +43,10 @@ export async function askSessions(
     localCount: value.local,
     listOthers: (filter) => {
       return ensemble
-        .part(AnswerCache)
+        .part(ResponseCache)
         .get(["others", server.name, filter], () => askOthers(server, filter));
     },
-    knowsNodes: true,
+    hasEphemeralPaths: true,
     canEnd: !isAnonymous,
     lacks: isAnonymous ? [`Identities are hidden. ${needsRoot(ensemble)}`] : [],
   };

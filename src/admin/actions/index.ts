@@ -1,5 +1,5 @@
 /** Public API of `admin/actions/`: what commands and the console do at admin ports. */
-export { APACHE_CANNOT_HAND_OVER, postAdmin } from "./admin-access.ts";
+export { ZOOKEEPER_TRANSFER_UNSUPPORTED, postAdmin } from "./admin-access.ts";
 export {
   ActionError,
   AdminContext,
@@ -7,7 +7,7 @@ export {
   type ActionScope,
   type AdminContextOptions,
 } from "./admin-context.ts";
-export { AnswerCache } from "./answer-cache.ts";
+export { ResponseCache } from "./response-cache.ts";
 export { readListing } from "./ask-by-words.ts";
 export { askSession } from "./ask-sessions.ts";
 export { findSession } from "./find-session.ts";

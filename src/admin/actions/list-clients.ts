@@ -4,11 +4,11 @@ import type { ListedSession, SessionQuery } from "../../wire/index.ts";
 import type { Answer } from "../index.ts";
 import { needsRoot } from "./admin-access.ts";
 import type { AdminContext } from "./admin-context.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import { ResponseCache } from "./response-cache.ts";
 import { askByWords } from "./ask-by-words.ts";
 import { askSessions } from "./ask-sessions.ts";
 import { gapsOf, reachServers, type UnavailableServer, type Server } from "./reach-servers.ts";
-import type { Share } from "./share.ts";
+import type { ServerSessions } from "./server-sessions.ts";
 
 const PAGE_SIZE = 50;
 
@@ -31,9 +31,9 @@ export async function listClients(
     if (!isServing) lacks.push([name, "Not currently serving clients."]);
   }
   const asked = serving.map(
-    async (one) => [one.name, await askShare(ensemble, one, query)] as const,
+    async (one) => [one.name, await askServerSessions(ensemble, one, query)] as const,
   );
-  const shares: Share[] = [];
+  const shares: ServerSessions[] = [];
   for (const [name, answer] of await Promise.all(asked)) {
     if (answer.ok) shares.push(answer.value);
     const reasons = answer.ok ? answer.value.lacks : [`Clients are unknown: ${answer.message}.`];
@@ -46,7 +46,7 @@ export async function listClients(
   const all = [...found, ...shares.flatMap(({ sessions }) => sessions)];
   const page = new SessionPage({ ...query, limit: pageSize });
   for (const session of new Map(all.map((one) => [one.id, one])).values()) page.add(session);
-  const isSearched = filter === "" || shares.every(({ knowsNodes }) => knowsNodes);
+  const isSearched = filter === "" || shares.every(({ hasEphemeralPaths }) => hasEphemeralPaths);
   return {
     sessions: page.sessions,
     next: page.next,
@@ -54,20 +54,20 @@ export async function listClients(
     total: sumOf(shares, "connected") + unconnected.length,
     matching: sumOf(shares, "matching") + found.length,
     unconnected: unconnected.length,
-    isComplete: !reached.hasDoubts && shares.length === serving.length && isSearched,
+    isComplete: !reached.mayBeIncomplete && shares.length === serving.length && isSearched,
     manyWatches: { above: MANY_WATCHES, sessions: sumOf(shares, "manyWatches") },
     gaps: gapsOf(lacks),
-    cannotEnd: obstacleToEnding(ensemble, shares),
+    cannotEnd: whyCannotEnd(ensemble, shares),
   };
 }
 
-async function askShare(
+async function askServerSessions(
   ensemble: AdminContext,
   server: Server,
   query: SessionQuery,
-): Promise<Answer<Share>> {
+): Promise<Answer<ServerSessions>> {
   const ask = () => askSessions(ensemble, server, query);
-  const own = await ensemble.part(AnswerCache).get(["sessions", server.name, query], ask);
+  const own = await ensemble.part(ResponseCache).get(["sessions", server.name, query], ask);
   if (own.ok) return own;
   const words = await askByWords(ensemble, server, query.filter);
   if (!words.ok) {
@@ -80,7 +80,7 @@ async function askShare(
 }
 
 /** Uses the counts to avoid fetching every server's session ids where possible. */
-function mayHaveUnconnected(shares: readonly Share[]): boolean {
+function mayHaveUnconnected(shares: readonly ServerSessions[]): boolean {
   const connected = sumOf(shares, "connected") - sumOf(shares, "localCount");
   return shares.every(({ otherCount, ...own }) => {
     return otherCount === null || otherCount > connected - (own.connected - own.localCount);
@@ -88,7 +88,10 @@ function mayHaveUnconnected(shares: readonly Share[]): boolean {
 }
 
 /** Returns the sessions that each server knows, and that none of them serves. */
-async function findUnconnected(shares: readonly Share[], filter: string): Promise<ListedSession[]> {
+async function findUnconnected(
+  shares: readonly ServerSessions[],
+  filter: string,
+): Promise<ListedSession[]> {
   const lists = await Promise.all(shares.map((share) => share.listOthers(filter)));
   if (shares.some((share, index) => lists[index] === null && !share.connectedIds)) return [];
   const [first = [], ...rest] = lists.filter((list) => list !== null);
@@ -97,13 +100,13 @@ async function findUnconnected(shares: readonly Share[], filter: string): Promis
   return first.filter(({ id }) => others.every((ids) => ids.has(id)) && !isServed(id));
 }
 
-function obstacleToEnding(ensemble: AdminContext, shares: readonly Share[]): string | null {
+function whyCannotEnd(ensemble: AdminContext, shares: readonly ServerSessions[]): string | null {
   if (shares.some(({ canEnd }) => canEnd)) return null;
   return shares.some(({ otherCount }) => otherCount !== null) ? needsRoot(ensemble) : CANNOT_END;
 }
 
 function sumOf(
-  shares: readonly Share[],
+  shares: readonly ServerSessions[],
   count: "connected" | "localCount" | "matching" | "manyWatches",
 ): number {
   return shares.reduce((sum, share) => sum + share[count], 0);

@@ -12,7 +12,7 @@ import type {
   AdminAnswer,
 } from "../index.ts";
 import type { AdminContext } from "./admin-context.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import { ResponseCache } from "./response-cache.ts";
 
 export interface Server {
   /** Its id, or else its address. */
@@ -34,7 +34,7 @@ export interface Reached {
   readonly servers: readonly Server[];
   readonly lacks: readonly UnavailableServer[];
   /** True if a server that gave no answer may still be running. */
-  readonly hasDoubts: boolean;
+  readonly mayBeIncomplete: boolean;
 }
 
 export async function reachServers(ensemble: AdminContext): Promise<Reached> {
@@ -42,20 +42,20 @@ export async function reachServers(ensemble: AdminContext): Promise<Reached> {
   const members = (await target.find()).members.filter(({ isForeign }) => isForeign !== true);
   const servers: Server[] = [];
   const lacks: UnavailableServer[] = [];
-  let hasDoubts = false;
+  let mayBeIncomplete = false;
   const asked = members.map(async (member) => {
     const ask = () => reach(member, memberOptions(member, target.options));
     return [
       nameOf(member),
-      await ensemble.part(AnswerCache).get(["reach", member.name], ask),
+      await ensemble.part(ResponseCache).get(["reach", member.name], ask),
     ] as const;
   });
   for (const [name, answer] of await Promise.all(asked)) {
     if (answer.ok) servers.push(answer.value);
     else lacks.push([name, `No response (${answer.message}).`]);
-    hasDoubts ||= !answer.ok && answer.code !== "connectionRefused";
+    mayBeIncomplete ||= !answer.ok && answer.code !== "connectionRefused";
   }
-  return { servers, lacks, hasDoubts };
+  return { servers, lacks, mayBeIncomplete };
 }
 
 /** Runs an admin command that ZooKeeper lacks. The message of a failure is a reason for people. */

@@ -12,8 +12,8 @@ import type { Server } from "./reach-servers.ts";
 const ROUNDS_MAX = 30;
 /** Give up after shedding this many clients per server without the emptiest gaining one. */
 const FUTILE_MAX = 6;
-const RETURN_MS_MAX = 10_000;
-const LOOK_EVERY_MS = 200;
+const RECONNECT_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 200;
 const LACKS_COMMAND = "its version lacks the admin command shed_connections";
 
 export interface Balance {
@@ -50,8 +50,8 @@ export async function rebalance(scope: ActionScope, all: Balance[]): Promise<str
     for (const { server, percentage } of planShedding(all)) {
       if (server.problem === null) closed += await shed(scope, server, percentage, all);
     }
-    const trouble = await recount(scope, all, total);
-    if (trouble !== null) return trouble;
+    const stopReason = await recount(scope, all, total);
+    if (stopReason !== null) return stopReason;
     if (closed === 0) {
       const cannot = planShedding(all).some(({ server }) => server.problem !== null);
       return cannot ? "a busy server cannot shed clients" : "no session of a busy server can move";
@@ -86,9 +86,9 @@ async function shed(scope: ActionScope, one: Balance, percentage: number, all: r
 /** Polls until `total` clients have reconnected, or times out. Returns any reason to stop. */
 async function recount({ ensemble }: ActionScope, all: Balance[], total: number) {
   const { clock } = ensemble.options;
-  const endMs = clock.monotonicMs() + RETURN_MS_MAX;
+  const endMs = clock.monotonicMs() + RECONNECT_TIMEOUT_MS;
   do {
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_INTERVAL_MS);
     for (const one of all) {
       const { address, options, report, name } = one.server;
       const answer = await askServer(address, options);

@@ -1,5 +1,9 @@
 /** Reads Kerberos' files, and the big-endian fields of keytabs and ticket caches. */
-import { readUserBytes, readForeignText, whyUnread } from "../../system/files/user-files.ts";
+import {
+  readUserBytes,
+  readForeignText,
+  readFailureReason,
+} from "../../system/files/user-files.ts";
 import { KerberosError } from "./kerberos-error.ts";
 import { KEY_TYPES, Key } from "./key.ts";
 import type { Principal } from "./principal.ts";
@@ -26,7 +30,7 @@ function readNamed<Content>(what: string, name: string, read: (file: string) => 
   try {
     return read(name.replace(/^(?:WR)?FILE:/iu, ""));
   } catch (cause) {
-    const reason = `the ${what} '${name}' cannot be read (${whyUnread(cause)})`;
+    const reason = `the ${what} '${name}' cannot be read (${readFailureReason(cause)})`;
     throw new KerberosError(reason, { cause });
   }
 }

@@ -11,7 +11,7 @@ export interface KdcSearch {
   readonly signal: AbortSignal;
 }
 
-const PATIENCE = { timeout: 2000, tries: 2 };
+const RESOLVER_OPTIONS = { timeout: 2000, tries: 2 };
 /** The codes that prove that a name has no such records. Other errors are inconclusive. */
 const NO_RECORDS = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 
@@ -27,15 +27,15 @@ export async function findKdcs(
 ): Promise<readonly string[]> {
   const listed = conf.kdcsOf(realm);
   if (listed.length > 0) return listed;
-  const found = conf.findsKdcsInDns ? await askDns(realm, search) : [];
+  const found = conf.findsKdcsInDns ? await queryDns(realm, search) : [];
   if (found.length > 0) return found;
   const dns = conf.findsKdcsInDns ? `, or the SRV record _kerberos._tcp.${realm}` : "";
   const expected = `expected one in the options, or under [realms] in '${conf.name}'${dns}`;
   throw new KerberosError(`no KDC is known for the realm ${realm}: ${expected}`);
 }
 
-async function askDns(realm: string, { nameServers, signal }: KdcSearch): Promise<string[]> {
-  const resolver = new Resolver(PATIENCE);
+async function queryDns(realm: string, { nameServers, signal }: KdcSearch): Promise<string[]> {
+  const resolver = new Resolver(RESOLVER_OPTIONS);
   const cancel = (): void => resolver.cancel();
   const lookUp = (protocol: string): Promise<SrvRecord[]> =>
     resolver.resolveSrv(`_kerberos._${protocol}.${realm}`).catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { Message } from "./records.ts";
 const ANSWER_BYTES_MAX = 1024 * 1024;
 const ANSWER_TIMEOUT_MS = 10_000;
 /** After this time without an answer, the next KDC is asked as well. */
-const PATIENCE_MS = 500;
+const HEDGE_DELAY_MS = 500;
 /** The error of a KDC that runs, but cannot reach its database. */
 const UNAVAILABLE = 29;
 
@@ -40,7 +40,7 @@ export async function askKdcs(
       else giveUp(`no KDC is reachable: ${failures.join(", ")}`);
     });
   };
-  const timer = setInterval(askNext, PATIENCE_MS);
+  const timer = setInterval(askNext, HEDGE_DELAY_MS);
   signal.addEventListener("abort", cancel);
   if (signal.aborted) cancel();
   else askNext();

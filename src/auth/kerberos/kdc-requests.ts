@@ -33,7 +33,7 @@ export interface Kdc {
 }
 
 /** What a request asks for. Its answer must repeat the service and the nonce. */
-interface Order {
+interface KdcRequest {
   readonly kind: "login" | "ticket";
   readonly client: Principal;
   readonly service: Principal;
@@ -42,13 +42,13 @@ interface Order {
   readonly keys: readonly Key[];
 }
 
-const PROOF_REQUIRED = 25;
+const PREAUTH_REQUIRED = 25;
 /** Types of pre-authentication data (§7.5.2). */
-const Proof = { ticket: 1, timestamp: 2, keyTypes: 19 } as const;
+const PreauthType = { ticket: 1, timestamp: 2, keyTypes: 19 } as const;
 const WRONG_KEY = "the key in the keytab is wrong or outdated";
 
 /** The usual refusals, by their codes (§7.5.9). */
-const REFUSALS: ReadonlyMap<number, string> = new Map([
+const KDC_ERRORS: ReadonlyMap<number, string> = new Map([
   [1, "the client's account has expired"],
   [6, "client not found in Kerberos database"],
   [7, "server not found in Kerberos database"],
@@ -57,7 +57,7 @@ const REFUSALS: ReadonlyMap<number, string> = new Map([
   [18, "the client's account is locked"],
   [23, "the client's password has expired"],
   [24, WRONG_KEY],
-  [PROOF_REQUIRED, "no key in the keytab supports the required pre-authentication"],
+  [PREAUTH_REQUIRED, "no key in the keytab supports the required pre-authentication"],
   [31, "it cannot decrypt the request"],
   [32, "the ticket-granting ticket has expired"],
   [37, "clock skew too great"],
@@ -77,13 +77,13 @@ export async function logIn(
     );
   }
   const service = grantingService(client.realm);
-  const order: Order = { kind: "login", client, service, nonce: randomNumber(), keys };
+  const order: KdcRequest = { kind: "login", client, service, nonce: randomNumber(), keys };
   const body = writeBody(order, kdc);
   const first = await kdc.ask(client.realm, writeRequest(order, body, null));
-  const key = errorCodeOf(first) === PROOF_REQUIRED ? chooseKey(first, keys) : undefined;
+  const key = errorCodeOf(first) === PREAUTH_REQUIRED ? chooseKey(first, keys) : undefined;
   if (key === undefined) return readAnswer(first, order);
   const now = der.record({ 0: der.time(kdc.wallMs()), 1: der.integer(randomMicroseconds()) });
-  const proof = writeProof(Proof.timestamp, seal(key, Usage.timestamp, now));
+  const proof = writePreauth(PreauthType.timestamp, seal(key, Usage.timestamp, now));
   return readAnswer(await kdc.ask(client.realm, writeRequest(order, body, proof)), order);
 }
 
@@ -94,7 +94,7 @@ export async function requestTicket(
   service: Principal,
 ): Promise<Ticket> {
   const { client, sessionKey: key } = granting;
-  const order: Order = { kind: "ticket", client, service, nonce: randomNumber(), keys: [key] };
+  const order: KdcRequest = { kind: "ticket", client, service, nonce: randomNumber(), keys: [key] };
   const body = writeBody(order, kdc);
   const presented = writeServiceRequest(granting, {
     usage: Usage.ticketRequestAuthenticator,
@@ -102,11 +102,14 @@ export async function requestTicket(
     nowMs: kdc.wallMs(),
     microseconds: randomMicroseconds(),
   });
-  const request = writeRequest(order, body, writeProof(Proof.ticket, presented));
+  const request = writeRequest(order, body, writePreauth(PreauthType.ticket, presented));
   return readAnswer(await kdc.ask(service.realm, request), order);
 }
 
-function writeBody({ kind, client, service, nonce, keys }: Order, { wallMs, rules }: Kdc): Buffer {
+function writeBody(
+  { kind, client, service, nonce, keys }: KdcRequest,
+  { wallMs, rules }: Kdc,
+): Buffer {
   // The KDC encrypts its answer to a login with the first type that it has a key of.
   const preferred = kind === "login" ? keys.map(({ type }) => type) : [];
   return der.record({
@@ -120,11 +123,11 @@ function writeBody({ kind, client, service, nonce, keys }: Order, { wallMs, rule
   });
 }
 
-function writeProof(type: number, value: Buffer): Buffer {
+function writePreauth(type: number, value: Buffer): Buffer {
   return der.list([der.record({ 1: der.integer(type), 2: der.bytes(value) })]);
 }
 
-function writeRequest({ kind }: Order, body: Buffer, proof: Buffer | null): Buffer {
+function writeRequest({ kind }: KdcRequest, body: Buffer, proof: Buffer | null): Buffer {
   const type = Message[`${kind}Request`];
   return der.message(type, { 1: VERSION, 2: der.integer(type), 3: proof, 4: body });
 }
@@ -133,18 +136,18 @@ function writeRequest({ kind }: Order, body: Buffer, proof: Buffer | null): Buff
 function chooseKey(demand: DerValue, keys: readonly Key[]): Key | undefined {
   const data = demand.message(Message.error).optional(12);
   const hints = data === null ? [] : new DerValue(data.bytes()).items();
-  const hint = hints.find((one) => one.field(1).integer() === Proof.keyTypes);
+  const hint = hints.find((one) => one.field(1).integer() === PreauthType.keyTypes);
   if (hint === undefined) return keys[0];
   const types = new DerValue(hint.field(2).bytes()).items().map((one) => one.field(0).integer());
   return keys.find(({ type }) => types.includes(type));
 }
 
-function readAnswer(answer: DerValue, { kind, client, service, nonce, keys }: Order): Ticket {
+function readAnswer(answer: DerValue, { kind, client, service, nonce, keys }: KdcRequest): Ticket {
   const what = kind === "login" ? "the login" : `a ticket for ${formatPrincipal(service)}`;
   const subject = `${what} as ${formatPrincipal(client)}`;
   const code = errorCodeOf(answer);
   if (code !== null) {
-    const reason = REFUSALS.get(code) ?? "see the KDC log";
+    const reason = KDC_ERRORS.get(code) ?? "see the KDC log";
     throw new KerberosError(`the KDC rejected ${subject}: ${reason} (error ${code})`);
   }
   const reply = answer.message(Message[`${kind}Reply`]);

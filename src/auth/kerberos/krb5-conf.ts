@@ -5,7 +5,14 @@ import { errnoOf } from "../../base/index.ts";
 import { readNamedText } from "./file-reader.ts";
 import { KerberosError } from "./kerberos-error.ts";
 import { KEY_TYPES } from "./key.ts";
-import { gapOf, listOf, parseDuration, parseFlag, parseKdc, parseKeyTypes } from "./krb5-lines.ts";
+import {
+  whyIgnored,
+  listOf,
+  parseDuration,
+  parseFlag,
+  parseKdc,
+  parseKeyTypes,
+} from "./krb5-lines.ts";
 import type { Line, Role } from "./krb5-lines.ts";
 
 /** The encryption types that are allowed for a purpose, with the line that allows them. */
@@ -106,7 +113,7 @@ export class Krb5Conf {
   /** Returns a text for each line that concerns a role and has no effect. */
   ignoredLines(role: Role): string[] {
     const texts = [...this.#lines.values()].flat().flatMap((line) => {
-      const reason = gapOf(line, role);
+      const reason = whyIgnored(line, role);
       return reason === null ? [] : `${describe(line)} has no effect: ${reason}`;
     });
     const more = texts.splice(NAMED_LINES_MAX).length;

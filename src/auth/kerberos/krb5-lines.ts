@@ -35,7 +35,7 @@ const QUIET_IN_REALMS = words(
   pkinit_pool primary_kdc v4_instance_convert v4_realm`,
 );
 
-interface Gap {
+interface Unsupported {
   readonly reason: string;
   /** The only role that the line concerns. */
   readonly role?: Role;
@@ -45,17 +45,25 @@ interface Gap {
 
 const isOff = (value: string): boolean => parseFlag(value) === false;
 const isOn = (value: string): boolean => parseFlag(value) === true;
-const ONLY_AES: Gap = { reason: "only AES is supported", isMet: isOff };
-const AS_WRITTEN: Gap = { reason: "names are used as written", role: "client", isMet: isOff };
-const NO_ADDRESSES: Gap = { reason: "tickets are addressless", role: "client", isMet: isOn };
-const OWN_RULES: Gap = {
+const ONLY_AES: Unsupported = { reason: "only AES is supported", isMet: isOff };
+const AS_WRITTEN: Unsupported = {
+  reason: "names are used as written",
+  role: "client",
+  isMet: isOff,
+};
+const NO_ADDRESSES: Unsupported = {
+  reason: "tickets are addressless",
+  role: "client",
+  isMet: isOn,
+};
+const OWN_RULES: Unsupported = {
   reason: "security.auth_to_local maps principals to users",
   role: "service",
   isMet: (value) => value === "DEFAULT",
 };
 
 /** Keys and sections that are known, but not obeyed. */
-const GAPS: ReadonlyMap<string, Gap> = new Map<string, Gap>([
+const UNSUPPORTED: ReadonlyMap<string, Unsupported> = new Map<string, Unsupported>([
   ["allow_des3", ONLY_AES],
   ["allow_rc4", ONLY_AES],
   ["allow_weak_crypto", ONLY_AES],
@@ -75,15 +83,17 @@ const GAPS: ReadonlyMap<string, Gap> = new Map<string, Gap>([
 ]);
 
 /** Returns why a line has no effect for a role; null if it has one, or if that does not matter. */
-export function gapOf({ path, value }: Line, role: Role): string | null {
+export function whyIgnored({ path, value }: Line, role: Role): string | null {
   const [section = "", second = "", third = ""] = path;
   if (section === "domain_realm" || FOREIGN_SECTIONS.includes(section)) return null;
   const key = section === "libdefaults" ? second : section === "realms" ? third : section;
   if ((section === "realms" ? QUIET_IN_REALMS : QUIET_DEFAULTS).includes(key)) {
     return valueProblem(key, value, role);
   }
-  const gap = GAPS.get(key) ?? { reason: "unknown setting" };
-  return (gap.role ?? role) !== role || gap.isMet?.(value) === true ? null : gap.reason;
+  const unsupported = UNSUPPORTED.get(key) ?? { reason: "unknown setting" };
+  return (unsupported.role ?? role) !== role || unsupported.isMet?.(value) === true
+    ? null
+    : unsupported.reason;
 }
 
 function valueProblem(key: string, value: string, role: Role): string | null {

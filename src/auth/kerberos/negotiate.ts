@@ -14,7 +14,7 @@ import { verifyRequest, type Service } from "./verify-request.ts";
 const SPNEGO = Buffer.from("06062b0601050502", "hex");
 
 /** The flags of a client that begins a SASL exchange with mutual authentication. */
-const OF_EXCHANGE = GssFlag.mutual | GssFlag.sequence;
+const SASL_EXCHANGE_FLAGS = GssFlag.mutual | GssFlag.sequence;
 
 /** @param nowMs - milliseconds since 1970 UTC. */
 export function writeNegotiation(ticket: Ticket, nowMs: number): Buffer {
@@ -35,7 +35,8 @@ export function writeNegotiation(ticket: Ticket, nowMs: number): Buffer {
  */
 export function verifyNegotiation(token: Buffer, service: Service): Principal {
   const { client, authenticator } = verifyRequest(unframe("request", unwrapped(token)), service);
-  if ((readFlags(authenticator.field(3)) & OF_EXCHANGE) !== OF_EXCHANGE) return client;
+  if ((readFlags(authenticator.field(3)) & SASL_EXCHANGE_FLAGS) !== SASL_EXCHANGE_FLAGS)
+    return client;
   throw new KerberosError("expected a token for one request, found the start of a SASL exchange");
 }
 

@@ -54,10 +54,10 @@ export function verifyRequest(message: DerValue, service: Service): VerifiedRequ
     );
   }
   const sealed = request.field(4);
-  const misfit = `the authenticator does not belong to the ticket of ${name}`;
-  const opened = unseal(sealed, [sessionKey], Usage.authenticator, misfit);
+  const mismatch = `the authenticator does not belong to the ticket of ${name}`;
+  const opened = unseal(sealed, [sessionKey], Usage.authenticator, mismatch);
   const authenticator = opened.message(Message.authenticator);
-  if (!isSamePrincipal(readPrincipal(authenticator, 1), client)) throw new KerberosError(misfit);
+  if (!isSamePrincipal(readPrincipal(authenticator, 1), client)) throw new KerberosError(mismatch);
 
   const sentMs = authenticator.field(5).time();
   if (Math.abs(sentMs - nowMs) > skewMs) {

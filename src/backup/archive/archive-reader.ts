@@ -3,9 +3,9 @@
  * reader records each object that fails, so that the next plan excludes it.
  */
 import { BackupError } from "../backup-error.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
+import type { RecoveryTarget } from "../names/recovery-target.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { withDamage, type Archive, type Damage } from "./archive.ts";
+import { withBadObjects, type Archive, type BadObject } from "./archive.ts";
 import { objectsOf } from "./manifest-format.ts";
 import type { OldContents } from "./old-segments.ts";
 import { openArchive, scanArchive } from "./open-archive.ts";
@@ -14,9 +14,9 @@ import { isTransient, requireAvailable } from "./store-failures.ts";
 /** An object has failed while it was read. */
 export class UnusableObject extends Error {
   override readonly name = "UnusableObject";
-  readonly damage: Damage;
+  readonly damage: BadObject;
 
-  constructor(damage: Damage) {
+  constructor(damage: BadObject) {
     super(damage.error.message, { cause: damage.error });
     this.damage = damage;
   }
@@ -25,7 +25,7 @@ export class UnusableObject extends Error {
 export class ArchiveReader {
   readonly store: ArchiveStore;
   readonly #oldContents: OldContents;
-  readonly #found: Damage[] = [];
+  readonly #found: BadObject[] = [];
   #archive: Archive;
   #isForced = false;
 
@@ -39,7 +39,7 @@ export class ArchiveReader {
   static async open(
     store: ArchiveStore,
     ensemble: string,
-    from?: WantedMoment,
+    from?: RecoveryTarget,
   ): Promise<ArchiveReader> {
     const oldContents: OldContents = new Map();
     const archive = await (from === undefined
@@ -58,17 +58,17 @@ export class ArchiveReader {
   async reopen(): Promise<void> {
     const options = { oldContents: this.#oldContents };
     const archive = await scanArchive(this.store, this.#archive.ensemble, options);
-    this.#archive = withDamage(archive, this.#found);
+    this.#archive = withBadObjects(archive, this.#found);
   }
 
   /** Makes the objects that failed so far eligible again. */
-  async forgetDamage(): Promise<void> {
+  async clearBadObjects(): Promise<void> {
     this.#found.length = 0;
     await this.reopen();
   }
 
   /** Excludes an object from later plans. @throws if the whole store fails. */
-  async reject(damage: Damage): Promise<void> {
+  async reject(damage: BadObject): Promise<void> {
     const { name, error } = damage;
     const isContent = error instanceof BackupError && ["damaged", "usage"].includes(error.code);
     if (!isContent) {
@@ -79,17 +79,17 @@ export class ArchiveReader {
       if (!names.includes(name)) return;
     }
     this.#found.push(damage);
-    this.#archive = withDamage(this.#archive, [damage]);
+    this.#archive = withBadObjects(this.#archive, [damage]);
   }
 
   /** @throws BackupError `unavailable`. A forced read skips permanently unreadable objects. */
   requireAvailable(fromZxid?: bigint): void {
-    const counts = ({ error }: Damage): boolean => !this.#isForced || isTransient(error);
+    const counts = ({ error }: BadObject): boolean => !this.#isForced || isTransient(error);
     requireAvailable([...this.#archive.damage.values()].filter(counts), fromZxid);
   }
 
   /** Retries `work` until no object fails. Each attempt excludes one more object. */
-  async persist<Result>(work: (archive: Archive) => Promise<Result>): Promise<Result> {
+  async withFallback<Result>(work: (archive: Archive) => Promise<Result>): Promise<Result> {
     for (;;) {
       try {
         return await work(this.#archive);

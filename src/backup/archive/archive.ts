@@ -1,9 +1,9 @@
 /** One history in a store: base backups, segments, progress records and known corruption. */
-import type { SeenNote, Segment } from "../names/object-names-format.ts";
+import type { ProgressRecord, Segment } from "../names/object-names-format.ts";
 import type { Manifest } from "./manifest-format.ts";
 
 /** An object that cannot be used. It may be only unavailable: see `requireAvailable()`. */
-export interface Damage {
+export interface BadObject {
   readonly name: string;
   /** Where in the history it belongs. The history has reached this zxid. */
   readonly zxid: bigint;
@@ -16,9 +16,9 @@ export interface Archive {
   /** In zxid order. Both lists include corrupt objects, and segments may overlap. */
   readonly bases: readonly Manifest[];
   readonly segments: readonly Segment[];
-  readonly notes: readonly SeenNote[];
+  readonly notes: readonly ProgressRecord[];
   /** By the name of the object. */
-  readonly damage: ReadonlyMap<string, Damage>;
+  readonly damage: ReadonlyMap<string, BadObject>;
   /** The log may lack transactions up to this zxid, because they were removed. */
   readonly logFrom: bigint;
   /** When the last successful restore test began; null if there was none. */
@@ -28,7 +28,7 @@ export interface Archive {
 }
 
 /** Returns the archive with further objects that cannot be used. */
-export function withDamage(archive: Archive, found: Iterable<Damage>): Archive {
+export function withBadObjects(archive: Archive, found: Iterable<BadObject>): Archive {
   const damage = new Map(archive.damage);
   for (const each of found) damage.set(each.name, each);
   return { ...archive, damage };

@@ -10,7 +10,7 @@ import type { SnapshotNode } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { baseFolder } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { encodeLog, momentOfTxn } from "./log-content.ts";
+import { encodeLog, pointOfTxn } from "./log-content.ts";
 import { formatManifest, type BasePart, type Lineage, type Manifest } from "./manifest-format.ts";
 import { StampReader, type EarlierSnapshot } from "./stamps.ts";
 
@@ -104,10 +104,10 @@ export class BaseWriter implements SnapshotReceiver {
     const snapshot = await this.#snapshot;
     const payloads = this.#payloads;
     const log = this.hasLog ? await this.#write("log", [await encodeLog(payloads)]) : null;
-    const moments = payloads.map(momentOfTxn);
-    const { zxid: exactFrom, timeMs } = moments.at(-1) ?? { zxid: this.#zxid, ...time };
-    const latestMs = moments.reduce(
-      (latest, moment) => Math.max(latest, moment.timeMs),
+    const points = payloads.map(pointOfTxn);
+    const { zxid: exactFrom, timeMs } = points.at(-1) ?? { zxid: this.#zxid, ...time };
+    const latestMs = points.reduce(
+      (latest, point) => Math.max(latest, point.timeMs),
       Math.max(timeMs, this.#lineage.latestMs),
     );
     const manifest = {

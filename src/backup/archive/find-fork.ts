@@ -3,28 +3,28 @@
  * clone is indistinguishable from the original. Format 1 (0.1.0) archivers did not.
  */
 import { zxidCounter } from "../../wire/index.ts";
-import { spellMoment, compareZxids, type Moment } from "../names/moment.ts";
+import { formatPoint, compareZxids, type RecoveryPoint } from "../names/recovery-point.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import type { Archive } from "./archive.ts";
-import { findKnownMoments, momentOfBase } from "./restorable-moments.ts";
+import { findKnownPoints, pointOfBase } from "./recovery-ranges.ts";
 
 /** Two recovery points that cannot belong to the same history. */
 export interface Fork {
-  readonly left: Moment;
-  readonly right: Moment;
+  readonly left: RecoveryPoint;
+  readonly right: RecoveryPoint;
 }
 
 export function findFork(archive: Archive): Fork | null {
-  return findContradiction(archive) ?? findBaseFromThePast(archive);
+  return findContradiction(archive) ?? findBackdatedBase(archive);
 }
 
 export function describeFork({ ensemble }: Archive, { left, right }: Fork): string {
-  const moments = `${spellMoment(left)} and ${spellMoment(right)} have diverged`;
-  return `Two ensembles have written to '${ensemble}': ${moments}`;
+  const points = `${formatPoint(left)} and ${formatPoint(right)} have diverged`;
+  return `Two ensembles have written to '${ensemble}': ${points}`;
 }
 
 /** Whether a transaction conflicts with the zxids and times in a format 2 segment's name. */
-function contradicts({ previous, first, last }: Segment, { zxid, timeMs }: Moment): boolean {
+function contradicts({ previous, first, last }: Segment, { zxid, timeMs }: RecoveryPoint): boolean {
   // The start of an epoch is a recovery point, but no transaction.
   if (zxid <= previous || zxid > last.zxid || zxidCounter(zxid) === 0) return false;
   if (zxid < first.zxid) return true;
@@ -35,7 +35,7 @@ function contradicts({ previous, first, last }: Segment, { zxid, timeMs }: Momen
 
 function findContradiction({ bases, segments, notes }: Archive): Fork | null {
   const named = segments.filter(({ old }) => old === undefined);
-  const others = [...bases.filter((base) => base.isLeaderTime).map(momentOfBase), ...notes];
+  const others = [...bases.filter((base) => base.isLeaderTime).map(pointOfBase), ...notes];
   // Newest first. Notes accumulate where the archiver may not delete.
   others.sort((left, right) => compareZxids(right.zxid, left.zxid));
   // Segments are sorted by `previous`, so each is compared with only a few others.
@@ -51,9 +51,9 @@ function findContradiction({ bases, segments, notes }: Archive): Fork | null {
         [segment, other.first] as const,
         [segment, other.last] as const,
       ]),
-      ...within.map((moment) => [segment, moment] as const),
+      ...within.map((point) => [segment, point] as const),
     ];
-    const found = pairs.find(([piece, moment]) => contradicts(piece, moment));
+    const found = pairs.find(([piece, point]) => contradicts(piece, point));
     if (found !== undefined) return { left: found[0].first, right: found[1] };
     open.push(segment);
   }
@@ -61,8 +61,8 @@ function findContradiction({ bases, segments, notes }: Archive): Fork | null {
 }
 
 /** Finds a base backup that no segment leads to, and that is dated before its predecessor. */
-function findBaseFromThePast(archive: Archive): Fork | null {
-  const known = findKnownMoments(archive);
+function findBackdatedBase(archive: Archive): Fork | null {
+  const known = findKnownPoints(archive);
   for (const base of archive.bases) {
     const { exactFrom, timeMs, lineage } = base;
     if (
@@ -73,7 +73,7 @@ function findBaseFromThePast(archive: Archive): Fork | null {
     // Its writer has proven that it continues all up to `follows`, whatever the clocks did.
     const left = known.findLast(({ zxid }) => zxid < exactFrom);
     const isProven = left === undefined || left.zxid <= (lineage?.follows ?? 0n);
-    if (!isProven && left.timeMs > timeMs) return { left, right: momentOfBase(base) };
+    if (!isProven && left.timeMs > timeMs) return { left, right: pointOfBase(base) };
   }
   return null;
 }

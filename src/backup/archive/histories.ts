@@ -29,7 +29,7 @@ export async function listHistories(store: ArchiveStore): Promise<Histories> {
   const folders = sortHistories((await store.listFolders()).filter(isHistoryName));
   for (const folder of folders) {
     try {
-      if (await hasMoments(store, folder)) names.push(folder);
+      if (await hasPoints(store, folder)) names.push(folder);
     } catch (error) {
       unlisted.set(folder, toError(error));
     }
@@ -83,7 +83,7 @@ export async function claimHistory(
 }
 
 /** Whether a directory has a recovery point, or has had one. */
-async function hasMoments(store: ArchiveStore, folder: string): Promise<boolean> {
+async function hasPoints(store: ArchiveStore, folder: string): Promise<boolean> {
   if ((await listNames(store, `${folder}/base`)).some(isManifestName)) return true;
   const notes = await listNames(store, `${folder}/seen`);
   if (notes.some((name) => parseSeenName(name) !== null)) return true;

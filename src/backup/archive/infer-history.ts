@@ -1,11 +1,11 @@
 /** Selects among `name`, `name~2` and so on when the user did not specify a history. */
-import type { WantedMoment } from "../names/wanted-moment.ts";
+import type { RecoveryTarget } from "../names/recovery-target.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
 import { familyOf } from "./histories.ts";
 import { openArchive } from "./open-archive.ts";
 import { UNKNOWN_ORIGIN, hasOtherMembers, type Origin } from "./origin.ts";
-import { findKnownEnd, findKnownMoments } from "./restorable-moments.ts";
+import { findKnownEnd, findKnownPoints } from "./recovery-ranges.ts";
 import { shareStamps } from "./stamps.ts";
 
 /**
@@ -18,12 +18,12 @@ import { shareStamps } from "./stamps.ts";
 export async function inferHistory(
   store: ArchiveStore,
   names: readonly string[],
-  target: WantedMoment,
+  target: RecoveryTarget,
 ): Promise<string | null> {
   if (new Set(names.map(familyOf)).size !== 1) return null;
   const all: Archive[] = [];
   for (const name of names) all.push(await openArchive(store, name));
-  const places = all.map((archive) => placeOf(target, archive));
+  const places = all.map((archive) => locateTarget(target, archive));
   const holders = names.filter((_, index) => places[index] === "within");
   if (holders.length > 0) return holders.length === 1 ? holders[0]! : null;
   if (!all.every((archive, index) => isRestoredFrom(archive, all.slice(0, index)))) return null;
@@ -32,14 +32,14 @@ export async function inferHistory(
 }
 
 /** A gap or corruption within a history changes nothing: another history is no substitute. */
-function placeOf(target: WantedMoment, archive: Archive): "before" | "within" | "after" {
+function locateTarget(target: RecoveryTarget, archive: Archive): "before" | "within" | "after" {
   if (target.kind === "latest") return "after";
-  const moments = findKnownMoments(archive);
+  const points = findKnownPoints(archive);
   if (target.kind === "time") {
-    if (!moments.some(({ timeMs }) => timeMs <= target.timeMs)) return "before";
+    if (!points.some(({ timeMs }) => timeMs <= target.timeMs)) return "before";
     return target.timeMs <= lastTimeOf(archive) ? "within" : "after";
   }
-  if (target.zxid < (moments[0]?.zxid ?? 0n)) return "before";
+  if (target.zxid < (points[0]?.zxid ?? 0n)) return "before";
   return target.zxid <= findKnownEnd(archive) ? "within" : "after";
 }
 
@@ -64,7 +64,7 @@ function originAt({ bases }: Archive, index: number): Origin {
 
 /** A history extends to the last time that an archiver saw it idle. */
 function lastTimeOf(archive: Archive): number {
-  const times = findKnownMoments(archive).map(({ timeMs }) => timeMs);
+  const times = findKnownPoints(archive).map(({ timeMs }) => timeMs);
   const quiet = archive.notes.map(({ untilMs }) => untilMs);
   return [...times, ...quiet].reduce((left, right) => Math.max(left, right), 0);
 }

@@ -19,9 +19,9 @@ import {
   readTxnHeader,
 } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { parseBaseName, type Segment } from "../names/object-names-format.ts";
-import { OBJECT_BYTES_MAX, damagedObject, readWhole, type ArchiveStore } from "../stores/store.ts";
+import { OBJECT_BYTES_MAX, corruptObject, readWhole, type ArchiveStore } from "../stores/store.ts";
 
 const compress = promisify(zstdCompress);
 
@@ -66,27 +66,27 @@ function decodeLog(store: ArchiveStore, name: string, content: Buffer): Buffer[]
     checkLogHeader(log);
   } catch (error) {
     const tooLong = `its uncompressed size exceeds the limit of ${formatLimit(bytesMax)}`;
-    throw damagedObject(store, name, errnoOf(error) === "ERR_BUFFER_TOO_LARGE" ? tooLong : error);
+    throw corruptObject(store, name, errnoOf(error) === "ERR_BUFFER_TOO_LARGE" ? tooLong : error);
   }
   const payloads: Buffer[] = [];
   for (let offset = LOG_HEADER_BYTES; offset < log.length;) {
     const verdict = decodeRecord(log, offset, log.length);
     if (verdict.kind !== "record") {
-      throw damagedObject(store, name, new WireError("bad-value", `no record at offset ${offset}`));
+      throw corruptObject(store, name, new WireError("bad-value", `no record at offset ${offset}`));
     }
     payloads.push(verdict.payload);
     offset = verdict.end;
   }
   if (payloads.length > 0) return payloads;
-  throw damagedObject(store, name, new WireError("bad-value", "it has no transaction"));
+  throw corruptObject(store, name, new WireError("bad-value", "it has no transaction"));
 }
 
 /** Returns a segment's transactions, after checking them against its name. */
 export function decodeSegment(store: ArchiveStore, segment: Segment, content: Buffer): Buffer[] {
   const { name, first, last, old } = segment;
   const payloads = decodeLog(store, name, content);
-  const isSame = (payload: Buffer | undefined, { zxid, timeMs }: Moment): boolean => {
-    const found = payload === undefined ? null : momentOfTxn(payload);
+  const isSame = (payload: Buffer | undefined, { zxid, timeMs }: RecoveryPoint): boolean => {
+    const found = payload === undefined ? null : pointOfTxn(payload);
     return found?.zxid === zxid && found.timeMs === timeMs;
   };
   const isNamed =
@@ -95,32 +95,32 @@ export function decodeSegment(store: ArchiveStore, segment: Segment, content: Bu
   const zxids = payloads.map(payloadZxid);
   const at = zxids.findIndex((zxid, index) => index > 0 && !isNextZxid(zxids[index - 1]!, zxid));
   if (at === -1) return payloads;
-  throw damagedObject(store, name, `it lacks the transactions before ${formatHex(zxids[at]!)}`);
+  throw corruptObject(store, name, `it lacks the transactions before ${formatHex(zxids[at]!)}`);
 }
 
-export function momentOfTxn(payload: Buffer): Moment {
+export function pointOfTxn(payload: Buffer): RecoveryPoint {
   const { zxid, timeMs } = readTxnHeader(new JuteReader(payload));
   return { zxid, timeMs };
 }
 
 /** @param payloads one at least. */
-export function lastMomentOf(payloads: readonly Buffer[]): Moment {
-  return momentOfTxn(payloads[payloads.length - 1]!);
+export function lastPointOf(payloads: readonly Buffer[]): RecoveryPoint {
+  return pointOfTxn(payloads[payloads.length - 1]!);
 }
 
 /** Returns the transactions on both sides of each place where the clock went back. */
-export function findTurns(moments: readonly Moment[]): Moment[] {
-  return moments.flatMap((moment, index) => {
-    const before = moments[index - 1];
-    return before !== undefined && before.timeMs > moment.timeMs ? [before, moment] : [];
+export function findClockSteps(points: readonly RecoveryPoint[]): RecoveryPoint[] {
+  return points.flatMap((point, index) => {
+    const before = points[index - 1];
+    return before !== undefined && before.timeMs > point.timeMs ? [before, point] : [];
   });
 }
 
 /** Whether a read has failed only because the reader has no key for the object. */
-export function isLocked(error: unknown): boolean {
+export function isKeyMissing(error: unknown): boolean {
   return error instanceof BackupError && error.code === "usage";
 }
 
 export function misplaced(store: ArchiveStore, name: string): BackupError {
-  return damagedObject(store, name, "its transactions do not match its name");
+  return corruptObject(store, name, "its transactions do not match its name");
 }

@@ -4,23 +4,23 @@
  */
 import { toError } from "../../base/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { parseOldSegmentName, type Segment } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore, StoredObject } from "../stores/store.ts";
-import type { Archive, Damage } from "./archive.ts";
+import type { Archive, BadObject } from "./archive.ts";
 import {
-  findTurns,
-  isLocked,
-  lastMomentOf,
+  findClockSteps,
+  isKeyMissing,
+  lastPointOf,
   misplaced,
-  momentOfTxn,
+  pointOfTxn,
   readLog,
 } from "./log-content.ts";
 
 interface Content {
-  readonly last: Moment;
-  readonly turns: readonly Moment[];
+  readonly last: RecoveryPoint;
+  readonly turns: readonly RecoveryPoint[];
 }
 
 /** What was read of each segment, by its name. */
@@ -37,7 +37,7 @@ export interface OldSegmentOptions {
 
 interface Named {
   readonly name: string;
-  readonly first: Moment;
+  readonly first: RecoveryPoint;
 }
 
 /** @param archive has the bases, and the segments of format 2. */
@@ -46,13 +46,13 @@ export async function describeOldSegments(
   archive: Archive,
   objects: readonly StoredObject[],
   { oldContents }: OldSegmentOptions,
-): Promise<{ readonly segments: Segment[]; readonly damage: Damage[] }> {
+): Promise<{ readonly segments: Segment[]; readonly damage: BadObject[] }> {
   const named = objects.flatMap(({ name }): Named[] => {
     const first = parseOldSegmentName(name);
     return first === null ? [] : [{ name, first }];
   });
   const contents = oldContents ?? guessContents(named, archive);
-  const damage: Damage[] = [];
+  const damage: BadObject[] = [];
   const unread = named.filter(({ name }) => !contents.has(name));
   await inBatches(unread, async ({ name, first }) => {
     try {
@@ -108,14 +108,14 @@ function guessContents(named: readonly Named[], { bases, segments }: Archive): O
 async function readContent(store: ArchiveStore, name: string): Promise<Content> {
   try {
     const payloads = await readLog(store, name);
-    const moments = payloads.map(momentOfTxn);
-    const [first] = moments;
+    const points = payloads.map(pointOfTxn);
+    const [first] = points;
     if (first?.zxid !== parseOldSegmentName(name)?.zxid) {
       throw misplaced(store, name);
     }
-    return { last: lastMomentOf(payloads), turns: findTurns(moments) };
+    return { last: lastPointOf(payloads), turns: findClockSteps(points) };
   } catch (error) {
-    const last = isLocked(error) ? ((await store.readEnd?.(name)) ?? null) : null;
+    const last = isKeyMissing(error) ? ((await store.readEnd?.(name)) ?? null) : null;
     if (last === null) throw error;
     return { last, turns: [] };
   }

@@ -1,6 +1,6 @@
 /** Reads what a store has of one history, from its listing and its manifests. */
 import { BackupError } from "../backup-error.ts";
-import { compareZxids } from "../names/moment.ts";
+import { compareZxids } from "../names/recovery-point.ts";
 import {
   isManifestName,
   parseBaseName,
@@ -11,19 +11,19 @@ import {
   segmentsFrom,
 } from "../names/object-names-format.ts";
 import type { BaseName, Segment } from "../names/object-names-format.ts";
-import { isReached, type WantedMoment } from "../names/wanted-moment.ts";
+import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
 import { inBatches } from "../stores/in-batches.ts";
-import { damagedObject } from "../stores/store.ts";
+import { corruptObject } from "../stores/store.ts";
 import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
-import { latestTimeUpTo, withDamage, type Archive, type Damage } from "./archive.ts";
+import { latestTimeUpTo, withBadObjects, type Archive, type BadObject } from "./archive.ts";
 import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
-import { findKnownEnd, findRanges, usableBases } from "./restorable-moments.ts";
+import { findKnownEnd, findRanges, usableBases } from "./recovery-ranges.ts";
 import { isUnavailable, requireAvailable } from "./store-failures.ts";
 
 export interface OpenOptions extends OldSegmentOptions {
   /** Skips everything older than the base backup for this target. */
-  readonly from?: WantedMoment;
+  readonly from?: RecoveryTarget;
 }
 
 /** A partial listing starts this many transactions before the base backup. */
@@ -49,7 +49,7 @@ export async function scanArchive(
   const { from } = options;
   const folders = from === undefined ? [""] : ["/base", "/seen", "/pruned", "/verified"];
   const objects = (await Promise.all(folders.map((each) => store.list(ensemble + each)))).flat();
-  const frame = await readFrame(store, ensemble, objects);
+  const frame = await readMetadata(store, ensemble, objects);
   const addWholeLog = async (listed: readonly StoredObject[]): Promise<Archive> => {
     const archive = await addLog(store, frame, listed, options);
     if (!hasGap(archive)) return archive;
@@ -90,7 +90,7 @@ export async function listUnfinished(
 
 /** Whether the target is at or after a base backup, and after all that came before it. */
 function isAllReached(
-  target: WantedMoment,
+  target: RecoveryTarget,
   { exactFrom, lineage }: Manifest,
   frame: Archive,
 ): boolean {
@@ -100,7 +100,7 @@ function isAllReached(
 }
 
 /** Returns the archive without its segments. */
-async function readFrame(
+async function readMetadata(
   store: ArchiveStore,
   ensemble: string,
   objects: readonly StoredObject[],
@@ -108,7 +108,7 @@ async function readFrame(
   const names = objects.map(({ name }) => name);
   const sizes = new Map(objects.map(({ name, bytes }) => [name, bytes]));
   const bases: Manifest[] = [];
-  const damage = new Map<string, Damage>();
+  const damage = new Map<string, BadObject>();
   await inBatches(names.filter(isManifestName), async (name) => {
     try {
       const base = parseManifest((await readWhole(store, name)).toString("utf8"), name);
@@ -120,7 +120,7 @@ async function readFrame(
     } catch (cause) {
       // It was pruned meanwhile.
       if (cause instanceof BackupError && cause.code === "not-found") return;
-      const error = isUnavailable(cause) ? cause : damagedObject(store, name, cause);
+      const error = isUnavailable(cause) ? cause : corruptObject(store, name, cause);
       damage.set(name, { name, zxid: parseBaseName(name)?.zxid ?? 0n, error });
     }
   });
@@ -149,7 +149,7 @@ async function addLog(
   options: OldSegmentOptions,
 ): Promise<Archive> {
   const named: Segment[] = [];
-  const damage: Damage[] = [];
+  const damage: BadObject[] = [];
   for (const { name, bytes } of objects) {
     const segment = parseSegmentName(name);
     if (segment === null) continue;
@@ -162,7 +162,7 @@ async function addLog(
     (left, right) =>
       compareZxids(left.previous, right.previous) || compareZxids(right.last.zxid, left.last.zxid),
   );
-  return withDamage({ ...frame, segments }, [...damage, ...old.damage]);
+  return withBadObjects({ ...frame, segments }, [...damage, ...old.damage]);
 }
 
 function checkSize(
@@ -170,7 +170,7 @@ function checkSize(
   { name, bytes }: { readonly name: string; readonly bytes: number },
   found: StoredObject["bytes"] | undefined,
 ): BackupError | null {
-  if (found === undefined) return damagedObject(store, name, "it is missing");
+  if (found === undefined) return corruptObject(store, name, "it is missing");
   if (found === null || found >= bytes) return null;
-  return damagedObject(store, name, `it has ${found} bytes: expected ${bytes}`);
+  return corruptObject(store, name, `it has ${found} bytes: expected ${bytes}`);
 }

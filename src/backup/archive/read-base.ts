@@ -5,10 +5,10 @@ import { createZstdDecompress } from "node:zlib";
 import { SnapshotFileDecoder } from "../../storage/index.ts";
 import type { SnapshotNode, SnapshotSink } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { damagedObject, type ArchiveStore } from "../stores/store.ts";
+import { corruptObject, type ArchiveStore } from "../stores/store.ts";
 import { UnusableObject } from "./archive-reader.ts";
-import type { Damage } from "./archive.ts";
-import { lastMomentOf, misplaced, readLog } from "./log-content.ts";
+import type { BadObject } from "./archive.ts";
+import { lastPointOf, misplaced, readLog } from "./log-content.ts";
 import { partsOf, type BasePart, type Manifest } from "./manifest-format.ts";
 import { isUnavailable } from "./store-failures.ts";
 
@@ -27,7 +27,7 @@ export async function readSnapshot(
       const chunks: AsyncIterable<Buffer> = unpacked.iterator({ destroyOnReturn: false });
       for await (const chunk of chunks) decoder.push(chunk);
     });
-    refuseSum(store, base.snapshot, sum);
+    verifyChecksum(store, base.snapshot, sum);
     decoder.end();
   });
 }
@@ -49,17 +49,17 @@ export async function readBaseLog(store: ArchiveStore, base: Manifest): Promise<
   return failAs(store, base, log, async () => {
     await checkPart(store, log);
     const payloads = await readLog(store, log.name);
-    if (lastMomentOf(payloads).zxid === base.exactFrom) return payloads;
+    if (lastPointOf(payloads).zxid === base.exactFrom) return payloads;
     throw misplaced(store, log.name);
   });
 }
 
 /** Checks the checksums of a base backup, and no more. Returns the parts that fail. */
-export async function checkBase(store: ArchiveStore, base: Manifest): Promise<Damage[]> {
-  const damage: Damage[] = [];
+export async function checkBase(store: ArchiveStore, base: Manifest): Promise<BadObject[]> {
+  const damage: BadObject[] = [];
   for (const part of partsOf(base)) {
     await checkPart(store, part).catch((error: unknown) => {
-      damage.push(damageOf(store, base, part, error));
+      damage.push(badObjectOf(store, base, part, error));
     });
   }
   return damage;
@@ -68,7 +68,7 @@ export async function checkBase(store: ArchiveStore, base: Manifest): Promise<Da
 async function checkPart(store: ArchiveStore, part: BasePart): Promise<void> {
   const sum = createHash("sha256");
   for await (const chunk of store.read(part.name)) sum.update(chunk);
-  refuseSum(store, part, sum);
+  verifyChecksum(store, part, sum);
 }
 
 async function* summed(store: ArchiveStore, { name }: BasePart, sum: Hash): AsyncGenerator<Buffer> {
@@ -78,9 +78,9 @@ async function* summed(store: ArchiveStore, { name }: BasePart, sum: Hash): Asyn
   }
 }
 
-function refuseSum(store: ArchiveStore, { name, sha256 }: BasePart, sum: Hash): void {
+function verifyChecksum(store: ArchiveStore, { name, sha256 }: BasePart, sum: Hash): void {
   if (sha256 === null || sum.digest("hex") === sha256) return;
-  throw damagedObject(store, name, "wrong checksum");
+  throw corruptObject(store, name, "wrong checksum");
 }
 
 async function failAs<Result>(
@@ -92,12 +92,17 @@ async function failAs<Result>(
   try {
     return await work();
   } catch (cause) {
-    throw new UnusableObject(damageOf(store, base, part, cause));
+    throw new UnusableObject(badObjectOf(store, base, part, cause));
   }
 }
 
-function damageOf(store: ArchiveStore, base: Manifest, { name }: BasePart, cause: unknown): Damage {
+function badObjectOf(
+  store: ArchiveStore,
+  base: Manifest,
+  { name }: BasePart,
+  cause: unknown,
+): BadObject {
   const isClassified = cause instanceof BackupError || isUnavailable(cause);
-  const error = isClassified ? cause : damagedObject(store, name, cause);
+  const error = isClassified ? cause : corruptObject(store, name, cause);
   return { name, zxid: base.exactFrom, error };
 }

@@ -1,13 +1,13 @@
 /** Reads the archived transactions of a history, once and in order, past holes and corruption. */
 import { toError } from "../../base/index.ts";
 import { payloadZxid } from "../../wire/index.ts";
-import { compareZxids } from "../names/moment.ts";
+import { compareZxids } from "../names/recovery-point.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 import type { Archive } from "./archive.ts";
-import { isLocked, lastMomentOf, momentOfTxn, readLog } from "./log-content.ts";
+import { isKeyMissing, lastPointOf, pointOfTxn, readLog } from "./log-content.ts";
 import { readSegments } from "./read-logs.ts";
-import { chainFrom } from "./restorable-moments.ts";
+import { chainFrom } from "./recovery-ranges.ts";
 
 export interface ArchivedTxn {
   readonly payload: Buffer;
@@ -31,7 +31,7 @@ export async function* readTransactions(
         await reader.reject({ name: segment.name, zxid: segment.first.zxid, error });
         reader.requireAvailable(segment.first.zxid);
         // Without the key, the others would fail too.
-        isDone = isLocked(error);
+        isDone = isKeyMissing(error);
         break;
       }
       let { previous } = segment;
@@ -57,7 +57,7 @@ async function withBaseLogs(reader: ArchiveReader, zxid: bigint): Promise<Archiv
     const { name, bytes } = log;
     try {
       const payloads = await readLog(reader.store, name);
-      const [first, last] = [momentOfTxn(payloads[0]!), lastMomentOf(payloads)];
+      const [first, last] = [pointOfTxn(payloads[0]!), lastPointOf(payloads)];
       logs.push({ name, bytes, previous, first, last });
     } catch (error) {
       await reader.reject({ name, zxid: exactFrom, error: toError(error) });

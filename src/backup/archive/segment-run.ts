@@ -1,8 +1,8 @@
 /** Transactions that become one segment: they follow each other, and their times never go back. */
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { segmentName, type Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { encodeLog, lastMomentOf, momentOfTxn } from "./log-content.ts";
+import { encodeLog, lastPointOf, pointOfTxn } from "./log-content.ts";
 
 /** Largest content of a segment, in bytes before its compression. */
 const SEGMENT_BYTES_MAX = 8 * 1024 * 1024;
@@ -10,7 +10,7 @@ const SEGMENT_BYTES_MAX = 8 * 1024 * 1024;
 export class SegmentRun {
   readonly payloads: Buffer[] = [];
   readonly previous: bigint;
-  #last: Moment | null = null;
+  #last: RecoveryPoint | null = null;
   #bytes = 0;
 
   /** @param previous zxid of the transaction before the first one. */
@@ -34,11 +34,11 @@ export class SegmentRun {
     if (first === undefined) return true;
     const bytes = payloads.reduce((sum, { length }) => sum + length, this.#bytes);
     const last = this.#last;
-    if (last !== null && (bytes > SEGMENT_BYTES_MAX || momentOfTxn(first).timeMs < last.timeMs)) {
+    if (last !== null && (bytes > SEGMENT_BYTES_MAX || pointOfTxn(first).timeMs < last.timeMs)) {
       return false;
     }
     for (const payload of payloads) this.payloads.push(payload);
-    this.#last = lastMomentOf(payloads);
+    this.#last = lastPointOf(payloads);
     this.#bytes = bytes;
     return true;
   }
@@ -50,7 +50,7 @@ export class SegmentRun {
   async write(store: ArchiveStore, ensemble: string): Promise<Segment & { isNew: boolean }> {
     const { payloads, previous } = this;
     const content = await encodeLog(payloads);
-    const [first, last] = [momentOfTxn(payloads[0]!), lastMomentOf(payloads)];
+    const [first, last] = [pointOfTxn(payloads[0]!), lastPointOf(payloads)];
     const segment = { first, last, previous, bytes: content.length };
     const name = segmentName(ensemble, segment);
     return { name, ...segment, isNew: await store.create(name, [content], last) };

@@ -5,7 +5,7 @@
  * reveal no paths or data, so an archiver without a private key can compare them.
  */
 import { MARK_PATH, isZooKeeperPath, type SnapshotNode } from "../../wire/index.ts";
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 
 export interface Stamps {
   /** The lowest hashes, in ascending order. Every stamp with a hash up to the last one is here. */
@@ -22,7 +22,7 @@ export interface EarlierSnapshot {
   /** Null if they are not known. */
   readonly stamps: Stamps | null;
   /** The newest transaction of its history. */
-  readonly end: Moment;
+  readonly end: RecoveryPoint;
   /** The latest time of any of its transactions. */
   readonly latestMs: number;
 }

@@ -4,7 +4,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
 import { listHistories, membersOfFamily } from "./histories.ts";
 import { openArchive } from "./open-archive.ts";
-import { findRanges } from "./restorable-moments.ts";
+import { findRanges } from "./recovery-ranges.ts";
 
 export interface HistorySummary {
   /** The name that chooses it. The first of several under one name ends with `~1`. */

@@ -5,13 +5,13 @@
 import { toError, type Clock } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { BaseWriter, type SnapshotReceiver } from "../archive/base-writer.ts";
-import { momentOfTxn } from "../archive/log-content.ts";
+import { pointOfTxn } from "../archive/log-content.ts";
 import type { Lineage, Manifest } from "../archive/manifest-format.ts";
-import { momentOfBase } from "../archive/restorable-moments.ts";
+import { pointOfBase } from "../archive/recovery-ranges.ts";
 import type { EarlierSnapshot, StampReader } from "../archive/stamps.ts";
 import { isStoreFull } from "../archive/store-failures.ts";
 import { BackupError } from "../backup-error.ts";
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Leader, OpenTail, TailReceiver } from "./ensemble-source.ts";
 import { SegmentWriter } from "./segment-writer.ts";
@@ -23,7 +23,7 @@ const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const CATCH_UP_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Where the history of the ensemble is, and where it ends. */
-export interface ArchivePlace {
+export interface ArchivePosition {
   readonly store: ArchiveStore;
   readonly ensemble: string;
   /** Zxid of the last archived transaction; null requests a snapshot. */
@@ -39,7 +39,7 @@ export interface ArchivePlace {
   };
 }
 
-export interface LinkTools {
+export interface LinkDeps {
   readonly clock: Clock;
   /** Makes the ensemble commit a transaction. */
   readonly touch: () => Promise<void>;
@@ -56,14 +56,14 @@ export class FailedBaseError extends Error {
   /** The history to prune. A full store aborts verification, so then an unverified one counts. */
   readonly ensemble: string | undefined;
 
-  constructor(cause: Error, { ensemble, proof }: ArchivePlace) {
+  constructor(cause: Error, { ensemble, proof }: ArchivePosition) {
     super(cause.message, { cause });
     this.ensemble = proof === undefined || isStoreFull(cause) ? ensemble : undefined;
   }
 }
 
 export class ArchiveLink implements TailReceiver {
-  readonly place: ArchivePlace;
+  readonly place: ArchivePosition;
   readonly leader: Leader;
   /** Resolves to the reason when the connection has ended. */
   readonly ended: Promise<Error>;
@@ -73,20 +73,20 @@ export class ArchiveLink implements TailReceiver {
    */
   readonly ready: Promise<Manifest | null>;
   readonly #tail: OpenTail;
-  readonly #tools: LinkTools;
+  readonly #tools: LinkDeps;
   readonly #ready = Promise.withResolvers<Manifest | null>();
   #baseWriter: BaseWriter | undefined;
   #segments: SegmentWriter | undefined;
   /** PINGs since the ensemble was touched; -1 before. */
   #pingCount = -1;
   #last: { readonly payload: Buffer; readonly atMs: number } | null = null;
-  #quiet: (Moment & { readonly untilMs: number }) | null = null;
-  #base: Moment | null = null;
+  #quiet: (RecoveryPoint & { readonly untilMs: number }) | null = null;
+  #base: RecoveryPoint | null = null;
   /** It is live from the first PING after UPTODATE. */
   #flow: "catch-up" | "paused" | "live" = "catch-up";
 
   /** Begins to follow. */
-  constructor(tail: OpenTail, place: ArchivePlace, tools: LinkTools) {
+  constructor(tail: OpenTail, place: ArchivePosition, tools: LinkDeps) {
     this.place = place;
     this.leader = tail.leader;
     this.ended = tail.ended;
@@ -108,12 +108,12 @@ export class ArchiveLink implements TailReceiver {
   }
 
   /** The last transaction that this connection has archived; null before the first. */
-  get archived(): Moment | null {
+  get archived(): RecoveryPoint | null {
     return this.#segments?.archived ?? this.#base;
   }
 
   /** The last transaction at the last PING, and a lower bound on the leader's clock then. */
-  get quiet(): (Moment & { readonly untilMs: number }) | null {
+  get quiet(): (RecoveryPoint & { readonly untilMs: number }) | null {
     return this.#quiet;
   }
 
@@ -193,9 +193,9 @@ export class ArchiveLink implements TailReceiver {
     const { clock } = this.#tools;
     this.#flow = "live";
     if (this.#last !== null) {
-      const moment = momentOfTxn(this.#last.payload);
-      const untilMs = moment.timeMs + Math.floor(clock.monotonicMs() - this.#last.atMs);
-      this.#quiet = { ...moment, untilMs };
+      const point = pointOfTxn(this.#last.payload);
+      const untilMs = point.timeMs + Math.floor(clock.monotonicMs() - this.#last.atMs);
+      this.#quiet = { ...point, untilMs };
     }
     const writer = this.#baseWriter;
     if (writer === undefined || this.#segments !== undefined) return;
@@ -207,7 +207,7 @@ export class ArchiveLink implements TailReceiver {
     writer.finish({ timeMs: clock.wallMs(), isLeaderTime: false }).then(
       (manifest) => {
         this.#baseWriter = undefined;
-        this.#base = manifest.isLeaderTime ? momentOfBase(manifest) : null;
+        this.#base = manifest.isLeaderTime ? pointOfBase(manifest) : null;
         this.#ready.resolve(manifest);
       },
       (error: unknown) => this.#fail(toError(error)),

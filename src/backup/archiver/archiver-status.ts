@@ -20,13 +20,13 @@ import {
   findGaps,
   findRanges,
   usableBases,
-  type MomentRange,
-} from "../archive/restorable-moments.ts";
+  type RecoveryRange,
+} from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
-import { isFuture, type Moment } from "../names/moment.ts";
+import { isFuture, type RecoveryPoint } from "../names/recovery-point.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import type { ArchiverEvent } from "./archiver.ts";
-import type { ArchiverTask, UpkeepEvent } from "./upkeep-event.ts";
+import type { ArchiverTask, MaintenanceEvent } from "./maintenance-event.ts";
 
 /** The page `/status`. Times are in ISO format, and null while they are unknown. */
 export interface ArchiverReport {
@@ -66,14 +66,14 @@ export class ArchiverStatus {
   #ensemble: string | null = null;
   #isFollowing = false;
   #isOutdated = false;
-  #ranges: readonly MomentRange[] = [];
+  #ranges: readonly RecoveryRange[] = [];
   #logFrom = 0n;
   #base: Manifest | null = null;
   #needsNewKeys = false;
   /** Consecutive refreshes in which the latest recovery point was not restorable. */
   #brokenCount = 0;
   #verifiedMs: number | null = null;
-  #end: Moment | null = null;
+  #end: RecoveryPoint | null = null;
   #completeMs: number | null = null;
   #newCount = 0;
   readonly #startedMs: number;
@@ -131,7 +131,7 @@ export class ArchiverStatus {
   }
 
   /** The newest archived transaction. */
-  get end(): Moment | null {
+  get end(): RecoveryPoint | null {
     return this.#end;
   }
 
@@ -149,7 +149,7 @@ export class ArchiverStatus {
     return Math.max(0, this.#clock.wallMs() - this.#completeMs) / 1000;
   }
 
-  receive(event: ArchiverEvent | UpkeepEvent): void {
+  receive(event: ArchiverEvent | MaintenanceEvent): void {
     switch (event.kind) {
       case "following":
         if (event.ensemble !== this.#ensemble) this.#forget();
@@ -304,14 +304,14 @@ export class ArchiverStatus {
   }
 
   /** Counts the transactions from the newest base backup on. */
-  #count(base: Manifest, end: Moment | null): void {
+  #count(base: Manifest, end: RecoveryPoint | null): void {
     this.#base = base;
     this.#newCount = 0;
     this.#end = { zxid: base.exactFrom, timeMs: base.timeMs };
     if (end !== null && end.zxid > base.exactFrom) this.#advance(end);
   }
 
-  #advance(end: Moment): void {
+  #advance(end: RecoveryPoint): void {
     if (this.#end !== null) this.#newCount += countBetween(this.#end.zxid, end.zxid);
     this.#end = end;
   }

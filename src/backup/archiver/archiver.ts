@@ -4,15 +4,15 @@
  * and the recovery points in between are a gap.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { extendStreak, hasLasted, toError, type Streak } from "../../base/index.ts";
+import { extendStreak, hasTimedOut, toError, type Streak } from "../../base/index.ts";
 import { ZkError } from "../../client/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
-import { describeGap, momentOfBase } from "../archive/restorable-moments.ts";
+import { describeGap, pointOfBase } from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
 import { FailedBaseError } from "./archive-link.ts";
 import { joinHistory, type ArchiverOptions, type Joined } from "./join-history.ts";
-import { isLasting } from "./lasting-error.ts";
+import { isPermanent } from "./permanent-error.ts";
 import { LinkRecorder } from "./link-recorder.ts";
 import { LostLinkError } from "./tail-link.ts";
 
@@ -86,7 +86,7 @@ export async function runArchiver(
   };
   const fail = (error: Error, ensemble?: string): void => {
     failures = extendStreak(failures, error.message, options.clock.monotonicMs());
-    if (!hasWorked && !signal.aborted && (isLasting(error) || hasLasted(failures))) throw error;
+    if (!hasWorked && !signal.aborted && (isPermanent(error) || hasTimedOut(failures))) throw error;
     onEvent({ kind: "lost", reason: error.message, ensemble });
   };
   while (!signal.aborted) {
@@ -118,27 +118,27 @@ async function follow(
   fail: (error: Error) => void,
 ): Promise<never> {
   const { ensemble } = link.place;
-  const tell = (message: string): void => onEvent({ kind: "notice", message });
+  const notify = (message: string): void => onEvent({ kind: "notice", message });
   const warn = (message: string): void => onEvent({ kind: "warning", message });
-  const recorder = new LinkRecorder(link, clock, tell);
-  for (const notice of notices) tell(notice);
+  const recorder = new LinkRecorder(link, clock, notify);
+  for (const notice of notices) notify(notice);
   if (base !== null) onEvent({ kind: "base", ensemble, manifest: base });
   if (base && formerEnd && base.exactFrom > formerEnd.zxid + 1n)
-    warn(describeGap(ensemble, { from: formerEnd, to: momentOfBase(base) }));
+    warn(describeGap(ensemble, { from: formerEnd, to: pointOfBase(base) }));
   onEvent({ kind: "following", ensemble, from: link.segments.archivedTo });
   const end = new AbortController();
   void link.ended.then(() => end.abort());
-  let isAway = false;
+  let isUnreachable = false;
   let isBehind = false;
   for (;;) {
-    const wake = { signal: isAway ? signal : end.signal };
+    const wake = { signal: isUnreachable ? signal : end.signal };
     await sleep(isBehind ? CATCH_UP_MS : SEGMENT_MS, undefined, wake).catch(() => undefined);
     const [hasEnded, isStopped] = [end.signal.aborted, signal.aborted];
     const liveMs = link.isLive ? clock.wallMs() : null;
     try {
       await recorder.flush();
     } catch (error) {
-      [isAway, isBehind] = [true, false];
+      [isUnreachable, isBehind] = [true, false];
       fail(toError(error));
       if (!isStopped) continue;
       const last = formatHex(link.segments.archivedTo);
@@ -148,8 +148,8 @@ async function follow(
     }
     if (hasEnded) break;
     const [zxid, timeMs] = [link.segments.archivedTo, link.archived?.timeMs ?? null];
-    if (isAway) onEvent({ kind: "following", ensemble, from: zxid });
-    [isAway, isBehind] = [false, link.resume()];
+    if (isUnreachable) onEvent({ kind: "following", ensemble, from: zxid });
+    [isUnreachable, isBehind] = [false, link.resume()];
     onEvent({ kind: "archived", zxid, timeMs, atMs: liveMs ?? timeMs });
   }
   await recorder.note().catch(() => undefined);
@@ -170,10 +170,10 @@ async function joinWithin(
       if (thrown instanceof FailedBaseError) throw explainLoss(thrown.cause);
       const error = explainLoss(thrown);
       // During an election, servers accept no session either.
-      const mayPass =
+      const isRetriable =
         (error instanceof BackupError && error.code === "refused") ||
         (error instanceof ZkError && error.code === "connectionLoss");
-      if (!mayPass || options.clock.monotonicMs() >= untilMs) throw error;
+      if (!isRetriable || options.clock.monotonicMs() >= untilMs) throw error;
     }
     await sleep(RETRY_MS);
   }

@@ -15,9 +15,9 @@ import { WireError } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { EnsembleSource, OpenTail } from "./ensemble-source.ts";
 import { findMembers, type Members } from "./find-members.ts";
-import { followQuorumPort, quorumProblem } from "./quorum-way.ts";
-import type { Failures, QuorumOptions } from "./quorum-way.ts";
-import { HungUpError, SilenceError, TailLink } from "./tail-link.ts";
+import { followQuorumPort, quorumProblem } from "./quorum-port.ts";
+import type { Failures, QuorumOptions } from "./quorum-port.ts";
+import { PeerClosedError, ResponseTimeoutError, TailLink } from "./tail-link.ts";
 
 type Access = Pick<ClientOptions, "auth" | "sasl" | "tls" | "tokenFile">;
 
@@ -31,8 +31,8 @@ export interface SourceOptions extends QuorumOptions {
 /** Connect timeout. Archivers retry, and can stop only between attempts. */
 const CONNECT_MS_MAX = 8000;
 /** Response timeouts. The short one applies while the feed remains as a fallback. */
-const ANSWER_MS_MAX = 20_000;
-const QUICK_ANSWER_MS_MAX = 2000;
+const REPLY_MS_MAX = 20_000;
+const QUICK_REPLY_MS_MAX = 2000;
 
 const STANDALONE =
   "it is standalone, and has no port for archivers. Add a server.1 line and " +
@@ -121,12 +121,12 @@ class Source implements EnsembleSource {
       const range = offer.isLedByZooKeeper ? "narrow" : "wide";
       const round = { members, leader: offer.leader, range, timeoutMs } as const;
       const tail = await followQuorumPort(round, this.#options, failures);
-      this.#isQuorumSilent = tail === undefined && includes(failures, SilenceError);
+      this.#isQuorumSilent = tail === undefined && includes(failures, ResponseTimeoutError);
       return tail;
     };
-    const first = this.#isQuorumSilent ? undefined : await tryQuorum(QUICK_ANSWER_MS_MAX);
+    const first = this.#isQuorumSilent ? undefined : await tryQuorum(QUICK_REPLY_MS_MAX);
     const tail = first ?? (await openFeed(session, members, failures));
-    return tail === undefined && this.#isQuorumSilent ? tryQuorum(ANSWER_MS_MAX) : tail;
+    return tail === undefined && this.#isQuorumSilent ? tryQuorum(REPLY_MS_MAX) : tail;
   }
 
   async #openWithoutFeed(
@@ -141,10 +141,10 @@ class Source implements EnsembleSource {
       return undefined;
     }
     const options = this.#options;
-    const round = { members, timeoutMs: ANSWER_MS_MAX };
+    const round = { members, timeoutMs: REPLY_MS_MAX };
     const range = kind === "zookeeper" ? "narrow" : "wide";
     let tail = await followQuorumPort({ ...round, range }, options, failures);
-    if (range === "narrow" && options.sid === undefined && includes(failures, HungUpError)) {
+    if (range === "narrow" && options.sid === undefined && includes(failures, PeerClosedError)) {
       // In a mixed ensemble, the leader may be an Ensemble server that has a learner with the id.
       tail ??= await followQuorumPort({ ...round, range: "wide" }, options, failures);
     }
@@ -168,7 +168,7 @@ async function openFeed(
     return socket;
   });
   try {
-    return await link.open(members.names, ANSWER_MS_MAX);
+    return await link.open(members.names, REPLY_MS_MAX);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     failures.set(formatAddress(session.server), error);

@@ -1,20 +1,25 @@
 /** Finds the history that an ensemble continues, or begins a new one, and follows the leader. */
 import type { Clock } from "../../base/index.ts";
-import { latestTimeUpTo, withDamage, type Archive, type Damage } from "../archive/archive.ts";
+import {
+  latestTimeUpTo,
+  withBadObjects,
+  type Archive,
+  type BadObject,
+} from "../archive/archive.ts";
 import { claimHistory, membersOfFamily } from "../archive/histories.ts";
-import { isLocked } from "../archive/log-content.ts";
+import { isKeyMissing } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { scanArchive } from "../archive/open-archive.ts";
 import { originOf } from "../archive/origin.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
-import { chainFrom, findRanges, usableBases } from "../archive/restorable-moments.ts";
+import { chainFrom, findRanges, usableBases } from "../archive/recovery-ranges.ts";
 import { isUnavailable, requireAvailable } from "../archive/store-failures.ts";
 import { BackupError } from "../backup-error.ts";
-import { describeDamage } from "../moments/refuse-moment.ts";
-import type { Moment } from "../names/moment.ts";
+import { describeBadObjects } from "../point-in-time/unrestorable-error.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { ArchiveLink, OtherHistoryError, type ArchivePlace } from "./archive-link.ts";
+import { ArchiveLink, OtherHistoryError, type ArchivePosition } from "./archive-link.ts";
 import type { EnsembleSource, Leader, OpenTail } from "./ensemble-source.ts";
 import { evaluateByLog, evaluateBySnapshot, readCandidate, readEarlier } from "./prove-history.ts";
 import type { Candidate } from "./prove-history.ts";
@@ -34,7 +39,7 @@ export interface Joined {
   /** Warnings for the user: why a new history has begun, or what is corrupt. */
   readonly notices: readonly string[];
   /** The latest recovery point before this connection, unless the history is new. */
-  readonly formerEnd?: Moment | undefined;
+  readonly formerEnd?: RecoveryPoint | undefined;
 }
 
 export interface JoinOptions {
@@ -61,7 +66,10 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   const connections = new Connections(source, how.signal);
   // The leader would time out during a long listing, so each query uses a new connection.
   const leader = await connections.findLeader();
-  const follow = async (place: Omit<ArchivePlace, "store">, notices: string[]): Promise<Joined> => {
+  const follow = async (
+    place: Omit<ArchivePosition, "store">,
+    notices: string[],
+  ): Promise<Joined> => {
     const tools = { clock, touch: () => source.touch() };
     const link = new ArchiveLink(await connections.open(), { store, ...place }, tools);
     return { link, base: await link.ready, notices };
@@ -82,10 +90,10 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
       const found = continuesLog ? await checkEnd(store, candidate.archive, how) : [];
       // An object that could not be checked is reported, but neither replaced nor waited for.
       const corrupt = found.filter(({ error }) => !isUnavailable(error));
-      const archive = withDamage(candidate.archive, corrupt);
+      const archive = withBadObjects(candidate.archive, corrupt);
       requireAvailable(archive.damage.values(), usableBases(archive).at(-1)?.zxid);
-      const place = findPlace({ ...candidate, archive }, leader, continuesLog);
-      const notices = describeDamage(withDamage(archive, found).damage.values());
+      const place = findPosition({ ...candidate, archive }, leader, continuesLog);
+      const notices = describeBadObjects(withBadObjects(archive, found).damage.values());
       const proof = isProven ? {} : { proof: await prepareProof(store, candidate, leader) };
       const formerEnd = findRanges(archive).at(-1)?.to;
       return { ...(await follow({ ...place, ...proof }, notices)), formerEnd };
@@ -136,11 +144,11 @@ async function readCandidates(
   return { candidates: candidates.sort((left, right) => rank(right) - rank(left)), taken, failure };
 }
 
-function findPlace(
+function findPosition(
   { archive, end }: Candidate,
   leader: Leader,
   continuesLog: boolean,
-): Omit<ArchivePlace, "store"> {
+): Omit<ArchivePosition, "store"> {
   // Fetch everything after the last restorable point again.
   const lastZxid = continuesLog ? (findRanges(archive).at(-1)?.to.zxid ?? null) : null;
   const latestMs = latestTimeUpTo(archive, end.zxid);
@@ -152,7 +160,7 @@ async function prepareProof(
   store: ArchiveStore,
   candidate: Candidate,
   leader: Leader,
-): Promise<NonNullable<ArchivePlace["proof"]>> {
+): Promise<NonNullable<ArchivePosition["proof"]>> {
   const earlier = await readEarlier(store, candidate);
   return { earlier, evaluate: (stamps) => evaluateBySnapshot(candidate, earlier, leader, stamps) };
 }
@@ -162,11 +170,11 @@ async function checkEnd(
   store: ArchiveStore,
   archive: Archive,
   how: JoinOptions,
-): Promise<Damage[]> {
+): Promise<BadObject[]> {
   const base = usableBases(archive).at(-1);
   const newest = base === undefined ? [] : chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX);
   const parts = base !== undefined && how.checksBase === true ? await checkBase(store, base) : [];
-  const found = parts.filter(({ error }) => !isLocked(error));
+  const found = parts.filter(({ error }) => !isKeyMissing(error));
   const { intact = new Set<string>() } = how;
   const names = new Set(newest.map(({ name }) => name));
   for (const name of intact) if (!names.has(name)) intact.delete(name);
@@ -175,7 +183,7 @@ async function checkEnd(
     if (error === null) intact.add(segment.name);
     // Another archiver may have merged it meanwhile.
     if (error === null || (error instanceof BackupError && error.code === "not-found")) continue;
-    if (isLocked(error)) break;
+    if (isKeyMissing(error)) break;
     found.push({ name: segment.name, zxid: segment.first.zxid, error });
   }
   return found;

@@ -4,8 +4,8 @@ import { zxidEpoch } from "../../wire/index.ts";
 import { findFork } from "../archive/find-fork.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { originOf } from "../archive/origin.ts";
-import { findRanges } from "../archive/restorable-moments.ts";
-import { listNotes, removeNotesBefore, writeNote } from "../archive/seen-notes.ts";
+import { findRanges } from "../archive/recovery-ranges.ts";
+import { listProgress, removeOldProgress, writeProgress } from "../archive/progress-records.ts";
 import type { ArchiveLink } from "./archive-link.ts";
 
 /** Pause between two rounds of notes and removals, in ms. */
@@ -22,7 +22,7 @@ const FAILURES = {
 };
 
 /** Rounds between checks that the last archived transaction is still restorable. */
-const ROUNDS_PER_LOOK = 5;
+const ROUNDS_PER_CHECK = 5;
 
 const SHARED = "Another ensemble writes to this history";
 const BROKEN = "The archive is missing objects required for its latest recovery point";
@@ -30,7 +30,7 @@ const BROKEN = "The archive is missing objects required for its latest recovery 
 export class LinkRecorder {
   readonly #link: ArchiveLink;
   readonly #clock: Clock;
-  readonly #tell: (message: string) => void;
+  readonly #notify: (message: string) => void;
   #roundMs: number;
   #roundCount = 0;
   readonly #failures = { note: 0, oldNotes: 0, oldSegments: 0 };
@@ -45,10 +45,10 @@ export class LinkRecorder {
   #notedZxid = 0n;
 
   /** @param link one that is ready. */
-  constructor(link: ArchiveLink, clock: Clock, tell: (message: string) => void) {
+  constructor(link: ArchiveLink, clock: Clock, notify: (message: string) => void) {
     this.#link = link;
     this.#clock = clock;
-    this.#tell = tell;
+    this.#notify = notify;
     this.#roundMs = clock.monotonicMs();
   }
 
@@ -64,16 +64,16 @@ export class LinkRecorder {
     this.#roundMs = this.#clock.monotonicMs();
     this.#roundCount += 1;
     // The next connection proves the history again, and asks for what is missing.
-    const trouble = await this.#findTrouble().catch(() => null);
-    if (trouble !== null) this.#link.close(new Error(trouble));
-    else await this.#tidy();
+    const problem = await this.#findProblem().catch(() => null);
+    if (problem !== null) this.#link.close(new Error(problem));
+    else await this.#cleanUp();
   }
 
   /** Notes in the archive how far it is complete. */
   async note(): Promise<void> {
     const { store, ensemble } = this.#link.place;
     await this.#writeNote();
-    await removeNotesBefore(store, ensemble, this.#noteName);
+    await removeOldProgress(store, ensemble, this.#noteName);
   }
 
   async #writeNote(): Promise<void> {
@@ -85,14 +85,14 @@ export class LinkRecorder {
     const isQuiet = before?.zxid === archived.zxid && quiet !== before;
     const note = { ...archived, untilMs: isQuiet ? before.untilMs : archived.timeMs };
     this.#ownZxid = note.zxid;
-    this.#noteName = await writeNote(place.store, place.ensemble, note, originOf(leader));
+    this.#noteName = await writeProgress(place.store, place.ensemble, note, originOf(leader));
   }
 
-  async #tidy(): Promise<void> {
+  async #cleanUp(): Promise<void> {
     const { store, ensemble } = this.#link.place;
     const interval = 1 + Math.floor(this.#noteCount / NOTES_PER_ROUND);
     if (this.#roundCount % interval === 0) await this.#track("note", this.#writeNote());
-    await this.#track("oldNotes", removeNotesBefore(store, ensemble, this.#noteName));
+    await this.#track("oldNotes", removeOldProgress(store, ensemble, this.#noteName));
     await this.#track("oldSegments", this.#link.segments.recent.removeReplaced());
   }
 
@@ -102,24 +102,24 @@ export class LinkRecorder {
       this.#failures[step] = 0;
     } catch (error) {
       if (++this.#failures[step] !== FAILURES_MAX) return;
-      this.#tell(`${FAILURES[step]}: ${toError(error).message}`);
+      this.#notify(`${FAILURES[step]}: ${toError(error).message}`);
     }
   }
 
   /** Returns why this connection must not continue; null if it may. */
-  async #findTrouble(): Promise<string | null> {
+  async #findProblem(): Promise<string | null> {
     const { place, leader, segments } = this.#link;
     const { store, ensemble, lineage } = place;
     // A cloned ensemble shows up first in the progress records: another archiver of this ensemble
     // would not stay ahead for a whole round.
     const isCaughtUp = segments.archivedTo >= lineage.follows;
     if (isCaughtUp && this.#notedZxid > segments.archivedTo) return SHARED;
-    const notes = await listNotes(store, ensemble);
+    const notes = await listProgress(store, ensemble);
     this.#noteCount = notes.length;
     this.#notedZxid = notes.at(-1)?.zxid ?? 0n;
     if (zxidEpoch(this.#notedZxid) > leader.epoch) return SHARED;
     const isAlone = notes.every(({ zxid }) => zxid === this.#ownZxid || zxid <= lineage.follows);
-    if (this.#roundCount % ROUNDS_PER_LOOK !== 0 && isAlone) return null;
+    if (this.#roundCount % ROUNDS_PER_CHECK !== 0 && isAlone) return null;
     const archive = await openArchive(store, ensemble, { from: { kind: "latest" } });
     if (findFork(archive) !== null) return SHARED;
     return findRanges(archive).some(({ to }) => to.zxid >= segments.archivedTo) ? null : BROKEN;

@@ -8,25 +8,25 @@ import { UnusableObject } from "../archive/archive-reader.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { findOrigin } from "../archive/find-origin.ts";
-import { momentOfTxn } from "../archive/log-content.ts";
+import { pointOfTxn } from "../archive/log-content.ts";
 import { UNKNOWN_ORIGIN, hasOtherId, hasOtherMembers, type Origin } from "../archive/origin.ts";
 import { visitNodes } from "../archive/read-base.ts";
-import { findKnownMoments, hasLeaderTime, usableBases } from "../archive/restorable-moments.ts";
+import { findKnownPoints, hasLeaderTime, usableBases } from "../archive/recovery-ranges.ts";
 import { StampReader, type EarlierSnapshot } from "../archive/stamps.ts";
 import { isUnavailable, requireAvailable } from "../archive/store-failures.ts";
 import { BackupError } from "../backup-error.ts";
-import { spellMoment, type Moment } from "../names/moment.ts";
+import { formatPoint, type RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { OtherHistoryError } from "./archive-link.ts";
 import type { Leader, OpenTail } from "./ensemble-source.ts";
-import { isLasting } from "./lasting-error.ts";
+import { isPermanent } from "./permanent-error.ts";
 
 /** A history that the ensemble may continue. */
 export interface Candidate {
   readonly archive: Archive;
   readonly origin: Origin;
   /** Its newest known recovery point. */
-  readonly end: Moment;
+  readonly end: RecoveryPoint;
   /** Set if its newest manifest or its origin is permanently unreadable. It cannot be continued. */
   readonly denied?: Error;
 }
@@ -45,12 +45,12 @@ export async function readCandidate(
   store: ArchiveStore,
   archive: Archive,
 ): Promise<Candidate | null> {
-  const end = findKnownMoments(archive).at(-1);
+  const end = findKnownPoints(archive).at(-1);
   try {
     requireAvailable(archive.damage.values(), usableBases(archive).at(-1)?.zxid);
     return end === undefined ? null : { archive, origin: await findOrigin(store, archive), end };
   } catch (error) {
-    if (!isUnavailable(error) || !isLasting(error)) throw error;
+    if (!isUnavailable(error) || !isPermanent(error)) throw error;
     return end === undefined ? null : { archive, origin: UNKNOWN_ORIGIN, end, denied: error };
   }
 }
@@ -68,11 +68,11 @@ export async function evaluateByLog(
   if (hasOtherMembers(origin, leader)) {
     return { reason: `It was archived from other servers: ${origin.members.join(", ")}` };
   }
-  const found = zxidCounter(end.zxid) === 0 ? "unknown" : await askFor(await open(), end.zxid);
+  const found = zxidCounter(end.zxid) === 0 ? "unknown" : await fetchTxn(await open(), end.zxid);
   if (found === null) return lacks(end);
   if (found !== "unknown" && found.timeMs === end.timeMs) return "same";
   if (found !== "unknown" && hasLeaderTime(archive, end.zxid)) {
-    return { reason: `The ensemble has ${spellMoment(found)} in place of ${spellMoment(end)}` };
+    return { reason: `The ensemble has ${formatPoint(found)} in place of ${formatPoint(end)}` };
   }
   return hasOtherId(origin, leader) ? { reason: "The ensemble's history ID differs" } : "unknown";
 }
@@ -98,7 +98,7 @@ export async function readEarlier(
   } catch (error) {
     if (!(error instanceof UnusableObject)) throw error;
     const { error: cause } = error.damage;
-    if (isUnavailable(cause) && isLasting(cause)) throw new OtherHistoryError(cause.message);
+    if (isUnavailable(cause) && isPermanent(cause)) throw new OtherHistoryError(cause.message);
     requireAvailable([error.damage]);
     return { zxid: 0n, stamps: null, end, latestMs };
   }
@@ -118,20 +118,20 @@ export function evaluateBySnapshot(
     restoredAt === undefined ? stamps.restoredAt > end.zxid : stamps.restoredAt !== restoredAt;
   if (counts.foreign > 0) return "The ensemble has old znodes that were never in this history";
   if (isMarked || (isJump && !hasSameId)) return "The ensemble has since been restored";
-  if (counts.misdated > 0) return `The ensemble diverged around ${spellMoment(end)}`;
+  if (counts.misdated > 0) return `The ensemble diverged around ${formatPoint(end)}`;
   // An empty tree has nothing to share.
   const isShared = counts.shared > 0 || earlier.stamps?.sample.length === 0;
   const isNamed = earlier.stamps === null && leader.ensembleId !== null;
   return hasSameId || isShared || isNamed ? null : "Cannot verify that it is this ensemble's";
 }
 
-function lacks(end: Moment): { readonly reason: string } {
+function lacks(end: RecoveryPoint): { readonly reason: string } {
   return { reason: `The ensemble lacks the archived transaction ${formatHex(end.zxid)}` };
 }
 
 /** Asks a leader for one transaction. Null means that it never had it. Closes the connection. */
-async function askFor(tail: OpenTail, zxid: bigint): Promise<Moment | null | "unknown"> {
-  const { promise, resolve, reject } = Promise.withResolvers<Moment | null | "unknown">();
+async function fetchTxn(tail: OpenTail, zxid: bigint): Promise<RecoveryPoint | null | "unknown"> {
+  const { promise, resolve, reject } = Promise.withResolvers<RecoveryPoint | null | "unknown">();
   const ignore = (): void => undefined;
   let pingCount = 0;
   tail.follow(zxid - 1n, {
@@ -139,8 +139,8 @@ async function askFor(tail: OpenTail, zxid: bigint): Promise<Moment | null | "un
       if (start !== "continues") resolve(start === "behind" ? null : "unknown");
     },
     offered: (payload) => {
-      const moment = momentOfTxn(payload);
-      resolve(moment.zxid === zxid ? moment : null);
+      const point = pointOfTxn(payload);
+      resolve(point.zxid === zxid ? point : null);
     },
     committed: ignore,
     reached: () => {

@@ -3,7 +3,7 @@
  * one ensemble without knowing of each other. Their segments overlap, and readers take either.
  */
 import { SegmentRun } from "../archive/segment-run.ts";
-import type { Moment } from "../names/moment.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { RecentSegments } from "./recent-segments.ts";
 
@@ -18,7 +18,7 @@ export class SegmentWriter {
   readonly #runs: SegmentRun[] = [];
   #writing: SegmentRun | undefined;
   #archivedTo: bigint;
-  #archived: Moment | null = null;
+  #archived: RecoveryPoint | null = null;
 
   /**
    * @param archivedTo zxid of the last transaction that the archive has.
@@ -42,7 +42,7 @@ export class SegmentWriter {
   }
 
   /** The last transaction that was added and is in the archive; null before the first. */
-  get archived(): Moment | null {
+  get archived(): RecoveryPoint | null {
     return this.#archived;
   }
 

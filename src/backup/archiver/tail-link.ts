@@ -9,8 +9,8 @@ import type { Leader, OpenTail, TailReceiver } from "./ensemble-source.ts";
 import { Tail } from "./tail.ts";
 
 /** Bounds of the idle timeout, after which the leader is considered unreachable. */
-const SILENCE_MS_MIN = 10_000;
-const SILENCE_MS_MAX = 60_000;
+const IDLE_MS_MIN = 10_000;
+const IDLE_MS_MAX = 60_000;
 /** The idle timeout in PING intervals. Leaders send two per tick, so this is 5 ticks. */
 const SILENT_PINGS = 10;
 /** PINGs needed to estimate the interval. */
@@ -23,14 +23,14 @@ const DATA_BYTES_MAX = 128 * 1024 * 1024;
 export class LostLinkError extends Error {}
 
 /** The server has closed the connection without a reason. */
-export class HungUpError extends LostLinkError {
+export class PeerClosedError extends LostLinkError {
   constructor() {
     super("it closed the connection");
   }
 }
 
 /** The server has not answered at all, as behind a firewall. */
-export class SilenceError extends LostLinkError {
+export class ResponseTimeoutError extends LostLinkError {
   constructor(timeoutMs: number) {
     super(`it did not respond within ${timeoutMs / 1000} s`);
   }
@@ -45,7 +45,7 @@ export class TailLink {
   #receiver: TailReceiver | undefined;
   #reason: Error | undefined;
   #isOpen = false;
-  #silenceMs = SILENCE_MS_MAX;
+  #idleMs = IDLE_MS_MAX;
   /** When the last few PINGs came, in monotonic ms. */
   #pingsMs: readonly number[] = [];
 
@@ -61,12 +61,12 @@ export class TailLink {
     this.#tail = new Tail({
       send: (packet) => this.#send(packet),
       found: found.resolve,
-      started: (start, zxid) => this.#asked().started(start, zxid),
-      offered: (payload) => this.#asked().offered(payload),
-      committed: (zxid, payload) => this.#asked().committed(zxid, payload),
+      started: (start, zxid) => this.#requireReceiver().started(start, zxid),
+      offered: (payload) => this.#requireReceiver().offered(payload),
+      committed: (zxid, payload) => this.#requireReceiver().committed(zxid, payload),
       reached: (zxid) => {
         this.#notePing();
-        this.#asked().reached(zxid);
+        this.#requireReceiver().reached(zxid);
       },
     });
     const stream = new PacketStream(DATA_BYTES_MAX, {
@@ -80,15 +80,15 @@ export class TailLink {
       this.#socket.on("data", (chunk) => this.#receive(stream, chunk)).resume();
       this.#tail.introduce(sid, DATA_BYTES_MAX);
     });
-    this.#socket.setTimeout(SILENCE_MS_MAX, () => {
-      this.close(new LostLinkError(`it sent nothing for ${Math.round(this.#silenceMs / 1000)} s`));
+    this.#socket.setTimeout(IDLE_MS_MAX, () => {
+      this.close(new LostLinkError(`it sent nothing for ${Math.round(this.#idleMs / 1000)} s`));
     });
     this.#socket.on("error", (error) => {
       // Before the response, the kind of an error tells what the archiver lacks.
       this.#reason ??= this.#isOpen ? new LostLinkError(error.message, { cause: error }) : error;
     });
     const closed = (): void => {
-      const reason = this.#reason ?? new HungUpError();
+      const reason = this.#reason ?? new PeerClosedError();
       found.reject(reason);
       ended.resolve(reason);
     };
@@ -99,10 +99,10 @@ export class TailLink {
   /**
    * Waits for the response of the server.
    *
-   * @throws the reason why the connection has ended; SilenceError after `timeoutMs`.
+   * @throws the reason why the connection has ended; ResponseTimeoutError after `timeoutMs`.
    */
   async open(members: readonly string[], timeoutMs: number): Promise<OpenTail> {
-    const timer = setTimeout(() => this.close(new SilenceError(timeoutMs)), timeoutMs);
+    const timer = setTimeout(() => this.close(new ResponseTimeoutError(timeoutMs)), timeoutMs);
     const found = await this.#found.finally(() => clearTimeout(timer));
     this.#isOpen = true;
     return {
@@ -129,12 +129,12 @@ export class TailLink {
     const times = (this.#pingsMs = [...this.#pingsMs, performance.now()].slice(-PINGS_MIN));
     if (times.length < PINGS_MIN) return;
     const pauseMs = Math.max(...times.slice(1).map((timeMs, index) => timeMs - times[index]!));
-    const silenceMs = Math.max(SILENCE_MS_MIN, Math.round(SILENT_PINGS * pauseMs));
-    this.#silenceMs = Math.min(SILENCE_MS_MAX, silenceMs);
-    this.#socket.setTimeout(this.#silenceMs);
+    const idleMs = Math.max(IDLE_MS_MIN, Math.round(SILENT_PINGS * pauseMs));
+    this.#idleMs = Math.min(IDLE_MS_MAX, idleMs);
+    this.#socket.setTimeout(this.#idleMs);
   }
 
-  #asked(): TailReceiver {
+  #requireReceiver(): TailReceiver {
     if (this.#receiver !== undefined) return this.#receiver;
     throw new WireError("bad-value", "The leader sent unsolicited data");
   }
@@ -156,7 +156,7 @@ export class TailLink {
   }
 
   #takeSnapshot(): SnapshotTaker {
-    const receiver = this.#asked().snapshot();
+    const receiver = this.#requireReceiver().snapshot();
     const ignore = (): void => undefined;
     return {
       sink: { session: ignore, acl: ignore, node: (node) => receiver.node(node) },

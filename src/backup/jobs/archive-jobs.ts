@@ -1,18 +1,18 @@
-/** The jobs that `runApart()` runs in a worker thread. Inputs and results are plain data. */
+/** The jobs that `runInWorker()` runs in a worker thread. Inputs and results are plain data. */
 import { formatSubtree } from "../../subtree/index.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import { BackupError, type BackupErrorCode } from "../backup-error.ts";
-import { exportFromArchive } from "../moments/export-tree.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
+import { exportFromArchive } from "../point-in-time/export-tree.ts";
+import type { RecoveryTarget } from "../names/recovery-target.ts";
 import { findRecentDeletions, type RecentDeletion } from "../search/recent-deletions.ts";
 import { openStore, type StoreKeys } from "../stores/open-store.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { drill, type DrillOptions, type Drilled } from "../upkeep/drill.ts";
+import { drill, type DrillOptions, type Drilled } from "../maintenance/drill.ts";
 
 interface Jobs {
   drill: { order: DrillOptions; result: Drilled };
   /** Returns text lines, because cloning a znode's buffer would copy its whole slab. */
-  export: { order: { readonly path: string; readonly target: WantedMoment }; result: string[] };
+  export: { order: { readonly path: string; readonly target: RecoveryTarget }; result: string[] };
   deletions: {
     order: { readonly path: string; readonly withinMs: number };
     result: RecentDeletion[];
@@ -21,7 +21,7 @@ interface Jobs {
 
 export type JobName = keyof Jobs;
 export type JobResult<Name extends JobName> = Jobs[Name]["result"];
-export type JobOrder<Name extends JobName> = Jobs[Name]["order"] & {
+export type JobInput<Name extends JobName> = Jobs[Name]["order"] & {
   /** Where the archive is, as the user states it. */
   readonly archive: string;
   readonly keys: StoreKeys;
@@ -30,7 +30,7 @@ export type JobOrder<Name extends JobName> = Jobs[Name]["order"] & {
 
 export interface Job<Name extends JobName> {
   readonly name: Name;
-  readonly order: JobOrder<Name>;
+  readonly order: JobInput<Name>;
 }
 
 export type JobOutcome<Name extends JobName> =
@@ -38,7 +38,7 @@ export type JobOutcome<Name extends JobName> =
   | { readonly code: BackupErrorCode; readonly message: string };
 
 const jobs: {
-  [Name in JobName]: (store: ArchiveStore, order: JobOrder<Name>) => Promise<JobResult<Name>>;
+  [Name in JobName]: (store: ArchiveStore, order: JobInput<Name>) => Promise<JobResult<Name>>;
 } = {
   drill: (store, order) => drill(store, order.ensemble, order),
   export: async (store, { ensemble, path, target }) => {
@@ -49,7 +49,7 @@ const jobs: {
   },
 };
 
-export async function carryOut<Name extends JobName>({
+export async function runJob<Name extends JobName>({
   name,
   order,
 }: Job<Name>): Promise<JobOutcome<Name>> {

@@ -1,5 +1,5 @@
-/** The thread of `runApart()`: executes one job, and posts the outcome. */
+/** The thread of `runInWorker()`: executes one job, and posts the outcome. */
 import { parentPort, workerData } from "node:worker_threads";
-import { carryOut, type Job, type JobName } from "./archive-jobs.ts";
+import { runJob, type Job, type JobName } from "./archive-jobs.ts";
 
-parentPort?.postMessage(await carryOut(workerData as Job<JobName>));
+parentPort?.postMessage(await runJob(workerData as Job<JobName>));

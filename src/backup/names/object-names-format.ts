@@ -18,13 +18,13 @@
  *
  * Format 1 (0.1.0) named a segment `<first>.zst`. Nothing reads its `next.json` and `restored/`.
  */
-import type { Moment } from "./moment.ts";
+import type { RecoveryPoint } from "./recovery-point.ts";
 
 /** A piece of the log. In format 2, its times never go back. */
 export interface Segment {
   readonly name: string;
-  readonly first: Moment;
-  readonly last: Moment;
+  readonly first: RecoveryPoint;
+  readonly last: RecoveryPoint;
   /** Zxid of the transaction before the first one, or of the base that it continues. */
   readonly previous: bigint;
   /** Length of its content; 0 if it is not known. */
@@ -34,12 +34,12 @@ export interface Segment {
     /** False at the start of an epoch: the end of the epoch before may be missing. */
     readonly isLinkProven: boolean;
     /** The transactions on both sides of each place where the clock went back. */
-    readonly turns: readonly Moment[];
+    readonly turns: readonly RecoveryPoint[];
   };
 }
 
 /** A progress record: the last transaction that an archiver stored. */
-export interface SeenNote extends Moment {
+export interface ProgressRecord extends RecoveryPoint {
   readonly name: string;
   /** Up to this time of the leader's clock, no transaction followed. */
   readonly untilMs: number;
@@ -86,7 +86,7 @@ export function parseSegmentName(name: string): Segment | null {
 }
 
 /** Returns the first transaction of a segment of format 1 (0.1.0); null for any other object. */
-export function parseOldSegmentName(name: string): Moment | null {
+export function parseOldSegmentName(name: string): RecoveryPoint | null {
   const [first = "", ...rest] = fieldsOf(name, "log", ".zst");
   return rest.length === 0 ? parseStem(first) : null;
 }
@@ -116,15 +116,15 @@ export function isManifestName(name: string): boolean {
   return parseBaseName(name)?.manifest === name;
 }
 
-export function seenName(ensemble: string, note: Omit<SeenNote, "name">): string {
+export function seenName(ensemble: string, note: Omit<ProgressRecord, "name">): string {
   return `${ensemble}/seen/${stem(note)}_${timeText(note.untilMs)}.json`;
 }
 
-export function parseSeenName(name: string): SeenNote | null {
+export function parseSeenName(name: string): ProgressRecord | null {
   const [seen = "", until = "", ...rest] = fieldsOf(name, "seen", ".json");
-  const [moment, untilMs] = [parseStem(seen), parseTimeText(until)];
-  if (moment === null || untilMs === null || rest.length > 0) return null;
-  return { name, ...moment, untilMs };
+  const [point, untilMs] = [parseStem(seen), parseTimeText(until)];
+  if (point === null || untilMs === null || rest.length > 0) return null;
+  return { name, ...point, untilMs };
 }
 
 export function markName(ensemble: string, timeMs: number): string {
@@ -182,11 +182,11 @@ function fieldsOf(name: string, folder: string, ending: string): string[] {
   return isThere ? file.slice(0, -ending.length).split("_") : [];
 }
 
-function stem({ zxid, timeMs }: Moment): string {
+function stem({ zxid, timeMs }: RecoveryPoint): string {
   return `${hex(zxid)}-${timeText(timeMs)}`;
 }
 
-function parseStem(text: string): Moment | null {
+function parseStem(text: string): RecoveryPoint | null {
   const [zxid = "", time = "", ...rest] = text.split("-");
   const timeMs = parseTimeText(time);
   if (!ZXID.test(zxid) || timeMs === null || rest.length > 0) return null;

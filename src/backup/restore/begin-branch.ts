@@ -8,7 +8,7 @@ import { CONFIG_PATH, type DataTree } from "../../tree/index.ts";
 import { joinReplaces, makeZxid, plainVolume, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { BranchOrigin, VolumeRecord } from "../../wire/index.ts";
 import { epochByClock, stepAbove } from "./restore-epoch.ts";
-import { findRaises, settleTree, withMargin } from "./settle-tree.ts";
+import { findRaises, prepareTree, withMargin } from "./prepare-tree.ts";
 
 export interface KnownEpochs {
   /** The highest epoch that a server may have served clients in. */
@@ -76,7 +76,7 @@ export function beginBranch(
   const raisesKey = hashOf(...raises.flatMap(({ path, counter }) => [path, counter]));
   const counter = isUndo ? undoCounter(zxid, raiseSum) : restoreCounter(key, raiseSum, raisesKey);
   const margin = isUndo && target.role === "voter" ? UNDO_MARGIN : 0;
-  settleTree(tree, makeZxid(epoch, counter), withMargin(raises, margin));
+  prepareTree(tree, makeZxid(epoch, counter), withMargin(raises, margin));
   const former = [...(target.replaced ?? []), target.volume ?? plainVolume];
   const replaces = joinReplaces(
     ...former.flatMap(({ branch }) => branch?.origin?.replaces ?? []),
@@ -130,8 +130,8 @@ function restoreCounter(key: string, raiseSum: number, raisesKey: string): numbe
 }
 
 /** Orders by recovery point, then by counters, because ZooKeeper elects the highest zxid. */
-function undoCounter(moment: bigint, raiseSum: number): number {
-  const rank = (zxidEpoch(moment) % 64) * 2 ** 17 + (zxidCounter(moment) % 2 ** 17);
+function undoCounter(point: bigint, raiseSum: number): number {
+  const rank = (zxidEpoch(point) % 64) * 2 ** 17 + (zxidCounter(point) % 2 ** 17);
   return rank * 512 + (raiseSum === 0 ? 1 : 2 + (raiseSum % 509));
 }
 

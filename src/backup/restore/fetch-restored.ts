@@ -14,7 +14,7 @@ import { BackupError } from "../backup-error.ts";
 import type { Offer, OfferedFile } from "./offer-restored.ts";
 
 /** Idle timeout, in ms. */
-const SILENCE_MS_MAX = 15_000;
+const IDLE_MS_MAX = 15_000;
 
 /** The offer, and each file besides the snapshot. They have a few lines. */
 const SMALL_BYTES_MAX = 1024 * 1024;
@@ -71,7 +71,7 @@ async function* checked(body: IncomingMessage, file: OfferedFile): AsyncGenerato
 
 function ask(url: string, signal: AbortSignal | undefined): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    const request = get(url, { signal, agent: false, timeout: SILENCE_MS_MAX }, (answer) => {
+    const request = get(url, { signal, agent: false, timeout: IDLE_MS_MAX }, (answer) => {
       if (answer.statusCode === 200) resolve(answer);
       else request.destroy(new Error(`HTTP status ${answer.statusCode ?? 0}`));
     });

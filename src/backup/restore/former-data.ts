@@ -4,24 +4,26 @@
  */
 import { readdir } from "node:fs/promises";
 import path from "node:path";
-import { Folder, StorageError, homeOf, nodeFiles, readEpochs } from "../../storage/index.ts";
+import { Folder, StorageError, versionDirOf, nodeFiles, readEpochs } from "../../storage/index.ts";
 import { readSnapshotFile, readVolumeRecord, type DiskKeys } from "../../storage/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 import { WireError, zxidEpoch, type SnapshotSink, type VolumeRecord } from "../../wire/index.ts";
-import { isAsideName } from "../moments/aside-folders.ts";
-import { readRestoredNote } from "../moments/restored-folder.ts";
-import { isServerFolder, listServerFiles, walkLogs } from "../moments/server-files.ts";
-import type { ServerFile, ServerFiles } from "../moments/server-files.ts";
+import { isAsideName } from "../point-in-time/aside-folders.ts";
+import { readRestoredNote } from "../point-in-time/restored-folder.ts";
+import { isServerFolder, listServerFiles, walkLogs } from "../point-in-time/server-files.ts";
+import type { ServerFile, ServerFiles } from "../point-in-time/server-files.ts";
 import type { KnownEpochs } from "./begin-branch.ts";
-import { noteCounters } from "./settle-tree.ts";
+import { noteCounters } from "./prepare-tree.ts";
 
 /** Returns null also for a corrupt record. The server then gets the identity from its leader. */
 export async function readVolumeOf(folder: string): Promise<VolumeRecord | null> {
-  return readVolumeRecord(new Folder(nodeFiles, await homeOf(folder))).catch((error: unknown) => {
-    if (error instanceof StorageError && error.code === "corrupt-volume") return null;
-    throw error;
-  });
+  return readVolumeRecord(new Folder(nodeFiles, await versionDirOf(folder))).catch(
+    (error: unknown) => {
+      if (error instanceof StorageError && error.code === "corrupt-volume") return null;
+      throw error;
+    },
+  );
 }
 
 export class FormerData implements KnownEpochs {

@@ -7,20 +7,20 @@ import { familyOf, listHistories } from "../archive/histories.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { visitNodes } from "../archive/read-base.ts";
 import { readTransactions } from "../archive/read-history.ts";
-import { chainFrom, findKnownEnd, usableBases } from "../archive/restorable-moments.ts";
+import { chainFrom, findKnownEnd, usableBases } from "../archive/recovery-ranges.ts";
 import { StampReader, shareStamps, type Stamps } from "../archive/stamps.ts";
 import { findOrigin } from "../archive/find-origin.ts";
 import { isTransient } from "../archive/store-failures.ts";
-import { rebuildMoment } from "../moments/read-moment.ts";
-import { describeDamage } from "../moments/refuse-moment.ts";
-import type { Moment } from "../names/moment.ts";
-import type { WantedMoment } from "../names/wanted-moment.ts";
+import { rebuildTreeAt } from "../point-in-time/read-tree.ts";
+import { describeBadObjects } from "../point-in-time/unrestorable-error.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
+import type { RecoveryTarget } from "../names/recovery-target.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { BranchSource } from "./begin-branch.ts";
-import { noteCounters } from "./settle-tree.ts";
+import { noteCounters } from "./prepare-tree.ts";
 
 /** All that a restore needs from its source. */
-export interface RestoreInput extends Moment, BranchSource {
+export interface RestoreInput extends RecoveryPoint, BranchSource {
   readonly counters: Map<string, number>;
   /** The `ensemble.id` of the source, or the name in its place; null if the source does not say. */
   readonly ensembleId: string | null;
@@ -30,17 +30,17 @@ export interface RestoreInput extends Moment, BranchSource {
 
 type Counted = Pick<RestoreInput, "tree" | "counters">;
 
-const LATEST: WantedMoment = { kind: "latest" };
-const DOUBT = "so sequence numbers may be reused";
+const LATEST: RecoveryTarget = { kind: "latest" };
+const REUSE_RISK = "so sequence numbers may be reused";
 
 /** @throws BackupError */
 export async function readForRestore(
   store: ArchiveStore,
   ensemble: string,
-  target: WantedMoment,
+  target: RecoveryTarget,
 ): Promise<RestoreInput> {
   const reader = await ArchiveReader.open(store, ensemble, target);
-  const { tree, zxid, timeMs, warnings: own } = await rebuildMoment(reader, target);
+  const { tree, zxid, timeMs, warnings: own } = await rebuildTreeAt(reader, target);
   const counted = { tree, counters: new Map<string, number>() };
   const warnings = [...own, ...(await countAfter(reader, zxid, counted))];
   let lastEpoch = zxidEpoch(findKnownEnd(reader.archive));
@@ -62,7 +62,7 @@ export async function readForRestore(
     } catch (error) {
       const isNeeded = familyOf(name) === familyOf(ensemble) && target.isForced !== true;
       if (isNeeded && isTransient(error)) throw error;
-      warnings.push(`Cannot read the history '${name}', ${DOUBT}: ${toError(error).message}`);
+      warnings.push(`Cannot read the history '${name}', ${REUSE_RISK}: ${toError(error).message}`);
     }
   }
   const { historyId } = await findOrigin(store, reader.archive).catch((error: unknown) => {
@@ -85,7 +85,7 @@ async function countAfter(
   { tree, counters }: Counted,
 ): Promise<string[]> {
   for await (const { payload } of readTransactions(reader, zxid)) noteCounters(counters, payload);
-  const reached = await reader.persist(async (archive) => {
+  const reached = await reader.withFallback(async (archive) => {
     const reachOf = (from: bigint): bigint => chainFrom(archive, from).at(-1)?.last.zxid ?? from;
     let end = reachOf(zxid);
     // Only a base backup knows what happened in the gap before it.
@@ -103,8 +103,8 @@ async function countAfter(
   reader.requireAvailable(zxid + 1n);
   const { archive } = reader;
   if (reached >= findKnownEnd(archive)) return [];
-  const lost = `The end of the history '${archive.ensemble}' cannot be read, ${DOUBT}`;
-  return [...describeDamage(archive.damage.values()), lost];
+  const lost = `The end of the history '${archive.ensemble}' cannot be read, ${REUSE_RISK}`;
+  return [...describeBadObjects(archive.damage.values()), lost];
 }
 
 function stampsOf(tree: DataTree): Stamps {

@@ -11,14 +11,18 @@ import {
   parseLogNames,
   peekFolders,
 } from "../../storage/index.ts";
-import { PRIVATE_FILE_MODE, giveOwnerOf, pathExists } from "../../system/files/index.ts";
+import { PRIVATE_FILE_MODE, copyOwnership, pathExists } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { freeAsideName, isAsideName, readAsideNote } from "../moments/aside-folders.ts";
-import { RESTORED_NOTE_NAME, momentKey, readRestoredNote } from "../moments/restored-folder.ts";
-import type { RestoredNote } from "../moments/restored-folder.ts";
+import { freeAsideName, isAsideName, readAsideNote } from "../point-in-time/aside-folders.ts";
+import {
+  RESTORED_NOTE_NAME,
+  pointKey,
+  readRestoredNote,
+} from "../point-in-time/restored-folder.ts";
+import type { RestoredNote } from "../point-in-time/restored-folder.ts";
 import type { BranchTarget } from "./begin-branch.ts";
 import { readVolumeOf } from "./former-data.ts";
-import { holdFolders } from "./hold-folders.ts";
+import { withLockedFolders } from "./lock-folders.ts";
 import type { RestoreInput } from "./read-for-restore.ts";
 import {
   describeInput,
@@ -27,7 +31,7 @@ import {
   type CommonOptions,
   type Restored,
 } from "./restore.ts";
-import { putBack, switchBack, switchFolders, type ServerFolders } from "./switch-folders.ts";
+import { undoSwitch, rollBackSwitch, switchFolders, type ServerFolders } from "./switch-folders.ts";
 import { withDraft, writeDraft } from "./write-folder.ts";
 
 export interface RestoreIntoOptions extends Omit<CommonOptions, "read"> {
@@ -55,22 +59,22 @@ export interface RestoredInto extends Restored {
 
 /** @throws BackupError, FileError or StorageError; the server's data is then unchanged. */
 export function restoreInto(options: RestoreIntoOptions): Promise<RestoredInto> {
-  return holdFolders(options, async (folders) => {
+  return withLockedFolders(options, async (folders) => {
     await options.keepOthersOut();
-    await switchBack(folders);
+    await rollBackSwitch(folders);
     const before = await readUnserved(folders);
-    if (!(await canPutBack(folders, before, options.wantedAsItIs))) {
+    if (!(await canUndoSwitch(folders, before, options.wantedAsItIs))) {
       await options.confirm();
       return replace(folders, before, options);
     }
     const input = await readSource({ ...options, read: () => options.read(null) });
-    await putBack(folders, options.wantedAsItIs ?? "");
+    await undoSwitch(folders, options.wantedAsItIs ?? "");
     return { ...describeInput(input), aside: null, isPutBack: true };
   });
 }
 
 /** Whether the last restore set `name` aside, and the restored data is still unused. */
-async function canPutBack(
+async function canUndoSwitch(
   folders: ServerFolders,
   before: RestoredNote | null,
   name: string | null,
@@ -97,7 +101,7 @@ async function replace(
   const earlier = isAsideName(noted) && pathExists(data.fileOf(noted)) ? noted : null;
   const replaced = earlier !== null && before?.request === request ? data.fileOf(earlier) : null;
   const input = await readSource({ ...options, read: () => options.read(replaced) });
-  const moment = momentKey(input);
+  const moment = pointKey(input);
   const isRepeated = before?.moment === moment;
   const { isUnused, activeConfig } = await peekFolders(options);
   const { start, restored } = await prepareRestore(input, options, {
@@ -113,16 +117,16 @@ async function replace(
   // A repeated or corrected restore replaces only its own result, and keeps the rollback data.
   const isRedone = isRepeated || earlier !== null;
   const aside = isRedone || isUnused ? earlier : name;
-  const isWorthless = isUnused || (isRedone && (await hasOnlyOurs(folders)));
+  const isDisposable = isUnused || (isRedone && (await hasOnlyOurs(folders)));
   const note: RestoredNote = { epoch: start.currentEpoch, ...start.known, request, moment, aside };
   await withDraft(data.path, async (draft) => {
     const written = await writeDraft(input.tree, draft, { ...options, start, activeConfig });
     const files = new Folder(nodeFiles, written);
     await files.replaceText(RESTORED_NOTE_NAME, `${JSON.stringify(note)}\n`);
-    await makeLikeFormer(files, data.within(VERSION_FOLDER));
-    await switchOrNot(folders, files, name);
+    await copyOwnerAndMode(files, data.within(VERSION_FOLDER));
+    await switchOrRollBack(folders, files, name);
   });
-  for (const folder of isWorthless ? new Set([data, log]) : []) {
+  for (const folder of isDisposable ? new Set([data, log]) : []) {
     await rm(folder.fileOf(name), { recursive: true }).catch(() => undefined);
   }
   return { ...restored, aside: aside === null ? null : data.fileOf(aside), isPutBack: false };
@@ -143,21 +147,25 @@ async function hasOnlyOurs({ data, log }: ServerFolders): Promise<boolean> {
 }
 
 /** Gives the new files the owner of the server's directory, and the mode of its files. */
-async function makeLikeFormer(files: Folder, home: Folder): Promise<void> {
+async function copyOwnerAndMode(files: Folder, home: Folder): Promise<void> {
   const model = (await home.names()).filter(isHistoryFile).sort().at(-1);
   const mode = model === undefined ? PRIVATE_FILE_MODE : (await stat(home.fileOf(model))).mode;
   for (const name of await files.names()) {
     await chmod(files.fileOf(name), (mode & 0o777) | PRIVATE_FILE_MODE);
-    await giveOwnerOf(home.path, files.fileOf(name));
+    await copyOwnership(home.path, files.fileOf(name));
   }
 }
 
-async function switchOrNot(folders: ServerFolders, files: Folder, aside: string): Promise<void> {
+async function switchOrRollBack(
+  folders: ServerFolders,
+  files: Folder,
+  aside: string,
+): Promise<void> {
   try {
     await switchFolders(folders, files, aside);
   } catch (error) {
     // If this fails too, the guard stays, and the next restore takes the switch back.
-    await switchBack(folders).catch(() => false);
+    await rollBackSwitch(folders).catch(() => false);
     throw error;
   }
 }

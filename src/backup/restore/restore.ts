@@ -3,7 +3,7 @@ import type { Clock, Logger } from "../../base/index.ts";
 import { VERSION_FOLDER, noKeys, type DiskKeys } from "../../storage/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { isServerFolder } from "../moments/server-files.ts";
+import { isServerFolder } from "../point-in-time/server-files.ts";
 import { beginBranch, type BranchStart, type BranchTarget } from "./begin-branch.ts";
 import { FormerData, readVolumeOf } from "./former-data.ts";
 import type { RestoreInput } from "./read-for-restore.ts";
@@ -70,7 +70,7 @@ export async function readSource({
     const expected = `expected the directory that contains ${VERSION_FOLDER}`;
     throw new BackupError("usage", `'${folder}' has no data to replace: ${expected}`);
   }
-  return unlessStopped(read, signal);
+  return unlessAborted(read, signal);
 }
 
 /** Reads the data that is replaced, and settles the tree. It writes nothing. */
@@ -84,7 +84,7 @@ export async function prepareRestore(
   const former = new FormerData(input.tree, input.counters);
   for (const folder of new Set([...folders, ...replaces])) {
     const read = () => former.readFolder(folder, keys, isAsideOnly && folders.includes(folder));
-    await unlessStopped(read, signal);
+    await unlessAborted(read, signal);
   }
   const warnings = [...new Set([...input.warnings, ...former.warnings])];
   if (replaces.length > 0 && !former.hasLogs) {
@@ -106,7 +106,7 @@ export function describeInput({ tree, zxid, timeMs, warnings }: RestoreInput): R
 }
 
 /** Awaits read-only work, but rejects as soon as `signal` aborts. */
-async function unlessStopped<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+async function unlessAborted<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   signal?.throwIfAborted();
   const { promise, reject } = Promise.withResolvers<never>();
   const stop = (): void => reject(signal?.reason);

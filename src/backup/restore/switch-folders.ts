@@ -7,7 +7,7 @@
  * 2. The old files move there. Then that directory gets its note.
  * 3. The new files move in, and the guard goes.
  *
- * While the guard is there, `switchBack` returns to the old files from any point.
+ * While the guard is there, `rollBackSwitch` returns to the old files from any point.
  */
 import { mkdir, rm, rmdir, stat } from "node:fs/promises";
 import {
@@ -17,9 +17,9 @@ import {
   VERSION_FOLDER,
 } from "../../storage/index.ts";
 import { moveAside, moveFiles, type Folder } from "../../storage/index.ts";
-import { giveOwnerOf } from "../../system/files/index.ts";
+import { copyOwnership } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { isAsideName } from "../moments/aside-folders.ts";
+import { isAsideName } from "../point-in-time/aside-folders.ts";
 
 /** A server's `dataDir` and `dataLogDir`; the same object if they are one directory. */
 export interface ServerFolders {
@@ -34,7 +34,7 @@ const GUARD_BYTES_MAX = 1024;
 /**
  * @param restored the directory with the new files, on the file system of `dataDir`.
  * @param aside name of the directory for the old files, in each of the two directories.
- * @throws FileError or StorageError; call `switchBack` then.
+ * @throws FileError or StorageError; call `rollBackSwitch` then.
  */
 export async function switchFolders(
   { data, log }: ServerFolders,
@@ -54,19 +54,19 @@ export async function switchFolders(
     isVersioned: true,
     isMoved,
   });
-  await giveOwnerOf(data.fileOf(aside), data.within(aside).fileOf(ASIDE_NOTE_NAME));
+  await copyOwnership(data.fileOf(aside), data.within(aside).fileOf(ASIDE_NOTE_NAME));
   await moveFiles(restored, data.within(VERSION_FOLDER), isMoved);
   await logHome.removeInOrder([SWITCH_GUARD_NAME]).catch(async (error: unknown) => {
-    // If only the fsync has failed, the guard that `switchBack` needs is gone.
+    // If only the fsync has failed, the guard that `rollBackSwitch` needs is gone.
     await setGuard(logHome, aside);
     throw error;
   });
 }
 
 /** Rolls back a completed switch, deleting the new files. No log may have been written since. */
-export async function putBack(folders: ServerFolders, aside: string): Promise<void> {
+export async function undoSwitch(folders: ServerFolders, aside: string): Promise<void> {
   await setGuard(folders.log.within(VERSION_FOLDER), aside);
-  await switchBack(folders);
+  await rollBackSwitch(folders);
 }
 
 async function setGuard(logHome: Folder, aside: string): Promise<void> {
@@ -75,7 +75,7 @@ async function setGuard(logHome: Folder, aside: string): Promise<void> {
 }
 
 /** Rolls back an unfinished switch. Returns whether there was one. */
-export async function switchBack({ data, log }: ServerFolders): Promise<boolean> {
+export async function rollBackSwitch({ data, log }: ServerFolders): Promise<boolean> {
   const logHome = log.within(VERSION_FOLDER);
   for (const name of [GUARD_DRAFT_NAME, `${GUARD_DRAFT_NAME}.tmp`]) await logHome.remove(name);
   const guard = await logHome.readText(SWITCH_GUARD_NAME, GUARD_BYTES_MAX);
@@ -105,7 +105,7 @@ export async function switchBack({ data, log }: ServerFolders): Promise<boolean>
 
 async function createLike(model: Folder, parent: Folder, name: string): Promise<void> {
   await mkdir(parent.fileOf(name), { mode: (await stat(model.path)).mode });
-  await giveOwnerOf(model.path, parent.fileOf(name));
+  await copyOwnership(model.path, parent.fileOf(name));
   await parent.sync();
 }
 

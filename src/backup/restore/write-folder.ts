@@ -32,7 +32,7 @@ export interface WriteOptions {
 
 /** @throws BackupError `not-empty` when `dataDir` has data; FileError when it cannot get any. */
 export async function checkDestination(dataDir: string): Promise<void> {
-  await refuseData(dataDir);
+  await requireEmpty(dataDir);
   await withDraft(dataDir, () => Promise.resolve());
 }
 
@@ -42,7 +42,7 @@ export async function writeFolder(
   dataDir: string,
   options: WriteOptions,
 ): Promise<void> {
-  await refuseData(dataDir);
+  await requireEmpty(dataDir);
   await withDraft(dataDir, async (draft) => {
     const written = await writeDraft(tree, draft, options);
     // Replaces the empty directory that may exist.
@@ -142,7 +142,7 @@ function* untilStopped(chunks: Iterable<Buffer>, signal?: AbortSignal): Generato
   }
 }
 
-async function refuseData(dataDir: string): Promise<void> {
+async function requireEmpty(dataDir: string): Promise<void> {
   const folder = path.join(dataDir, VERSION_FOLDER);
   try {
     if ((await readdir(folder)).length === 0) return;

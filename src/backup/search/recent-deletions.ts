@@ -2,8 +2,8 @@
 import { decodeTxn } from "../../wire/index.ts";
 import { ArchiveReader } from "../archive/archive-reader.ts";
 import { readTransactions } from "../archive/read-history.ts";
-import { findKnownMoments, findRanges } from "../archive/restorable-moments.ts";
-import type { Moment } from "../names/moment.ts";
+import { findKnownPoints, findRanges } from "../archive/recovery-ranges.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { DeletionFinder } from "./deletion-finder.ts";
 
@@ -12,7 +12,7 @@ const DELETIONS_MAX = 8;
 const CANDIDATES_MAX = 100;
 
 /** The recovery point is that of the first transaction. */
-export interface RecentDeletion extends Moment {
+export interface RecentDeletion extends RecoveryPoint {
   /** The lowest node that is at or above all deleted nodes. */
   readonly root: string;
   readonly nodeCount: number;
@@ -29,7 +29,7 @@ export async function findRecentDeletions(
   const reader = await ArchiveReader.open(store, ensemble);
   const sinceMs = (findRanges(reader.archive).at(-1)?.to.timeMs ?? 0) - withinMs;
   const finder = new DeletionFinder(path, { since: sinceMs }, CANDIDATES_MAX);
-  const known = findKnownMoments(reader.archive);
+  const known = findKnownPoints(reader.archive);
   const from = known[known.findIndex(({ timeMs }) => timeMs >= sinceMs) - 1]?.zxid;
   for await (const { payload } of readTransactions(reader, from)) finder.add(decodeTxn(payload));
   const ranges = findRanges(reader.archive);

@@ -11,22 +11,22 @@ import { CodedError, errnoOf } from "../../base/index.ts";
 import { FileError, cannotSyncFolder, pathExists } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isObjectName } from "../names/object-names-format.ts";
-import { FolderRights, applyGrant, creationModeOf, type Grant } from "./folder-rights.ts";
+import { FolderPermissions, applyGrant, creationModeOf, type Grant } from "./folder-permissions.ts";
 import { readEntries, statIn, walkFiles } from "./folder-walk.ts";
 import type { ArchiveStore, StoredObject } from "./store.ts";
 
 /** The name of an object that is being written, as `create` chooses it. */
-const ASIDE = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
+const TEMP_NAME = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 export class FolderStore implements ArchiveStore {
   readonly title: string;
   readonly #root: string;
-  readonly #rights: FolderRights;
+  readonly #permissions: FolderPermissions;
 
   constructor(folder: string) {
     this.title = folder;
     this.#root = path.resolve(folder);
-    this.#rights = new FolderRights(this.#root);
+    this.#permissions = new FolderPermissions(this.#root);
   }
 
   async listFolders(): Promise<string[]> {
@@ -64,7 +64,7 @@ export class FolderStore implements ArchiveStore {
     const aside = path.join(folder, `.${path.basename(file)}.${randomUUID()}`);
     try {
       await createFolder(this.#root, { mode: 0, owner: null });
-      const grants = await this.#rights.read();
+      const grants = await this.#permissions.read();
       await createFolder(folder, grants.folder);
       const handle = await open(aside, "wx", creationModeOf(name));
       try {
@@ -74,7 +74,7 @@ export class FolderStore implements ArchiveStore {
       } finally {
         await handle.close();
       }
-      const isOurs = await takeName(aside, file);
+      const isOurs = await linkExclusive(aside, file);
       await removeFile(aside);
       // The name may be taken by an earlier attempt that failed before this fsync.
       await syncFolder(folder);
@@ -95,7 +95,7 @@ export class FolderStore implements ArchiveStore {
   async removeUnfinished(folder: string, untilMs: number): Promise<number> {
     let count = 0;
     for (const name of await walkFiles(this.#root, folder)) {
-      const meant = ASIDE.exec(path.basename(name))?.[1];
+      const meant = TEMP_NAME.exec(path.basename(name))?.[1];
       if (meant === undefined || !isObjectName(`${path.dirname(name)}/${meant}`)) continue;
       // Another run may remove the same files.
       if ((statIn(this.#root, name)?.mtimeMs ?? untilMs) >= untilMs) continue;
@@ -132,7 +132,7 @@ async function createFolder(folder: string, grant: Grant): Promise<void> {
 }
 
 /** Gives `aside` the name `file`. Returns false if that exists. */
-async function takeName(aside: string, file: string): Promise<boolean> {
+async function linkExclusive(aside: string, file: string): Promise<boolean> {
   try {
     await link(aside, file);
   } catch (error) {

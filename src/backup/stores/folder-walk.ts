@@ -24,8 +24,8 @@ export async function readEntries(root: string, folder: string): Promise<FolderE
   const found: FolderEntries = { files: [], folders: [] };
   const place = path.join(root, folder);
   const entries = await readdir(place, { withFileTypes: true }).catch((error: unknown) => {
-    const isPassed = folder === "" ? errnoOf(error) === "ENOENT" : mayPassOver(error, folder);
-    if (isPassed) return [];
+    const isIgnored = folder === "" ? errnoOf(error) === "ENOENT" : isIgnorable(error, folder);
+    if (isIgnored) return [];
     throw FileError.from(error, "list", place);
   });
   for (const entry of entries) {
@@ -53,12 +53,12 @@ export function statIn(root: string, name: string): Stats | null {
   try {
     return statSync(path.join(root, name));
   } catch (error) {
-    if (mayPassOver(error, name)) return null;
+    if (isIgnorable(error, name)) return null;
     throw FileError.from(error, "list", path.join(root, name));
   }
 }
 
-function mayPassOver(error: unknown, name: string): boolean {
+function isIgnorable(error: unknown, name: string): boolean {
   const code = errnoOf(error) ?? "";
   const isOwn = isFolderName(name) || isObjectName(name);
   return ABSENT.includes(code) || (FORBIDDEN.includes(code) && !isOwn);

@@ -1,7 +1,7 @@
 /** Opens the store that a location stands for. */
 import { BackupError } from "../backup-error.ts";
 import { FolderStore } from "./folder-store.ts";
-import type { StoreWaiting } from "./s3-patience.ts";
+import type { RetryOptions } from "./s3-retry-policy.ts";
 import { readIdentity, readRecipients } from "./seal-keys.ts";
 import { SealedStore } from "./sealed-store.ts";
 import type { ArchiveStore } from "./store.ts";
@@ -24,7 +24,7 @@ export interface StoreKeys {
 export async function openStore(
   location: string,
   { recipient = [], identity = [] }: StoreKeys = {},
-  waiting: StoreWaiting = {},
+  waiting: RetryOptions = {},
 ): Promise<ArchiveStore> {
   const identities = identity.map(readIdentity);
   // Whoever reads an archive with a private key also encrypts for that key.
@@ -32,10 +32,10 @@ export async function openStore(
     ...recipient.flatMap(readRecipients),
     ...identities.map(({ recipient: own }) => own),
   ];
-  return new SealedStore(await openPlace(location, waiting), { recipients, identities });
+  return new SealedStore(await openBackend(location, waiting), { recipients, identities });
 }
 
-async function openPlace(location: string, waiting: StoreWaiting): Promise<ArchiveStore> {
+async function openBackend(location: string, waiting: RetryOptions): Promise<ArchiveStore> {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//iu.exec(location)?.[1]?.toLowerCase();
   if (scheme === undefined) return new FolderStore(location);
   if (scheme !== "s3") {

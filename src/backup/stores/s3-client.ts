@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import { statusOf } from "./s3-errors.ts";
-import type { Failures, S3Patience } from "./s3-patience.ts";
+import type { Failures, S3RetryPolicy } from "./s3-retry-policy.ts";
 import type { S3Settings } from "./s3-settings.ts";
 import type { S3Transport } from "./s3-transport.ts";
 
@@ -13,7 +13,7 @@ type RetryToken = Parameters<RetryStrategy["recordSuccess"]>[0];
 export function createS3Client(
   { region, endpoint, pathStyle }: S3Settings,
   transport: S3Transport,
-  patience: S3Patience,
+  retryPolicy: S3RetryPolicy,
 ): S3Client {
   const client = new S3Client({
     ...(region === undefined ? {} : { region }),
@@ -26,7 +26,7 @@ export function createS3Client(
     // The credential providers get this option, and then reread the profile at each refresh.
     ...{ ignoreCache: true },
     requestHandler: transport,
-    retryStrategy: strategyOf(patience),
+    retryStrategy: strategyOf(retryPolicy),
   });
   client.middlewareStack.add(
     (next) => (args) =>
@@ -68,7 +68,7 @@ function withMd5<Input extends object>(input: Input): Input {
 }
 
 /** The SDK repeats each request by this strategy, also the parts of an upload. */
-function strategyOf(patience: S3Patience): RetryStrategy {
+function strategyOf(retryPolicy: S3RetryPolicy): RetryStrategy {
   const earlier = new WeakMap<RetryToken, Failures>();
   const tokenOf = (count: number): RetryToken => ({
     getRetryCount: () => count,
@@ -77,8 +77,8 @@ function strategyOf(patience: S3Patience): RetryStrategy {
   return {
     acquireInitialRetryToken: () => Promise.resolve(tokenOf(0)),
     refreshRetryTokenForRetry: async (token, { error, errorType, retryAfterHint }) => {
-      const failures = await patience.wait(error, earlier.get(token) ?? null, {
-        mayPass: errorType === "TRANSIENT" || errorType === "THROTTLING",
+      const failures = await retryPolicy.wait(error, earlier.get(token) ?? null, {
+        isRetriable: errorType === "TRANSIENT" || errorType === "THROTTLING",
         pauseMs: retryAfterHint === undefined ? 0 : retryAfterHint.getTime() - Date.now(),
       });
       // The SDK then throws the error of the request.
@@ -87,6 +87,6 @@ function strategyOf(patience: S3Patience): RetryStrategy {
       earlier.set(next, failures);
       return next;
     },
-    recordSuccess: () => patience.noteSuccess(),
+    recordSuccess: () => retryPolicy.noteSuccess(),
   };
 }

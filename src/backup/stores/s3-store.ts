@@ -18,7 +18,7 @@ import { BackupError } from "../backup-error.ts";
 import { createS3Client } from "./s3-client.ts";
 import { describeS3Error, statusOf } from "./s3-errors.ts";
 import { parseS3Location } from "./s3-location.ts";
-import { S3Patience, type Failures, type StoreWaiting } from "./s3-patience.ts";
+import { S3RetryPolicy, type Failures, type RetryOptions } from "./s3-retry-policy.ts";
 import { readS3Settings, type S3Settings } from "./s3-settings.ts";
 import { S3Transport, type S3Limits } from "./s3-transport.ts";
 import { uploadObject, type NewObject } from "./s3-upload.ts";
@@ -32,20 +32,20 @@ export class S3Store implements ArchiveStore {
   readonly title: string;
   readonly #client: S3Client;
   readonly #location: S3Settings;
-  readonly #patience: S3Patience;
+  readonly #retryPolicy: S3RetryPolicy;
   /** Whether the store refuses to overwrite; undefined until something is written. */
-  #refuses: boolean | undefined;
+  #isConditional: boolean | undefined;
 
-  private constructor(location: S3Settings, waiting: StoreWaiting, limits?: S3Limits) {
+  private constructor(location: S3Settings, waiting: RetryOptions, limits?: S3Limits) {
     this.title = `s3://${location.bucket}/${location.prefix}`;
     this.#location = location;
-    this.#patience = new S3Patience(this.title, waiting);
+    this.#retryPolicy = new S3RetryPolicy(this.title, waiting);
     const transport = new S3Transport({ ...location, signal: waiting.signal, limits });
-    this.#client = createS3Client(location, transport, this.#patience);
+    this.#client = createS3Client(location, transport, this.#retryPolicy);
   }
 
   /** Sends no request yet. @throws BackupError `usage` for a wrong location or setting. */
-  static async open(location: string, waiting: StoreWaiting, limits?: S3Limits): Promise<S3Store> {
+  static async open(location: string, waiting: RetryOptions, limits?: S3Limits): Promise<S3Store> {
     return new S3Store(await readS3Settings(parseS3Location(location)), waiting, limits);
   }
 
@@ -98,7 +98,7 @@ export class S3Store implements ArchiveStore {
         }
         return;
       } catch (error) {
-        breaks = await this.#patience.wait(error, breaks);
+        breaks = await this.#retryPolicy.wait(error, breaks);
         if (breaks === null) throw this.#failure("read", name, error);
       }
     }
@@ -107,8 +107,8 @@ export class S3Store implements ArchiveStore {
   async create(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<boolean> {
     const source = Readable.from(content, { objectMode: true });
     try {
-      this.#refuses ??= await this.#probe();
-      if (!this.#refuses && (await this.#writerOf(name)) !== null) return false;
+      this.#isConditional ??= await this.#probe();
+      if (!this.#isConditional && (await this.#writerOf(name)) !== null) return false;
       return await this.#write(this.#newObject(name), source);
     } catch (error) {
       throw source.errored ?? this.#failure("write", name, error);
@@ -206,7 +206,7 @@ export class S3Store implements ArchiveStore {
   #newObject(name: string): NewObject {
     // Distinguishes this object from another writer's.
     const object = { ...this.#keyOf(name), Metadata: { writer: randomUUID() } };
-    return this.#refuses === true ? { ...object, IfNoneMatch: "*" } : object;
+    return this.#isConditional === true ? { ...object, IfNoneMatch: "*" } : object;
   }
 
   #keyOf(name: string): { readonly Bucket: string; readonly Key: string } {

@@ -99,8 +99,8 @@ function parseRecipient(text: string, place: string): Recipient {
   const [, plain, x, sum] = RECIPIENT.exec(text) ?? [];
   if (plain !== undefined && x !== undefined) {
     const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
-    const isRight = sum === undefined ? isTrueKey(key, x) : withChecksum(plain) === text;
-    if (isRight) return { text: plain, key };
+    const digestMatches = sum === undefined ? isValidKey(key, x) : withChecksum(plain) === text;
+    if (digestMatches) return { text: plain, key };
     throw new BackupError("usage", `'${text}' in ${place} is mistyped: ${EXPECTED_PUBLIC}`);
   }
   throw new BackupError("usage", `'${text}' in ${place} is not a public key: ${EXPECTED_PUBLIC}`);
@@ -111,7 +111,7 @@ export function withChecksum(publicKey: string): string {
 }
 
 /** Only one in 16 values is a valid public key, so this catches most typos. */
-function isTrueKey(publicKey: KeyObject, x: string): boolean {
+function isValidKey(publicKey: KeyObject, x: string): boolean {
   const privateKey = createPrivateKey({
     key: Buffer.from(MIRROR, "hex"),
     format: "der",

@@ -12,7 +12,7 @@ import { BackupError } from "../backup-error.ts";
 import { formatSealHeader, readSealHeader, type SealHeader } from "./seal-header.ts";
 import type { Identity, Recipient } from "./seal-keys.ts";
 import { readIfExists, type ArchiveStore, type LogEnd, type StoredObject } from "./store.ts";
-import { damagedObject } from "./store.ts";
+import { corruptObject } from "./store.ts";
 import { unwrapKey, wrapKey } from "./wrap-key.ts";
 
 /** An object that shows that the archive is encrypted. */
@@ -31,7 +31,7 @@ export class SealedStore implements ArchiveStore {
   readonly #store: ArchiveStore;
   readonly #keys: SealKeys;
   /** Whether it was checked that this store and the archive agree on encryption. */
-  #isAgreed = false;
+  #isChecked = false;
 
   constructor(store: ArchiveStore, keys: SealKeys) {
     this.title = store.title;
@@ -66,7 +66,7 @@ export class SealedStore implements ArchiveStore {
       if (sealed === null) yield* source.remaining();
       else yield* openFrames(this.#openKey(name, sealed), source);
     } catch (error) {
-      throw error instanceof SealError ? damagedObject(this, name, error) : error;
+      throw error instanceof SealError ? corruptObject(this, name, error) : error;
     } finally {
       await source.close();
     }
@@ -93,7 +93,7 @@ export class SealedStore implements ArchiveStore {
     end?: LogEnd,
   ): Promise<boolean> {
     if (!name.endsWith(".zst")) return this.#store.create(name, content);
-    await this.#agree();
+    await this.#checkEncryption();
     return this.#store.create(name, this.encrypts ? this.#seal(name, content, end) : content);
   }
 
@@ -103,7 +103,7 @@ export class SealedStore implements ArchiveStore {
     try {
       return (await readSealHeader(source))?.header ?? null;
     } catch (error) {
-      throw error instanceof SealError ? damagedObject(this, name, error) : error;
+      throw error instanceof SealError ? corruptObject(this, name, error) : error;
     } finally {
       await source.close();
     }
@@ -136,8 +136,8 @@ export class SealedStore implements ArchiveStore {
   }
 
   /** Makes sure that nobody adds plain data to an encrypted archive by mistake. */
-  async #agree(): Promise<void> {
-    if (this.#isAgreed) return;
+  async #checkEncryption(): Promise<void> {
+    if (this.#isChecked) return;
     if (this.encrypts) await this.#store.create(NOTE_NAME, [Buffer.from("{}\n")]);
     else if (await isEncrypted(this.#store)) {
       throw new BackupError(
@@ -146,7 +146,7 @@ export class SealedStore implements ArchiveStore {
           `--recipient. To continue without encryption, remove '${NOTE_NAME}' from it`,
       );
     }
-    this.#isAgreed = true;
+    this.#isChecked = true;
   }
 }
 

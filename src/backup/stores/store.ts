@@ -99,7 +99,7 @@ export async function readWhole(
   }
 }
 
-export function damagedObject(store: ArchiveStore, name: string, cause: unknown): BackupError {
+export function corruptObject(store: ArchiveStore, name: string, cause: unknown): BackupError {
   const reason = toError(cause).message;
   return new BackupError("damaged", `Cannot use '${name}' in ${store.title}: ${reason}`, { cause });
 }

@@ -1,6 +1,6 @@
 /** Runs `rebalance`: checks ensemble health, rebalances the clients, and reports. */
 import { balancesOf, rebalance } from "../../admin/actions/index.ts";
-import { takesClients, type AskedEnsemble } from "../../admin/index.ts";
+import { acceptsClients, type TargetEnsemble } from "../../admin/index.ts";
 import { EnsembleError, formatCount } from "../../base/index.ts";
 import { evaluateStatus, gatherStatus } from "../../diagnose/index.ts";
 import { escapeLine } from "../../system/index.ts";
@@ -12,8 +12,8 @@ import { withEnsemble, type AdminFlags } from "./with-ensemble.ts";
 
 export async function runRebalance(flags: AdminFlags, deps: CommandDeps): Promise<void> {
   const result = await withEnsemble(flags, deps, async (scope, serving) => {
-    await requireWell(scope.ensemble.options.target, serving.length);
-    const all = balancesOf(serving.filter(({ report }) => takesClients(report)));
+    await requireHealthy(scope.ensemble.options.target, serving.length);
+    const all = balancesOf(serving.filter(({ report }) => acceptsClients(report)));
     const reason = await rebalance(scope, all);
     const servers = all.map(({ server: { id, member }, before, clients, closed, problem }) => {
       return { id, name: member.name, before, after: clients, closed, problem };
@@ -37,7 +37,7 @@ export async function runRebalance(flags: AdminFlags, deps: CommandDeps): Promis
 }
 
 /** Clients disconnected from an unhealthy ensemble may be unable to reconnect. */
-async function requireWell(target: AskedEnsemble, servingCount: number): Promise<void> {
+async function requireHealthy(target: TargetEnsemble, servingCount: number): Promise<void> {
   const observation = await gatherStatus(await target.find(), target.options);
   const { state, reason, members } = evaluateStatus(observation, target.doctor);
   if (state === "well" && members.length === servingCount) return;

@@ -75,7 +75,7 @@ function formatRow(session: ListedSession): string[] {
     escapeLine(address ?? "-"),
     orDash(serverId, String),
     orDash(timeoutMs, formatDuration),
-    ...[ephemerals, watches, perSecond].map((figure) => orDash(figure, formatCount)),
+    ...[ephemerals, watches, perSecond].map((value) => orDash(value, formatCount)),
     escapeLine(names),
   ];
 }

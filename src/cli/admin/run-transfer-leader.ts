@@ -1,5 +1,9 @@
 /** Runs `transfer-leader`. The current leader decides whether the target is eligible. */
-import { APACHE_CANNOT_HAND_OVER, postAdmin, type Server } from "../../admin/actions/index.ts";
+import {
+  ZOOKEEPER_TRANSFER_UNSUPPORTED,
+  postAdmin,
+  type Server,
+} from "../../admin/actions/index.ts";
 import { EnsembleError, formatDuration } from "../../base/index.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -15,8 +19,8 @@ export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps)
   const result = await withEnsemble(flags, deps, async (scope, serving) => {
     const { id, admin, isEnsemble } = findLeader(serving);
     if (id === wanted) return { previousLeader: id, leader: id, tookMs: 0 };
-    if (!isEnsemble) throw new EnsembleError("refused", APACHE_CANNOT_HAND_OVER);
-    refuseOtherData(serving.find((server) => server.id === wanted));
+    if (!isEnsemble) throw new EnsembleError("refused", ZOOKEEPER_TRANSFER_UNSUPPORTED);
+    rejectDiverged(serving.find((server) => server.id === wanted));
     if (admin === null) {
       throw new EnsembleError(
         "refused",
@@ -35,7 +39,7 @@ export async function runTransferLeader(flags: TransferFlags, deps: CommandDeps)
 }
 
 /** A diverged leader would spread its data to every server that needs a snapshot. */
-function refuseOtherData(target: Server | undefined): void {
+function rejectDiverged(target: Server | undefined): void {
   const concerns = target?.report.concerns ?? [];
   if (!concerns.some(({ alert, isFault }) => isFault && alert === "EnsembleTreesDiffer")) return;
   const problem = `Server ${target?.id} has diverged from the leader`;

@@ -45,11 +45,11 @@ export function registerAdopt(program: Command, deps: CommandDeps, prefix = ""):
       const flags = command.optsWithGlobals<MoveFlags>();
       const set = STATEFUL_SET.exec(servers)?.[1];
       if (set === undefined) {
-        refuseGiven(command, FOR_SETS, "statefulset/NAME");
+        rejectOptions(command, FOR_SETS, "statefulset/NAME");
         await (await import("./run.ts")).runAdopt(servers, flags, deps);
         return;
       }
-      refuseGiven(command, FOR_SERVERS, "addresses of servers");
+      rejectOptions(command, FOR_SERVERS, "addresses of servers");
       const name = command.getOptionValueSource("name") === "cli" ? flags.name : undefined;
       await (await import("./run-stateful-set.ts")).runAdoptSet({ set, name }, flags, deps);
     });
@@ -64,7 +64,7 @@ export function registerAdopt(program: Command, deps: CommandDeps, prefix = ""):
   );
 }
 
-function refuseGiven(command: Command, names: readonly string[], argument: string): void {
+function rejectOptions(command: Command, names: readonly string[], argument: string): void {
   const given = command.options.find((option) => {
     const name = option.attributeName();
     return names.includes(name) && command.getOptionValueSource(name) === "cli";

@@ -6,18 +6,18 @@ import { EnsembleError, wrongValue } from "../../base/index.ts";
 import { STATEFUL_SET, type ClusterFlags, type KubeObject } from "../../kube/index.ts";
 import { Cluster, attempt } from "../../kube/user/index.ts";
 import {
-  Mover,
-  describeMove,
+  Migrator,
+  describeMigration,
   findManagers,
   manifestOf,
-  planMove,
-  readMove,
+  planMigration,
+  readMigration,
   surveySet,
 } from "../../operator/adopt/index.ts";
-import type { DescribedStep, Finding, Goal, Move } from "../../operator/adopt/index.ts";
+import type { DescribedStep, Finding, Goal, Migration } from "../../operator/adopt/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import { ExitCode } from "../exit-code.ts";
-import { askForName } from "../kubectl/ask-for-name.ts";
+import { confirmByName } from "../kubectl/confirm-by-name.ts";
 import { PhaseWaiter, formatManifest } from "../kubectl/phase-waiter.ts";
 import { readDuration } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -37,7 +37,7 @@ export interface MoveFlags extends AdoptFlags, Omit<ClusterFlags, "namespace"> {
 
 interface Plan {
   /** Null if too little is known for a plan. */
-  readonly move: Move | null;
+  readonly move: Migration | null;
   readonly findings: readonly Finding[];
 }
 
@@ -53,7 +53,7 @@ export async function runAdoptSet(
   const output = new Output(flags, deps);
   const cluster = Cluster.open(flags, deps.env);
   const set = await cluster.get(STATEFUL_SET, names.set);
-  const begun = readMove(set);
+  const begun = readMigration(set);
   if (begun !== null && (names.name ?? begun.name) !== begun.name) {
     throw wrongValue("--name", names.name ?? "", `'${begun.name}', with which the migration began`);
   }
@@ -63,7 +63,10 @@ export async function runAdoptSet(
   }
   const { move, findings } = await plan(cluster, set, names.name, { ...flags, goal });
   if (move !== null && goal !== "Cancelled") {
-    const described = { manifest: manifestOf(set, move), steps: describeMove(names.set, move) };
+    const described = {
+      manifest: manifestOf(set, move),
+      steps: describeMigration(names.set, move),
+    };
     output.result({ ...described, findings }, ({ manifest }) => formatManifest(manifest));
     if (!output.isJson) for (const line of formatSteps(move, described.steps)) output.remark(line);
   } else if (output.isJson) output.result({ findings }, () => []);
@@ -81,8 +84,8 @@ export async function runAdoptSet(
   }
   const waiter = new PhaseWaiter(flags, deps, output);
   if (goal === "Cancelled") output.remark(describeCancel(names.set, move));
-  if (flags.yes !== true) await askForName("StatefulSet", names.set, deps, waiter.stop);
-  const mover = new Mover(cluster, set, { goal, dnsWaitMs, clock: deps.clock });
+  if (flags.yes !== true) await confirmByName("StatefulSet", names.set, deps, waiter.stop);
+  const mover = new Migrator(cluster, set, { goal, dnsWaitMs, clock: deps.clock });
   if (begun === null) await mover.begin(move);
   const outcome = await attempt(waiter.untilOutcome(() => mover.advance(), [goal]));
   if (outcome instanceof EnsembleError) {
@@ -92,7 +95,7 @@ export async function runAdoptSet(
   output.result({ ...outcome, ensemble: move.name }, ({ message }) => [`# ${message}`]);
 }
 
-const STATE: Readonly<Record<Move["stage"], string>> = {
+const STATE: Readonly<Record<Migration["stage"], string>> = {
   Joining: "\nThe migration has started. Continue with --apply, or undo it with --cancel.",
   TakingOver: "\nThe migration is past the point of no return. Complete it with --apply.",
   Cancelling: "\nThe migration is being rolled back. Complete that with --cancel.",
@@ -118,17 +121,17 @@ async function plan(
   given: string | undefined,
   { managerStopped, goal }: { readonly managerStopped?: true; readonly goal: Goal | null },
 ): Promise<Plan> {
-  const begun = readMove(set);
+  const begun = readMigration(set);
   const isUndisturbed = managerStopped === true || goal === "Cancelled" || begun?.stage === "Done";
   const managers = isUndisturbed ? [] : await findManagers(cluster, set);
   if (begun !== null) return { move: begun, findings: managers };
   const name = given ?? `${set.metadata.name}-ensemble`;
   checkNames({ name });
-  const { move, findings } = planMove(await surveySet(cluster, set, name));
+  const { move, findings } = planMigration(await surveySet(cluster, set, name));
   return { move, findings: [...managers, ...findings] };
 }
 
-function formatSteps({ setUp }: Move, steps: readonly DescribedStep[]): string[] {
+function formatSteps({ setUp }: Migration, steps: readonly DescribedStep[]): string[] {
   const lines = steps.flatMap(({ change, wayBack }, index) => [
     `  ${index + 1}. ${change}`,
     `     Rollback: ${wayBack}`,
@@ -136,7 +139,7 @@ function formatSteps({ setUp }: Move, steps: readonly DescribedStep[]): string[]
   return ["", `The plan for ${setUp}:`, ...lines].map(escapeLine);
 }
 
-function describeCancel(set: string, { name, variables }: Move): string {
+function describeCancel(set: string, { name, variables }: Migration): string {
   const restarts = variables.length === 0 ? "" : `, and restarts the pods of ${set} as they were`;
   return escapeLine(`This deletes the Ensemble ${name} with its volumes${restarts}.`);
 }

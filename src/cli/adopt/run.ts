@@ -76,11 +76,11 @@ async function readOldServers(
   const more = new Map(readZooCfg(flags.zooCfg));
   const adminPorts = readPorts(flags.adminPort);
   const { members, config } = await findMembers(seeds, { auth, timeoutMs: 5000 });
-  const stranger = members.find(({ isForeign }) => isForeign === true);
-  if (stranger !== undefined) {
+  const foreignMember = members.find(({ isForeign }) => isForeign === true);
+  if (foreignMember !== undefined) {
     throw new EnsembleError(
       "usage",
-      `${stranger.name} belongs to another ensemble: remove it from the list`,
+      `${foreignMember.name} belongs to another ensemble: remove it from the list`,
     );
   }
   const answers = await Promise.all(
@@ -92,7 +92,7 @@ async function readOldServers(
     .filter((server) => server !== null)
     .sort((a, b) => Number(b.report.mode === "leader") - Number(a.report.mode === "leader"));
   const first = members.find(({ name }) => name === servers[0]?.name)?.address;
-  if (first === undefined || first === null) throw await explainSilence(members);
+  if (first === undefined || first === null) throw await notServingError(members);
   if (await allowsTtlNodes(first)) more.set("extendedTypesEnabled", "true");
   const addresses = members.flatMap(({ address }) =>
     address === null ? [] : formatAddress(address),
@@ -129,7 +129,7 @@ function withAdmin(member: Member, port: number | undefined): Member {
     : { ...member, admin: { ...address, port } };
 }
 
-async function explainSilence(members: readonly Member[]): Promise<EnsembleError> {
+async function notServingError(members: readonly Member[]): Promise<EnsembleError> {
   const lines = members.map(async ({ name, address }) => {
     const answer = address === null ? null : await askServer(address);
     const reason = answer?.ok === false ? answer.message : "running, but has no quorum";

@@ -24,7 +24,7 @@ export function withQuorumAccess(command: Command): Command {
 export const UNNAMED = "zookeeper";
 
 /** Adds the recovery target options. */
-export function addMomentOptions(command: Command): Command {
+export function addRecoveryTargetOptions(command: Command): Command {
   return withIdentity(command)
     .option(...ENSEMBLE_OPTION)
     .optionsGroup("Recovery target:")

@@ -9,17 +9,17 @@ import {
   membersOfFamily,
   openArchive,
   type ArchiveStore,
-  type WantedMoment,
+  type RecoveryTarget,
 } from "../../backup/index.ts";
 import { messageOf } from "../../base/index.ts";
 import type { Output } from "../shared/output/output.ts";
-import { describeMoment, momentOf } from "./moment-text.ts";
+import { describeRecoveryPoint, toShownPoint } from "./recovery-point-text.ts";
 
 type Remarks = Pick<Output, "remark">;
 
 interface Choice {
   /** If no history is named, the recovery target selects among those of one ensemble. */
-  readonly target?: WantedMoment;
+  readonly target?: RecoveryTarget;
   /** Whether to reject a name that several histories share. @default false */
   readonly isStrict?: boolean;
 }
@@ -90,7 +90,8 @@ async function describeHistory(store: ArchiveStore, name: string): Promise<strin
   const archive = await openArchive(store, name);
   const ranges = findRanges(archive);
   const ends = [ranges[0]?.from, ranges.at(-1)?.to].filter((end) => end !== undefined);
-  const span = ends.map((end) => describeMoment(momentOf(end))).join(" to ") || "no recovery point";
+  const span =
+    ends.map((end) => describeRecoveryPoint(toShownPoint(end))).join(" to ") || "no recovery point";
   const members = archive.bases.at(-1)?.lineage?.origin.members ?? [];
   return `${span}${members.length === 0 ? "" : `, from ${members.join(", ")}`}`;
 }

@@ -13,7 +13,7 @@ import {
   ARCHIVE,
   UNNAMED,
   ENSEMBLE_OPTION,
-  addMomentOptions,
+  addRecoveryTargetOptions,
   addRetentionOptions,
   withIdentity,
   withQuorumAccess,
@@ -25,7 +25,7 @@ import type { LogFlags } from "./run-log.ts";
 import type { OfferFlags } from "./run-offer.ts";
 import type { ServeFlags } from "./run-serve.ts";
 import type { SummaryFlags } from "./run-summary.ts";
-import type { PruneFlags } from "./run-upkeep.ts";
+import type { PruneFlags } from "./run-maintenance.ts";
 
 const ONE_OPTION = ["--ensemble <name>", "only this history, instead of all"] as const;
 
@@ -44,7 +44,7 @@ export function registerBackup(program: Command, deps: CommandDeps): void {
   addExamples(backup, ["backup archive /backups -s zk1:2181", "Start continuous archiving"]);
   registerFollowing(backup, deps);
   registerReading(backup, deps);
-  registerUpkeep(backup, deps);
+  registerMaintenance(backup, deps);
   registerServing(backup, deps);
   registerSummary(backup, deps);
   registerKeygen(backup, deps);
@@ -128,10 +128,10 @@ function registerReading(backup: Command, deps: CommandDeps): void {
 }
 
 /** Adds the commands that change an archive. */
-function registerUpkeep(backup: Command, deps: CommandDeps): void {
+function registerMaintenance(backup: Command, deps: CommandDeps): void {
   const drill = onArchive(backup, "drill", "run a restore test and save a new base backup");
   withRecipient(withIdentity(drill)).action(async (archive: string, flags: HistoriesFlags) => {
-    const { runDrill } = await import("./run-upkeep.ts");
+    const { runDrill } = await import("./run-maintenance.ts");
     await runDrill(archive, flags, deps);
   });
   addExamples(drill, ["backup drill /backups", "Test the archive and speed up the next restore"]);
@@ -142,7 +142,7 @@ function registerUpkeep(backup: Command, deps: CommandDeps): void {
       "1h",
     )
     .action(async (archive: string, flags: PruneFlags) => {
-      const { runPrune } = await import("./run-upkeep.ts");
+      const { runPrune } = await import("./run-maintenance.ts");
       await runPrune(archive, flags, deps);
     });
   addExamples(addRetentionOptions(prune), [
@@ -166,7 +166,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
       const { runServe } = await import("./run-serve.ts");
       await runServe(archive, flags, deps);
     });
-  addExamples(addMomentOptions(serve), [
+  addExamples(addRecoveryTargetOptions(serve), [
     "backup serve /backups --time 2026-12-18T14:00Z --port 2199",
     "Browse past data with any ZooKeeper client",
   ]);
@@ -184,7 +184,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
       const { runOffer } = await import("./run-offer.ts");
       await runOffer(archive, folder, flags, deps);
     });
-  addExamples(addMomentOptions(offer), [
+  addExamples(addRecoveryTargetOptions(offer), [
     "backup offer /archive /work --token 3f5477a6",
     "Offer the latest state",
   ]);

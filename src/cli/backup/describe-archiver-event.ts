@@ -1,5 +1,5 @@
 /** Describes what an archiver does, as lines for its log. */
-import type { ArchiverEvent, UpkeepEvent } from "../../backup/index.ts";
+import type { ArchiverEvent, MaintenanceEvent } from "../../backup/index.ts";
 import { formatHex } from "../../wire/index.ts";
 
 const failures = {
@@ -11,14 +11,14 @@ const failures = {
 } as const;
 
 /** Returns null for an event that is not worth a line. */
-export function describeArchiverEvent(event: ArchiverEvent | UpkeepEvent): string | null {
+export function describeArchiverEvent(event: ArchiverEvent | MaintenanceEvent): string | null {
   switch (event.kind) {
     case "base":
     case "drilled": {
       const { exactFrom, timeMs, nodeCount } = event.manifest;
-      const moment = `${formatHex(exactFrom)} (${new Date(timeMs).toISOString()})`;
+      const point = `${formatHex(exactFrom)} (${new Date(timeMs).toISOString()})`;
       const what = event.kind === "base" ? "Base backup" : "Successful restore test";
-      return `${what} of ${event.ensemble}: ${nodeCount} nodes at ${moment}`;
+      return `${what} of ${event.ensemble}: ${nodeCount} nodes at ${point}`;
     }
     case "following": {
       const from = event.from === null ? "its beginning" : formatHex(event.from);

@@ -1,11 +1,11 @@
 /** Parses the recovery target options. */
-import type { WantedMoment } from "../../backup/index.ts";
+import type { RecoveryTarget } from "../../backup/index.ts";
 import { EnsembleError, type Clock } from "../../base/index.ts";
 import type { HistoryFlags } from "../shared/history/open-history.ts";
 import { readTime, readZxid } from "../shared/option-values.ts";
 import type { OutputFlags } from "../shared/output/output.ts";
 
-export interface MomentFlags extends HistoryFlags, OutputFlags {
+export interface RecoveryTargetFlags extends HistoryFlags, OutputFlags {
   readonly time?: string;
   readonly zxid?: string;
   readonly before?: string;
@@ -15,11 +15,14 @@ export interface MomentFlags extends HistoryFlags, OutputFlags {
 }
 
 /** @throws EnsembleError `usage` */
-export function readTarget(flags: MomentFlags, clock: Clock): WantedMoment {
-  return { ...readMoment(flags, clock), isForced: flags.force === true };
+export function readTarget(flags: RecoveryTargetFlags, clock: Clock): RecoveryTarget {
+  return { ...parseTargetFlags(flags, clock), isForced: flags.force === true };
 }
 
-function readMoment({ time, zxid, before }: MomentFlags, clock: Clock): WantedMoment {
+function parseTargetFlags(
+  { time, zxid, before }: RecoveryTargetFlags,
+  clock: Clock,
+): RecoveryTarget {
   const given = [time, zxid, before].filter((text) => text !== undefined);
   if (given.length > 1) {
     throw new EnsembleError("usage", "Expected only one of --time, --zxid and --before");

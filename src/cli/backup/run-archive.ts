@@ -4,17 +4,17 @@ import {
   ArchiverStatus,
   BackupError,
   Schedule,
-  Upkeep,
+  Maintenance,
   createArchiverRegistry,
   createBase,
-  findDrillPause,
+  drillIntervalMs,
   runArchiver,
-  planUpkeep,
+  planMaintenance,
   type ArchiverEvent,
   type ArchiverOptions,
   type StoreKeys,
-  type StoreWaiting,
-  type UpkeepEvent,
+  type RetryOptions,
+  type MaintenanceEvent,
 } from "../../backup/index.ts";
 import { describeStreak, hideSecrets, isWorthLogging } from "../../base/index.ts";
 import { serveStatus } from "../../system/http/index.ts";
@@ -23,8 +23,8 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
 import { describeArchiverEvent } from "./describe-archiver-event.ts";
-import { momentOf } from "./moment-text.ts";
-import { SHORT_PATIENCE_MS, openArchiveStore } from "./open-archive-store.ts";
+import { toShownPoint } from "./recovery-point-text.ts";
+import { SHORT_RETRY_TIMEOUT_MS, openArchiveStore } from "./open-archive-store.ts";
 import { readRetention, type RetentionFlags } from "./read-retention.ts";
 import { readSource, type SourceFlags } from "./read-source.ts";
 import { watchStore } from "./watch-store.ts";
@@ -47,7 +47,7 @@ export interface ArchiveFlags extends FollowFlags, RetentionFlags {
 }
 
 /** After a stop signal, the store has this long to take the last transactions. */
-const LAST_WRITES_MS = 5000;
+const FINAL_FLUSH_MS = 5000;
 
 export async function runCreate(
   archive: string,
@@ -62,7 +62,7 @@ export async function runCreate(
   );
   for (const notice of notices) output.remark(`warning: ${notice}`);
   const { exactFrom: zxid, timeMs, nodeCount } = manifest;
-  const base = { ensemble, ...momentOf({ zxid, timeMs }), nodeCount };
+  const base = { ensemble, ...toShownPoint({ zxid, timeMs }), nodeCount };
   // No write-and-rename: the file may be a mount point, as in a pod.
   if (flags.report !== undefined) await writeFile(flags.report, `${formatJsonLine(base)}\n`);
   output.result(base, () => [describeArchiverEvent({ kind: "base", ensemble, manifest }) ?? ""]);
@@ -76,34 +76,38 @@ export async function runArchive(
 ): Promise<void> {
   const { clock, onStopSignal } = deps;
   const output = new Output(flags, deps);
-  const tell = (event: string, text: string): void => {
+  const report = (event: string, text: string): void => {
     const message = hideSecrets(text);
     output.result({ time: new Date(clock.wallMs()).toISOString(), event, message }, () => [
       message,
     ]);
   };
   // The archiver reports an unreachable store at once, and buffers transactions for the retry.
-  const cutOff = new AbortController();
-  const waiting = { patienceMs: SHORT_PATIENCE_MS, signal: cutOff.signal, onWait: () => undefined };
+  const storeAbort = new AbortController();
+  const waiting = {
+    patienceMs: SHORT_RETRY_TIMEOUT_MS,
+    signal: storeAbort.signal,
+    onWait: () => undefined,
+  };
   const options = await readOptions(archive, flags, deps, { output, ...waiting });
   const { store } = options;
   const second = await readSource(flags, deps, output, { isSecond: true });
   const status = new ArchiverStatus(store, clock);
   let last = "";
-  const onEvent = (event: ArchiverEvent | UpkeepEvent): void => {
+  const onEvent = (event: ArchiverEvent | MaintenanceEvent): void => {
     status.receive(event);
     if (event.kind === "warning") output.remark(`warning: ${event.message}`);
     const line = describeArchiverEvent(event) ?? last;
     // While no server answers, each try fails in the same way.
-    if (line !== last) tell(event.kind, line);
+    if (line !== last) report(event.kind, line);
     last = line;
     const failures = event.kind === "lost" ? status.failuresOf("archive") : undefined;
     if (failures === undefined || !isWorthLogging(failures)) return;
-    tell("lost", `Still not archiving: ${describeStreak(failures, clock.monotonicMs())}`);
+    report("lost", `Still not archiving: ${describeStreak(failures, clock.monotonicMs())}`);
   };
   const { schedule, timeZone, baseAfter, healthPort, recipient = [], identity = [] } = flags;
   const retention = readRetention(flags);
-  const plan = planUpkeep(options, {
+  const plan = planMaintenance(options, {
     archive,
     keys: { recipient, identity },
     source: second,
@@ -111,14 +115,14 @@ export async function runArchive(
     baseAfter: readCount("--base-after", baseAfter),
     retention,
   });
-  const upkeep = new Upkeep(plan, status, onEvent);
+  const maintenance = new Maintenance(plan, status, onEvent);
   const port = healthPort === undefined ? null : readPort("--health-port", healthPort);
   const server =
     port === null ? null : await serveStatus(status, createArchiverRegistry(status), { port });
-  if (server !== null) tell("listening", `Status: http://127.0.0.1:${server.port}/status`);
+  if (server !== null) report("listening", `Status: http://127.0.0.1:${server.port}/status`);
   if (schedule === undefined && retention !== null) {
-    const hours = Math.round(findDrillPause(retention) / 3_600_000);
-    tell(
+    const hours = Math.round(drillIntervalMs(retention) / 3_600_000);
+    report(
       "notice",
       `Without --schedule, a base backup runs every ${hours} h so that old ones expire`,
     );
@@ -126,10 +130,10 @@ export async function runArchive(
   const stop = new AbortController();
   onStopSignal(() => {
     stop.abort();
-    setTimeout(() => cutOff.abort(), LAST_WRITES_MS).unref();
+    setTimeout(() => storeAbort.abort(), FINAL_FLUSH_MS).unref();
   });
   try {
-    await Promise.all([runArchiver(options, stop.signal, onEvent), upkeep.run(stop.signal)]);
+    await Promise.all([runArchiver(options, stop.signal, onEvent), maintenance.run(stop.signal)]);
   } finally {
     stop.abort();
     await server?.close();
@@ -140,7 +144,7 @@ async function readOptions(
   archive: string,
   flags: FollowFlags,
   deps: CommandDeps,
-  { output, ...waiting }: StoreWaiting & { readonly output: Output },
+  { output, ...waiting }: RetryOptions & { readonly output: Output },
 ): Promise<ArchiverOptions> {
   const { name } = flags;
   if (!/^\w[\w.-]{0,99}$/u.test(name)) {

@@ -10,7 +10,11 @@ import {
 } from "../../backup/index.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
 import { chooseEnsembles } from "./choose-ensemble.ts";
-import { describeMoment, momentOf, type ShownMoment } from "./moment-text.ts";
+import {
+  describeRecoveryPoint,
+  toShownPoint,
+  type ShownRecoveryPoint,
+} from "./recovery-point-text.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
 import { watchStore } from "./watch-store.ts";
 
@@ -21,8 +25,8 @@ export interface HistoriesFlags extends StoreKeys, OutputFlags {
 
 interface ShownRange {
   readonly ensemble: string;
-  readonly from: ShownMoment;
-  readonly to: ShownMoment;
+  readonly from: ShownRecoveryPoint;
+  readonly to: ShownRecoveryPoint;
 }
 
 export async function runList(
@@ -35,7 +39,7 @@ export async function runList(
   for (const ensemble of await chooseEnsembles(store, flags.ensemble, output)) {
     const reader = await ArchiveReader.open(store, ensemble);
     for (const { from, to } of findRanges(reader.archive)) {
-      const range = { ensemble, from: momentOf(from), to: momentOf(to) };
+      const range = { ensemble, from: toShownPoint(from), to: toShownPoint(to) };
       output.result(range, () => [describeRange(range)]);
       count += 1;
     }
@@ -57,7 +61,7 @@ export async function runVerify(
         store,
         ensemble,
         ({ from, to }) => {
-          const range = { ensemble, from: momentOf(from), to: momentOf(to), state: "good" };
+          const range = { ensemble, from: toShownPoint(from), to: toShownPoint(to), state: "good" };
           output.result(range, (_, paint) => [`${describeRange(range)}: ${paint("good", "good")}`]);
         },
         (message) => output.remark(`warning: ${message}`),
@@ -73,5 +77,5 @@ export async function runVerify(
 }
 
 function describeRange({ ensemble, from, to }: ShownRange): string {
-  return `${ensemble}: ${describeMoment(from)} to ${describeMoment(to)}`;
+  return `${ensemble}: ${describeRecoveryPoint(from)} to ${describeRecoveryPoint(to)}`;
 }

@@ -5,8 +5,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
 import {
-  awaitMoment,
-  isLasting,
+  awaitTarget,
+  isPermanent,
   offerRestored,
   portOf,
   readForRestore,
@@ -18,9 +18,9 @@ import { printingLogger } from "../shared/printing-logger.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
 import { readPort, readZxid } from "../shared/option-values.ts";
-import { readTarget, type MomentFlags } from "./read-target.ts";
+import { readTarget, type RecoveryTargetFlags } from "./read-target.ts";
 
-export interface OfferFlags extends MomentFlags {
+export interface OfferFlags extends RecoveryTargetFlags {
   readonly token: string;
   readonly port: string;
   readonly lastZxid?: string;
@@ -45,7 +45,7 @@ export async function runOffer(
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
   const refuse = (ensemble: string | null) => async (error: unknown) => {
     const { report, namespace } = flags;
-    if (report !== undefined && isLasting(error)) {
+    if (report !== undefined && isPermanent(error)) {
       const { writeSummary } = await import("./run-summary.ts");
       const refusal = { archive: ensemble, message: error.message };
       await writeSummary(store, { report, namespace }, refusal);
@@ -66,7 +66,7 @@ export async function runOffer(
     const onWait = () => output.remark("The archive has not reached the recovery target yet");
     let footprintBytes = 0;
     const read = async (): ReturnType<typeof readForRestore> => {
-      const input = await awaitMoment(
+      const input = await awaitTarget(
         { store, ensemble, target },
         { clock, onWait },
         readOnce,

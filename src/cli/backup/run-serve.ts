@@ -1,5 +1,5 @@
 /** `ensemble backup serve`: serves a point in time to clients, read-only. */
-import { forgetMembers, readMoment } from "../../backup/index.ts";
+import { clearMembers, readTreeAt } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadFile, type ServerConfig } from "../../config/index.ts";
 import { readPort } from "../shared/option-values.ts";
@@ -7,11 +7,11 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
-import { describeMoment, momentOf } from "./moment-text.ts";
+import { describeRecoveryPoint, toShownPoint } from "./recovery-point-text.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
-import { readTarget, type MomentFlags } from "./read-target.ts";
+import { readTarget, type RecoveryTargetFlags } from "./read-target.ts";
 
-export interface ServeFlags extends MomentFlags {
+export interface ServeFlags extends RecoveryTargetFlags {
   readonly host: string;
   readonly port: string;
   readonly config?: string;
@@ -38,9 +38,9 @@ export async function runServe(
   void stopped.promise.then(() => stop.abort());
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
   const ensemble = await chooseEnsemble(store, flags.ensemble, output, { target });
-  const { tree, zxid, timeMs, warnings } = await readMoment(store, ensemble, target);
+  const { tree, zxid, timeMs, warnings } = await readTreeAt(store, ensemble, target);
   for (const warning of warnings) output.remark(`warning: ${warning}`);
-  forgetMembers(tree);
+  clearMembers(tree);
   const { TreeServer } = await import("../../server/index.ts");
   const server = await TreeServer.start({
     tree,
@@ -51,9 +51,9 @@ export async function runServe(
     logger: printingLogger(output),
   });
   output.result(
-    { ensemble, ...momentOf({ zxid, timeMs }), host, port: server.port, tls: server.tls },
+    { ensemble, ...toShownPoint({ zxid, timeMs }), host, port: server.port, tls: server.tls },
     (served) => [
-      `Serving ${ensemble} of ${describeMoment(served)} at ${host}:${served.port}`,
+      `Serving ${ensemble} of ${describeRecoveryPoint(served)} at ${host}:${served.port}`,
       ...(served.tls === "off" ? [] : [`TLS is ${served.tls} at this port`]),
       "The server is read-only. Press Ctrl-C to stop",
     ],

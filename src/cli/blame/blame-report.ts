@@ -3,14 +3,14 @@ import type { Cause } from "../../backup/index.ts";
 import { formatCount, formatDuration } from "../../base/index.ts";
 import { escapeForTerminal } from "../../system/index.ts";
 import { formatHex } from "../../wire/index.ts";
-import { describeMoment, type ShownMoment } from "../backup/moment-text.ts";
+import { describeRecoveryPoint, type ShownRecoveryPoint } from "../backup/recovery-point-text.ts";
 import { formatFields } from "../shared/history/format-txn.ts";
 import type { Paint } from "../shared/output/output.ts";
 
 export interface BlameReport {
   readonly path: string;
   /** The first and the last transaction that were read; null if there is none. */
-  readonly searched: { readonly from: ShownMoment; readonly to: ShownMoment } | null;
+  readonly searched: { readonly from: ShownRecoveryPoint; readonly to: ShownRecoveryPoint } | null;
   /** A message for each part of the history that could not be read. */
   readonly gaps: readonly string[];
   readonly deletionCount: number;
@@ -23,8 +23,8 @@ export interface ShownNodes {
   readonly isRootDeleted: boolean;
   readonly nodeCount: number;
   readonly ephemeralCount: number;
-  readonly from: ShownMoment;
-  readonly to: ShownMoment;
+  readonly from: ShownRecoveryPoint;
+  readonly to: ShownRecoveryPoint;
 }
 
 export interface ShownDeletion extends ShownNodes {
@@ -75,7 +75,8 @@ export function formatBlame(report: BlameReport, context: BlameContext, paint: P
   lines.push(
     searched === null
       ? "The history has no transaction."
-      : `Searched from ${describeMoment(searched.from)} to ${describeMoment(searched.to)}.`,
+      : `Searched from ${describeRecoveryPoint(searched.from)} ` +
+          `to ${describeRecoveryPoint(searched.to)}.`,
     ...gaps.map((gap) => `${paint("warning", "Warning:")} ${gap}.`),
   );
   const ageMs = searched === null ? 0 : context.nowMs - Date.parse(searched.to.time);
@@ -120,8 +121,8 @@ function describeNodes({ root, isRootDeleted, nodeCount }: ShownNodes): string {
 }
 
 function describeSpan({ from, to }: ShownNodes): string[] {
-  if (from.zxid === to.zxid) return [describeMoment(from)];
-  return [`${describeMoment(from)} to ${describeMoment(to)}`];
+  if (from.zxid === to.zxid) return [describeRecoveryPoint(from)];
+  return [`${describeRecoveryPoint(from)} to ${describeRecoveryPoint(to)}`];
 }
 
 function describeSession({ id, server, began, ended, timeoutMs }: ShownSession): string[] {

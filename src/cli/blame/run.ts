@@ -2,10 +2,10 @@
 import { DeletionFinder, isServerFolder } from "../../backup/index.ts";
 import type { Deletion, FilteredTxn, Tally, TxnFilter } from "../../backup/index.ts";
 import { OpCode, formatHex, type TxnHeader } from "../../wire/index.ts";
-import { momentOf } from "../backup/moment-text.ts";
+import { toShownPoint } from "../backup/recovery-point-text.ts";
 import { describeTxn, timeText } from "../shared/history/format-txn.ts";
 import { openHistory, type HistoryFlags } from "../shared/history/open-history.ts";
-import { spellHistoryOptions, spellOption } from "../shared/history/spell-options.ts";
+import { formatHistoryOptions, formatOption } from "../shared/history/format-options.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { ExitCode } from "../exit-code.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
@@ -36,13 +36,13 @@ export async function runBlame(
   });
   const { deletions, count } = finder.end();
   const undoOf = ({ root, first, count: all, ephemeralCount }: Tally): string | null =>
-    ephemeralCount < all && history.hasMomentBefore(first.zxid)
+    ephemeralCount < all && history.canRecoverBefore(first.zxid)
       ? undoCommand({ source, root, zxid: first.zxid }, flags)
       : null;
   const { first, last } = read;
   const report: BlameReport = {
     path,
-    searched: first && last ? { from: momentOf(first), to: momentOf(last) } : null,
+    searched: first && last ? { from: toShownPoint(first), to: toShownPoint(last) } : null,
     gaps: [...gaps, ...damage],
     deletionCount: count,
     deletions: deletions.map((each) => showDeletion(each, undoOf(each.whole ?? each.tally))),
@@ -59,12 +59,12 @@ async function verifyCommand(source: string, flags: HistoryFlags): Promise<strin
     ? [
         `inspect verify ${shellWord(source)}`,
         ...(dataLogDir === undefined ? [] : [shellWord(dataLogDir)]),
-        ...spellOption("--key-file", keyFile),
+        ...formatOption("--key-file", keyFile),
       ]
     : [
         `backup verify ${shellWord(source)}`,
-        ...spellOption("--ensemble", ensemble),
-        ...spellOption("--identity", ...identity),
+        ...formatOption("--ensemble", ensemble),
+        ...formatOption("--identity", ...identity),
       ];
   return `ensemble ${words.join(" ")}`;
 }
@@ -76,13 +76,13 @@ function showDeletion(deletion: Deletion, undo: string | null): ShownDeletion {
     cause,
     session: cause === "nodeExpired" ? null : showSession(deletion),
     partOf: whole === undefined ? null : showNodes(whole),
-    transaction: describeTxn(cutDown(proof), false),
+    transaction: describeTxn(narrowToPath(proof), false),
     undo,
   };
 }
 
 /** Leaves only the deletion of one node, because a transaction may have thousands. */
-function cutDown({ decoded, path }: Deletion["proof"]): FilteredTxn {
+function narrowToPath({ decoded, path }: Deletion["proof"]): FilteredTxn {
   const { txn } = decoded;
   if (txn.type === OpCode.closeSession) {
     return { ...decoded, txn: { ...txn, paths: [path] }, omitted: (txn.paths?.length ?? 1) - 1 };
@@ -93,7 +93,7 @@ function cutDown({ decoded, path }: Deletion["proof"]): FilteredTxn {
 }
 
 function showNodes({ root, isRootDeleted, count, ephemeralCount, first, last }: Tally): ShownNodes {
-  const [from, to] = [momentOf(first), momentOf(last)];
+  const [from, to] = [toShownPoint(first), toShownPoint(last)];
   return { root, isRootDeleted, nodeCount: count, ephemeralCount, from, to };
 }
 
@@ -119,9 +119,9 @@ interface Undo {
 /** The command creates the missing nodes as they were before `zxid`, and changes no other node. */
 export function undoCommand({ source, root, zxid }: Undo, flags: HistoryFlags): string {
   const options = [
-    ...spellOption("--archive", source),
-    ...spellHistoryOptions(flags),
-    ...spellOption("--before", formatHex(zxid)),
+    ...formatOption("--archive", source),
+    ...formatHistoryOptions(flags),
+    ...formatOption("--before", formatHex(zxid)),
   ];
   const exporting = `ensemble export ${shellWord(root)} ${options.join(" ")}`;
   return `${exporting} | ensemble import - --only-missing`;

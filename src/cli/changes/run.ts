@@ -15,7 +15,7 @@ export interface ChangesFlags extends ConnectFlags, OutputFlags {
   readonly progress?: string;
 }
 
-const BEGIN_AGAIN = "Run it without --after and --history, and replace your copy by its snapshot";
+const RESYNC_ADVICE = "Run it without --after and --history, and replace your copy by its snapshot";
 
 export async function runChanges(
   path: string,
@@ -31,7 +31,7 @@ export async function runChanges(
   if (options.progressMs === 0) throw new EnsembleError("usage", "--progress: must be positive");
   const output = new Output(flags, deps);
   const client = await connectByFlags(flags, deps.env, { renewSession: true });
-  const forget = client.onState((state) => {
+  const unsubscribe = client.onState((state) => {
     if (state === "disconnected") output.remark("The connection is lost");
     else if (state === "connected") output.remark(`Connected to ${client.server ?? ""}`);
   });
@@ -45,9 +45,9 @@ export async function runChanges(
     await Promise.race([untilStopped(deps), print()]);
   } catch (error) {
     if (!(error instanceof ZkError) || !hasCode(error, "tooOld", "otherHistory")) throw error;
-    throw new ZkError(error.code, `${error.message}. ${BEGIN_AGAIN}`, { cause: error });
+    throw new ZkError(error.code, `${error.message}. ${RESYNC_ADVICE}`, { cause: error });
   } finally {
-    forget();
+    unsubscribe();
     await client.close();
   }
 }

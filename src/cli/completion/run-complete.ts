@@ -1,7 +1,7 @@
 /** Runs `__complete`: prints the candidates for the last word of a command line. */
 import type { Command } from "commander";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
-import { findPlace, commandOptions, type Place } from "./find-place.ts";
+import { findContext, commandOptions, type CompletionContext } from "./find-context.ts";
 import { connectByFlags } from "../shared/access/connect.ts";
 import type { ServerFlags } from "../shared/access/server-options.ts";
 import { completeLine } from "../shell/complete-line.ts";
@@ -25,7 +25,11 @@ export async function runComplete(
 ): Promise<void> {
   const part = words.at(-1) ?? "";
   const isHelp = words.length > 1 && words[0] === "help";
-  const all = await listCandidates(findPlace(program, words.slice(isHelp ? 1 : 0, -1)), part, deps);
+  const all = await listCandidates(
+    findContext(program, words.slice(isHelp ? 1 : 0, -1)),
+    part,
+    deps,
+  );
   const fitting = all?.filter(([word]) => word.startsWith(part)) ?? [];
   const isPath = fitting.some(([word]) => word.startsWith("/"));
   const directive = all === null ? Directive.files : isPath ? Directive.paths : Directive.words;
@@ -34,7 +38,7 @@ export async function runComplete(
 
 /** Returns null if the program knows no list of values. */
 async function listCandidates(
-  { command, operands, option, argument }: Place,
+  { command, operands, option, argument }: CompletionContext,
   part: string,
   deps: CommandDeps,
 ): Promise<readonly Candidate[] | null> {

@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
-import type { AskedEnsemble } from "../../admin/index.ts";
+import type { TargetEnsemble } from "../../admin/index.ts";
 import { errnoOf, EnsembleError } from "../../base/index.ts";
 import { EnsembleContext } from "../../console/index.ts";
-import type { ConsoleOrders } from "../../operator/index.ts";
+import type { ConsoleConfig } from "../../operator/index.ts";
 import { connectByFlags } from "../shared/access/connect.ts";
 import { loginName } from "../shared/access/login-name.ts";
 import { targetByFlags } from "../shared/access/member-flags.ts";
@@ -19,10 +19,10 @@ export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): P
   const lines = createInterface(deps.stdin);
   const ended = once(lines, "close");
   const members = new Members(flags, deps);
-  const orders = await new Promise<ConsoleOrders | null>((resolve) => {
+  const orders = await new Promise<ConsoleConfig | null>((resolve) => {
     lines.once("close", () => resolve(null));
     lines.on("line", (line) => {
-      const next = JSON.parse(line) as ConsoleOrders;
+      const next = JSON.parse(line) as ConsoleConfig;
       members.replace(next.servers);
       resolve(next);
     });
@@ -58,10 +58,10 @@ export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): P
 }
 
 /** The latest member list. Ignores credentials in the environment, meant for other ensembles. */
-class Members implements AskedEnsemble {
+class Members implements TargetEnsemble {
   readonly #deps: Pick<ConsoleDeps, "env" | "clock">;
   #flags: ConsoleFlags;
-  #target: AskedEnsemble;
+  #target: TargetEnsemble;
 
   constructor(flags: ConsoleFlags, { clock }: ConsoleDeps) {
     this.#deps = { env: {}, clock };
@@ -73,7 +73,7 @@ class Members implements AskedEnsemble {
     return this.#flags;
   }
 
-  get options(): AskedEnsemble["options"] {
+  get options(): TargetEnsemble["options"] {
     return this.#target.options;
   }
 
@@ -81,7 +81,7 @@ class Members implements AskedEnsemble {
     return this.#target.doctor;
   }
 
-  readonly find: AskedEnsemble["find"] = () => this.#target.find();
+  readonly find: TargetEnsemble["find"] = () => this.#target.find();
 
   replace(server: string): void {
     this.#flags = { ...this.#flags, server };

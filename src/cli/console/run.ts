@@ -1,11 +1,11 @@
 /** `ensemble console`: the console of the ensemble that the options name. */
-import type { AskedEnsemble } from "../../admin/index.ts";
+import type { TargetEnsemble } from "../../admin/index.ts";
 import { createSource, isServerFolder, openStore } from "../../backup/index.ts";
 import { EnsembleError, formatAddress, wrongValue } from "../../base/index.ts";
 import { parseConnectString } from "../../client/index.ts";
 import { ArchiveBackups, EnsembleContext, type Backups } from "../../console/index.ts";
 import { UNNAMED } from "../backup/archive-options.ts";
-import { SHORT_PATIENCE_MS } from "../backup/open-archive-store.ts";
+import { SHORT_RETRY_TIMEOUT_MS } from "../backup/open-archive-store.ts";
 import { readDialler } from "../backup/read-dialler.ts";
 import { accessOf, connectByFlags } from "../shared/access/connect.ts";
 import { loginName } from "../shared/access/login-name.ts";
@@ -37,7 +37,7 @@ export async function runConsole(flags: ConsoleFlags, deps: ConsoleDeps): Promis
 }
 
 /** Returns a connection string with all members, to survive the loss of the seed server. */
-async function allServers(given: string, target: AskedEnsemble): Promise<string> {
+async function allServers(given: string, target: TargetEnsemble): Promise<string> {
   const { servers, chroot } = parseConnectString(given);
   const { members } = await target.find();
   const own = members.filter(({ isForeign }) => isForeign !== true);
@@ -48,7 +48,7 @@ async function allServers(given: string, target: AskedEnsemble): Promise<string>
 /** Opens the archive that the options of `ensemble console` name. */
 async function openBackups(
   flags: ConsoleFlags,
-  target: AskedEnsemble,
+  target: TargetEnsemble,
   deps: ConsoleDeps,
 ): Promise<{ backups?: Backups }> {
   const { archive, ensemble, server, quorumTls, identity = [], recipient = [] } = flags;
@@ -70,7 +70,7 @@ async function openBackups(
   const backups = new ArchiveBackups({
     archive,
     keys,
-    store: await openStore(archive, keys, { patienceMs: SHORT_PATIENCE_MS }),
+    store: await openStore(archive, keys, { patienceMs: SHORT_RETRY_TIMEOUT_MS }),
     named: ensemble,
     name: UNNAMED,
     target,

@@ -1,12 +1,12 @@
 /** Runs a console behind any gate until it is stopped. */
 import { errnoOf, wrongValue, EnsembleError, isWildcard, formatHost } from "../../base/index.ts";
 import type { Logger } from "../../base/index.ts";
-import { startConsole, type Caller, type Gate, type Relay } from "../../console/index.ts";
+import { startConsole, type Caller, type Authorizer, type Relay } from "../../console/index.ts";
 import { readPort } from "../shared/option-values.ts";
 import { CONSOLE_PORT, type ConsoleDeps, type ServingFlags } from "./console-options.ts";
 
 export interface Serving {
-  readonly gate: Gate | Relay;
+  readonly gate: Authorizer | Relay;
   readonly logger: Logger;
   /** Gets the address of the page, once it can be opened. */
   readonly onListening: (url: URL) => void;
@@ -36,7 +36,7 @@ export async function serveConsole(
 }
 
 /** Returns the permissions that the flags deny to all users. */
-export function lacksByFlags({ readOnly, values }: ServingFlags): Caller["lacks"] {
+export function deniedByFlags({ readOnly, values }: ServingFlags): Caller["lacks"] {
   const noValues = "This console was started with --no-values";
   if (!values) return { read: noValues, edit: noValues };
   return readOnly === true ? { edit: "This console was started with --read-only" } : {};

@@ -1,10 +1,10 @@
 /** Runs the console of one ensemble for one user, who gets a token. */
 import { randomBytes } from "node:crypto";
 import { EnsembleError } from "../../base/index.ts";
-import { createTokenGate, type Caller, type EnsembleContext } from "../../console/index.ts";
+import { createTokenAuthorizer, type Caller, type EnsembleContext } from "../../console/index.ts";
 import { readUserText } from "../../system/files/index.ts";
 import type { ConsoleDeps, ConsoleFlags, ServingFlags } from "./console-options.ts";
-import { lacksByFlags, serveConsole } from "./serve-console.ts";
+import { deniedByFlags, serveConsole } from "./serve-console.ts";
 
 const TOKEN_LENGTH_MIN = 16;
 
@@ -23,8 +23,8 @@ export async function serveEnsemble(
   const file = flags.loginTokenFile;
   const token =
     file === undefined ? (given ?? randomBytes(24).toString("base64url")) : readToken(file);
-  const lacks = { ...caller.lacks, ...lacksByFlags(flags) };
-  const gate = createTokenGate(token, { ensemble, caller: { ...caller, lacks } });
+  const lacks = { ...caller.lacks, ...deniedByFlags(flags) };
+  const gate = createTokenAuthorizer(token, { ensemble, caller: { ...caller, lacks } });
   const logger = deps.createLogger({ file: null, level: "info" });
   const onListening = ({ href }: URL): void => {
     // Browsers do not send a fragment, so the token is in no log of a proxy.
@@ -33,7 +33,7 @@ export async function serveEnsemble(
   try {
     await serveConsole({ gate, logger, onListening }, flags, deps);
   } finally {
-    await ensemble.rest();
+    await ensemble.release();
   }
 }
 

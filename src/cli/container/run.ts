@@ -12,7 +12,7 @@ import {
 import type { ImageName } from "../../container/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
-import { serve, whenStopWanted, type ServeDeps, type ServeFlags } from "../shared/serve.ts";
+import { serve, whenStopRequested, type ServeDeps, type ServeFlags } from "../shared/serve.ts";
 
 export interface ContainerDeps extends ServeDeps {
   readonly env: Environment;
@@ -32,7 +32,7 @@ export async function runContainer(
   hasLevel: boolean,
   deps: ContainerDeps,
 ): Promise<void> {
-  const stopWanted = whenStopWanted(flags, deps);
+  const stopWanted = whenStopRequested(flags, deps);
   const { file, like, source, warnings, rootUsers, ...prepared } = await prepareContainer(
     deps.env,
     flags,
@@ -40,10 +40,11 @@ export async function runContainer(
   const level = (hasLevel ? undefined : prepared.logLevel) ?? flags.logLevel;
   const logger = deps.createLogger({ file: flags.logFile ?? null, level });
   // Bitnami's chart logs only errors, but ignored settings must still be reported.
-  const teller = level === "error" ? deps.createLogger({ file: null, level: "warn" }) : logger;
+  const warningLogger =
+    level === "error" ? deps.createLogger({ file: null, level: "warn" }) : logger;
   logger.info("Configuration is ready", { file, like });
   for (const { code, message: warning } of warnings) {
-    teller.warn("Configuration", { warning, code });
+    warningLogger.warn("Configuration", { warning, code });
   }
   if (flags.prepare === true) return;
   const readConfig = (): ServerConfig => deps.loadServerConfig(file, source);

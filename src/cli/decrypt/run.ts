@@ -7,7 +7,7 @@ import { FileError } from "../../system/files/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
-import { refuseWithoutData } from "../inspect/verify.ts";
+import { requireServerData } from "../inspect/verify.ts";
 
 export interface DecryptFlags extends OutputFlags {
   readonly keyFile: string;
@@ -31,7 +31,7 @@ export async function runDecrypt(
   if (found.isDirectory()) {
     const dataDir = path.resolve(source);
     const dataLogDir = path.resolve(flags.dataLogDir ?? source);
-    for (const folder of [dataDir, dataLogDir]) refuseWithoutData(folder);
+    for (const folder of [dataDir, dataLogDir]) requireServerData(folder);
     const folders = { dataDir, dataLogDir, keys, logger: printingLogger(output) };
     output.result(await decryptFolders(folders, target), (copy) => [
       ...copy.leftOut.map((file) => `Skipped '${file}': no server reads it`),

@@ -25,27 +25,27 @@ const FORMER_NAMES = new Map([
 export function findPage(given: string, names: readonly string[]): string {
   const wanted = normalise(given);
   const path = FORMER_NAMES.get(wanted) ?? wanted;
-  const exact = names.find((name) => spell(name)[0] === path);
+  const exact = names.find((name) => pathSuffixes(name)[0] === path);
   if (exact !== undefined) return exact;
-  const ending = names.filter((name) => spell(name).includes(path));
+  const ending = names.filter((name) => pathSuffixes(name).includes(path));
   const found = ending.length > 0 ? ending : names.filter((name) => name.startsWith(`${path}/`));
   if (found.length === 1) return found[0]!;
   if (found.length > 1) {
     const message = `Several pages match '${given}': expected one of ${found.join(", ")}`;
     throw new EnsembleError("usage", message);
   }
-  const near = nearestName(wanted, names.flatMap(spell));
-  const meant = names.find((name) => near !== null && spell(name).includes(near));
+  const near = nearestName(wanted, names.flatMap(pathSuffixes));
+  const meant = names.find((name) => near !== null && pathSuffixes(name).includes(near));
   const hint = meant === undefined ? "'ensemble docs' lists them" : `did you mean '${meant}'?`;
   throw new EnsembleError("usage", `No page is named '${given}': ${hint}`);
 }
 
 /** Returns the pages other than `found` whose path also ends with `given`. */
-export function findNamesakes(given: string, found: string, names: readonly string[]): string[] {
+export function findOtherMatches(given: string, found: string, names: readonly string[]): string[] {
   const wanted = normalise(given);
   // A full path is not ambiguous.
-  if (spell(found)[0] === wanted) return [];
-  return names.filter((name) => name !== found && spell(name).includes(wanted));
+  if (pathSuffixes(found)[0] === wanted) return [];
+  return names.filter((name) => name !== found && pathSuffixes(name).includes(wanted));
 }
 
 function normalise(given: string): string {
@@ -56,7 +56,7 @@ function normalise(given: string): string {
 }
 
 /** Returns the path and all its suffixes. A README also matches its directory. */
-function spell(name: string): string[] {
+function pathSuffixes(name: string): string[] {
   const paths = [name.replace(/\/README$/u, ""), name].map((path) => path.toLowerCase().split("/"));
   return paths.flatMap((parts) => parts.map((_, index) => parts.slice(index).join("/")));
 }

@@ -3,7 +3,7 @@ import { EnsembleError, nearestName } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags, type Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
-import { findNamesakes, findPage } from "./find-page.ts";
+import { findOtherMatches, findPage } from "./find-page.ts";
 import { listHeadings } from "./headings.ts";
 import { readManual, type Manual } from "./read-manual.ts";
 
@@ -20,7 +20,7 @@ export function runDocs(given: string | undefined, flags: OutputFlags, deps: Com
   const whole = manual[page] ?? "";
   const text = anchor === "" ? whole : cutSection(page, whole, anchor);
   output.result({ page, text }, formatPage);
-  const others = findNamesakes(name, page, Object.keys(manual));
+  const others = findOtherMatches(name, page, Object.keys(manual));
   if (others.length > 0 && !output.isJson) {
     output.remark(`This is ${page}. Also named '${name}': ${others.join(", ")}`);
   }

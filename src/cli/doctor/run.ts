@@ -2,7 +2,7 @@
 import { readLaunch } from "../../config/index.ts";
 import { findTargets, gatherEnsemble, gatherFile, evaluate } from "../../diagnose/doctor/index.ts";
 import type { Facts, GatherOptions, Report } from "../../diagnose/doctor/index.ts";
-import { isTurnedAway } from "../../diagnose/index.ts";
+import { isCallerRejected } from "../../diagnose/index.ts";
 import { ExitCode, exitCodeOfState } from "../exit-code.ts";
 import { accessOf, type ConnectFlags } from "../shared/access/connect.ts";
 import { readCount, readMs } from "../shared/option-values.ts";
@@ -44,7 +44,7 @@ export async function runDoctor(
 export function showDiagnosis(facts: Facts, flags: DoctorFlags, output: Output): number {
   const report = evaluate(facts, chosenChecks(flags));
   output.result(report, (result, paint) => printReport(result, paint, flags.verbose));
-  return exitCodeOfReport(report, flags, isTurnedAway(facts.status?.members ?? []));
+  return exitCodeOfReport(report, flags, isCallerRejected(facts.status?.members ?? []));
 }
 
 /** With `strict`, warnings fail too, and so does a check in `only` that lacks facts. */

@@ -5,7 +5,7 @@
 import { listNeededKeys, readKeyFile } from "../../storage/index.ts";
 import type { Output } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
-import { refuseWithoutData } from "./verify.ts";
+import { requireServerData } from "./verify.ts";
 
 interface KeyList {
   readonly files: readonly { readonly file: string; readonly keyId: string | null }[];
@@ -19,7 +19,7 @@ export async function inspectKeys(
   output: Output,
 ): Promise<void> {
   const given = readKeyFile(keyFile).all.map(({ id }) => id);
-  for (const folder of folders) refuseWithoutData(folder);
+  for (const folder of folders) requireServerData(folder);
   const files = await listNeededKeys(folders);
   const used = files.flatMap(({ keyId }) => keyId ?? []);
   const keys = [...new Set([...given, ...used])].map((id) => ({

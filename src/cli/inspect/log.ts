@@ -11,11 +11,11 @@ import type { DiskKeys, InspectedRecord, LogInspection } from "../../storage/ind
 import { PRIVATE_FILE_MODE } from "../../system/files/index.ts";
 import { WireError, decodeTxn, formatHex, payloadZxid, type DecodedTxn } from "../../wire/index.ts";
 import { describeTxn, formatFields } from "../shared/history/format-txn.ts";
-import { describeDamage, findLogs, isDamaged, readLogs } from "../shared/history/log-files.ts";
+import { describeCorruption, findLogs, isCorrupt, readLogs } from "../shared/history/log-files.ts";
 import { TxnPrinter, type PrinterFlags } from "../shared/history/txn-printer.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
 import { InspectError } from "./inspect-error.ts";
-import { refuseOtherContent } from "./refuse-other-content.ts";
+import { requireFileKind } from "./require-file-kind.ts";
 
 export interface LogFlags extends PrinterFlags, OutputFlags {
   readonly recover?: boolean;
@@ -30,7 +30,7 @@ export async function inspectLog(file: string, flags: LogFlags, output: Output):
     throw new InspectError("usage", "--recover repairs a whole log: expected a file and no filter");
   }
   if (isFolder(file)) return dumpFolder(file, keys, flags, output);
-  await refuseOtherContent(file, "log");
+  await requireFileKind(file, "log");
   if (flags.recover === true) return recover(file, keys, flags.yes === true, output);
   return dump(file, keys, flags, output);
 }
@@ -55,13 +55,13 @@ async function dump(file: string, keys: DiskKeys, flags: LogFlags, output: Outpu
     const decoded = tryDecode(record.payload);
     if (record.isProven && !(decoded instanceof WireError)) return printer.add(decoded);
     // No filter applies, because any field of such a record may be wrong.
-    printDoubtful(record, flags.data === true, output);
+    printSuspectRecord(record, flags.data === true, output);
     return output.whenDrained();
   });
   printer.end();
   // Each line of JSON is a transaction, and so is each line of a filter's result.
   if (!output.isJson && !isFiltering(flags)) printSummary(found, output);
-  if (isDamaged(found)) throw new InspectError("damaged", describeDamage(file, found));
+  if (isCorrupt(found)) throw new InspectError("damaged", describeCorruption(file, found));
 }
 
 async function recover(
@@ -71,16 +71,16 @@ async function recover(
   output: Output,
 ): Promise<void> {
   const found = await inspectLogFile(file, keys, (record) => {
-    if (!record.isProven) printDoubtful(record, false, output);
+    if (!record.isProven) printSuspectRecord(record, false, output);
   });
   printSummary(found, output);
-  if (!isDamaged(found)) {
+  if (!isCorrupt(found)) {
     output.result({ repaired: null }, () => ["Nothing to repair"]);
     return;
   }
   if (!isConfirmed) {
     const what = "records with a wrong checksum would be kept, and unreadable bytes dropped";
-    throw new InspectError("damaged", `${describeDamage(file, found)}; with --yes, ${what}`);
+    throw new InspectError("damaged", `${describeCorruption(file, found)}; with --yes, ${what}`);
   }
   const repaired = `${file}.repaired`;
   let lastZxid = 0n;
@@ -107,7 +107,7 @@ function tryDecode(payload: Buffer): DecodedTxn | WireError {
 }
 
 /** Prints a record that has a wrong checksum or is no transaction. */
-function printDoubtful(record: InspectedRecord, withData: boolean, output: Output): void {
+function printSuspectRecord(record: InspectedRecord, withData: boolean, output: Output): void {
   const { payload, offset, isProven } = record;
   const decoded = tryDecode(payload);
   const isTxn = !(decoded instanceof WireError);

@@ -9,7 +9,7 @@ import { WireError, formatHex, type SnapshotNode, type SnapshotSink } from "../.
 import { timeText } from "../shared/history/format-txn.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
 import { InspectError } from "./inspect-error.ts";
-import { refuseOtherContent } from "./refuse-other-content.ts";
+import { requireFileKind } from "./require-file-kind.ts";
 
 export interface SnapshotFlags extends OutputFlags {
   readonly data?: boolean;
@@ -51,7 +51,7 @@ export async function readSnapshot(
   sink: SnapshotSink,
   keys: DiskKeys,
 ): Promise<SnapshotTrailer> {
-  await refuseOtherContent(file, "snapshot");
+  await requireFileKind(file, "snapshot");
   try {
     return await readSnapshotFile(file, sink, keys);
   } catch (error) {

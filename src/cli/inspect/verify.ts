@@ -30,7 +30,7 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
   const source = { ...folders, logger, keys: readKeyFile(folders.keyFile) };
   const state = await verifyFolders(source, target).catch((error: unknown) => {
     if (isCorruption(error)) throw new InspectError("damaged", `${error.message}\n${NEXT_STEP}`);
-    refuseWithoutData(folders.dataDir);
+    requireServerData(folders.dataDir);
     throw error;
   });
   const { tree, mismatchCount } = target;
@@ -53,7 +53,7 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
 }
 
 /** @throws InspectError `usage` when no server has used the directory. */
-export function refuseWithoutData(dataDir: string): void {
+export function requireServerData(dataDir: string): void {
   if (existsSync(path.join(dataDir, "version-2"))) return;
   const meant = findDataFolders(dataDir).map((folder) => `'${folder}'`);
   const hint = meant.length === 0 ? "" : `; did you mean ${meant.join(" or ")}?`;

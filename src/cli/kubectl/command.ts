@@ -5,9 +5,9 @@
 import type { Command } from "commander";
 import { registerAdopt } from "../adopt/command.ts";
 import { addExamples } from "../shared/examples.ts";
-import { defineChanging } from "./changing-commands.ts";
+import { defineWriteCommands } from "./write-commands.ts";
 import { addClusterOptions, definerFor, type KubectlDeps } from "./define-command.ts";
-import { defineLooking } from "./looking-commands.ts";
+import { defineReadCommands } from "./read-commands.ts";
 
 /** Adds the group `kubectl` to `program`. */
 export function registerKubectl(program: Command, deps: KubectlDeps): void {
@@ -21,8 +21,8 @@ export function addKubectlCommands(parent: Command, deps: KubectlDeps): Command 
     .description("inspect, back up and restore an Ensemble on Kubernetes")
     .enablePositionalOptions();
   const define = definerFor(addClusterOptions(parent), prefix, deps);
-  defineLooking(define);
-  defineChanging(define);
+  defineReadCommands(define);
+  defineWriteCommands(define);
   registerAdopt(parent, deps, prefix);
   return addExamples(parent, [`${prefix}status -n prod`, "Start troubleshooting here"]);
 }

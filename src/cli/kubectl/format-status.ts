@@ -1,7 +1,7 @@
 /** Prints the result of `kubectl ensemble status` for people. */
 import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import type { Condition } from "../../operator/index.ts";
-import { weigh, type MemberRow, type EnsembleStatus } from "../../operator/inspect/index.ts";
+import { severityOf, type MemberRow, type EnsembleStatus } from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
@@ -75,7 +75,7 @@ function formatRow(member: MemberRow, paint: Paint): string[] {
 function describeConditions(conditions: readonly Condition[]): string[] {
   // Stalled repeats Progressing.
   const notable = Map.groupBy(
-    conditions.filter((one) => one.type !== "Stalled" && weigh(one) !== "fine"),
+    conditions.filter((one) => one.type !== "Stalled" && severityOf(one) !== "fine"),
     ({ message }) => message,
   );
   const lines = Array.from(notable, ([message, group]) => {

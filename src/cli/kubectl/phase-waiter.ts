@@ -20,7 +20,7 @@ export interface BackupFlags extends ClusterFlags, OutputFlags {
   readonly dryRun?: true;
 }
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 /** Returns the name of the store that `--store` names, or of the one that fits. */
 export async function readStoreName(
@@ -37,7 +37,7 @@ export function formatManifest(manifest: Manifest): string[] {
   return [dump(manifest, { skipInvalid: true }).trimEnd()];
 }
 
-export function describeMoment({ time = "", zxid = "", nodeCount = 0 }: Outcome): string {
+export function describeRecoveryPoint({ time = "", zxid = "", nodeCount = 0 }: Outcome): string {
   return escapeLine(`${formatCount(nodeCount)} nodes as of ${time} (zxid ${zxid})`);
 }
 
@@ -88,7 +88,7 @@ export class PhaseWaiter {
         throw new EnsembleError("timedOut", `Stopped waiting after ${spent}${state}`);
       }
       this.#output.progress.show(() => `${outcome?.phase ?? "Waiting"}  ${spent}`);
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 

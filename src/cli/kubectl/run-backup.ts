@@ -11,7 +11,12 @@ import {
 import { escapeLine } from "../../system/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
-import { PhaseWaiter, readStoreName, describeMoment, formatManifest } from "./phase-waiter.ts";
+import {
+  PhaseWaiter,
+  readStoreName,
+  describeRecoveryPoint,
+  formatManifest,
+} from "./phase-waiter.ts";
 import type { BackupFlags } from "./phase-waiter.ts";
 
 export async function runBackup(
@@ -41,8 +46,11 @@ export async function runBackup(
   output.remark(`Created ${BACKUP.kind} ${name}, for the store ${store}`);
   const outcome = await attempt(waiter.until(() => cluster.get(BACKUP, name), "Complete"));
   if (outcome instanceof EnsembleError) {
-    const look = `kubectl get ensemblebackup/${name} -n ${cluster.namespace}`;
-    throw new EnsembleError(outcome.code, `${outcome.message}\nThe backup continues: ${look}`);
+    const statusCommand = `kubectl get ensemblebackup/${name} -n ${cluster.namespace}`;
+    throw new EnsembleError(
+      outcome.code,
+      `${outcome.message}\nThe backup continues: ${statusCommand}`,
+    );
   }
   // The operator would start a refused backup whenever the reason is gone.
   if (outcome.phase === "Refused") await attempt(cluster.delete(BACKUP, object));
@@ -50,6 +58,6 @@ export async function runBackup(
     throw new EnsembleError("refused", `The backup has failed: ${escapeLine(outcome.message)}`);
   }
   output.result({ ...outcome, store }, (result) => [
-    `The backup ${result.name} in the store ${result.store} has ${describeMoment(result)}`,
+    `The backup ${result.name} in the store ${result.store} has ${describeRecoveryPoint(result)}`,
   ]);
 }

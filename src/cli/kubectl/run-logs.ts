@@ -26,7 +26,7 @@ export interface LogsFlags extends ClusterFlags, OutputFlags {
 
 /** New lines wait this long for earlier lines of other pods. */
 const MERGE_MS = 250;
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 
 export async function runLogs(
   name: string | undefined,
@@ -85,7 +85,7 @@ async function follow(
       followed.add(name);
       void attempt(logs.read(name, stop)).finally(() => followed.delete(name));
     }
-    await sleep(LOOK_MS, undefined, { signal: stop }).catch(() => undefined);
+    await sleep(POLL_MS, undefined, { signal: stop }).catch(() => undefined);
   }
   clearInterval(printing);
   print();

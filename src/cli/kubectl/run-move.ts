@@ -13,7 +13,7 @@ import {
   requireObject,
   choosePod,
   listMemberPods,
-  findCrowding,
+  findColocatedMajority,
 } from "../../operator/inspect/index.ts";
 import type { ClusterEnsemble, MemberPod } from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
@@ -45,8 +45,8 @@ export async function runMove(
   const claim = await cluster.get(CLAIM, `data-${pod.name}`);
   await cluster.set(CLAIM, claim, MOVE_POINTER, "true");
   output.remark(`Asked the operator to move ${pod.name}. The move continues if you exit`);
-  const look = () => lookAtMove(target, pod, claim.metadata.uid);
-  const { node, conditions } = await waiter.untilOutcome(look, ["Complete"]);
+  const poll = () => pollMove(target, pod, claim.metadata.uid);
+  const { node, conditions } = await waiter.untilOutcome(poll, ["Complete"]);
   const previousNode = pod.node ?? reportOf(target, pod)?.node ?? null;
   if (node === previousNode) {
     const fix = "Make room on another node, or cordon this one, and move the member again";
@@ -55,7 +55,7 @@ export async function runMove(
   output.result({ member: pod.name, previousNode, node }, () => [
     `${pod.name} is now serving on ${node ?? "another node"}`,
   ]);
-  const crowding = findCrowding(conditions);
+  const crowding = findColocatedMajority(conditions);
   if (crowding !== undefined) output.remark(escapeLine(crowding.message));
 }
 
@@ -78,7 +78,7 @@ function findObstacle(target: ClusterEnsemble, { id }: MemberPod): string | null
 }
 
 /** The move is complete when the operator reports a ready pod that has another claim. */
-async function lookAtMove({ cluster, name }: ClusterEnsemble, old: MemberPod, claimUid: string) {
+async function pollMove({ cluster, name }: ClusterEnsemble, old: MemberPod, claimUid: string) {
   const claims = await cluster.list(CLAIM, { "app.kubernetes.io/instance": name });
   const hasLeft = claims.every(({ metadata }) => metadata.uid !== claimUid);
   const target = await readTarget(cluster, name);
@@ -87,14 +87,14 @@ async function lookAtMove({ cluster, name }: ClusterEnsemble, old: MemberPod, cl
   const isDone = hasLeft && report?.ready === true && report.podUid === pod?.uid;
   const conditions: readonly Condition[] = target.ensemble.status?.conditions ?? [];
   // The loss of the volume is wanted here.
-  const trouble = conditions.find(
+  const problem = conditions.find(
     ({ type, status, reason }) =>
       type === "Degraded" && status === "True" && reason !== "VolumeLost",
   );
   const step = conditions.find(
     ({ type, reason }) => type === "Progressing" && reason !== "AsWanted",
   );
-  const message = (trouble ?? step)?.message ?? "Waiting for the operator";
+  const message = (problem ?? step)?.message ?? "Waiting for the operator";
   return { phase: isDone ? "Complete" : "Moving", message, node: pod?.node ?? null, conditions };
 }
 

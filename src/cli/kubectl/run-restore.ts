@@ -7,7 +7,7 @@ import { is } from "valibot";
 import { wrongValue, EnsembleError } from "../../base/index.ts";
 import type { KubeObject } from "../../kube/index.ts";
 import { attempt } from "../../kube/user/index.ts";
-import { BACKUP, MOMENT_FIELDS, RESTORE } from "../../operator/index.ts";
+import { BACKUP, RECOVERY_TARGET_FIELDS, RESTORE } from "../../operator/index.ts";
 import {
   buildManifest,
   requireOperator,
@@ -19,8 +19,13 @@ import { escapeLine } from "../../system/index.ts";
 import { readTime } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
-import { askForName } from "./ask-for-name.ts";
-import { PhaseWaiter, readStoreName, describeMoment, formatManifest } from "./phase-waiter.ts";
+import { confirmByName } from "./confirm-by-name.ts";
+import {
+  PhaseWaiter,
+  readStoreName,
+  describeRecoveryPoint,
+  formatManifest,
+} from "./phase-waiter.ts";
 import type { BackupFlags } from "./phase-waiter.ts";
 
 export interface RestoreFlags extends BackupFlags {
@@ -45,25 +50,31 @@ export async function runRestore(
   const target = await findEnsemble(given, flags, deps.env);
   requireObject(target);
   const { cluster, ensemble } = target;
-  const moment = await chooseMoment(target, { ...flags, ...(time !== undefined && { time }) });
+  const recoveryTarget = await chooseRecoveryTarget(target, {
+    ...flags,
+    ...(time !== undefined && { time }),
+  });
   const naming = { name: flags.name, wallMs: deps.clock.wallMs() };
   if (flags.dryRun === true) {
     const ensembleUid = flags.yes === true ? ensemble.status?.ensembleUid : undefined;
-    const manifest = buildManifest(RESTORE, target, naming, { ...moment, ensembleUid });
+    const manifest = buildManifest(RESTORE, target, naming, { ...recoveryTarget, ensembleUid });
     output.result(manifest, formatManifest);
     return;
   }
   const ensembleUid = requireRestorable(target);
   await requireOperator(target, deps);
-  const object = await cluster.create(RESTORE, buildManifest(RESTORE, target, naming, moment));
+  const object = await cluster.create(
+    RESTORE,
+    buildManifest(RESTORE, target, naming, recoveryTarget),
+  );
   const { name } = object.metadata;
   const read = (): Promise<KubeObject> => cluster.get(RESTORE, name);
   output.remark(`Created ${RESTORE.kind} ${name}`);
   try {
     const offer = requireSuccess(await waiter.until(read, "AwaitsConsent"));
-    output.remark(`The archive has ${describeMoment(offer)}.`);
+    output.remark(`The archive has ${describeRecoveryPoint(offer)}.`);
     output.remark(`This replaces ALL data of ${target.name}, and ends all sessions.`);
-    if (flags.yes !== true) await askForName("Ensemble", target.name, deps, waiter.stop);
+    if (flags.yes !== true) await confirmByName("Ensemble", target.name, deps, waiter.stop);
     if (waiter.stop.aborted) throw new EnsembleError("refused", "Stopped");
     await cluster.set(RESTORE, object, "/spec/ensembleUid", ensembleUid);
   } catch (error) {
@@ -75,13 +86,14 @@ export async function runRestore(
   }
   const outcome = await attempt(waiter.until(read, "Complete"));
   if (outcome instanceof EnsembleError || outcome.phase === "Refused") {
-    const look = `kubectl get ensemblerestore/${name} -n ${cluster.namespace}`;
-    const message = `${escapeLine(outcome.message)}\nThe operator continues the restore: ${look}`;
+    const statusCommand = `kubectl get ensemblerestore/${name} -n ${cluster.namespace}`;
+    const next = `The operator continues the restore: ${statusCommand}`;
+    const message = `${escapeLine(outcome.message)}\n${next}`;
     throw new EnsembleError(outcome instanceof EnsembleError ? outcome.code : "refused", message);
   }
   const done = { ...requireSuccess(outcome), ensemble: target.name, formerArchive: ensembleUid };
   output.result(done, (result) => [
-    `${result.ensemble} serves ${describeMoment(result)}. Its other members join now.`,
+    `${result.ensemble} serves ${describeRecoveryPoint(result)}. Its other members join now.`,
     `The archive of the data before the restore is ${result.formerArchive}.`,
   ]);
 }
@@ -89,13 +101,13 @@ export async function runRestore(
 /** Kubernetes takes only RFC 3339, and a duration must not move while the restore waits. */
 function timeForSpec(text: string, nowMs: number): string {
   const timeMs = readTime("--time", text, nowMs);
-  return is(MOMENT_FIELDS.time, text) ? text : new Date(timeMs).toISOString();
+  return is(RECOVERY_TARGET_FIELDS.time, text) ? text : new Date(timeMs).toISOString();
 }
 
 function checkFlags(flags: RestoreFlags, { stdin }: CommandDeps): void {
   for (const field of ["zxid", "before"] as const) {
     const text = flags[field];
-    if (text === undefined || is(MOMENT_FIELDS[field], text)) continue;
+    if (text === undefined || is(RECOVERY_TARGET_FIELDS[field], text)) continue;
     throw wrongValue(`--${field}`, text, "a zxid such as 0x1200000034");
   }
   if (flags.yes === true || flags.dryRun === true || stdin.isTTY === true) return;
@@ -104,7 +116,7 @@ function checkFlags(flags: RestoreFlags, { stdin }: CommandDeps): void {
 }
 
 /** Returns the fields of the spec that say what to restore. */
-async function chooseMoment(target: ClusterEnsemble, flags: RestoreFlags): Promise<object> {
+async function chooseRecoveryTarget(target: ClusterEnsemble, flags: RestoreFlags): Promise<object> {
   const { backup, archive, time, zxid, before, identitySecret: identitySecretName } = flags;
   if (backup !== undefined) {
     await target.cluster.get(BACKUP, backup);

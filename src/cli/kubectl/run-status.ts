@@ -34,27 +34,27 @@ export async function runStatus(
   show(first);
   if (flags.watch !== true) return;
   const stop = stopSignalOf(deps);
-  const look = async (): Promise<EnsembleStatus> =>
+  const poll = async (): Promise<EnsembleStatus> =>
     readStatus(
       await readTarget(target.cluster, target.name),
       ports,
       readAccess(flags, deps.env),
       deps.clock,
     );
-  let shown = essenceOf(first);
+  let shown = fingerprintOf(first);
   while (await sleep(PAUSE_MS, true, { signal: stop }).catch(() => false)) {
-    const status = await attempt(look());
+    const status = await attempt(poll());
     if (status instanceof EnsembleError && status.code !== "notServing") throw status;
-    const essence = status instanceof EnsembleError ? status.message : essenceOf(status);
-    if (essence === shown) continue;
+    const fingerprint = status instanceof EnsembleError ? status.message : fingerprintOf(status);
+    if (fingerprint === shown) continue;
     if (status instanceof EnsembleError) output.remark(status.message);
     else show(status);
-    shown = essence;
+    shown = fingerprint;
   }
 }
 
 /** Returns the part of a status that changes neither with the load nor with the time. */
-function essenceOf({ members, alerts, next, time: _time, ...rest }: EnsembleStatus): string {
+function fingerprintOf({ members, alerts, next, time: _time, ...rest }: EnsembleStatus): string {
   const rows = members.map(({ pod, role, state, restarts, node }) => [
     pod,
     role,

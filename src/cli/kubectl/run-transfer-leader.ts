@@ -2,7 +2,7 @@
  * `kubectl ensemble transfer-leader`: asks the leader to step down. It asks the members who leads,
  * so it works without an operator.
  */
-import { askAdmin, RootLogin, CHANGE } from "../../admin/index.ts";
+import { askAdmin, RootLogin, MUTATION_OPTIONS } from "../../admin/index.ts";
 import { formatDuration, EnsembleError } from "../../base/index.ts";
 import { SECRET, type ClusterFlags } from "../../kube/index.ts";
 import { MEMBER_PORTS, adminSecretName, operatorCredentials } from "../../operator/index.ts";
@@ -23,7 +23,7 @@ export interface TransferFlags extends ClusterFlags, OutputFlags {
   readonly to?: string;
 }
 
-const ASK_MS_MAX = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 
 export async function runTransferLeader(
   name: string | undefined,
@@ -69,7 +69,8 @@ async function findLeader(
   const running = pods.filter(({ isRunning }) => isRunning);
   const states = await Promise.all(
     (await ports.reach(running)).map(async ({ admin }) => {
-      const answer = admin && (await askAdmin(admin, "member_state", { timeoutMs: ASK_MS_MAX }));
+      const answer =
+        admin && (await askAdmin(admin, "member_state", { timeoutMs: REQUEST_TIMEOUT_MS }));
       return answer?.ok === true ? answer.value.role : "no answer";
     }),
   );
@@ -88,6 +89,6 @@ function handOver({ cluster, ensemble }: ClusterEnsemble, port: number, to: numb
     return { auth: [{ scheme: "digest", auth }] };
   });
   const parameters = to === undefined ? {} : { target: String(to) };
-  const options = { ...CHANGE, parameters, login };
+  const options = { ...MUTATION_OPTIONS, parameters, login };
   return askAdmin({ host: "127.0.0.1", port }, "transfer_leadership", options);
 }

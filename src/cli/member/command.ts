@@ -22,7 +22,7 @@ import {
 import { OperatorError, componentOf, memberIdOf } from "../../operator/index.ts";
 import { isEnsembleId } from "../../wire/index.ts";
 import { addExamples } from "../shared/examples.ts";
-import { addServeOptions, serve, whenStopWanted } from "../shared/serve.ts";
+import { addServeOptions, serve, whenStopRequested } from "../shared/serve.ts";
 import type { ServeDeps, ServeFlags } from "../shared/serve.ts";
 
 /** Dependencies of the command, which the process provides. */
@@ -74,7 +74,7 @@ async function runMember(
   flags: MemberFlags & { readonly name: string },
   deps: MemberDeps,
 ): Promise<void> {
-  const stopWanted = whenStopWanted(flags, deps);
+  const stopWanted = whenStopRequested(flags, deps);
   const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   const home = await findHome(flags.config, { id, pod: flags.name });
   const order = await openMounted(flags.config).readText("recovery", TEXT_BYTES_MAX);

@@ -3,7 +3,7 @@ import { StoredState, readReport } from "../../subtree/mirror/index.ts";
 import { Output } from "../shared/output/output.ts";
 import { describeReport } from "./describe-mirror.ts";
 import type { MirrorDeps, TargetFlags } from "./mirror-flags.ts";
-import { readEnd } from "./read-end.ts";
+import { readEndpoint } from "./read-endpoint.ts";
 
 export async function runControl(
   command: "status" | "stop" | "resume",
@@ -12,7 +12,7 @@ export async function runControl(
   deps: MirrorDeps,
 ): Promise<void> {
   const output = new Output(flags, deps);
-  const { root, connect } = readEnd("target", target, flags, deps.env);
+  const { root, connect } = readEndpoint("target", target, flags, deps.env);
   const client = await connect();
   try {
     const state = await StoredState.open({ client, root });

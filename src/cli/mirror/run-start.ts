@@ -3,7 +3,7 @@ import {
   Mirror,
   MirrorError,
   MirrorStatus,
-  PlaceFilter,
+  PathFilter,
   createMirrorRegistry,
 } from "../../subtree/mirror/index.ts";
 import type { MirrorEvent, MirrorOptions } from "../../subtree/mirror/index.ts";
@@ -14,7 +14,7 @@ import { Output } from "../shared/output/output.ts";
 import { parseAcl } from "../shell/acl-text.ts";
 import { describeEvent } from "./describe-mirror.ts";
 import type { MirrorDeps, StartFlags } from "./mirror-flags.ts";
-import { readEnd } from "./read-end.ts";
+import { readEndpoint } from "./read-endpoint.ts";
 
 const PROGRESS_MS = 10_000;
 const CONFLICT_ADVICE =
@@ -30,7 +30,7 @@ export async function runStart(
   const options = readOptions(source, target, flags, deps);
   const output = new Output(flags, deps);
   let hasAdvised = options.onConflict === "overwrite";
-  const tell = (event: MirrorEvent): void => {
+  const report = (event: MirrorEvent): void => {
     const time = new Date(deps.clock.wallMs()).toISOString();
     const line = `${time} ${describeEvent(event)}`;
     if (["protected", "exposed"].includes(event.event) && flags.json !== true) output.remark(line);
@@ -39,7 +39,7 @@ export async function runStart(
     hasAdvised = true;
     output.remark(CONFLICT_ADVICE);
   };
-  const status = new MirrorStatus(`${deps.host}/${process.pid}`, deps.clock, tell);
+  const status = new MirrorStatus(`${deps.host}/${process.pid}`, deps.clock, report);
   const stop = new AbortController();
   deps.onStopSignal(() => stop.abort());
   let server: TextServer | undefined;
@@ -47,9 +47,9 @@ export async function runStart(
     const port = readPort("--health-port", flags.healthPort);
     const host = flags.healthAddress;
     server = await serveStatus(status, createMirrorRegistry(status), { port, host });
-    tell({ event: "listening", port: server.port });
+    report({ event: "listening", port: server.port });
   }
-  const timer = setInterval(() => tell({ event: "progress", ...status.report() }), PROGRESS_MS);
+  const timer = setInterval(() => report({ event: "progress", ...status.report() }), PROGRESS_MS);
   try {
     await new Mirror(options, status).run(stop.signal);
   } finally {
@@ -57,7 +57,7 @@ export async function runStart(
     await server?.close();
   }
   const summary = status.report();
-  tell({ event: "end", ...summary });
+  report({ event: "end", ...summary });
   if (!options.isOnce) return;
   const what = `The copy at '${options.target.root}' is not complete`;
   if (stop.signal.aborted) throw new MirrorError("unfinished", `${what}: the run was stopped`);
@@ -71,9 +71,9 @@ function readOptions(
   { env }: MirrorDeps,
 ): MirrorOptions {
   return {
-    source: readEnd("source", source, flags, env),
-    target: readEnd("target", target, flags, env),
-    filter: new PlaceFilter(flags.include ?? [], flags.exclude ?? []),
+    source: readEndpoint("source", source, flags, env),
+    target: readEndpoint("target", target, flags, env),
+    filter: new PathFilter(flags.include ?? [], flags.exclude ?? []),
     onConflict: flags.onConflict,
     acl: flags.acl === undefined ? null : readAcl(flags.acl),
     allowsOpen: flags.allowOpen === true,

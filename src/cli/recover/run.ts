@@ -1,10 +1,10 @@
 /** Runs `ensemble recover`, which prints what data there is and what may be lost. */
 import { EnsembleError } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { isMadeFile } from "../../container/index.ts";
+import { isGeneratedFile } from "../../container/index.ts";
 import { recoverServer, type RecoveryReport, type Written } from "../../server/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
-import { askToGoOn, warnOfOthers } from "../shared/other-voters.ts";
+import { confirmOrAbort, checkOtherVoters } from "../shared/other-voters.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
@@ -16,20 +16,20 @@ export async function runRecover(
   deps: CommandDeps,
 ): Promise<void> {
   const confirm = async (config: ServerConfig): Promise<void> => {
-    const warning = await warnOfOthers(config, "recover");
+    const warning = await checkOtherVoters(config, "recover");
     if (warning === null) return;
-    if (isAccepted && deps.stdin.isTTY === true) await askToGoOn(warning, "recover", deps);
+    if (isAccepted && deps.stdin.isTTY === true) await confirmOrAbort(warning, "recover", deps);
     else output.remark(`warning: ${warning}`);
   };
-  const isMade = isMadeFile(file);
+  const isGenerated = isGeneratedFile(file);
   const report = await recoverServer(file, isAccepted, printingLogger(output), confirm);
-  output.result(report, () => formatRecovery(report, isMade));
+  output.result(report, () => formatRecovery(report, isGenerated));
   if (isAccepted) return;
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
   throw new EnsembleError("refused", message);
 }
 
-function formatRecovery(report: RecoveryReport, isMade: boolean): string[] {
+function formatRecovery(report: RecoveryReport, isGenerated: boolean): string[] {
   const { server, servers, lastZxid, acceptedEpoch, currentEpoch, written } = report;
   const others = servers.filter((other) => other !== server).join(", ");
   return [
@@ -46,7 +46,7 @@ function formatRecovery(report: RecoveryReport, isMade: boolean): string[] {
     "If another disk can be salvaged, run this command on it too, and continue with the one with",
     "the highest lastZxid. Stop the other servers first: two of them with their old disks and",
     "configuration could form a separate ensemble (split brain).",
-    ...(written === null ? [] : (isMade ? formatStored : formatWritten)(server, written)),
+    ...(written === null ? [] : (isGenerated ? formatStored : formatWritten)(server, written)),
   ];
 }
 

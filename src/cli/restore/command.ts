@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import {
   ARCHIVE,
   SNAPSHOT_ONLY_OPTION,
-  addMomentOptions,
+  addRecoveryTargetOptions,
   addServerFileOptions,
 } from "../backup/archive-options.ts";
 import { addExamples } from "../shared/examples.ts";
@@ -32,7 +32,7 @@ export function registerRestore(program: Command, deps: CommandDeps): void {
     });
   addServerFileOptions(command, "keys to decrypt the source files and encrypt the restored ones");
   addExamples(
-    addOutputOptions(addMomentOptions(command.option(...SNAPSHOT_ONLY_OPTION))),
+    addOutputOptions(addRecoveryTargetOptions(command.option(...SNAPSHOT_ONLY_OPTION))),
     ["restore /backups --into zoo.cfg", "Restore a stopped server to the latest state"],
     ["restore /backups /tmp/restored --before 0x100000015", "Recover to an earlier point in time"],
   );

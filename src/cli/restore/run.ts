@@ -8,19 +8,19 @@ import {
   restore,
   restoreInto,
 } from "../../backup/index.ts";
-import type { BranchTarget, Restored, RestoreInput, WantedMoment } from "../../backup/index.ts";
+import type { BranchTarget, Restored, RestoreInput, RecoveryTarget } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { readKeyFile, readServerKeys, type DiskKeys } from "../../storage/index.ts";
 import { pathExists } from "../../system/files/index.ts";
 import { formatHex, participantsOf } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
-import { describeMoment, momentOf } from "../backup/moment-text.ts";
+import { describeRecoveryPoint, toShownPoint } from "../backup/recovery-point-text.ts";
 import { openArchiveStore } from "../backup/open-archive-store.ts";
-import { readTarget, type MomentFlags } from "../backup/read-target.ts";
+import { readTarget, type RecoveryTargetFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
-import { spellHistoryOptions, spellOption } from "../shared/history/spell-options.ts";
-import { askToGoOn, warnOfOthers } from "../shared/other-voters.ts";
+import { formatHistoryOptions, formatOption } from "../shared/history/format-options.ts";
+import { confirmOrAbort, checkOtherVoters } from "../shared/other-voters.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output } from "../shared/output/output.ts";
@@ -28,7 +28,7 @@ import { shellWord } from "../shared/output/shell-word.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 import { PortHold } from "./hold-ports.ts";
 
-export interface RestoreFlags extends MomentFlags {
+export interface RestoreFlags extends RecoveryTargetFlags {
   readonly into?: string;
   readonly yes?: boolean;
   readonly replaces?: readonly string[];
@@ -38,7 +38,7 @@ interface Run {
   readonly flags: RestoreFlags;
   readonly deps: CommandDeps;
   readonly output: Output;
-  readonly target: WantedMoment;
+  readonly target: RecoveryTarget;
   readonly signal: AbortSignal;
   /** The archive as the user has named it. */
   readonly archive: string;
@@ -90,9 +90,11 @@ async function runInto(run: Run, file: string): Promise<void> {
     ...{ dataDir, dataLogDir, keys, role },
     request: formatJsonLine({ source: archive, ...run.target }),
     wantedAsItIs:
-      isPlain && placeIn(config, path.dirname(archive)) === "" ? path.basename(archive) : null,
+      isPlain && relativeToDataDir(config, path.dirname(archive)) === ""
+        ? path.basename(archive)
+        : null,
     read: async (replaced) => {
-      if (replaced !== null && placeIn(config, archive) === "") {
+      if (replaced !== null && relativeToDataDir(config, archive) === "") {
         // The first run has moved the source.
         const logs = ownLogsOf(replaced, config);
         return {
@@ -112,11 +114,11 @@ async function runInto(run: Run, file: string): Promise<void> {
       return input;
     },
     confirm: async () => {
-      const warning = await warnOfOthers(config, "restore");
+      const warning = await checkOtherVoters(config, "restore");
       if (warning === null) return;
       found.doOthersServe = true;
       if (deps.stdin.isTTY === true && flags.yes !== true)
-        await askToGoOn(warning, "restore", deps, signal);
+        await confirmOrAbort(warning, "restore", deps, signal);
       else found.warnings.push(warning);
     },
     keepOthersOut: () => ports.take(config),
@@ -133,7 +135,7 @@ async function runInto(run: Run, file: string): Promise<void> {
     advice.push(`If you want this data, each voter needs --zxid ${formatHex(done.zxid)}`);
   else if (role === "voter") {
     advice.push(...adviseOtherVoters(run, file, found.isUndo ? null : done.zxid));
-    if (aside !== null && placeIn(config, archive) === "")
+    if (aside !== null && relativeToDataDir(config, archive) === "")
       advice.push(`The source there is that voter's own dataDir, or a copy of '${aside}'`);
   }
   if (undo !== null) advice.push(`To undo it: ${undo}`);
@@ -169,12 +171,12 @@ function adviseOtherVoters({ archive, flags }: Run, file: string, zxid: bigint |
   if (zxid === null) return [`${before} the undo command that its own restore printed`];
   const words = [
     shellWord(archive),
-    ...spellHistoryOptions(flags),
-    ...spellOption("--zxid", formatHex(zxid)),
+    ...formatHistoryOptions(flags),
+    ...formatOption("--zxid", formatHex(zxid)),
     ...(flags.force === true ? ["--force"] : []),
     ...(flags.snapshotOnly === true ? ["--snapshot-only"] : []),
-    ...spellOption("--replaces", ...(flags.replaces ?? [])),
-    ...spellOption("--into", file),
+    ...formatOption("--replaces", ...(flags.replaces ?? [])),
+    ...formatOption("--into", file),
   ];
   return [`${before} the same recovery target:`, `  ensemble restore ${words.join(" ")}`];
 }
@@ -199,13 +201,13 @@ async function readSource(run: Run, keys: DiskKeys, logSource?: string): Promise
 
 /** Returns the logs that belong to the server's own `dataDir`, or to a directory inside it. */
 function ownLogsOf(source: string, config: ServerConfig): string | undefined {
-  const place = placeIn(config, source);
+  const place = relativeToDataDir(config, source);
   const logs = path.join(config.dataLogDir, place ?? "");
   return place !== null && pathExists(logs) ? logs : undefined;
 }
 
 /** Returns the path of `source` relative to `dataDir`; null if it is outside. */
-function placeIn({ dataDir }: ServerConfig, source: string): string | null {
+function relativeToDataDir({ dataDir }: ServerConfig, source: string): string | null {
   if (!pathExists(source) || !pathExists(dataDir)) return null;
   const place = path.relative(realpathSync(dataDir), realpathSync(source));
   return place.startsWith("..") ? null : place;
@@ -222,8 +224,8 @@ function report(run: Run, done: Restored, places: object, advice: readonly strin
   const { source, output } = run;
   const { nodeCount, warnings } = done;
   for (const warning of warnings) output.remark(`warning: ${warning}`);
-  output.result({ source, ...places, ...momentOf(done), nodeCount, warnings }, (result) => [
-    `Restored ${source} to ${describeMoment(result)}: ${nodeCount} nodes`,
+  output.result({ source, ...places, ...toShownPoint(done), nodeCount, warnings }, (result) => [
+    `Restored ${source} to ${describeRecoveryPoint(result)}: ${nodeCount} nodes`,
     ...advice,
   ]);
 }

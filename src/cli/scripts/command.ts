@@ -42,8 +42,8 @@ function registerLock(program: Command, deps: ScriptDeps): void {
 function registerElect(program: Command, deps: ScriptDeps): void {
   const elect = addScriptCommand(program, "elect", "the election's znode")
     .description("run a command while elected leader, or print the current leader")
-    .addOption(lookOption("--observe", "print the leader, and a line at each change"))
-    .addOption(lookOption("--status", "print the leader once; exit with 1 if none", "observe"))
+    .addOption(readOnlyOption("--observe", "print the leader, and a line at each change"))
+    .addOption(readOnlyOption("--status", "print the leader once; exit with 1 if none", "observe"))
     .addOption(layoutOption("curator", "curator-selector", "kazoo"))
     .action(async (path: string, command: string[], flags: ElectFlags) => {
       const { runElect } = await import("./run-elect.ts");
@@ -60,7 +60,7 @@ function registerRunOnce(program: Command, deps: ScriptDeps): void {
   const once = addScriptCommand(program, "run-once", "the znode that stores the result")
     .description("run a command on one host; the others wait and exit with its code")
     .option("--retry", "run the command again if the last run failed or was interrupted")
-    .addOption(lookOption("--status", "print the state of the last run", "retry", "reset"))
+    .addOption(readOnlyOption("--status", "print the state of the last run", "retry", "reset"))
     .addOption(new Option("--reset", "clear the recorded result").conflicts("retry"))
     .action(async (path: string, command: string[], flags: RunOnceFlags) => {
       const { runOnce } = await import("./run-once.ts");
@@ -90,7 +90,11 @@ function addSharedOptions(command: Command): Command {
 }
 
 /** Returns an option with which the command only looks, and takes no lock. */
-function lookOption(flag: string, description: string, ...conflicts: readonly string[]): Option {
+function readOnlyOption(
+  flag: string,
+  description: string,
+  ...conflicts: readonly string[]
+): Option {
   return new Option(flag, description).conflicts(["wait", "id", ...conflicts]);
 }
 

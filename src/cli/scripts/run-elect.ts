@@ -16,7 +16,7 @@ export async function runElect(call: ScriptCall<ElectFlags>, deps: ScriptDeps): 
   const { path, flags } = call;
   if (flags.observe === true) refuseCommand(call, "--observe");
   if (flags.status === true) refuseCommand(call, "--status");
-  await ScriptRun.carryOut(call, deps, async (run) => {
+  await ScriptRun.execute(call, deps, async (run) => {
     const election = new Election(run.client, path, { id: run.id, layout: layouts[flags.layout] });
     if (flags.observe === true) return observe(run, election, path);
     if (flags.status !== true) return run.use(await run.acquire(electionContest(election)));
@@ -28,7 +28,7 @@ export async function runElect(call: ScriptCall<ElectFlags>, deps: ScriptDeps): 
 
 /** Prints each leader until a signal. */
 async function observe(run: ScriptRun, election: Election, path: string): Promise<number> {
-  const forget = run.client.onState((state) => {
+  const unsubscribe = run.client.onState((state) => {
     if (state === "disconnected") run.output.remark("Disconnected: the last line may be stale");
     if (state === "connected") run.output.remark("Reconnected");
   });
@@ -39,7 +39,7 @@ async function observe(run: ScriptRun, election: Election, path: string): Promis
   } catch (error) {
     if (!run.stop.aborted) throw error;
   } finally {
-    forget();
+    unsubscribe();
   }
   return ExitCode.ok;
 }

@@ -9,7 +9,7 @@ export async function runLock(call: ScriptCall<LockFlags>, deps: ScriptDeps): Pr
   const { path, flags } = call;
   const holders = readCount("--holders", flags.holders);
   if (holders === 0) throw wrongValue("--holders", flags.holders, "at least 1");
-  await ScriptRun.carryOut(call, deps, async (run) => {
+  await ScriptRun.execute(call, deps, async (run) => {
     const options = { id: run.id, layout: flags.layout };
     const contest =
       holders === 1

@@ -30,7 +30,7 @@ export async function runOnce(call: ScriptCall<RunOnceFlags>, deps: ScriptDeps):
   else if (command.length === 0) {
     throw new EnsembleError("usage", "Expected '--' and a command, or --status, or --reset");
   }
-  await ScriptRun.carryOut(call, deps, (run) => {
+  await ScriptRun.execute(call, deps, (run) => {
     const now = (): string => new Date(deps.clock.wallMs()).toISOString();
     const job = { path, run, record: new RunRecord(run.client, path), now };
     if (flags.status === true) return printStatus(job);

@@ -16,7 +16,7 @@ import { ScriptError, describeLoss, exitCodeOfOutcome } from "./script-error.ts"
 
 const STOP_SIGNALS: ReadonlySet<unknown> = new Set(["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]);
 /** A command starts only with a lease that is younger than this part of the session timeout. */
-const FRESH_PART = 1 / 3;
+const FRESH_LEASE_FRACTION = 1 / 3;
 
 export class ScriptRun {
   readonly client: EnsembleClient;
@@ -44,7 +44,7 @@ export class ScriptRun {
   }
 
   /** Runs `work` with a session, and makes its result the exit code. @throws ScriptError */
-  static async carryOut(
+  static async execute(
     call: ScriptCall,
     deps: ScriptDeps,
     work: (run: ScriptRun) => Promise<number>,
@@ -110,7 +110,11 @@ export class ScriptRun {
     const { client } = this;
     const { path, command } = this.#call;
     const ageMs = (): number => performance.now() - client.sessionConfirmedMs;
-    while (hold.isHeld && !this.stop.aborted && ageMs() > client.sessionTimeoutMs * FRESH_PART) {
+    while (
+      hold.isHeld &&
+      !this.stop.aborted &&
+      ageMs() > client.sessionTimeoutMs * FRESH_LEASE_FRACTION
+    ) {
       await pauseBeforeRetry(this.stop);
     }
     this.stop.throwIfAborted();

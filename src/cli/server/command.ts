@@ -8,7 +8,7 @@ import type { ServerConfig, Variables } from "../../config/index.ts";
 import type { Comparison } from "../../diagnose/index.ts";
 import type { SafetyReport } from "../../server/index.ts";
 import { addExamples } from "../shared/examples.ts";
-import { addServeOptions, serve, whenStopWanted } from "../shared/serve.ts";
+import { addServeOptions, serve, whenStopRequested } from "../shared/serve.ts";
 import type { ServeDeps, ServeFlags } from "../shared/serve.ts";
 import { loadLaunched } from "./load-launched.ts";
 
@@ -19,7 +19,7 @@ export interface ServerDeps extends ServeDeps {
    * Checks for problems outside the configuration that would keep a server from starting, and
    * throws the first one. Returns warnings about lesser problems.
    */
-  readonly checkSurroundings: (config: ServerConfig) => Promise<readonly string[]>;
+  readonly checkEnvironment: (config: ServerConfig) => Promise<readonly string[]>;
   /** Returns the lines of the safety report. */
   readonly checkSafety: (config: ServerConfig) => Promise<SafetyReport>;
   /** Compares the settings with those of the ZooKeeper that runs on the same data, if any. */
@@ -59,14 +59,14 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
   const { config, readConfig } = loadLaunched(file, flags.D, deps);
   if (flags.check === true) {
     for (const { message } of config.warnings) deps.print(`warning: ${message}`);
-    for (const warning of await deps.checkSurroundings(config)) deps.print(`warning: ${warning}`);
+    for (const warning of await deps.checkEnvironment(config)) deps.print(`warning: ${warning}`);
     for (const warning of await findUnknownHosts(config)) deps.print(`warning: ${warning}`);
     for (const line of formatComparison(await deps.compareRunning(config))) deps.print(line);
     for (const line of formatSafetyReport(await deps.checkSafety(config))) deps.print(line);
     deps.print(describeServer(config));
     return;
   }
-  const stopWanted = whenStopWanted(flags, deps);
+  const stopWanted = whenStopRequested(flags, deps);
   const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   await serve({ config, logger, stopWanted, readConfig }, deps);
 }

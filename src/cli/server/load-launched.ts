@@ -1,5 +1,5 @@
 /** Loads a configuration with all that ZooKeeper's launchers would add to it. */
-import { generalWarning, loadMeantConfig, readLaunch } from "../../config/index.ts";
+import { generalWarning, loadConfigWithHint, readLaunch } from "../../config/index.ts";
 import type { ServerConfig, Variables } from "../../config/index.ts";
 import { imageVariables } from "../../container/image-variables.ts";
 import type { ServeDeps } from "../shared/serve.ts";
@@ -16,7 +16,7 @@ export function loadLaunched(
   const unread = names === "" ? [] : [generalWarning("launcher", `${names}: no effect: ${why}`)];
   const source = { ...launch, warnings: [...(launch.warnings ?? []), ...unread] };
   return {
-    config: loadMeantConfig(file, (one) => deps.loadServerConfig(one, source)),
+    config: loadConfigWithHint(file, (one) => deps.loadServerConfig(one, source)),
     readConfig: () => deps.loadServerConfig(file, source),
   };
 }

@@ -6,7 +6,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { clientKeyIn, storeOf } from "../../server/tls/store.ts";
 
 /** Probes have their own timeouts; this one ends a query that its caller has abandoned. */
-const ANSWER_MS_MAX = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export interface OwnPort extends ServerAddress {
   readonly hasTls: boolean;
@@ -26,7 +26,7 @@ export function ownPortOf(config: ServerConfig): OwnPort | null {
 export function askOwnServer(
   config: ServerConfig,
   port: OwnPort,
-  timeoutMs = ANSWER_MS_MAX,
+  timeoutMs = RESPONSE_TIMEOUT_MS,
 ): Promise<Answer<ServerReport>> {
   if (!port.hasTls) return askServer(port, { timeoutMs });
   const keyStore = config.tls?.keyStore ?? null;

@@ -7,7 +7,7 @@ import { participantsOf, type ServerSpec } from "../../wire/index.ts";
 import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
 import type { CommandDeps } from "./output/command-deps.ts";
 
-const ANSWER_MS_MAX = 3000;
+const RESPONSE_TIMEOUT_MS = 3000;
 
 const TASKS = {
   restore: {
@@ -30,7 +30,7 @@ const TASKS = {
 type Task = keyof typeof TASKS;
 
 /** Returns a warning if other members serve; otherwise null. */
-export async function warnOfOthers(config: ServerConfig, task: Task): Promise<string | null> {
+export async function checkOtherVoters(config: ServerConfig, task: Task): Promise<string | null> {
   // Observers may stay up during a restore.
   const voters = participantsOf(config);
   const others = config.replicated ? voters.filter(({ sid }) => sid !== config.myId) : [];
@@ -41,7 +41,7 @@ export async function warnOfOthers(config: ServerConfig, task: Task): Promise<st
 }
 
 /** @throws EnsembleError `refused` unless the answer is yes. */
-export async function askToGoOn(
+export async function confirmOrAbort(
   warning: string,
   task: Task,
   { stdin, stderr }: CommandDeps,
@@ -61,7 +61,7 @@ export async function askToGoOn(
  *
  * @throws EnsembleError `refused`
  */
-export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> {
+export async function requireSurvivorStopped(config: ServerConfig): Promise<void> {
   const { servers, myId } = config;
   if (config.reconfigEnabled || servers.get(myId ?? 0n)?.role !== "participant") return;
   // Ignore an unreadable record: server startup reports it.
@@ -71,7 +71,7 @@ export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> 
   await Promise.all(
     others.map(async (other) => {
       const port = clientPortOf(config, other);
-      const answer = port === null ? null : await askOwnServer(config, port, ANSWER_MS_MAX);
+      const answer = port === null ? null : await askOwnServer(config, port, RESPONSE_TIMEOUT_MS);
       if (answer?.ok !== true || answer.value.mode !== "leader") return;
       const { historyId, branch } = answer.value.standing ?? {};
       if (branch?.isAlone !== true || historyId !== volume.historyId) return;
@@ -86,7 +86,7 @@ export async function refuseBesideSurvivor(config: ServerConfig): Promise<void> 
 
 async function isServing(config: ServerConfig, other: ServerSpec): Promise<boolean> {
   const port = clientPortOf(config, other);
-  const answer = port === null ? null : await askOwnServer(config, port, ANSWER_MS_MAX);
+  const answer = port === null ? null : await askOwnServer(config, port, RESPONSE_TIMEOUT_MS);
   if (answer?.ok === true) return ![null, "read-only"].includes(answer.value.mode);
   // The client port is unknown or rejects us, so fall back to probing the election port.
   const { probePort } = await import("../../server/index.ts");

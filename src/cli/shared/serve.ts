@@ -75,7 +75,7 @@ function logLevelOption(): Option {
 }
 
 /** Resolves at the first request to stop the server that follows this call. */
-export async function whenStopWanted(flags: ServeFlags, deps: ServeDeps): Promise<void> {
+export async function whenStopRequested(flags: ServeFlags, deps: ServeDeps): Promise<void> {
   return new Promise((resolve) => {
     deps.onStopSignal(resolve);
     if (flags.stopOnStdinEnd === true) deps.onStdinEnd(resolve);
@@ -107,7 +107,7 @@ export async function serve(service: Service, { startServer }: ServeDeps): Promi
     service.logger.warn("Configuration", { warning, code });
   }
   if (config.servers.size > 1)
-    await (await import("./other-voters.ts")).refuseBesideSurvivor(config);
+    await (await import("./other-voters.ts")).requireSurvivorStopped(config);
   const server = await startServer({ config, logger, readConfig, stagedRestore });
   const companion = accompany?.(server, logger);
   const how = await Promise.race([stopWanted, server.done]).finally(() => companion?.close());

@@ -12,7 +12,7 @@ import type { ShellContext } from "./shell-context.ts";
  * if `tolerate` returns: the list then grants less than was written, never more.
  */
 export function parseAcl(text: string, tolerate: ShellContext["tolerate"]): Acl[] {
-  const complain = (part: string, problem: string): void => {
+  const reportInvalid = (part: string, problem: string): void => {
     const message = `Cannot read access control list: ${problem}`;
     tolerate(new EnsembleError("usage", message), `${part} of the ACL is ignored: ${problem}`);
   };
@@ -21,13 +21,14 @@ export function parseAcl(text: string, tolerate: ShellContext["tolerate"]): Acl[
     const schemeEnd = entry.indexOf(":");
     const idEnd = entry.lastIndexOf(":");
     if (schemeEnd === idEnd) {
-      complain("An entry", `'${entry}': expected 'scheme:id:perms' with perms out of 'cdrwa'`);
+      reportInvalid("An entry", `'${entry}': expected 'scheme:id:perms' with perms out of 'cdrwa'`);
       continue;
     }
     let perms = 0;
     for (const letter of entry.slice(idEnd + 1)) {
       const bit = permLetters.find(([name]) => name === letter)?.[1];
-      if (bit === undefined) complain("A letter", `'${entry}': '${letter}' is not one of 'cdrwa'`);
+      if (bit === undefined)
+        reportInvalid("A letter", `'${entry}': '${letter}' is not one of 'cdrwa'`);
       else perms |= bit;
     }
     const id = { scheme: entry.slice(0, schemeEnd), id: entry.slice(schemeEnd + 1, idEnd) };

@@ -10,7 +10,7 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { addOutputOptions } from "../shared/output/output.ts";
 import { listCommands } from "./command-list.ts";
 import type { ShellFlags } from "./run.ts";
-import { ZKCLI_OPTION, respellOptions } from "./zkcli-options.ts";
+import { ZKCLI_OPTION, translateOptions } from "./zkcli-options.ts";
 
 interface WatchFlags extends ShellFlags {
   readonly recursive?: boolean;
@@ -52,7 +52,7 @@ function defineShell(command: Command, run: RunShell): void {
     ["shell --json get /app", "Print a znode's data and stat as JSON"],
   );
   const parseOptions = command.parseOptions.bind(command);
-  command.parseOptions = (words) => parseOptions(respellOptions(words));
+  command.parseOptions = (words) => parseOptions(translateOptions(words));
 }
 
 function defineWatch(command: Command, run: RunShell): void {

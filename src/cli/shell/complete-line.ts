@@ -8,7 +8,7 @@ import { jsonFlag } from "./shell-command.ts";
 import type { ShellSession } from "./shell-session.ts";
 import { markPath, quotePaths, splitUnfinished } from "./typed-path.ts";
 
-const ANSWER_MS_MAX = 300;
+const RESPONSE_TIMEOUT_MS = 300;
 
 /** Returns the completions that fit, and the part of the line that they replace. */
 export async function completeLine(
@@ -35,16 +35,16 @@ export async function completeLine(
   }
   const isPath = last.text.startsWith("/") || /\b(?:path|source)\b/u.test(usage);
   if (!isPath || session.state !== "connected") return [[], part];
-  const paths = await pathsBeside(session, last.text);
+  const paths = await siblingPaths(session, last.text);
   const fitting = paths.filter((path) => path.startsWith(last.text));
   return [quotePaths(fitting, last), part];
 }
 
 /** Returns the children of the node that a partly typed path is in; none when it cannot be read. */
-async function pathsBeside(session: ShellSession, part: string): Promise<string[]> {
+async function siblingPaths(session: ShellSession, part: string): Promise<string[]> {
   const start = part.slice(0, part.lastIndexOf("/") + 1);
   try {
-    const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+    const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
     const parent = session.resolve(start || ".", "/");
     const { children } = await session.client.getChildren(parent, { signal });
     return children.sort().map((name) => start + markPath(name));

@@ -18,7 +18,7 @@ export async function withTarget<Result>(
 ): Promise<Result> {
   const servers = flags.get(toFlag.name);
   if (servers === undefined) return work(context.client);
-  const client = await context.session.connectBeside(servers);
+  const client = await context.session.openExtraSession(servers);
   try {
     return await work(client);
   } catch (caught) {

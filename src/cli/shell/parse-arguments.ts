@@ -5,7 +5,7 @@
  * hyphen is refused. Elsewhere, hyphens begin a flag only if a letter follows them, so `-5` is an
  * ordinary word. Flags that zkCli lacks have two hyphens, and every command takes `--json`.
  */
-import { OLDER_WATCH, jsonFlag, wrongUse } from "./shell-command.ts";
+import { LEGACY_WATCH, jsonFlag, usageError } from "./shell-command.ts";
 import type { ShellArguments, ShellCommand, ShellFlag } from "./shell-command.ts";
 import type { ShellContext } from "./shell-context.ts";
 
@@ -23,10 +23,10 @@ export function parseArguments(
   const names = command.words ?? [];
   const wordsMin = names.filter((name) => !name.startsWith("[")).length;
   if (sorted.words.length < wordsMin) {
-    throw wrongUse(command, `${names[sorted.words.length] ?? "a word"} is missing`);
+    throw usageError(command, `${names[sorted.words.length] ?? "a word"} is missing`);
   }
   const further = sorted.words.slice(names.length);
-  if (further.length > 0) meetFurtherWords(command, further, { sorted, context });
+  if (further.length > 0) handleExtraWords(command, further, { sorted, context });
   const rest = words.slice(end + 1);
   return { flags: sorted.flags, words: sorted.words.slice(0, names.length), rest };
 }
@@ -57,14 +57,14 @@ function sortWords(
     else if (open !== undefined && !isFlag(command, word)) add(open, word);
     else if (!flagPattern.test(word)) rest.push(word);
     else {
-      if (open !== undefined) throw wrongUse(command, `${open} needs a value`);
+      if (open !== undefined) throw usageError(command, `${open} needs a value`);
       for (const [flag, value] of flagsIn(command, word)) {
         if (value === undefined) open = flag;
         else add(flag, value);
       }
     }
   }
-  if (open !== undefined) throw wrongUse(command, `${open} needs a value`);
+  if (open !== undefined) throw usageError(command, `${open} needs a value`);
   return { flags, words: rest };
 }
 
@@ -95,7 +95,7 @@ function flagsIn(command: ShellCommand, word: string): [flag: string, value: str
     if (index === word.length - 1) return found;
   }
   const hint = "put '--' before words that begin with a hyphen";
-  throw wrongUse(command, `unknown flag ${word} (${hint})`);
+  throw usageError(command, `unknown flag ${word} (${hint})`);
 }
 
 function find(command: ShellCommand, name: string): ShellFlag | undefined {
@@ -103,18 +103,18 @@ function find(command: ShellCommand, name: string): ShellFlag | undefined {
 }
 
 /** Refuses surplus words, unless they are the older form of `-w`, or the caller expects zkCli. */
-function meetFurtherWords(
+function handleExtraWords(
   command: ShellCommand,
   further: readonly string[],
   { sorted, context }: { sorted: SortedWords; context: ParseContext },
 ): void {
   const [first = ""] = further;
   if (command.olderWord === "watch" && further.length === 1) {
-    sorted.flags.set(OLDER_WATCH, "");
+    sorted.flags.set(LEGACY_WATCH, "");
     context.remark(`'${command.name} path ${first}' is an old form: -w sets a watch`);
     return;
   }
-  const refusal = (hint: string) => wrongUse(command, `'${first}' is unexpected: ${hint}`);
+  const refusal = (hint: string) => usageError(command, `'${first}' is unexpected: ${hint}`);
   if (command.rest !== undefined) throw refusal("put '--' before a command");
   const isAsZkCli = context.isScript && context.isZkCli;
   if (isAsZkCli && isCutOff(sorted.words.at(-further.length - 1) ?? "", further)) {

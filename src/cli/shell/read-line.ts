@@ -6,11 +6,11 @@
 import { EnsembleError } from "../../base/index.ts";
 import { findCommand } from "./commands.ts";
 import { parseArguments } from "./parse-arguments.ts";
-import { OLDER_WATCH } from "./shell-command.ts";
+import { LEGACY_WATCH } from "./shell-command.ts";
 import type { ShellSetting } from "./shell-context.ts";
 import { cutJson, findOpenQuote, splitEscapedLine, splitLine } from "./split-line.ts";
 
-export interface Reading {
+export interface ParsedLine {
   readonly words: readonly string[];
   /** The rest of the line from a quote on that is not closed. */
   readonly openQuote?: string | null;
@@ -25,7 +25,7 @@ const CONTINUED_PATH = /\s(?:"[^"]*"|'[^']*')\//u;
 export function readLine(
   line: string,
   { isScript, isZkCli }: Pick<ShellSetting, "isScript" | "isZkCli">,
-): Reading {
+): ParsedLine {
   const [start, ...json] = cutJson(line);
   const [text, end] = isScript ? [line, []] : [start, json];
   const plain = { words: [...splitLine(text), ...end], openQuote: findOpenQuote(text) };
@@ -47,7 +47,7 @@ function fitsCommand([name = "", ...words]: readonly string[]): boolean {
     const command = findCommand(name);
     const strict = { isScript: false, isZkCli: false, remark: () => undefined, tolerate };
     const args = parseArguments(command, words, strict);
-    return !args.flags.has(OLDER_WATCH) && command.fits?.(args) !== false;
+    return !args.flags.has(LEGACY_WATCH) && command.fits?.(args) !== false;
   } catch (error) {
     if (error instanceof EnsembleError) return false;
     throw error;

@@ -7,7 +7,7 @@ import type { OutputFlags } from "../shared/output/output.ts";
 import { findCommand } from "./commands.ts";
 import { nameMissingParent } from "./missing-parents.ts";
 import { parseArguments } from "./parse-arguments.ts";
-import { readLine, type Reading } from "./read-line.ts";
+import { readLine, type ParsedLine } from "./read-line.ts";
 import type { ShellContext, ShellSetting } from "./shell-context.ts";
 import { createOutput, type ShellOutput } from "./shell-output.ts";
 
@@ -36,7 +36,7 @@ export async function runCommand(shell: Shell, given: Given): Promise<number> {
   const json = shell.flags.json === true || ownWords.includes("--json");
   const output = createOutput(shell, { ...shell.flags, json });
   try {
-    return await carryOut(shell, output, reading);
+    return await execute(shell, output, reading);
   } catch (caught) {
     const error = await explain(shell, caught);
     showFailure(output, error, shell.isZkCli);
@@ -47,7 +47,7 @@ export async function runCommand(shell: Shell, given: Given): Promise<number> {
 }
 
 /** Refuses a quote that is not closed. zkCli drops it, which does no harm before a single word. */
-function checkQuotes(reading: Reading, { remark, tolerate }: ShellContext): void {
+function checkQuotes(reading: ParsedLine, { remark, tolerate }: ShellContext): void {
   const { words, openQuote: rest = null, isAmbiguous = false } = reading;
   if (isAmbiguous) {
     const shown = words.map((word) => `<${word}>`).join(" ");
@@ -85,7 +85,7 @@ async function explain({ session }: Shell, error: unknown): Promise<unknown> {
   return session.state === "connected" ? nameMissingParent(session.client, error) : error;
 }
 
-async function carryOut(shell: Shell, output: ShellOutput, reading: Reading): Promise<number> {
+async function execute(shell: Shell, output: ShellOutput, reading: ParsedLine): Promise<number> {
   const [name = "", ...words] = reading.words;
   let exitCode: number = ExitCode.ok;
   const events: Promise<WatchEvent>[] = [];
@@ -105,7 +105,7 @@ async function carryOut(shell: Shell, output: ShellOutput, reading: Reading): Pr
     },
     newWatch: shell.isSingle ? awaitedWatch : () => output.printEvent,
     runLine: async (line) => {
-      exitCode = await carryOut(shell, output, readLine(line, shell));
+      exitCode = await execute(shell, output, readLine(line, shell));
     },
     tolerate: (mistake, notice) => {
       if (!shell.isScript || !shell.isZkCli) throw mistake;

@@ -79,20 +79,20 @@ export function versionOf(command: ShellCommand, args: ShellArguments): number {
 export function parseWholeNumber(command: ShellCommand, flag: string, text: string): number {
   const number = Number(text);
   if (/^[+-]?\d+$/u.test(text) && Number.isSafeInteger(number)) return number;
-  throw wrongUse(command, `${flag} needs a whole number, not '${text}'`);
+  throw usageError(command, `${flag} needs a whole number, not '${text}'`);
 }
 
 /** Returns the watcher that `-w`, or an additional word in its place, asks for. */
 export function watchOf(context: ShellContext, args: ShellArguments): { watch?: Watcher } {
   if (args.flags.has("-w")) return { watch: context.newWatch() };
-  return args.flags.has(OLDER_WATCH) ? { watch: context.printEvent } : {};
+  return args.flags.has(LEGACY_WATCH) ? { watch: context.printEvent } : {};
 }
 
 /** The key among the flags for a watch that an additional word asks for, as in `ls / true`. */
-export const OLDER_WATCH = "watch";
+export const LEGACY_WATCH = "watch";
 
 /** Creates an error that shows how `command` is used. */
-export function wrongUse(command: ShellCommand, problem: string): EnsembleError {
+export function usageError(command: ShellCommand, problem: string): EnsembleError {
   const message = `Cannot run ${command.name}: ${problem}; usage: ${usageOf(command)}`;
   return new EnsembleError("usage", message);
 }

@@ -30,8 +30,8 @@ export function createOutput({ session, deps }: ShellSetting, flags: OutputFlags
     remark: (line) => output.remark(textFor(stderr, line)),
     printEvent: (event: WatchEvent) => {
       // Do not report lost watches when the user closed the session.
-      const isNews = event.type !== "watchLost" || session.isLost;
-      if (!session.printsWatches || !isNews) return;
+      const shouldReport = event.type !== "watchLost" || session.isLost;
+      if (!session.printsWatches || !shouldReport) return;
       show({ event: event.type, path: event.path }, () => formatEvent(event));
     },
   };

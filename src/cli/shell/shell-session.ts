@@ -73,7 +73,7 @@ export class ShellSession {
   }
 
   /** Opens another session, which the caller closes. @throws ZkError */
-  connectBeside(servers: string): Promise<EnsembleClient> {
+  openExtraSession(servers: string): Promise<EnsembleClient> {
     return this.#connect(servers);
   }
 

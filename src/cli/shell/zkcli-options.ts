@@ -19,27 +19,27 @@ const withValue = [
 ];
 
 /** Returns the words after `ensemble shell`, with zkCli's options replaced. */
-export function respellOptions(words: readonly string[]): string[] {
+export function translateOptions(words: readonly string[]): string[] {
   const [first, value, ...rest] = words;
   if (first?.startsWith("-") !== true) return [...words];
   switch (first) {
     case "-server":
-      return [ZKCLI_OPTION, ...withNext("--server", value), ...respellOptions(rest)];
+      return [ZKCLI_OPTION, ...withNext("--server", value), ...translateOptions(rest)];
     case "-timeout":
       // In zkCli this is both the session timeout and the time limit for connecting.
       return [
         ...withNext("--timeout", value),
         ...withNext("--session-timeout", value),
-        ...respellOptions(rest),
+        ...translateOptions(rest),
       ];
     case "-waitforconnection":
       // This shell always waits for a connection.
-      return respellOptions(words.slice(1));
+      return translateOptions(words.slice(1));
     case "-client-configuration":
-      return [...withNext("--client-configuration", value), ...respellOptions(rest)];
+      return [...withNext("--client-configuration", value), ...translateOptions(rest)];
     default: {
       const count = withValue.includes(first) ? 2 : 1;
-      return [...words.slice(0, count), ...respellOptions(words.slice(count))];
+      return [...words.slice(0, count), ...translateOptions(words.slice(count))];
     }
   }
 }

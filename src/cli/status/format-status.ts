@@ -17,9 +17,9 @@ const heading = ["ID", "ROLE", "SERVER", "STATE", "ZXID", "LAG", "WRITE P99", "F
 export function formatStatus(status: Status, paint: Paint): string[] {
   const { state, ensemble, reason, members, unknown, next } = status;
   const name = ensemble === null ? "The ensemble" : `Ensemble ${ensemble.slice(0, 8)}`;
-  const told = members.filter(({ problem, detail }) => problem !== null && detail !== null);
+  const withDetails = members.filter(({ problem, detail }) => problem !== null && detail !== null);
   const details = Array.from(
-    Map.groupBy(told, ({ detail }) => detail),
+    Map.groupBy(withDetails, ({ detail }) => detail),
     ([detail, same]) => `${same.map((member) => member.name).join(", ")}: ${detail}`,
   );
   const rows = members.map((member) => formatRow(member, paint));

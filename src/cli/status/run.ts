@@ -1,13 +1,13 @@
 /** Runs `status`: once, or until it is stopped. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { AskedEnsemble } from "../../admin/index.ts";
+import type { TargetEnsemble } from "../../admin/index.ts";
 import { parsePort, wrongValue } from "../../base/index.ts";
 import type { ServerAddress } from "../../client/index.ts";
 import {
   askArchiver,
   gatherStatus,
   evaluateStatus,
-  isTurnedAway,
+  isCallerRejected,
   type Status,
 } from "../../diagnose/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -25,30 +25,30 @@ const PAUSE_MS = 1000;
 
 /** Prints the status, and sets the exit code by the last one. */
 export async function showStatus(
-  target: AskedEnsemble,
+  target: TargetEnsemble,
   flags: StatusFlags,
   deps: CommandDeps,
 ): Promise<void> {
   const output = new Output(flags, deps);
   const archivers = readArchivers(flags.archiver);
-  const look = async (): Promise<Status> => {
+  const poll = async (): Promise<Status> => {
     const observation = await gatherStatus(await target.find(), target.options);
     const alerts = await Promise.all(archivers.map((one) => askArchiver(one, target.options)));
     const status = evaluateStatus(observation, target.doctor, alerts.flat());
-    deps.setExitCode(exitCodeOfState(status.state, isTurnedAway(status.members)));
+    deps.setExitCode(exitCodeOfState(status.state, isCallerRejected(status.members)));
     return status;
   };
   if (flags.watch !== true) {
-    output.result(await look(), formatStatus);
+    output.result(await poll(), formatStatus);
     return;
   }
   let shown = "";
   const follow = async (): Promise<never> => {
     for (;;) {
-      const status = await look();
+      const status = await poll();
       const time = new Date(deps.clock.wallMs()).toISOString();
-      if (essenceOf(status) !== shown) output.result({ time, ...status }, formatWithTime);
-      shown = essenceOf(status);
+      if (fingerprintOf(status) !== shown) output.result({ time, ...status }, formatWithTime);
+      shown = fingerprintOf(status);
       await delay(PAUSE_MS);
     }
   };
@@ -70,7 +70,7 @@ function formatWithTime(status: Status & { readonly time: string }, paint: Paint
 }
 
 /** Returns the part of a status that does not change with the load. */
-function essenceOf({ reason, members, alerts }: Status): string {
+function fingerprintOf({ reason, members, alerts }: Status): string {
   const rows = members.flatMap(({ name, role, problem }) => [name, role, problem]);
   return [reason, ...rows, ...alerts.flatMap(({ alert, server }) => [alert, server])].join();
 }

@@ -6,7 +6,7 @@ import { Option, type Command } from "commander";
 import {
   ARCHIVE,
   SNAPSHOT_ONLY_OPTION,
-  addMomentOptions,
+  addRecoveryTargetOptions,
   addServerFileOptions,
   withQuorumAccess,
 } from "../backup/archive-options.ts";
@@ -104,5 +104,5 @@ function withConnection(command: Command, { stderr }: CommandDeps): Command {
 function withExportOptions(command: Command): Command {
   command.option("-o, --output <file>", "write to this file instead of standard output");
   addServerFileOptions(command).option(...SNAPSHOT_ONLY_OPTION);
-  return addOutputOptions(addMomentOptions(command));
+  return addOutputOptions(addRecoveryTargetOptions(command));
 }

@@ -6,7 +6,7 @@ import {
   exportFromServer,
   createSource,
   isServerFolder,
-  readServerMoment,
+  readServerTree,
 } from "../../backup/index.ts";
 import { parseConnectString } from "../../client/index.ts";
 import { readKeyFile } from "../../storage/index.ts";
@@ -15,14 +15,14 @@ import { formatHex, pathProblem } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { openArchiveStore } from "../backup/open-archive-store.ts";
 import { readDialler, type DiallerFlags } from "../backup/read-dialler.ts";
-import { readTarget, type MomentFlags } from "../backup/read-target.ts";
+import { readTarget, type RecoveryTargetFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
 import { accessOf, connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { writeFile, writeStream } from "./write-lines.ts";
 
-export interface ArchiveExportFlags extends MomentFlags {
+export interface ArchiveExportFlags extends RecoveryTargetFlags {
   readonly output?: string;
 }
 
@@ -66,7 +66,7 @@ export async function runArchiveExport(
   if (await isServerFolder(archive)) {
     const { dataLogDir: logSource, snapshotOnly: isSnapshotOnly } = flags;
     const keys = readKeyFile(flags.keyFile);
-    const read = await readServerMoment({
+    const read = await readServerTree({
       source: archive,
       logSource,
       target,

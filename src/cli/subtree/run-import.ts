@@ -33,7 +33,7 @@ export async function runImport(
   const raiseMax = readCount("--raise-max", flags.raiseMax);
   const subtree = withoutCounters(await readFile(file, deps), flags);
   const options = {
-    root: readPlace(flags.to ?? subtree.path),
+    root: readTargetPath(flags.to ?? subtree.path),
     deletesExtra: flags.deleteExtra === true,
     keepsPresent: flags.onlyMissing === true,
     allowsOpen: flags.allowOpen === true,
@@ -82,7 +82,7 @@ function withoutCounters(subtree: Subtree, { counters }: ImportFlags): Subtree {
   return { ...subtree, nodes: subtree.nodes.map((node) => ({ ...node, counter: 0 })) };
 }
 
-function readPlace(path: string): string {
+function readTargetPath(path: string): string {
   const problem = pathProblem(path);
   if (problem === undefined) return path;
   throw new SubtreeError("usage", `--to is '${path}': the path is not valid: ${problem}`);

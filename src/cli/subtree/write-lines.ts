@@ -14,23 +14,23 @@ const BLOCK_CHARACTERS = 256 * 1024;
  * @throws FileError
  */
 export async function writeFile(file: string, lines: Iterable<string>): Promise<void> {
-  const aside = path.join(path.dirname(file), `.${path.basename(file)}.${randomUUID()}`);
+  const tempFile = path.join(path.dirname(file), `.${path.basename(file)}.${randomUUID()}`);
   try {
     // A rename would replace a pipe or a device, such as /dev/null.
     if ((await stat(file).catch(() => null))?.isFile() === false) {
       await writeInPlace(file, blocksOf(lines));
       return;
     }
-    const handle = await open(aside, "wx", PRIVATE_FILE_MODE);
+    const handle = await open(tempFile, "wx", PRIVATE_FILE_MODE);
     try {
       for (const block of blocksOf(lines)) await handle.writeFile(block);
       await handle.sync();
     } finally {
       await handle.close();
     }
-    await rename(aside, file);
+    await rename(tempFile, file);
   } catch (error) {
-    await unlink(aside).catch(() => undefined);
+    await unlink(tempFile).catch(() => undefined);
     throw errnoOf(error) === undefined ? error : FileError.from(error, "write", file);
   }
   syncUserFile(file);

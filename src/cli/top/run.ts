@@ -1,6 +1,6 @@
 /** Runs `top`: on a full screen, or as one result after the other in a pipe. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { AskedEnsemble } from "../../admin/index.ts";
+import type { TargetEnsemble } from "../../admin/index.ts";
 import { EnsembleError } from "../../base/index.ts";
 import { sampleLoad, sumLoad, type Load } from "../../diagnose/index.ts";
 import { escapeLine } from "../../system/index.ts";
@@ -24,7 +24,7 @@ const views: Readonly<Record<string, View>> = { p: "paths", c: "clients" };
 
 /** @throws EnsembleError `notServing` if no server serves at the start. */
 export async function showTop(
-  target: AskedEnsemble,
+  target: TargetEnsemble,
   flags: TopFlags,
   deps: CommandDeps,
 ): Promise<void> {
@@ -58,7 +58,7 @@ export async function showTop(
 
 /** Takes the first sample. Returns a function that waits a second and returns the load in it. */
 async function startMeasuring(
-  { find, options }: AskedEnsemble,
+  { find, options }: TargetEnsemble,
   { clock }: CommandDeps,
 ): Promise<() => Promise<Load>> {
   let last = await sampleLoad(await find(), options, clock);

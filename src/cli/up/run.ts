@@ -18,7 +18,7 @@ import { readUserText } from "../../system/files/index.ts";
 import { adviseOnCount, adviseOnFlags, adviseOnHost, createEventPrinter } from "./up-events.ts";
 import { connectionStringOf, describeConsoleEvent } from "./up-events.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
-import { createTell, note, type Tell } from "./up-output.ts";
+import { createReporter, note, type Reporter } from "./up-output.ts";
 
 const LOG_FILE = "web-console.log";
 
@@ -39,14 +39,14 @@ export async function runUp(
   flags: UpFlags,
   deps: UpDeps,
 ): Promise<void> {
-  const tell = createTell(flags, deps);
+  const report = createReporter(flags, deps);
   const file = named ?? deps.quickstartFile(flags.dataDir);
-  if (named === undefined) note(tell, `No file given: running ${file}. Copy it to change it`);
+  if (named === undefined) note(report, `No file given: running ${file}. Copy it to change it`);
   const text = readUserText(file);
-  const ensemble = readWanted(text, file);
+  const ensemble = readManifest(text, file);
   const { namespace, name } = ensemble.metadata;
   const folder = resolve(deps.workingFolder, flags.dataDir ?? join("data", namespace, name));
-  const printEvent = createEventPrinter(tell);
+  const printEvent = createEventPrinter(report);
   let webConsole: UpConsole | undefined;
   const local = await LocalEnsemble.open({
     ensemble,
@@ -66,13 +66,13 @@ export async function runUp(
   const shownFolder = showPath(folder, deps.workingFolder);
   const { replicas, observers } = ensemble.spec;
   const start = { kind: "starting", namespace, name, replicas, observers, folder };
-  tell(start, `${describe(ensemble)}, data in ${shownFolder}`);
-  note(tell, ...adviseOnCount(replicas), ...adviseOnHost(flags.host), ...adviseOnFlags(deps.env));
+  report(start, `${describe(ensemble)}, data in ${shownFolder}`);
+  note(report, ...adviseOnCount(replicas), ...adviseOnHost(flags.host), ...adviseOnFlags(deps.env));
   let signals = 0;
   deps.onStopSignal(() => {
     signals += 1;
     if (signals === 1) {
-      tell({ kind: "stopping" }, "Stopping; press Ctrl-C again to kill the members");
+      report({ kind: "stopping" }, "Stopping; press Ctrl-C again to kill the members");
       void webConsole?.stop();
       local.stop();
     } else {
@@ -80,18 +80,18 @@ export async function runUp(
       local.kill();
     }
   });
-  const watch = watchText(file, text, (edited) => followEdit(edited, file, { local, tell }));
+  const watch = watchText(file, text, (edited) => followEdit(edited, file, { local, report }));
   try {
     await local.run();
   } finally {
     watch.close();
     await webConsole?.stop();
   }
-  tell({ kind: "stopped", folder }, `Stopped; the data stays in ${shownFolder}`);
+  report({ kind: "stopped", folder }, `Stopped; the data stays in ${shownFolder}`);
 }
 
 /** @throws OperatorError INVALID_OBJECT */
-function readWanted(text: string, file: string): Ensemble {
+function readManifest(text: string, file: string): Ensemble {
   const ensemble = parseEnsemble(text, file);
   refuseUnusedFields(ensemble, file);
   const problems = findUnusableFiles(ensemble).map((problem) => `${file}: ${problem}`);
@@ -103,21 +103,21 @@ function readWanted(text: string, file: string): Ensemble {
 function followEdit(
   text: string | null,
   file: string,
-  { local, tell }: { readonly local: LocalEnsemble; readonly tell: Tell },
+  { local, report }: { readonly local: LocalEnsemble; readonly report: Reporter },
 ): void {
   const refuse = (...problems: readonly string[]): void =>
-    tell({ kind: "fileRefused", problems }, `${problems.join("; ")}: the ensemble is unchanged`);
+    report({ kind: "fileRefused", problems }, `${problems.join("; ")}: the ensemble is unchanged`);
   if (text === null) {
     refuse(`Cannot read ${file}`);
     return;
   }
   try {
-    const ensemble = readWanted(text, file);
-    local.want(ensemble);
+    const ensemble = readManifest(text, file);
+    local.setDesired(ensemble);
     const { replicas, observers } = ensemble.spec;
     const change = { kind: "fileChanged", replicas, observers };
-    tell(change, `${file} has changed: ${countMembers(ensemble)}`);
-    note(tell, ...adviseOnCount(replicas));
+    report(change, `${file} has changed: ${countMembers(ensemble)}`);
+    note(report, ...adviseOnCount(replicas));
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
     refuse(...error.problems);
@@ -158,8 +158,8 @@ function createUpConsole(
   flags: UpFlags,
   deps: UpDeps,
 ): UpConsole {
-  const tell = createTell(flags, deps);
-  const show = (event: ConsoleEvent): void => tell({ ...event }, describeConsoleEvent(event));
+  const report = createReporter(flags, deps);
+  const show = (event: ConsoleEvent): void => report({ ...event }, describeConsoleEvent(event));
   const webConsole = new LocalConsole({
     name: `${metadata.namespace}/${metadata.name}`,
     login: local.operatorLogin,

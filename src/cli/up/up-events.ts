@@ -4,7 +4,7 @@ import { findStrayProperties, type Variables } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
 import type { ConsoleEvent, LocalEvent, MemberReport } from "../../operator/index.ts";
 import { formatTable } from "../shared/output/table.ts";
-import type { Tell } from "./up-output.ts";
+import type { Reporter } from "./up-output.ts";
 
 /**
  * Returns advice against an even number of voters: it needs one more member than the odd number
@@ -29,12 +29,12 @@ export function adviseOnHost(host: string | undefined): string[] {
  * Returns a function that prints events. Text has no role changes until the quorum serves for the
  * first time.
  */
-export function createEventPrinter(tell: Tell): (event: LocalEvent) => void {
+export function createEventPrinter(report: Reporter): (event: LocalEvent) => void {
   let hasServed = false;
   return (event) => {
     const isTable = event.kind === "serving" || event.kind === "membersChanged";
     const more = isTable && { connectionString: connectionStringOf(event.members) };
-    tell({ ...event, ...more }, ...describeEvent(event, hasServed));
+    report({ ...event, ...more }, ...describeEvent(event, hasServed));
     hasServed ||= event.kind === "serving";
   };
 }
@@ -49,7 +49,7 @@ function describeEvent(event: LocalEvent, hasServed: boolean): string[] {
     case "memberStopped":
       return [`${member} stopped`];
     case "memberFailed":
-      return [`${member} exited unexpectedly ${describeEnd(event)}`];
+      return [`${member} exited unexpectedly ${describeExit(event)}`];
     case "roleChanged":
       if (!hasServed) return [];
       return [`${member} is ${ROLES[event.role] ?? event.role}`];
@@ -81,10 +81,10 @@ export function describeConsoleEvent(event: ConsoleEvent): string {
   if (event.kind === "consoleListens") return `Console: ${event.address}`;
   const what = event.hasListened ? "exited unexpectedly" : "cannot start";
   const next = event.willRestart ? "Restarting it" : "The ensemble runs without it";
-  return `The console ${what} ${describeEnd(event)}. ${next}`;
+  return `The console ${what} ${describeExit(event)}. ${next}`;
 }
 
-function describeEnd({
+function describeExit({
   signal,
   exitCode,
   lastWords,

@@ -3,15 +3,15 @@ import { formatJsonLine } from "../shared/output/json-line.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
 
 /** Prints an event. Its `kind` is the field `event` of the JSON. */
-export type Tell = (
+export type Reporter = (
   event: { readonly kind: string } & Readonly<Record<string, unknown>>,
   ...lines: string[]
 ) => void;
 
-export function createTell(
+export function createReporter(
   { json = false }: Pick<UpFlags, "json">,
   { print, clock }: Pick<UpDeps, "print" | "clock">,
-): Tell {
+): Reporter {
   return ({ kind, ...fields }, ...lines) => {
     const time = new Date(clock.wallMs()).toISOString();
     if (json) print(formatJsonLine({ time, event: kind, ...fields }));
@@ -20,6 +20,6 @@ export function createTell(
 }
 
 /** Prints a message that is no event of its own. */
-export function note(tell: Tell, ...texts: string[]): void {
-  for (const text of texts) tell({ kind: "note", text }, text);
+export function note(report: Reporter, ...texts: string[]): void {
+  for (const text of texts) report({ kind: "note", text }, text);
 }

@@ -17,7 +17,7 @@ import { ExitCode } from "../exit-code.ts";
 import { loadLaunched } from "../server/load-launched.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
 import type { Screen } from "../shared/output/command-deps.ts";
-import { serve, whenStopWanted, type ServeDeps } from "../shared/serve.ts";
+import { serve, whenStopRequested, type ServeDeps } from "../shared/serve.ts";
 import { runProgram } from "../shell/run-program.ts";
 
 export type Action = "start" | "start-foreground" | "stop" | "restart" | "status";
@@ -39,10 +39,10 @@ export interface ZkServerFlags {
   readonly logDir?: string;
 }
 
-const LOOK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 /** Below systemd's limit of 90 s. A server that still reads its data then counts as started. */
-const PATIENCE_MS = 60_000;
+const WAIT_TIMEOUT_MS = 60_000;
 
 const LOG_LINES_SHOWN = 5;
 
@@ -67,7 +67,7 @@ export async function runAction(
   } catch (cause) {
     if (errnoOf(cause) !== "CONFIG_INVALID" || !(cause instanceof Error)) throw cause;
     if (action === "start") deps.stdout.write("Starting zookeeper ... FAILED TO START\n");
-    const enough = action === "stop" ? readWhatStopNeeds(file) : null;
+    const enough = action === "stop" ? readMinimalConfig(file) : null;
     if (enough === null) throw new EnsembleError("refused", cause.message, { cause });
     deps.stderr.write(`warning: ${cause.message}\n`);
     config = enough;
@@ -83,7 +83,7 @@ export async function runAction(
 }
 
 /** Reads only `dataDir` and, if possible, the client port from an invalid configuration. */
-function readWhatStopNeeds(file: string): ServerConfig | null {
+function readMinimalConfig(file: string): ServerConfig | null {
   for (const keys of [["dataDir", "clientPort", "clientPortAddress"], ["dataDir"]]) {
     try {
       const text = parseProperties(readTextFile(file, "properties") ?? "", file)
@@ -99,7 +99,7 @@ function readWhatStopNeeds(file: string): ServerConfig | null {
 }
 
 async function startForeground(file: string, deps: ZkServerDeps): Promise<void> {
-  const stopWanted = whenStopWanted({ logLevel: "info" }, deps);
+  const stopWanted = whenStopRequested({ logLevel: "info" }, deps);
   const { config, readConfig } = loadLaunched(file, [], deps);
   const other = await describeRunning(config);
   if (other !== null) throw new EnsembleError("refused", `Cannot start: ${other}`);
@@ -210,8 +210,8 @@ async function isListening(config: ServerConfig): Promise<boolean> {
 }
 
 async function waitUntil({ clock }: Context, isDone: () => Promise<boolean>): Promise<void> {
-  const endMs = clock.monotonicMs() + PATIENCE_MS;
-  while (!(await isDone()) && clock.monotonicMs() < endMs) await pause(systemTimers, LOOK_EVERY_MS);
+  const endMs = clock.monotonicMs() + WAIT_TIMEOUT_MS;
+  while (!(await isDone()) && clock.monotonicMs() < endMs) await pause(systemTimers, POLL_MS);
 }
 
 /** Returns the system's error code, if there is one. */

@@ -8,7 +8,7 @@ import { readChangesReply, writeChangesRequest } from "../../wire/index.ts";
 import type { ChangeBatch, JuteReader } from "../../wire/index.ts";
 import type { Caller } from "../caller.ts";
 import type { RequestOptions } from "../client-options.ts";
-import { repeatWhilePassing } from "../failure-kind.ts";
+import { retryTransient } from "../failure-kind.ts";
 import { readNothing } from "../replies.ts";
 import { ZkError, hasCode } from "../zk-error.ts";
 
@@ -34,7 +34,7 @@ export class ChangeSource {
   /** True if the current server is known to support the changes request. */
   #isProbed = false;
   /** Aborts when there may be more than the last batch had. */
-  #alarm = new AbortController();
+  #wakeUp = new AbortController();
 
   constructor(caller: Caller, path: string, from: Position, options: RequestOptions) {
     this.#caller = caller;
@@ -48,7 +48,7 @@ export class ChangeSource {
 
   /** Returns the next batch, which may be empty. Its paths are the client's. */
   async pull(): Promise<ChangeBatch> {
-    const batch = await this.#askAnyServer();
+    const batch = await this.#fetchWithFallback();
     this.#after = batch.position;
     this.#history = batch.history ?? this.#history;
     const { chroot } = this.#caller;
@@ -61,12 +61,12 @@ export class ChangeSource {
 
   /** Resolves when there may be more than `batch` had, or after `maxMs`. */
   async sleepAfter({ isDrained }: ChangeBatch, maxMs = Infinity): Promise<void> {
-    if (isDrained) await pause(systemTimers, Math.min(maxMs, SLEEP_MS_MAX), this.#alarm.signal);
+    if (isDrained) await pause(systemTimers, Math.min(maxMs, SLEEP_MS_MAX), this.#wakeUp.signal);
   }
 
   /** Retries a read through outages of any length. */
-  patiently<T>(read: () => Promise<T>): Promise<T> {
-    return repeatWhilePassing(this.#caller.session, { ...this.#options, forMs: Infinity }, read);
+  withRetry<T>(read: () => Promise<T>): Promise<T> {
+    return retryTransient(this.#caller.session, { ...this.#options, forMs: Infinity }, read);
   }
 
   close(): void {
@@ -74,17 +74,17 @@ export class ChangeSource {
     this.#via.release();
   }
 
-  async #askAnyServer(): Promise<ChangeBatch> {
+  async #fetchWithFallback(): Promise<ChangeBatch> {
     const { session } = this.#caller;
     for (;;) {
       const { caller } = this.#via;
       const gap = caller === this.#caller ? undefined : this.#gap;
       try {
         const limits = { ...this.#options, forMs: gap === undefined ? Infinity : FALLBACK_MS };
-        const batch = await repeatWhilePassing(caller.session, limits, () => this.#ask(caller));
+        const batch = await retryTransient(caller.session, limits, () => this.#fetch(caller));
         if (gap === undefined) return batch;
         // The client's own reads must never be behind a change that it has seen.
-        await this.patiently(() => this.#probe(this.#caller));
+        await this.withRetry(() => this.#probe(this.#caller));
         if (batch.position >= gap.upTo) this.#switchTo(undefined);
         return batch;
       } catch (error) {
@@ -130,18 +130,18 @@ export class ChangeSource {
     caller.call(parts, {}, (writer) => writeChangesRequest(writer, request)).catch(() => undefined);
   }
 
-  readonly #wake = (): void => this.#alarm.abort(null);
+  readonly #wake = (): void => this.#wakeUp.abort(null);
 
   readonly #reconnected = (): void => {
     this.#isProbed = false;
     this.#wake();
   };
 
-  async #ask(caller: Caller): Promise<ChangeBatch> {
+  async #fetch(caller: Caller): Promise<ChangeBatch> {
     const path = this.#path;
     if (!this.#isProbed) await this.#probe(caller);
     this.#isProbed = true;
-    if (this.#alarm.signal.aborted) this.#alarm = new AbortController();
+    if (this.#wakeUp.signal.aborted) this.#wakeUp = new AbortController();
     const watch = { kind: "data", path: wakePathOf(this.#id), watcher: this.#wake } as const;
     const parts = { op: CHANGES_OP, action: FOLLOW, path, watch, read: readChangesReply };
     const from = { after: this.#after, history: this.#history };

@@ -33,21 +33,21 @@ interface ReadingClient {
 }
 
 /** A subtree, and what it is read with. */
-interface Reading {
+interface ReadContext {
   readonly client: ReadingClient;
   readonly caller: Caller;
   readonly path: string;
 }
 
 /** The nodes of a snapshot while it is read. */
-interface Found {
+interface PartialSnapshot {
   readonly nodes: Map<string, Extract<Change, { type: "create" }>>;
   hasHidden: boolean;
 }
 
 /** @throws ZkError `badArguments`, at once. */
 export function followChanges(
-  reading: Reading,
+  reading: ReadContext,
   options: ChangesOptions,
 ): AsyncGenerator<ChangeSet, void, undefined> {
   checkPath(FOLLOW, reading.path);
@@ -58,7 +58,7 @@ export function followChanges(
 }
 
 async function* changeSets(
-  reading: Reading,
+  reading: ReadContext,
   { after, history = null, progressMs, signal }: ChangesOptions,
 ): AsyncGenerator<ChangeSet, void, undefined> {
   const options = signal === undefined ? {} : { signal };
@@ -66,13 +66,13 @@ async function* changeSets(
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options);
-    for (let [toldAtMs, hasHidden] = [-Infinity, false]; ;) {
+    for (let [reportedAtMs, hasHidden] = [-Infinity, false]; ;) {
       const batch = await source.pull();
       const sets = [...batch.txns];
-      if (performance.now() - toldAtMs >= (progressMs ?? NaN)) {
-        toldAtMs = performance.now();
-        const isTold = sets.at(-1)?.zxid === batch.position;
-        if (!isTold) sets.push({ zxid: batch.position, timeMs: 0, changes: [] });
+      if (performance.now() - reportedAtMs >= (progressMs ?? NaN)) {
+        reportedAtMs = performance.now();
+        const isReported = sets.at(-1)?.zxid === batch.position;
+        if (!isReported) sets.push({ zxid: batch.position, timeMs: 0, changes: [] });
       }
       hasHidden ||= batch.hasHidden;
       for (const set of sets) {
@@ -95,14 +95,14 @@ async function* changeSets(
  * server does with its own snapshots. A node that they do not touch was the same throughout.
  */
 async function readSnapshot(
-  reading: Reading,
+  reading: ReadContext,
   source: ChangeSource,
   options: RequestOptions,
 ): Promise<ChangeSet> {
   await source.pull();
-  const found: Found = { nodes: new Map(), hasHidden: false };
+  const found: PartialSnapshot = { nodes: new Map(), hasHidden: false };
   const visit = (path: string): Promise<string[]> =>
-    source.patiently(() => readNode({ ...reading, path }, found, options));
+    source.withRetry(() => readNode({ ...reading, path }, found, options));
   const { batchMax } = reading.caller;
   await Array.fromAsync(walkSubtree([reading.path], visit, { batchMax }), () => null);
   const endZxid = reading.caller.session.lastZxidSeen;
@@ -122,8 +122,8 @@ async function readSnapshot(
 
 /** Returns the paths of its children. */
 async function readNode(
-  { client, caller, path }: Reading,
-  found: Found,
+  { client, caller, path }: ReadContext,
+  found: PartialSnapshot,
   options: RequestOptions,
 ): Promise<string[]> {
   if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
@@ -141,7 +141,7 @@ async function readNode(
   }
 }
 
-function replay(change: Change, { nodes }: Found): void {
+function replay(change: Change, { nodes }: PartialSnapshot): void {
   const node = nodes.get(change.path);
   if (change.type === "create") nodes.set(change.path, change);
   else if (change.type === "delete") nodes.delete(change.path);

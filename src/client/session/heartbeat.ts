@@ -2,19 +2,19 @@
  * Tracks connection liveness: when the server last sent data, and when the next ping is due. Times
  * use the clock of `Session`.
  */
-import type { Pace } from "./pace.ts";
+import type { SessionTiming } from "./session-timing.ts";
 import type { SessionLease } from "./session-lease.ts";
 
 /** The heartbeat state of one session. */
 export class Heartbeat {
-  readonly #pace: Pace;
+  readonly #pace: SessionTiming;
   readonly #lease: SessionLease;
   #timeoutMs: number;
   #lastHeardMs = 0;
   /** When each unanswered ping of this connection was sent. */
   #pingsMs: number[] = [];
 
-  constructor(timeoutMs: number, pace: Pace, lease: SessionLease) {
+  constructor(timeoutMs: number, pace: SessionTiming, lease: SessionLease) {
     this.#lease = lease;
     this.#pace = pace;
     this.#timeoutMs = timeoutMs;
@@ -62,6 +62,6 @@ export class Heartbeat {
   silenceDueMs(askedMs: number): number {
     const sinceMs = Math.max(askedMs, this.#lastHeardMs);
     const dueMs = this.#lastHeardMs + this.#timeoutMs * this.#pace.silence;
-    return Math.min(dueMs, sinceMs + this.#lease.patienceMs(sinceMs));
+    return Math.min(dueMs, sinceMs + this.#lease.waitBudgetMs(sinceMs));
   }
 }

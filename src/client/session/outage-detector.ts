@@ -12,18 +12,18 @@ import { isTlsFailure } from "../transport/transport-node.ts";
 import { ZkError } from "../zk-error.ts";
 import type { ConnectionEnd } from "./session-driver.ts";
 import type { Session } from "./session.ts";
-import { SideSession, type SideParts } from "./side-session.ts";
+import { ProbeSession, type ProbeSessionParts } from "./probe-session.ts";
 
 /** The interval between probes of one server, as a fraction of the session timeout. */
-const QUESTION_PART = 1 / 4;
+const PROBE_INTERVAL_FRACTION = 1 / 4;
 /** This many consecutive rejections are reported even if no request is pending. */
 const REFUSALS_TO_REPORT = 5;
 
-export interface OutageParts extends SideParts {
+export interface OutageParts extends ProbeSessionParts {
   readonly session: Session;
   readonly report: (error: Error) => void;
   /** Abandons the session, and resets the last seen zxid. */
-  readonly beginAnew: (cause: ZkError) => void;
+  readonly resetAfterDataLoss: (cause: ZkError) => void;
 }
 
 /** Evaluates the outages of one client. */
@@ -31,7 +31,7 @@ export class OutageDetector {
   readonly #parts: OutageParts;
   /** Null while the client has a server. */
   #outage: { readonly sinceMs: number; isReported: boolean } | null = null;
-  readonly #asked = new Map<string, { readonly side: SideSession; readonly atMs: number }>();
+  readonly #probes = new Map<string, { readonly side: ProbeSession; readonly atMs: number }>();
 
   constructor(parts: OutageParts) {
     this.#parts = parts;
@@ -40,8 +40,8 @@ export class OutageDetector {
   /** Called when the client has a server again, or has ended. */
   stop(): void {
     this.#outage = null;
-    for (const { side } of this.#asked.values()) side.close();
-    this.#asked.clear();
+    for (const { side } of this.#probes.values()) side.close();
+    this.#probes.clear();
   }
 
   connectionEnded({ server, stage, isByClient, cause }: ConnectionEnd): void {
@@ -59,25 +59,26 @@ export class OutageDetector {
       if (!outage.isReported) report(cause);
       outage.isReported = true;
     } else if (stage === "requested" && session.lastZxidSeen > 0n) {
-      void this.#ask(server, nowMs);
+      void this.#probe(server, nowMs);
     }
   }
 
-  async #ask(server: ServerAddress, nowMs: number): Promise<void> {
-    const { session, beginAnew } = this.#parts;
+  async #probe(server: ServerAddress, nowMs: number): Promise<void> {
+    const { session, resetAfterDataLoss } = this.#parts;
     const address = formatAddress(server);
-    const former = this.#asked.get(address);
-    if (former !== undefined && nowMs - former.atMs < session.timeoutMs * QUESTION_PART) return;
+    const former = this.#probes.get(address);
+    if (former !== undefined && nowMs - former.atMs < session.timeoutMs * PROBE_INTERVAL_FRACTION)
+      return;
     former?.side.close();
     const outage = this.#outage;
-    const side = new SideSession(this.#parts, server);
-    this.#asked.set(address, { side, atMs: nowMs });
+    const side = new ProbeSession(this.#parts, server);
+    this.#probes.set(address, { side, atMs: nowMs });
     const zxid = await side.newestZxid();
     const isSameOutage = this.#outage === outage && session.state !== "connected";
     if (zxid === null || zxid >= session.lastZxidSeen || !isSameOutage) return;
     const message =
       `The servers have lost data: ${address} is at zxid ${formatHex(zxid)}, and this client ` +
       `has seen ${formatHex(session.lastZxidSeen)}. Versions and fencing tokens may repeat`;
-    beginAnew(new ZkError("dataInconsistency", message));
+    resetAfterDataLoss(new ZkError("dataInconsistency", message));
   }
 }

@@ -36,11 +36,11 @@ export function failureOf(
   return ZkError.because(code, action, { path, cause, outcomeUnknown, reason: cause.message });
 }
 
-const lostOnTheirWay = new WeakSet<ZkError>();
+const lostInFlight = new WeakSet<ZkError>();
 
 /** Whether the request was in flight when its connection was lost. */
-export function wasLostOnItsWay(failure: ZkError): boolean {
-  return lostOnTheirWay.has(failure);
+export function wasLostInFlight(failure: ZkError): boolean {
+  return lostInFlight.has(failure);
 }
 
 /** Fails the requests of a lost connection, except the reads that the next one can repeat. */
@@ -53,7 +53,7 @@ export function failSent(queue: RequestQueue, cause: Error | null): SessionEffec
       const { action, path } = request;
       const options = { path, cause: cause ?? undefined, outcomeUnknown: !isRead(request) };
       const failure = ZkError.withCode("connectionLoss", action, options);
-      lostOnTheirWay.add(failure);
+      lostInFlight.add(failure);
       return failed(request, failure);
     });
 }

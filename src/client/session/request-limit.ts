@@ -9,10 +9,10 @@ import { ZkError } from "../zk-error.ts";
 import { requestBytesOf } from "./request-queue.ts";
 import type { ConnectionEnd } from "./session-driver.ts";
 import type { SessionRequest } from "./session-request.ts";
-import { SideSession, type SideParts } from "./side-session.ts";
+import { ProbeSession, type ProbeSessionParts } from "./probe-session.ts";
 
 /** No server has a lower limit. */
-const HARMLESS_BYTES = 1024;
+const SAFE_BYTES = 1024;
 
 /** A request that was lost with its connection, and how to tell its caller. */
 interface Loss {
@@ -23,16 +23,16 @@ interface Loss {
 
 /** What a client knows of the size of requests that its servers accept. */
 export class RequestLimit {
-  readonly #parts: SideParts;
-  readonly #sides = new Set<SideSession>();
-  #carriedBytes = HARMLESS_BYTES;
+  readonly #parts: ProbeSessionParts;
+  readonly #probes = new Set<ProbeSession>();
+  #carriedBytes = SAFE_BYTES;
   /** The last connection, if the server has closed it. */
   #closed: { readonly server: ServerAddress; readonly carriedBytes: number } | null = null;
   #losses: Loss[] = [];
   /** It is forgotten after a while, because the limit may be raised. */
   #refused = { bytes: Infinity, server: "", untilMs: 0 };
 
-  constructor(parts: SideParts) {
+  constructor(parts: ProbeSessionParts) {
     this.#parts = parts;
   }
 
@@ -50,7 +50,7 @@ export class RequestLimit {
   connectionEnded({ server, stage, isByClient }: ConnectionEnd): void {
     if (stage !== "accepted") return;
     this.#closed = isByClient ? null : { server, carriedBytes: this.#carriedBytes };
-    this.#carriedBytes = HARMLESS_BYTES;
+    this.#carriedBytes = SAFE_BYTES;
   }
 
   /** Calls `fail` with the failure, or later with one that names the limit. */
@@ -67,7 +67,7 @@ export class RequestLimit {
   /** Ends the side sessions; the failures that wait for them stay as they are. */
   stop(): void {
     this.#closed = null;
-    for (const side of this.#sides) side.close();
+    for (const side of this.#probes) side.close();
   }
 
   async #evaluate(server: ServerAddress): Promise<void> {
@@ -80,17 +80,17 @@ export class RequestLimit {
       this.#refused = { bytes, server: formatAddress(server), untilMs };
     }
     for (const { request, failure, fail } of losses) {
-      const isToBlame = isRefused && requestBytesOf(request) === bytes;
-      fail(isToBlame ? this.#tooLarge(request, failure) : failure);
+      const isOversized = isRefused && requestBytesOf(request) === bytes;
+      fail(isOversized ? this.#tooLarge(request, failure) : failure);
     }
   }
 
   async #refuses(server: ServerAddress, bytes: number): Promise<boolean> {
     if (this.#closed === null) return false;
-    const side = new SideSession(this.#parts, server);
-    this.#sides.add(side);
+    const side = new ProbeSession(this.#parts, server);
+    this.#probes.add(side);
     const isRefused = await side.refuses(bytes);
-    this.#sides.delete(side);
+    this.#probes.delete(side);
     return isRefused;
   }
 

@@ -112,9 +112,9 @@ export class SessionDriver {
     this.#pumpSoon();
   }
 
-  beginAnew(cause: ZkError): void {
+  resetAfterDataLoss(cause: ZkError): void {
     const { session, servers } = this.#parts;
-    session.beginAnew(cause);
+    session.resetAfterDataLoss(cause);
     if (this.#connection === null) {
       this.#cancelAttempt();
       servers.succeeded();
@@ -145,7 +145,7 @@ export class SessionDriver {
     const nowMs = this.#nowMs();
     const pauseMs = Math.max(
       // A pause must leave time for the attempts after it.
-      Math.min(delayMs, session.lease.patienceMs(nowMs) / 4),
+      Math.min(delayMs, session.lease.waitBudgetMs(nowMs) / 4),
       session.credentials.hasToken ? this.#acceptedAtMs + TOKEN_PAUSE_MS - nowMs : 0,
       Math.min(session.refusals.inARow * REFUSAL_PAUSE_MS, REFUSAL_PAUSE_MS_MAX),
     );

@@ -8,13 +8,13 @@
  */
 
 /** Fraction of the session timeout within which a follower reports a request. */
-const REPORT_PART = 1 / 4;
+const REPORT_FRACTION = 1 / 4;
 /** Safety margin for late timers and clock drift, as a fraction of the session timeout. */
-const MARGIN_PART = 1 / 16;
+const MARGIN_FRACTION = 1 / 16;
 /** At most one reply is recorded per this fraction of the session timeout. */
-const SAMPLE_PART = 1 / 32;
+const SAMPLE_FRACTION = 1 / 32;
 /** The minimum reply timeout, as a fraction of the session timeout. */
-const PATIENCE_PART_MIN = 1 / 16;
+const WAIT_FRACTION_MIN = 1 / 16;
 
 /** The lease of one session. */
 export class SessionLease {
@@ -32,7 +32,7 @@ export class SessionLease {
 
   /** The session lives at least until then; -Infinity when there is none. */
   get untilMs(): number {
-    return this.#provenMs + this.#timeoutMs * (1 - MARGIN_PART);
+    return this.#provenMs + this.#timeoutMs * (1 - MARGIN_FRACTION);
   }
 
   /**
@@ -40,10 +40,10 @@ export class SessionLease {
    * lease: half of what is left of it. The other half is for finding another server. Every such
    * deadline follows from this rule. Infinity when there is no lease to save.
    */
-  patienceMs(sinceMs: number): number {
+  waitBudgetMs(sinceMs: number): number {
     const leftMs = this.untilMs - sinceMs;
     if (!this.needsSyncs || leftMs <= 0) return Infinity;
-    return Math.max(leftMs / 2, this.#timeoutMs * PATIENCE_PART_MIN);
+    return Math.max(leftMs / 2, this.#timeoutMs * WAIT_FRACTION_MIN);
   }
 
   /** The leader has accepted the session, which was requested at `requestedMs`. */
@@ -64,14 +64,14 @@ export class SessionLease {
     const requests = this.#unconfirmed;
     if (requests === null) return;
     const mayConfirm = isSync || !this.needsSyncs;
-    const reportedMs = submittedMs - this.#timeoutMs * REPORT_PART;
+    const reportedMs = submittedMs - this.#timeoutMs * REPORT_FRACTION;
     while (mayConfirm && requests[0] !== undefined && requests[0].answeredMs <= reportedMs) {
       this.#provenMs = Math.max(this.#provenMs, requests[0].submittedMs);
       requests.shift();
     }
     const lastMs = requests.at(-1)?.answeredMs ?? -Infinity;
-    if (answeredMs - lastMs < this.#timeoutMs * SAMPLE_PART) return;
+    if (answeredMs - lastMs < this.#timeoutMs * SAMPLE_FRACTION) return;
     // A request that is older than the timeout proves nothing any more.
-    if (requests.push({ submittedMs, answeredMs }) > 1 / SAMPLE_PART) requests.shift();
+    if (requests.push({ submittedMs, answeredMs }) > 1 / SAMPLE_FRACTION) requests.shift();
   }
 }

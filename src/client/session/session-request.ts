@@ -4,7 +4,7 @@
  */
 import type { JuteReader } from "../../wire/index.ts";
 import type { ZkError } from "../zk-error.ts";
-import type { Pace } from "./pace.ts";
+import type { SessionTiming } from "./session-timing.ts";
 import type { WatchEvent, WatchRegistration, WatchRemoval, Watcher } from "./watch-table.ts";
 
 /**
@@ -89,7 +89,7 @@ export interface SessionOptions extends RequestQueueOptions {
   readonly readOnly: boolean;
   /** Whether to ask for a new session when the ensemble has ended this one. */
   readonly renewSession: boolean;
-  readonly pace: Pace;
+  readonly pace: SessionTiming;
   /** Credentials to present from the first connection on. */
   readonly auth: readonly AuthEntry[];
   /** The largest reply accepted, in bytes. */

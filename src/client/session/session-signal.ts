@@ -6,21 +6,21 @@
 import { setMaxListeners } from "node:events";
 import type { Timers } from "../../system/index.ts";
 import { ZkError } from "../zk-error.ts";
-import type { Pace } from "./pace.ts";
+import type { SessionTiming } from "./session-timing.ts";
 import type { Session } from "./session.ts";
 
 /** The signal of the present session. */
 export class SessionSignal {
   readonly #session: Session;
   readonly #timers: Timers;
-  readonly #pace: Pace;
+  readonly #pace: SessionTiming;
   readonly #sync: () => Promise<void>;
   #cancelSync: (() => void) | null = null;
   #controller: AbortController | null = null;
   #sessionId = 0n;
   #cancelTimer: (() => void) | null = null;
 
-  constructor(session: Session, timers: Timers, pace: Pace, sync: () => Promise<void>) {
+  constructor(session: Session, timers: Timers, pace: SessionTiming, sync: () => Promise<void>) {
     this.#pace = pace;
     this.#sync = sync;
     this.#session = session;
@@ -29,7 +29,7 @@ export class SessionSignal {
 
   /** The signal. It is already aborted if the session lease is not valid. */
   get current(): AbortSignal {
-    if (!this.#session.lease.needsSyncs) void this.#keepSyncing();
+    if (!this.#session.lease.needsSyncs) void this.#syncLoop();
     this.check();
     if (this.#controller !== null) return this.#controller.signal;
     if (this.#leftMs() <= 0) return AbortSignal.abort(mayHaveEnded());
@@ -55,13 +55,13 @@ export class SessionSignal {
     controller.abort(mayHaveEnded());
   }
 
-  async #keepSyncing(): Promise<void> {
+  async #syncLoop(): Promise<void> {
     this.#session.lease.needsSyncs = true;
     // A sync that fails confirms nothing, and the lease runs out.
     await this.#sync().catch(() => undefined);
     if (this.#session.hasEnded) return;
     const delayMs = this.#session.timeoutMs * this.#pace.sync;
-    this.#cancelSync = this.#timers.start(delayMs, () => void this.#keepSyncing());
+    this.#cancelSync = this.#timers.start(delayMs, () => void this.#syncLoop());
   }
 
   #leftMs(): number {

@@ -114,7 +114,7 @@ export class Session {
   opening(nowMs: number): void {
     assert(this.#phase === "idle", `Session is ${this.#phase}: it cannot open a connection`);
     this.#phase = "handshake";
-    const limitMs = Math.min(this.#options.connectTimeoutMs, this.lease.patienceMs(nowMs));
+    const limitMs = Math.min(this.#options.connectTimeoutMs, this.lease.waitBudgetMs(nowMs));
     this.#step = { sinceMs: nowMs, limitMs };
     this.#frames = new ReplyFrames(this.#options.replyBytesMax, this.#receiver);
   }
@@ -189,7 +189,7 @@ export class Session {
   }
 
   /** Abandons the session and resets the last seen zxid, because the servers lost data. */
-  beginAnew(cause: ZkError): void {
+  resetAfterDataLoss(cause: ZkError): void {
     if (this.#phase !== "idle" && this.#phase !== "handshake") return;
     this.identity.lastZxidSeen = 0n;
     this.watches.forgetHistory();

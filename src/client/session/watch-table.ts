@@ -42,14 +42,14 @@ export interface WatchEvent {
  */
 export type Watcher = (event: WatchEvent) => void;
 
-const toldOfRemoval = new WeakSet<Watcher>();
+const notifiedOnRemoval = new WeakSet<Watcher>();
 
 /**
  * Makes a watcher get `watchLost` when `removeWatches` ends its watch, so that it can set another.
  * For recipes, whose watches the program does not know of.
  */
 export function tellOfRemoval(watcher: Watcher): void {
-  toldOfRemoval.add(watcher);
+  notifiedOnRemoval.add(watcher);
 }
 
 /** Returns the event type of a notification; undefined when it is unknown or concerns no node. */
@@ -99,7 +99,7 @@ export interface WatchRemoval {
 /** The watchers of a path. Most paths have one, and a set would triple its memory. */
 type Watchers = Watcher | Set<Watcher>;
 
-const nobody: readonly Watcher[] = [];
+const noWatchers: readonly Watcher[] = [];
 
 /** Watches by kind and path. */
 export class WatchTable {
@@ -136,15 +136,15 @@ export class WatchTable {
     err: number,
   ): readonly Watcher[] {
     const { op, watch } = request;
-    if (watch === undefined) return nobody;
+    if (watch === undefined) return noWatchers;
     if ("removes" in watch) {
-      if (err !== ErrorCode.ok) return nobody;
-      return [...this.#take(watch.removes, watch.path)].filter((one) => toldOfRemoval.has(one));
+      if (err !== ErrorCode.ok) return noWatchers;
+      return [...this.#take(watch.removes, watch.path)].filter((one) => notifiedOnRemoval.has(one));
     }
     const isMissing = op === OpCode.exists && err === ErrorCode.noNode;
     if (isMissing) this.add("exist", watch.path, watch.watcher);
     else if (err === ErrorCode.ok) this.add(watch.kind, watch.path, watch.watcher);
-    return nobody;
+    return noWatchers;
   }
 
   /** Returns the watchers of an event, each once, and removes the watches that the event ends. */

@@ -3,7 +3,7 @@
  * expires. Without a usable token no connection is made. That is final only before the first token:
  * later, the file may still be renewed in time.
  */
-import { readUserText, whyUnread } from "../../system/files/user-files.ts";
+import { readUserText, readFailureReason } from "../../system/files/user-files.ts";
 import type { Timers } from "../../system/index.ts";
 import type { ClientLogger } from "../client-logger.ts";
 import type { AuthEntry } from "../session/session-request.ts";
@@ -49,9 +49,9 @@ export class TokenFile implements AuthEntry {
     try {
       token = readUserText(this.#path).trim();
     } catch (error) {
-      return `it cannot be read (${whyUnread(error)})`;
+      return `it cannot be read (${readFailureReason(error)})`;
     }
-    const end = endOf(token);
+    const end = expiryOf(token);
     if (end === null) return "expected a JSON Web Token with 'exp'";
     if (end.getTime() + CLOCK_TOLERANCE_MS <= this.#timers.wallMs()) {
       return `the token expired at ${end.toISOString()}`;
@@ -68,7 +68,7 @@ export class TokenFile implements AuthEntry {
 }
 
 /** Returns the time at which a token expires; null for other text. Only servers verify tokens. */
-function endOf(token: string): Date | null {
+function expiryOf(token: string): Date | null {
   const [, claims = ""] = /^[\w-]+\.([\w-]+)\.[\w-]+$/u.exec(token) ?? [];
   try {
     const { exp } = JSON.parse(Buffer.from(claims, "base64url").toString()) as { exp?: unknown };

@@ -13,7 +13,10 @@ import type { ServerConfig } from "../server-config.ts";
  * @throws ConfigError when the file cannot be used. The error names the file that was probably
  *     meant, if there is one.
  */
-export function loadMeantConfig(file: string, load: (file: string) => ServerConfig): ServerConfig {
+export function loadConfigWithHint(
+  file: string,
+  load: (file: string) => ServerConfig,
+): ServerConfig {
   try {
     return load(file);
   } catch (error) {

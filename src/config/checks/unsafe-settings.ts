@@ -7,7 +7,7 @@ export interface UnsafeSetting {
   readonly isGrave: boolean;
   /** Begins the warning at each start of a server; absent if there is none. */
   readonly alarm?: string;
-  readonly harm: string;
+  readonly risk: string;
   readonly fix: string;
 }
 
@@ -19,7 +19,7 @@ const UNSAFE_SETTINGS: readonly UnsafeSetting[] = [
     value: "no",
     isGrave: true,
     alarm: "FSYNC IS DISABLED",
-    harm: "a power failure loses acknowledged writes",
+    risk: "a power failure loses acknowledged writes",
     fix: remove("forceSync"),
   },
   {
@@ -27,14 +27,14 @@ const UNSAFE_SETTINGS: readonly UnsafeSetting[] = [
     value: "yes",
     isGrave: true,
     alarm: "ACL CHECKS ARE DISABLED",
-    harm: "any client can read and modify any znode",
+    risk: "any client can read and modify any znode",
     fix: remove("skipACL"),
   },
   {
     key: "snapshot.trust.empty",
     value: "true",
     isGrave: false,
-    harm: "a server that loses its snapshots serves incomplete data",
+    risk: "a server that loses its snapshots serves incomplete data",
     fix: "Remove it once the server has a snapshot: only the upgrade from 3.4 needs it",
   },
 ];

@@ -1,5 +1,5 @@
 /** Warnings about settings that are valid but probably unintended. */
-import { findWrongWords } from "../four-letter-words.ts";
+import { findUnknownWords } from "../four-letter-words.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 import { findUnsafeSettings } from "./unsafe-settings.ts";
@@ -7,7 +7,7 @@ import { findUnsafeSettings } from "./unsafe-settings.ts";
 /**
  * Warns if no client can connect, and if the whitelist has entries that are not four-letter words.
  */
-export function warnOfSilence(
+export function warnIfUnreachable(
   values: ConfigValues,
   clientPort: number | null,
   warnings: ConfigWarning[],
@@ -15,20 +15,20 @@ export function warnOfSilence(
   if (clientPort === null && values.integerOrNull("secureClientPort") === null) {
     warnings.push(values.warning("no_clients", "clientPort", "is not set: no client can connect"));
   }
-  warnOfWrongWords(values, warnings);
+  warnOfUnknownWords(values, warnings);
 }
 
-export function warnOfWrongWords(values: ConfigValues, warnings: ConfigWarning[]): void {
+export function warnOfUnknownWords(values: ConfigValues, warnings: ConfigWarning[]): void {
   const key = "4lw.commands.whitelist";
-  for (const word of findWrongWords(values.text(key) ?? "")) {
+  for (const word of findUnknownWords(values.text(key) ?? "")) {
     const form = "use a lowercase, comma-separated list";
     warnings.push(values.warning("odd_value", key, `'${word}' is not a 4lw command: ${form}`));
   }
 }
 
 /** Warns at every start if ACL checks or fsync are disabled. */
-export function warnOfDangers(values: ConfigValues, warnings: ConfigWarning[]): void {
-  for (const { key, alarm, harm } of findUnsafeSettings(values.texts())) {
-    if (alarm !== undefined) warnings.push(values.warning("unsafe", key, `${alarm}: ${harm}`));
+export function warnIfUnsafe(values: ConfigValues, warnings: ConfigWarning[]): void {
+  for (const { key, alarm, risk } of findUnsafeSettings(values.texts())) {
+    if (alarm !== undefined) warnings.push(values.warning("unsafe", key, `${alarm}: ${risk}`));
   }
 }

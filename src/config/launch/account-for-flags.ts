@@ -8,7 +8,7 @@ import type { ConfigValues } from "../syntax/config-values.ts";
 import { isPlainOrigin } from "../syntax/jvm-flags.ts";
 import { meaningOf } from "./property-meaning.ts";
 
-const PROTECTING = new Set([...SECURITY_KEYS, ...PORT_TLS_KEYS]);
+const SECURITY_SETTINGS = new Set([...SECURITY_KEYS, ...PORT_TLS_KEYS]);
 const FIX = "set it in SERVER_JVMFLAGS or with -D";
 
 /**
@@ -37,7 +37,7 @@ export function accountForFlags(source: ConfigSource, values: ConfigValues): Con
       if (texts.get(name) === text) continue;
       warnings.push(values.warning("launcher", property, `has no effect: ${winner} sets it`));
     } else if (why !== undefined) {
-      if (isMeant && PROTECTING.has(key)) {
+      if (isMeant && SECURITY_SETTINGS.has(key)) {
         const expected = `a plain assignment, because ${why}; or ${FIX}`;
         throw new ConfigError({ ...values.placeOf(property), expected });
       }

@@ -7,7 +7,7 @@ export const JAVA_FIRST: readonly string[] = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPT
 export const JAVA_LAST = "_JAVA_OPTIONS";
 
 /** A later one wins: Debian's, those of Kafka and Confluent, and those of `zkServer.sh`. */
-export const OF_LAUNCHERS: readonly string[] = [
+export const LAUNCHER_VARIABLES: readonly string[] = [
   "JAVA_OPTS",
   ...["KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS"],
   ...["KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"],
@@ -16,7 +16,7 @@ export const OF_LAUNCHERS: readonly string[] = [
 ];
 
 /** Variables from whose value a launcher makes a flag. */
-const MADE_FLAGS: Readonly<Record<string, (value: string) => string>> = {
+const DERIVED_FLAGS: Readonly<Record<string, (value: string) => string>> = {
   ZK_SERVER_HEAP: (value) => `-Xmx${value}m`,
   JMXPORT: (value) => `-Dcom.sun.management.jmxremote.port=${value}`,
   JMX_PORT: (value) => `-Dcom.sun.management.jmxremote.port=${value}`,
@@ -27,7 +27,7 @@ const MADE_FLAGS: Readonly<Record<string, (value: string) => string>> = {
 export function wordsOfVariable(name: string, value: string | undefined, origin = name): Word[] {
   if (value === undefined || value === "") return [];
   if (name === JAVA_LAST || JAVA_FIRST.includes(name)) return splitAsJava(value, origin);
-  return splitWords(MADE_FLAGS[name]?.(value) ?? value, origin);
+  return splitWords(DERIVED_FLAGS[name]?.(value) ?? value, origin);
 }
 
 /** Replaces `@file` and `-XX:VMOptionsFile=file` by the flags in that file, if it exists. */

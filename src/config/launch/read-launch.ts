@@ -11,13 +11,13 @@ import { readTextFile } from "../load-server-config.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
 import { commandLineWords, isPlainOrigin, sortWords, type Word } from "../syntax/jvm-flags.ts";
 import type { Property } from "../syntax/properties.ts";
-import { JAVA_FIRST, JAVA_LAST, OF_LAUNCHERS } from "./launch-variables.ts";
+import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES } from "./launch-variables.ts";
 import { withFlagFiles, wordsOfVariable } from "./launch-variables.ts";
 import { ShellVariables, UNKNOWN } from "./shell-variables.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-const READ: readonly string[] = [...JAVA_FIRST, ...OF_LAUNCHERS, JAVA_LAST];
+const READ: readonly string[] = [...JAVA_FIRST, ...LAUNCHER_VARIABLES, JAVA_LAST];
 const OWN_FOLDER = /^\$\{?ZOOCFGDIR\}?\//u;
 const NEEDS_SHELL = "its value needs shell evaluation, which Ensemble does not perform";
 
@@ -49,10 +49,10 @@ export function readLaunch(
   };
   // The service's environment overrides the scripts, which may be stale.
   const all = [...JAVA_FIRST.flatMap(inEnv), ...READ.flatMap(inScripts)];
-  all.push(...[...OF_LAUNCHERS, JAVA_LAST].flatMap(inEnv));
+  all.push(...[...LAUNCHER_VARIABLES, JAVA_LAST].flatMap(inEnv));
   const words = withFlagFiles(all, readIfAble);
-  const doubtful = words.filter(({ word }) => word.includes(UNKNOWN));
-  for (const origin of new Set(doubtful.map((one) => one.origin))) {
+  const unresolved = words.filter(({ word }) => word.includes(UNKNOWN));
+  for (const origin of new Set(unresolved.map((one) => one.origin))) {
     warnings.push(generalWarning("launcher", `${origin}: a part has no effect: ${NEEDS_SHELL}`));
   }
   const certain = words.filter(({ word }) => !word.includes(UNKNOWN));
@@ -61,7 +61,7 @@ export function readLaunch(
   const counts = (one: Property): boolean => last.get(one.key) === one || isPlainOrigin(one.origin);
   const ofScripts = [...assigned].filter(([name]) => !READ.includes(name));
   const unapplied = [
-    ...doubtful.flatMap(({ word, origin }) => findProperties(word, origin, NEEDS_SHELL, true)),
+    ...unresolved.flatMap(({ word, origin }) => findProperties(word, origin, NEEDS_SHELL, true)),
     ...commands.flatMap(({ text, file: script }) => {
       return text.includes("CLIENT_") ? [] : findProperties(text, script, NEEDS_SHELL, true);
     }),

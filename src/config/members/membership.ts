@@ -85,7 +85,7 @@ interface ServerLines {
 
 function findServerLines(settings: MembershipSettings): ServerLines {
   const { file, values, serverLines, readFile } = settings;
-  const dynamicFile = values.filledText("dynamicConfigFile", "a file that exists");
+  const dynamicFile = values.nonEmptyText("dynamicConfigFile", "a file that exists");
   if (dynamicFile === null) return { lines: serverLines, linesFile: file, version: 0n };
   const [misplaced] = serverLines;
   if (misplaced !== undefined) {
@@ -170,7 +170,7 @@ function readMyId(
 /** Warns if `peerType` contradicts the server line, which alone determines the role. */
 function checkRole(settings: MembershipSettings, own: ServerSpec | undefined): void {
   const { file, values, warnings } = settings;
-  const text = values.filledText("peerType", "participant or observer");
+  const text = values.nonEmptyText("peerType", "participant or observer");
   if (text === null) return;
   let stated: ServerRole;
   try {

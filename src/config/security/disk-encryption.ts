@@ -20,7 +20,7 @@ export function parseDiskEncryption(text: string, file: string): DiskEncryption 
 /** Returns null without a key file. @throws ConfigError */
 export function readDiskEncryption(values: ConfigValues): DiskEncryption | null {
   // An empty value is refused: a template that lacks its variable must not turn encryption off.
-  const keyFile = values.filledText("ensemble.encryption.keyFile", "the path of a key file");
+  const keyFile = values.nonEmptyText("ensemble.encryption.keyFile", "the path of a key file");
   const isDecryptOnly = values.boolean("ensemble.encryption.decryptOnly");
   return keyFile === null ? null : { keyFile, isDecryptOnly };
 }

@@ -26,7 +26,7 @@ interface Rewrite {
 }
 
 /** Creates the error for an invalid rule, from a text that follows "expected". */
-type Complain = (expected: string) => Error;
+type MakeError = (expected: string) => Error;
 
 const HEAD = String.raw`RULE:\[(?<count>\d+):(?<format>[^\]]*)\]`;
 const FILTER = String.raw`\((?<filter>[^)]*)\)`;
@@ -34,15 +34,15 @@ const SUBSTITUTION = "s/(?<from>[^/]*)/(?<to>[^/]*)/(?<flags>g?)";
 const RULE = new RegExp(`^(?:DEFAULT|${HEAD}(?:${FILTER})?(?:${SUBSTITUTION})?)`, "u");
 
 /** Parses rules, with or without white space between them. */
-export function parsePrincipalRules(text: string, complain: Complain): PrincipalRule[] {
+export function parsePrincipalRules(text: string, makeError: MakeError): PrincipalRule[] {
   const rules: PrincipalRule[] = [];
   let rest = text.trim();
   while (rest !== "") {
     const match = RULE.exec(rest);
     if (match === null) {
-      throw complain(`DEFAULT or RULE:[count:format](filter)s/from/to/ at '${rest}'`);
+      throw makeError(`DEFAULT or RULE:[count:format](filter)s/from/to/ at '${rest}'`);
     }
-    rules.push(match[0] === "DEFAULT" ? "DEFAULT" : rewriteOf(match.groups ?? {}, complain));
+    rules.push(match[0] === "DEFAULT" ? "DEFAULT" : rewriteOf(match.groups ?? {}, makeError));
     rest = rest.slice(match[0].length).trimStart();
   }
   return rules;
@@ -67,18 +67,18 @@ export function applyPrincipalRules(
   return null;
 }
 
-function rewriteOf(groups: Partial<Record<string, string>>, complain: Complain): Rewrite {
+function rewriteOf(groups: Partial<Record<string, string>>, makeError: MakeError): Rewrite {
   const { format = "", filter, from, to = "", flags = "" } = groups;
   const count = Number(groups["count"]);
   for (const [, index] of format.matchAll(/\$(\d*)/gu)) {
-    if (index === "" || Number(index) > count) throw complain(`$0 to $${count} in '${format}'`);
+    if (index === "" || Number(index) > count) throw makeError(`$0 to $${count} in '${format}'`);
   }
-  const whole = filter === undefined ? null : `^(?:${compile(filter, "", complain).source})$`;
+  const whole = filter === undefined ? null : `^(?:${compile(filter, "", makeError).source})$`;
   return {
     count,
     format,
     filter: whole === null ? null : new RegExp(whole, "u"),
-    from: from === undefined ? null : compile(from, flags, complain),
+    from: from === undefined ? null : compile(from, flags, makeError),
     to: to.replaceAll(/\\.|\$0|\$\{\w+\}/gu, translateReference),
   };
 }
@@ -87,7 +87,7 @@ function rewriteOf(groups: Partial<Record<string, string>>, complain: Complain):
  * Compiles a regular expression of Java. JavaScript's strict syntax refuses what only Java has, so
  * that a rule never gets another meaning silently.
  */
-function compile(pattern: string, flags: string, complain: Complain): RegExp {
+function compile(pattern: string, flags: string, makeError: MakeError): RegExp {
   const literal = (text: string): string =>
     text.replaceAll(/./gsu, (sign) => `\\u{${sign.codePointAt(0)?.toString(16) ?? ""}}`);
   const source = pattern.replaceAll(
@@ -96,11 +96,11 @@ function compile(pattern: string, flags: string, complain: Complain): RegExp {
   );
   const expected = `a regular expression that Java and JavaScript share, not '${pattern}'`;
   // Both languages have these, with different meanings.
-  if (/&&|\\[pPv]/u.test(source)) throw complain(expected);
+  if (/&&|\\[pPv]/u.test(source)) throw makeError(expected);
   try {
     return new RegExp(source, `${flags}u`);
   } catch {
-    throw complain(expected);
+    throw makeError(expected);
   }
 }
 

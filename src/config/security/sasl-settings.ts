@@ -32,7 +32,7 @@ export interface SaslSettings {
 const NO_SASL: SaslSettings = { saslPasswords: null, kerberos: null };
 
 /** Further inputs of `readSaslSettings`. */
-export interface SaslNeeds {
+export interface SaslInputs {
   /** Whether the configuration names the SASL provider. */
   readonly isWanted: boolean;
   /** Warnings for the user are added here. */
@@ -57,7 +57,7 @@ export function jaasPathOf(value: string | null): string | null {
 export function readSaslSettings(
   values: ConfigValues,
   readFile: ReadTextFile,
-  { isWanted, warnings, ownHost }: SaslNeeds,
+  { isWanted, warnings, ownHost }: SaslInputs,
 ): SaslSettings {
   const file = jaasPathOf(values.text(FILE_KEY));
   const section = values.text("sasl.serverconfig");

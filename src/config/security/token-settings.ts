@@ -45,14 +45,14 @@ export function readTokenSettings(values: ConfigValues): TokenSettings | null {
 
 function readSource(values: ConfigValues): KeySource {
   const [key = KEYS_FILE, second] = SOURCES.filter((name) => values.has(name));
-  if (second !== undefined) throw discreetError(values, second, `either this key or ${key}`);
+  if (second !== undefined) throw redactedError(values, second, `either this key or ${key}`);
   if (key === KEYS_URL) return readUrl(values);
   if (URL_FILES.some((name) => values.has(name))) {
     throw values.error(KEYS_URL, `a URL, as ${URL_FILES.join(" and ")} require one`);
   }
   if (key === KEYS) {
     const text = values.text(KEYS) ?? "";
-    if (parseKeySet(text) === null) throw discreetError(values, KEYS, KEY_SET);
+    if (parseKeySet(text) === null) throw redactedError(values, KEYS, KEY_SET);
     return { kind: "text", text };
   }
   const file = readFileSetting(values, KEYS_FILE);
@@ -63,7 +63,7 @@ function readSource(values: ConfigValues): KeySource {
 function readUrl(values: ConfigValues): KeysUrl {
   const url = URL.parse(values.text(KEYS_URL) ?? "");
   if (url?.protocol !== "https:" || url.username + url.password !== "") {
-    throw discreetError(values, KEYS_URL, "an https:// URL without credentials");
+    throw redactedError(values, KEYS_URL, "an https:// URL without credentials");
   }
   return {
     kind: "url",
@@ -80,11 +80,11 @@ function readRequired(values: ConfigValues, key: string, expected: string): stri
 }
 
 function readFileSetting(values: ConfigValues, key: string): FileSetting | null {
-  const location = values.filledText(key, "the path of a file");
+  const location = values.nonEmptyText(key, "the path of a file");
   return location === null ? null : { key, location, ...values.place(key) };
 }
 
 /** Creates an error without the value, which may hold a secret. */
-function discreetError(values: ConfigValues, key: string, expected: string): ConfigError {
+function redactedError(values: ConfigValues, key: string, expected: string): ConfigError {
   return new ConfigError({ ...values.place(key), key, expected });
 }

@@ -80,7 +80,7 @@ export class ConfigValues {
   }
 
   /** Like `text()`, for a key that must not be set to an empty value. @throws ConfigError */
-  filledText(name: string, expected: string): string | null {
+  nonEmptyText(name: string, expected: string): string | null {
     const value = this.text(name);
     if (value === null && this.has(name)) throw this.error(name, expected);
     return value;

@@ -35,8 +35,8 @@ export function isStrict({ isStrict: stated, from }: ConfigKey): boolean {
 /** Interprets `text` as ZooKeeper does. */
 export function readValue(key: ConfigKey, text: string): ReadValue {
   if (key.takesUnit === true) return { text: inHours(text), remark: null };
-  const isAsItIs = isStrict(key) && key.isRangeStrict !== false;
-  if (key.kind === "text" || isAsItIs) return { text, remark: null };
+  const isVerbatim = isStrict(key) && key.isRangeStrict !== false;
+  if (key.kind === "text" || isVerbatim) return { text, remark: null };
   return key.kind === "boolean" ? readFlag(key, text) : readNumber(key, text);
 }
 
@@ -64,9 +64,9 @@ function readFlag(key: ConfigKey, text: string): ReadValue {
   const word = key.word ?? "true";
   const isWord = key.word === undefined ? text.toLowerCase() === "true" : text === key.word;
   const isOn = isWord === ["true", "yes"].includes(word);
-  const looksSo = (isOn ? ON_WORDS : OFF_WORDS).includes(text.toLowerCase());
+  const isObvious = (isOn ? ON_WORDS : OFF_WORDS).includes(text.toLowerCase());
   const remark = `is ${isOn ? "on" : "off"}, as in ZooKeeper, which recognises only '${word}'`;
-  return { text: wordFor(key, isOn), remark: looksSo ? null : remark };
+  return { text: wordFor(key, isOn), remark: isObvious ? null : remark };
 }
 
 /** Returns the word for on or off that the table uses for this key. */

@@ -17,7 +17,7 @@ export const when = v.variant("kind", [
   v.object({ kind: v.literal("zxid"), zxid }),
   v.object({ kind: v.literal("before"), zxid }),
 ]);
-export type When = v.InferInput<typeof when>;
+export type RecoveryTargetInput = v.InferInput<typeof when>;
 
 /** A base backup. */
 export interface BaseView {
@@ -28,7 +28,7 @@ export interface BaseView {
   readonly bytes: number | null;
 }
 
-export interface Holdings {
+export interface ArchiveSummary {
   /** For display: a directory, a bucket or a store name. */
   readonly place: string;
   /** The name of the ensemble's archive there; null if it has none yet. */
@@ -56,7 +56,7 @@ export interface DeletionView {
   readonly timeMs: number;
 }
 
-export interface BackupsView extends Holdings {
+export interface BackupsView extends ArchiveSummary {
   /** Why each operation is unavailable; null if it is available. */
   readonly cannot: Readonly<Record<"backUp" | "read" | "findDeletions", string | null>>;
   readonly fullRestore: string;

@@ -3,10 +3,10 @@ import { check, pipe, string, type GenericSchema, type InferInput } from "valibo
 import { pathProblem } from "../../wire/index.ts";
 
 /** `look`: members, clients, settings and the names of nodes. `read`: values. `edit`: changes. */
-export type Right = "look" | "read" | "edit";
+export type Permission = "look" | "read" | "edit";
 
 export interface Call<Result = unknown> {
-  readonly needs: Right;
+  readonly needs: Permission;
   readonly input: GenericSchema;
   /** Exists only as a type. */
   readonly result: Result;

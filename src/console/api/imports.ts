@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { when, type Step } from "./backups.ts";
 import { nodePath, returns, type Calls } from "./call.ts";
 
-const order = v.object({
+const importRequest = v.object({
   from: v.variant("kind", [
     v.object({ kind: v.literal("file"), name: v.pipe(v.string(), v.maxLength(1000)) }),
     v.object({ kind: v.literal("backup"), when }),
@@ -17,7 +17,7 @@ const order = v.object({
   /** True if the counters of sequential nodes are raised to what they were. */
   counters: v.boolean(),
 });
-export type ImportOrder = v.InferInput<typeof order>;
+export type ImportRequest = v.InferInput<typeof importRequest>;
 
 export interface Counts {
   readonly created: number;
@@ -72,10 +72,10 @@ export const importCalls = {
     input: v.object({ path: nodePath, when: v.nullable(when) }),
     result: returns<Step<Exported> | { readonly text: string }>(),
   },
-  compareImport: { needs: "read", input: order, result: returns<Step<Comparison>>() },
+  compareImport: { needs: "read", input: importRequest, result: returns<Step<Comparison>>() },
   importNodes: {
     needs: "edit",
-    input: v.object({ ...order.entries, fingerprint: v.string() }),
+    input: v.object({ ...importRequest.entries, fingerprint: v.string() }),
     result: returns<Step<Counts>>(),
     logged: ["from", "path", "mode"],
   },

@@ -21,7 +21,7 @@ export interface MemberView {
   readonly version: string | null;
 }
 
-export type Figure = "requests" | "writeMs" | "syncMs" | "outstanding";
+export type PlotMetric = "requests" | "writeMs" | "syncMs" | "outstanding";
 
 export interface Line {
   /** One value for each step; null is a gap. */
@@ -34,7 +34,7 @@ export interface Plots {
   readonly fromMs: number;
   readonly stepMs: number;
   /** One line for each member, in the order of the members. */
-  readonly lines: Readonly<Record<Figure, readonly Line[]>>;
+  readonly lines: Readonly<Record<PlotMetric, readonly Line[]>>;
   /** The titles of the members whose `writeMs` is a mean, and not the 99th percentile. */
   readonly means: readonly string[];
   readonly missing: readonly Unavailable[];

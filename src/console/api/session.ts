@@ -1,11 +1,11 @@
 /** The call that tells the page who is logged in, and to which ensemble. */
 import { object } from "valibot";
-import { returns, type Calls, type Right } from "./call.ts";
+import { returns, type Calls, type Permission } from "./call.ts";
 
 export interface Caller {
   readonly name: string;
   /** The reason for each permission that the caller lacks. */
-  readonly lacks: Readonly<Partial<Record<Right, string>>>;
+  readonly lacks: Readonly<Partial<Record<Permission, string>>>;
 }
 
 export interface SessionView extends Caller {
@@ -13,7 +13,7 @@ export interface SessionView extends Caller {
 }
 
 /** The response to `POST /api/ensembles`, where a console has several. */
-export interface EnsembleChoice {
+export interface EnsembleList {
   readonly user: string;
   readonly ensembles: readonly {
     readonly namespace: string;

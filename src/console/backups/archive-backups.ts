@@ -1,6 +1,6 @@
 /** Backups in an archive that the console reads directly: a directory or a bucket. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AskedEnsemble } from "../../admin/index.ts";
+import type { TargetEnsemble } from "../../admin/index.ts";
 import {
   createBase,
   familyOf,
@@ -9,17 +9,17 @@ import {
   isEncrypted,
   listHistories,
   openArchive,
-  runApart,
+  runInWorker,
   usableBases,
 } from "../../backup/index.ts";
-import type { ArchiverOptions, Moment, StoreKeys } from "../../backup/index.ts";
-import { pathAt, placeIn, type Subtree } from "../../subtree/index.ts";
+import type { ArchiverOptions, RecoveryPoint, StoreKeys } from "../../backup/index.ts";
+import { pathAt, subpathIn, type Subtree } from "../../subtree/index.ts";
 import { formatHex, isZooKeeperPath } from "../../wire/index.ts";
-import type { DeletionView, Holdings, When } from "../api/backups.ts";
+import type { DeletionView, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Backups } from "./backups.ts";
-import { askRunning, chooseArchive, chooseHistory } from "./choose-archive.ts";
-import type { Choice, Running } from "./choose-archive.ts";
+import { queryLiveIdentity, chooseArchive, chooseHistory } from "./choose-archive.ts";
+import type { ArchiveChoice, LiveIdentity } from "./choose-archive.ts";
 import { parseSubtree } from "./parse-subtree.ts";
 
 export interface ArchiveOptions extends ArchiverOptions {
@@ -28,7 +28,7 @@ export interface ArchiveOptions extends ArchiverOptions {
   readonly keys: StoreKeys;
   /** The archive in the store that the user has named. */
   readonly named: string | undefined;
-  readonly target: AskedEnsemble;
+  readonly target: TargetEnsemble;
   /** The node that the console shows as the root. */
   readonly root: string;
 }
@@ -39,7 +39,7 @@ const PROBLEMS_MAX = 3;
 const AHEAD =
   "The archive has newer transactions than the servers. " +
   "It belongs to another ensemble, or the servers have lost data.";
-const PLAIN =
+const NOT_ENCRYPTED =
   "The archive is not encrypted, and an encrypted backup would lock out archivers without a key. " +
   "Start the console without --identity and --recipient.";
 
@@ -47,7 +47,7 @@ export class ArchiveBackups implements Backups {
   readonly fullRestore: string;
   readonly #options: ArchiveOptions;
   /** The last response of the servers. It still identifies them while they are down. */
-  #running: Running | undefined;
+  #running: LiveIdentity | undefined;
   /** The archive's last zxid after the previous wait for it to catch up. */
   #stuckAt: bigint | undefined;
 
@@ -56,23 +56,24 @@ export class ArchiveBackups implements Backups {
     this.fullRestore = `ensemble restore '${options.store.title}' restored --time <time>`;
   }
 
-  readonly describe = async (): Promise<Holdings> => {
+  readonly describe = async (): Promise<ArchiveSummary> => {
     const { store, clock } = this.#options;
     const { ensemble, warnings, isForeign, zxid } = await this.#choose();
-    let held = await this.#list(ensemble);
-    const lacks = (end?: Moment): end is Moment => end !== undefined && end.zxid < (zxid ?? 0n);
+    let contents = await this.#list(ensemble);
+    const isBehind = (end?: RecoveryPoint): end is RecoveryPoint =>
+      end !== undefined && end.zxid < (zxid ?? 0n);
     // After a quiet hour, one new transaction must not make the archive seem an hour behind.
-    if (!isForeign && lacks(held.end) && held.end.zxid !== this.#stuckAt) {
+    if (!isForeign && isBehind(contents.end) && contents.end.zxid !== this.#stuckAt) {
       await sleep(CATCH_UP_MS);
-      held = await this.#list(ensemble);
-      this.#stuckAt = held.end?.zxid;
+      contents = await this.#list(ensemble);
+      this.#stuckAt = contents.end?.zxid;
     }
-    const { archive, ranges, end } = held;
+    const { archive, ranges, end } = contents;
     const unknown =
       (end === undefined && "Nothing is archived") ||
       (isForeign && "The archive belongs to another ensemble") ||
       (zxid === null && "There is no leader, so the latest transaction is unknown");
-    const behindMs = lacks(end) ? Math.max(1, clock.wallMs() - end.timeMs) : 0;
+    const behindMs = isBehind(end) ? Math.max(1, clock.wallMs() - end.timeMs) : 0;
     const isAhead = !isForeign && (await this.#isAhead(end, zxid));
     const problems = findProblems(archive).slice(0, PROBLEMS_MAX);
     return {
@@ -89,7 +90,7 @@ export class ArchiveBackups implements Backups {
       verifiedMs: archive.verifiedMs,
       warnings:
         end === undefined
-          ? await this.#others()
+          ? await this.#warnOfOtherArchives()
           : [...warnings, ...problems, ...(isAhead ? [AHEAD] : [])],
     };
   };
@@ -99,40 +100,49 @@ export class ArchiveBackups implements Backups {
     if (isForeign) throw refusal(warnings.join(" "));
     const { end } = await this.#list(ensemble);
     if (await this.#isAhead(end, zxid)) throw refusal(AHEAD);
-    if (await this.#wouldBeginEncryption()) throw refusal(PLAIN);
+    if (await this.#wouldBeginEncryption()) throw refusal(NOT_ENCRYPTED);
     await createBase({ ...this.#options, name: familyOf(name) });
   };
 
-  readonly read = async (path: string, when: When, signal: AbortSignal): Promise<Subtree> => {
+  readonly read = async (
+    path: string,
+    when: RecoveryTargetInput,
+    signal: AbortSignal,
+  ): Promise<Subtree> => {
     const { root, store } = this.#options;
     const place = pathAt(root, path === "/" ? "" : path);
     if (isZooKeeperPath(place)) {
       throw new ConsoleError("badInput", `Cannot restore '${path}': it is a reserved path`);
     }
     const target = "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
-    const order = {
-      ...(await this.#order()),
+    const request = {
+      ...(await this.#baseRequest()),
       path: place,
       target,
     };
-    return { ...(await parseSubtree(await runApart("export", order, signal), store.title)), path };
+    return {
+      ...(await parseSubtree(await runInWorker("export", request, signal), store.title)),
+      path,
+    };
   };
 
   readonly findDeletions = async (
     signal: AbortSignal,
     withinMs: number,
   ): Promise<DeletionView[]> => {
-    const order = { ...(await this.#order()), path: this.#options.root, withinMs };
-    const found = await runApart("deletions", order, signal);
+    const request = { ...(await this.#baseRequest()), path: this.#options.root, withinMs };
+    const found = await runInWorker("deletions", request, signal);
     return found.map(({ root, nodeCount, session, zxid, timeMs }) => {
-      const path = pathAt("/", placeIn(order.path, root) ?? "");
+      const path = pathAt("/", subpathIn(request.path, root) ?? "");
       return { path, nodeCount, session: formatHex(session), zxid: formatHex(zxid), timeMs };
     });
   };
 
-  async #choose(): Promise<Choice & Pick<Running, "zxid"> & { readonly ensemble: string }> {
+  async #choose(): Promise<
+    ArchiveChoice & Pick<LiveIdentity, "zxid"> & { readonly ensemble: string }
+  > {
     const { store, target, named, name } = this.#options;
-    const running = await askRunning(target);
+    const running = await queryLiveIdentity(target);
     this.#running = running ?? this.#running;
     if (this.#running === undefined) {
       const message = "Cannot identify the ensemble's archive: no server is reachable";
@@ -142,7 +152,7 @@ export class ArchiveBackups implements Backups {
     return { ...(await chooseHistory(store, choice, this.#running)), zxid: running?.zxid ?? null };
   }
 
-  async #order() {
+  async #baseRequest() {
     const { archive, keys } = this.#options;
     return { archive, keys, ensemble: (await this.#choose()).ensemble };
   }
@@ -155,9 +165,9 @@ export class ArchiveBackups implements Backups {
   }
 
   /** Queries the leader again, because the archive may have grown since it reported `zxid`. */
-  async #isAhead(end: Moment | undefined, zxid: bigint | null): Promise<boolean> {
+  async #isAhead(end: RecoveryPoint | undefined, zxid: bigint | null): Promise<boolean> {
     if (end === undefined || zxid === null || end.zxid <= zxid) return false;
-    return end.zxid > ((await askRunning(this.#options.target))?.zxid ?? end.zxid);
+    return end.zxid > ((await queryLiveIdentity(this.#options.target))?.zxid ?? end.zxid);
   }
 
   async #wouldBeginEncryption(): Promise<boolean> {
@@ -166,7 +176,7 @@ export class ArchiveBackups implements Backups {
     return (await listHistories(store)).names.length > 0;
   }
 
-  async #others(): Promise<string[]> {
+  async #warnOfOtherArchives(): Promise<string[]> {
     const names = (await listHistories(this.#options.store)).names.map((name) => `'${name}'`);
     if (names.length === 0) return [];
     const advice = "To restore from one of them, start the console with --ensemble and its name.";

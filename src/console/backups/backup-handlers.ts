@@ -1,10 +1,10 @@
 /** Handles the calls of the Backups page, and those for export and import. */
 import { setImmediate as pause } from "node:timers/promises";
-import type { Holdings, backupCalls, When } from "../api/backups.ts";
+import type { ArchiveSummary, backupCalls, RecoveryTargetInput } from "../api/backups.ts";
 import type { importCalls } from "../api/imports.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
 import type { Handlers, Context } from "../handler.ts";
-import { abilityOf, backupsOf, missingIn } from "./abilities.ts";
+import { requireCapability, backupsOf, missingCapabilities } from "./capabilities.ts";
 import type { Backups } from "./backups.ts";
 import { compareImport, importNodes } from "./import-nodes.ts";
 import { JobQueue } from "./job-queue.ts";
@@ -15,28 +15,28 @@ const HOUR_MS = 3_600_000;
 const REUSE_FACTOR = 3;
 
 /** The last description of the backups, which all users share. */
-class SharedHoldings {
+class ArchiveSummaryCache {
   readonly #ensemble: EnsembleContext;
-  #holdings: Promise<Holdings> | undefined;
+  #summary: Promise<ArchiveSummary> | undefined;
   #untilMs = 0;
 
   constructor(ensemble: EnsembleContext) {
     this.#ensemble = ensemble;
   }
 
-  of(backups: Backups): Promise<Holdings> {
+  of(backups: Backups): Promise<ArchiveSummary> {
     const { clock } = this.#ensemble.options;
     const startMs = clock.monotonicMs();
-    if (this.#holdings !== undefined && startMs < this.#untilMs) return this.#holdings;
+    if (this.#summary !== undefined && startMs < this.#untilMs) return this.#summary;
     this.#untilMs = Infinity;
-    this.#holdings = backups.describe().finally(() => {
+    this.#summary = backups.describe().finally(() => {
       this.#untilMs = startMs + REUSE_FACTOR * (clock.monotonicMs() - startMs);
     });
-    return this.#holdings;
+    return this.#summary;
   }
 
-  forget(): void {
-    this.#holdings = undefined;
+  invalidate(): void {
+    this.#summary = undefined;
   }
 }
 
@@ -44,52 +44,52 @@ export const backupHandlers: Handlers<typeof backupCalls & typeof importCalls> =
   backups: async (_, context) => {
     const backups = await backupsOf(context);
     if (backups === null || "unknown" in backups) return backups;
-    const holdings = await context.ensemble.part(SharedHoldings).of(backups);
-    return { ...holdings, cannot: missingIn(backups), fullRestore: backups.fullRestore };
+    const summary = await context.ensemble.part(ArchiveSummaryCache).of(backups);
+    return { ...summary, cannot: missingCapabilities(backups), fullRestore: backups.fullRestore };
   },
   async *backUp(_, context) {
     const { ensemble, caller, signal } = context;
-    const backUp = await abilityOf(context, "backUp");
+    const backUp = await requireCapability(context, "backUp");
     yield* ensemble.part(JobQueue).run(signal, async (report) => {
       report("Backing up");
       await backUp(caller.name);
-      ensemble.part(SharedHoldings).forget();
+      ensemble.part(ArchiveSummaryCache).invalidate();
       return null;
     });
   },
   async *findDeletions({ hours }, context) {
     const { ensemble, signal } = context;
-    const find = await abilityOf(context, "findDeletions");
+    const find = await requireCapability(context, "findDeletions");
     yield* ensemble.part(JobQueue).run(signal, (report) => {
       report("Searching the archive");
       return find(signal, hours * HOUR_MS);
     });
   },
   exportNodes,
-  compareImport: (order, context) => {
+  compareImport: (request, context) => {
     const queue = context.ensemble.part(JobQueue);
-    return queue.run(context.signal, (report) => compareImport(order, context, report));
+    return queue.run(context.signal, (report) => compareImport(request, context, report));
   },
-  importNodes: (order, context) => {
+  importNodes: (request, context) => {
     const queue = context.ensemble.part(JobQueue);
-    return queue.run(context.signal, (report) => importNodes(order, context, report));
+    return queue.run(context.signal, (report) => importNodes(request, context, report));
   },
 };
 
 type Line = (typeof importCalls)["exportNodes"]["result"];
 
-const PIECE_LENGTH = 256 * 1024;
+const CHUNK_LENGTH = 256 * 1024;
 
 /** Sends the file that `ensemble export` writes, in pieces. */
 async function* exportNodes(
-  { path, when }: { readonly path: string; readonly when: When | null },
+  { path, when }: { readonly path: string; readonly when: RecoveryTargetInput | null },
   context: Context,
 ): AsyncGenerator<Line> {
   const { ensemble, signal } = context;
   const { name: source, clock } = ensemble.options;
   const steps = ensemble.part(JobQueue).run(signal, async (report) => {
     const onProgress = report(when === null ? "Reading the nodes" : "Reading the backup");
-    if (when !== null) return (await abilityOf(context, "read"))(path, when, signal);
+    if (when !== null) return (await requireCapability(context, "read"))(path, when, signal);
     const client = await ensemble.reader();
     return exportLive({ client, root: path, source, timeMs: clock.wallMs(), onProgress });
   });
@@ -100,7 +100,7 @@ async function* linesOf(subtree: Subtree): AsyncGenerator<Line> {
   let text = "";
   for (const line of formatSubtree(subtree)) {
     text += `${line}\n`;
-    if (text.length < PIECE_LENGTH) continue;
+    if (text.length < CHUNK_LENGTH) continue;
     yield { text };
     text = "";
     await pause();

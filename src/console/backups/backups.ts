@@ -1,16 +1,17 @@
 /** An ensemble's backups, in any store. An unavailable operation holds the reason instead. */
 import type { Subtree } from "../../subtree/index.ts";
-import type { DeletionView, Holdings, When } from "../api/backups.ts";
+import type { DeletionView, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import type { Unavailable } from "../api/call.ts";
 
 export interface Backups {
   /** Polled every few seconds while the page is open. */
-  readonly describe: () => Promise<Holdings>;
+  readonly describe: () => Promise<ArchiveSummary>;
   /** Resolves when the backup is complete. */
   readonly backUp: ((user: string) => Promise<void>) | Unavailable;
   /** Returns a subtree at a point in time. `path` is relative to the console's chroot. */
   readonly read:
-    ((path: string, when: When, signal: AbortSignal) => Promise<Subtree>) | Unavailable;
+    | ((path: string, when: RecoveryTargetInput, signal: AbortSignal) => Promise<Subtree>)
+    | Unavailable;
   /** Returns the largest deletions of the last `withinMs` that are archived, newest first. */
   readonly findDeletions:
     ((signal: AbortSignal, withinMs: number) => Promise<readonly DeletionView[]>) | Unavailable;

@@ -1,5 +1,5 @@
 /** Decides which of the archives in a store belongs to the running ensemble. */
-import { askServer, type AskedEnsemble } from "../../admin/index.ts";
+import { askServer, type TargetEnsemble } from "../../admin/index.ts";
 import {
   familyOf,
   findOrigin,
@@ -9,7 +9,7 @@ import {
   type ArchiveStore,
 } from "../../backup/index.ts";
 
-export interface Running {
+export interface LiveIdentity {
   /** Null for servers that have none, such as ZooKeeper's. */
   readonly identity: string | null;
   readonly historyId: string | null;
@@ -17,7 +17,7 @@ export interface Running {
   readonly zxid: bigint | null;
 }
 
-export interface Choice {
+export interface ArchiveChoice {
   readonly name: string;
   /** True if the archive is known to be that of another ensemble. */
   readonly isForeign: boolean;
@@ -25,7 +25,10 @@ export interface Choice {
 }
 
 /** Returns null if no server reports its state. */
-export async function askRunning({ find, options }: AskedEnsemble): Promise<Running | null> {
+export async function queryLiveIdentity({
+  find,
+  options,
+}: TargetEnsemble): Promise<LiveIdentity | null> {
   const { members } = await find();
   const asked = members.map(async ({ address, isForeign, tls = options.tls }) => {
     if (address === null || isForeign === true) return [];
@@ -33,10 +36,10 @@ export async function askRunning({ find, options }: AskedEnsemble): Promise<Runn
     return answer.ok ? [answer.value] : [];
   });
   const reports = (await Promise.all(asked)).flat();
-  const head = reports.find(({ mode }) => mode === "leader" || mode === "standalone");
-  const report = head ?? reports.find(({ mode, ensembleId }) => (mode ?? ensembleId) !== null);
+  const leader = reports.find(({ mode }) => mode === "leader" || mode === "standalone");
+  const report = leader ?? reports.find(({ mode, ensembleId }) => (mode ?? ensembleId) !== null);
   if (report === undefined) return null;
-  return { identity: report.ensembleId, historyId: report.historyId, zxid: head?.zxid ?? null };
+  return { identity: report.ensembleId, historyId: report.historyId, zxid: leader?.zxid ?? null };
 }
 
 /** Never guesses: the only archive in a store may well be that of another ensemble. */
@@ -44,23 +47,27 @@ export function chooseArchive(
   identity: string | null,
   named: string | undefined,
   fallback: string,
-): Choice {
+): ArchiveChoice {
   const name = named ?? identity ?? fallback;
   if (identity === null) {
-    const doubt = `The servers have no ensemble id. Verify that archive '${name}' is theirs.`;
-    return { name, isForeign: false, warnings: [doubt] };
+    const warning = `The servers have no ensemble id. Verify that archive '${name}' is theirs.`;
+    return { name, isForeign: false, warnings: [warning] };
   }
   if (familyOf(name) === identity) return { name, isForeign: false, warnings: [] };
-  const whose = `--ensemble is '${name}', but the running ensemble is '${identity}'`;
-  return { name, isForeign: true, warnings: [`This is the data of another ensemble: ${whose}.`] };
+  const mismatch = `--ensemble is '${name}', but the running ensemble is '${identity}'`;
+  return {
+    name,
+    isForeign: true,
+    warnings: [`This is the data of another ensemble: ${mismatch}.`],
+  };
 }
 
 /** Chooses among the histories under the chosen name: that of the servers, or else the last one. */
 export async function chooseHistory(
   store: ArchiveStore,
-  choice: Choice,
-  { historyId }: Running,
-): Promise<Choice & { readonly ensemble: string }> {
+  choice: ArchiveChoice,
+  { historyId }: LiveIdentity,
+): Promise<ArchiveChoice & { readonly ensemble: string }> {
   const { name } = choice;
   if (name !== familyOf(name)) return { ...choice, ensemble: name.replace(/~1$/u, "") };
   const histories = membersOfFamily((await listHistories(store)).names, name);
@@ -75,11 +82,11 @@ export async function chooseHistory(
     isOther ||= origin.historyId !== null;
   }
   const ensemble = histories.at(-1) ?? name;
-  const doubts = [
+  const caveats = [
     ...(isOther ? [`The servers' history differs from '${ensemble}'.`] : []),
     ...(histories.length > 1
       ? [`Using the latest of the histories ${histories.join(", ")}. Override with --ensemble.`]
       : []),
   ];
-  return { ...choice, ensemble, warnings: [...choice.warnings, ...doubts] };
+  return { ...choice, ensemble, warnings: [...choice.warnings, ...caveats] };
 }

@@ -2,13 +2,13 @@
 import { createHash } from "node:crypto";
 import { setImmediate as pause } from "node:timers/promises";
 import { formatCount } from "../../base/index.ts";
-import { formatEntry, placeIn } from "../../subtree/index.ts";
+import { formatEntry, subpathIn } from "../../subtree/index.ts";
 import type { ComparedPlan, ImportStep, SubtreeNode } from "../../subtree/index.ts";
 import type { Change, Comparison, Excerpt } from "../api/imports.ts";
 import { previewOf } from "../tree/node-value.ts";
 
-const LISTED_OF_A_TYPE_MAX = 200;
-const STEPS_AT_ONCE = 5000;
+const LISTED_PER_TYPE_MAX = 200;
+const STEPS_PER_BATCH = 5000;
 const ACL_LENGTH_MAX = 500;
 /** Characters that an excerpt shows before the first difference. */
 const CONTEXT_LENGTH = 40;
@@ -21,7 +21,7 @@ export async function describePlan(
   { steps, present }: Pick<ComparedPlan, "steps" | "present">,
   root: string,
 ): Promise<Pick<Comparison, "changes" | "unlisted" | "fingerprint">> {
-  const live = new Map<string | null, SubtreeNode>(present.map((node) => [node.place, node]));
+  const live = new Map<string | null, SubtreeNode>(present.map((node) => [node.subpath, node]));
   const listed: Record<Change["type"], Change[]> = {
     delete: [],
     setData: [],
@@ -31,14 +31,14 @@ export async function describePlan(
   };
   const hash = createHash("sha256");
   for (const [index, step] of steps.entries()) {
-    if (index % STEPS_AT_ONCE === 0) await pause();
-    const old = live.get(placeIn(root, step.path));
+    if (index % STEPS_PER_BATCH === 0) await pause();
+    const old = live.get(subpathIn(root, step.path));
     const nodes = step.type === "raise" ? [] : [old, "node" in step ? step.node : undefined];
     const facts = nodes.map((node) => node && [node.data?.length, node.acl, node.kind, node.ttlMs]);
     hash.update(JSON.stringify([step.type, step.path, facts]));
     for (const node of nodes) hash.update(node?.data ?? "");
     const list = listed[step.type];
-    if (list.length < LISTED_OF_A_TYPE_MAX) {
+    if (list.length < LISTED_PER_TYPE_MAX) {
       list.push({ type: step.type, path: step.path, ...sidesOf(step, old) });
     }
   }

@@ -6,10 +6,10 @@ import { decodeText, formatCount } from "../../base/index.ts";
 import { compareSubtree, importSubtree } from "../../subtree/index.ts";
 import type { ImportOptions, Subtree } from "../../subtree/index.ts";
 import { formatHex } from "../../wire/index.ts";
-import type { Comparison, Counts, ImportOrder } from "../api/imports.ts";
-import { ConsoleError, explain } from "../console-error.ts";
+import type { Comparison, Counts, ImportRequest } from "../api/imports.ts";
+import { ConsoleError, toConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
-import { abilityOf } from "./abilities.ts";
+import { requireCapability } from "./capabilities.ts";
 import { describePlan } from "./describe-plan.ts";
 import { explainBackupError } from "./explain-backup-error.ts";
 import type { Report } from "./job-queue.ts";
@@ -19,11 +19,11 @@ import { parseSubtree } from "./parse-subtree.ts";
 const RAISE_MAX = 1_000_000;
 
 export async function compareImport(
-  order: ImportOrder,
+  request: ImportRequest,
   context: Context,
   report: Report,
 ): Promise<Comparison> {
-  const { subtree, options } = await prepare(order, context, report);
+  const { subtree, options } = await prepare(request, context, report);
   const onProgress = report("Comparing with the servers");
   const client = await context.ensemble.reader();
   const plan = await compareSubtree({ client, subtree, options, onProgress });
@@ -34,15 +34,15 @@ export async function compareImport(
 }
 
 export async function importNodes(
-  order: ImportOrder & { readonly fingerprint: string },
+  request: ImportRequest & { readonly fingerprint: string },
   context: Context,
   report: Report,
 ): Promise<Counts> {
-  const prepared = await prepare(order, context, report);
+  const prepared = await prepare(request, context, report);
   return context.ensemble.changeAs(context.caller.name, async (client) => {
     const call = { ...prepared, client };
     const plan = await compareSubtree({ ...call, onProgress: report("Comparing again") });
-    if ((await describePlan(plan, call.options.root)).fingerprint !== order.fingerprint) {
+    if ((await describePlan(plan, call.options.root)).fingerprint !== request.fingerprint) {
       const reason = "these nodes have changed since the comparison. Compare again";
       throw new ConsoleError("conflict", `Nothing was written: ${reason}`);
     }
@@ -52,7 +52,7 @@ export async function importNodes(
     try {
       await importSubtree({ ...call, onProgress }, plan);
     } catch (error) {
-      const known = explain(explainBackupError(error));
+      const known = toConsoleError(explainBackupError(error));
       if (known === null) throw error;
       const state = `Changes made so far: ${formatCount(written)}. Compare again to see the rest`;
       throw new ConsoleError(known.code, `${known.message}. ${state}`);
@@ -62,13 +62,13 @@ export async function importNodes(
 }
 
 async function prepare(
-  order: ImportOrder,
+  request: ImportRequest,
   context: Context,
   report: Report,
 ): Promise<{ subtree: Subtree; options: ImportOptions }> {
-  const { path, mode, counters } = order;
-  report(`Reading the ${order.from.kind}`);
-  const subtree = await readSource(order, context);
+  const { path, mode, counters } = request;
+  report(`Reading the ${request.from.kind}`);
+  const subtree = await readSource(request, context);
   const nodes = counters ? subtree.nodes : subtree.nodes.map((node) => ({ ...node, counter: 0 }));
   const options = {
     root: path ?? subtree.path,
@@ -80,11 +80,11 @@ async function prepare(
 }
 
 async function readSource(
-  { from, path, content = "" }: ImportOrder,
+  { from, path, content = "" }: ImportRequest,
   context: Context,
 ): Promise<Subtree> {
   if (from.kind === "backup") {
-    const read = await abilityOf(context, "read");
+    const read = await requireCapability(context, "read");
     return read(path ?? "/", from.when, context.signal);
   }
   const text = decodeText(Buffer.from(content, "base64"), from.name);

@@ -2,14 +2,14 @@
 import { setImmediate as pause } from "node:timers/promises";
 import { SubtreeParser, type Subtree } from "../../subtree/index.ts";
 
-const LINES_AT_ONCE = 2000;
+const LINES_PER_BATCH = 2000;
 
 /** @throws SubtreeError `file`, with `name` and the line. */
 export async function parseSubtree(lines: Iterable<string>, name: string): Promise<Subtree> {
   const parser = new SubtreeParser(name);
   let count = 0;
   for (const line of lines) {
-    if (count++ % LINES_AT_ONCE === 0) await pause();
+    if (count++ % LINES_PER_BATCH === 0) await pause();
     parser.push(line);
   }
   return parser.end();

@@ -1,5 +1,5 @@
 /** Handles the calls of the Clients page. */
-import { AnswerCache, askSession, findSession, listClients } from "../../admin/actions/index.ts";
+import { ResponseCache, askSession, findSession, listClients } from "../../admin/actions/index.ts";
 import { postAdmin, reachServers, readListing } from "../../admin/actions/index.ts";
 import { OPERATIONS, formatHex } from "../../wire/index.ts";
 import type { EphemeralsView, clientCalls } from "../api/clients.ts";
@@ -40,7 +40,7 @@ export const clientHandlers: Handlers<typeof clientCalls> = {
     const { admin } = await findSession(context.ensemble, session);
     const parameters = { target: session };
     const { ephemerals } = await postAdmin(context, admin, "end_session", { parameters });
-    context.ensemble.part(AnswerCache).clear();
+    context.ensemble.part(ResponseCache).clear();
     return { ephemerals };
   },
 };

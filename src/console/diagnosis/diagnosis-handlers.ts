@@ -1,6 +1,6 @@
 /** Handles the calls of the Load and Checks pages. All users share the server queries. */
 import { setTimeout as delay } from "node:timers/promises";
-import { AnswerCache } from "../../admin/actions/index.ts";
+import { ResponseCache } from "../../admin/actions/index.ts";
 import { sampleLoad, sumLoad, type Load } from "../../diagnose/index.ts";
 import type { diagnosisCalls } from "../api/diagnosis.ts";
 import type { EnsembleContext } from "../ensemble-context.ts";
@@ -21,7 +21,7 @@ export const diagnosisHandlers: Handlers<typeof diagnosisCalls> = {
   },
 
   checks: (_, { ensemble }) => {
-    return ensemble.part(AnswerCache).get(["checks"], async () => {
+    return ensemble.part(ResponseCache).get(["checks"], async () => {
       // Loaded lazily: only the checks need the server's code.
       const { runChecks } = await import("./run-checks.ts");
       return runChecks(ensemble.options);

@@ -1,5 +1,5 @@
 /** Runs the `doctor` checks on the ensemble. They read no values, and write nothing. */
-import { ANSWER_MS_MAX } from "../../admin/index.ts";
+import { RESPONSE_TIMEOUT_MS } from "../../admin/index.ts";
 import { CHECK_NAMES, NODES_MAX } from "../../diagnose/doctor/check-names.ts";
 import { evaluate, gatherEnsemble } from "../../diagnose/doctor/index.ts";
 import type { ChecksView } from "../api/diagnosis.ts";
@@ -7,7 +7,7 @@ import type { EnsembleContextOptions } from "../ensemble-context.ts";
 
 export async function runChecks(options: EnsembleContextOptions): Promise<ChecksView> {
   const { target, clock, nodeOf, checksAs } = options;
-  const { timeoutMs = ANSWER_MS_MAX } = target.options;
+  const { timeoutMs = RESPONSE_TIMEOUT_MS } = target.options;
   const placed = (await target.find()).members.map(async (member) => {
     return { ...member, placement: nodeOf && { node: await nodeOf(member) } };
   });

@@ -7,12 +7,12 @@ import type { Express, NextFunction, Request, Response } from "express";
 import { object, string } from "valibot";
 import type { Clock, Logger } from "../../base/index.ts";
 import { calls } from "../api/calls.ts";
-import { ConsoleError, explain } from "../console-error.ts";
-import type { Gate } from "../gate.ts";
-import { endWithFailure, writeResult } from "./answer.ts";
+import { ConsoleError, toConsoleError } from "../console-error.ts";
+import type { Authorizer } from "../authorizer.ts";
+import { endWithFailure, writeResult } from "./response.ts";
 import { guardOrigin } from "./guard-origin.ts";
 import { Logins } from "./logins.ts";
-import { awaitRelayedBody, relayCall, withRelayedLacks, type Relay } from "./relay.ts";
+import { awaitRelayedBody, relayCall, withRelayedDenials, type Relay } from "./relay.ts";
 import { isCallName, readInput, runCall } from "./run-call.ts";
 import { servePage, type PageFiles } from "./serve-page.ts";
 
@@ -20,7 +20,7 @@ export interface ConsoleOptions {
   readonly host: string;
   readonly port: number;
   readonly publicUrls: readonly URL[];
-  readonly gate: Gate | Relay;
+  readonly gate: Authorizer | Relay;
   readonly page: PageFiles;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -69,16 +69,16 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
     const { token } = await readInput(schema, { request, response }, LOGIN_BYTES_MAX);
     await gate.check(token);
     logins.begin(token, request, response);
-    await answer(response, {});
+    await respond(response, {});
   });
   app.post("/api/logout", async (request, response) => {
     logins.end(request, response);
-    await answer(response, {});
+    await respond(response, {});
   });
   // The API server rewrites the links in HTML that it passes on, so a relay gets the page as data.
   app.post("/api/page", async (request, response) => {
     await gate.check(requireToken(request));
-    await answer(response, options.page);
+    await respond(response, options.page);
   });
   app.post(CALL_PATH, async (request, response) => {
     const [, key = null, name = ""] = CALL_PATH.exec(request.path) ?? [];
@@ -86,11 +86,11 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
       await gate.check(requireToken(request));
       await relayCall(gate, request, response);
     } else if (key === null && name === "ensembles" && gate.list !== undefined) {
-      await answer(response, await gate.list(requireToken(request)));
+      await respond(response, await gate.list(requireToken(request)));
     } else {
       if (!isCallName(name)) throw new ConsoleError("notFound", `Unknown call '${name}'`);
       const admit = async () => {
-        return withRelayedLacks(await gate.admit(requireToken(request), key), request);
+        return withRelayedDenials(await gate.admit(requireToken(request), key), request);
       };
       const running = runCall(name, { request, response, logger, admit });
       if (calls[name].needs === "edit") changes.set(request, running);
@@ -100,7 +100,7 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
   app.get(/^\//u, servePage(options.page));
   // Express recognises an error handler by its four parameters.
   app.use(async (error: unknown, request: Request, response: Response, _next: NextFunction) => {
-    const known = explain(error);
+    const known = toConsoleError(error);
     if (known === null) logger.error("Call failed", { path: request.path, error });
     const message = "Internal error. See the console's log";
     await awaitRelayedBody(request);
@@ -109,7 +109,7 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
   return app;
 }
 
-async function answer(response: Response, result: object): Promise<void> {
+async function respond(response: Response, result: object): Promise<void> {
   await awaitRelayedBody(response.req);
   await writeResult(response, result);
   response.end();

@@ -10,13 +10,13 @@ import { readAnswer } from "../../system/index.ts";
 import type { Line } from "../api/call.ts";
 import type { Caller } from "../api/session.ts";
 import { ConsoleError } from "../console-error.ts";
-import type { Admission, TokenCheck } from "../gate.ts";
+import type { Authorization, TokenCheck } from "../authorizer.ts";
 import { INPUT_BYTES_MAX, readInput } from "./run-call.ts";
 
 /** The API server removes `Authorization` from the requests that it passes on. */
 export const RELAYED_TOKEN = "Ensemble-Token";
-const RELAYED_LACKS = "Ensemble-Lacks";
-const ANSWER_TYPE = "application/x-ndjson";
+const RELAYED_DENIALS = "Ensemble-Lacks";
+const RESPONSE_TYPE = "application/x-ndjson";
 
 export interface Relay extends TokenCheck {
   /** Returns the user's current token for the other console. */
@@ -35,11 +35,11 @@ export interface Relay extends TokenCheck {
 /** Forwards a call and streams its response back. */
 export async function relayCall(relay: Relay, request: Request, response: Response): Promise<void> {
   const input = await readInput(v.unknown(), { request, response }, INPUT_BYTES_MAX);
-  const left = new AbortController();
-  response.once("close", () => left.abort());
+  const disconnected = new AbortController();
+  response.once("close", () => disconnected.abort());
   try {
-    const answer = await open(relay, request.path, input, left.signal);
-    response.status(answer.statusCode ?? 500).type(ANSWER_TYPE);
+    const answer = await open(relay, request.path, input, disconnected.signal);
+    response.status(answer.statusCode ?? 500).type(RESPONSE_TYPE);
     await pipeline(answer, response.set("Cache-Control", "no-store"));
   } catch (error) {
     // A broken response has closed the connection, and the page retries.
@@ -48,7 +48,7 @@ export async function relayCall(relay: Relay, request: Request, response: Respon
 }
 
 /** Returns the only result of a call without input. @throws ConsoleError */
-export async function askRelayed(
+export async function callViaRelay(
   relay: Relay,
   path: string,
   signal: AbortSignal,
@@ -70,8 +70,10 @@ export async function awaitRelayedBody(request: Request): Promise<void> {
 }
 
 /** Removes the permissions that a relay waives. The header cannot grant any. */
-export function withRelayedLacks(admission: Admission, request: Request): Admission {
-  const { read, edit = read } = Object.fromEntries(new URLSearchParams(request.get(RELAYED_LACKS)));
+export function withRelayedDenials(admission: Authorization, request: Request): Authorization {
+  const { read, edit = read } = Object.fromEntries(
+    new URLSearchParams(request.get(RELAYED_DENIALS)),
+  );
   if (edit === undefined) return admission;
   const { caller } = admission;
   const lacks = { ...(read !== undefined && { read }), edit, ...caller.lacks };
@@ -81,10 +83,10 @@ export function withRelayedLacks(admission: Admission, request: Request): Admiss
 async function open(relay: Relay, path: string, input: unknown, signal: AbortSignal) {
   const headers = {
     [RELAYED_TOKEN]: await relay.token(),
-    [RELAYED_LACKS]: new URLSearchParams(relay.lacks).toString(),
+    [RELAYED_DENIALS]: new URLSearchParams(relay.lacks).toString(),
   };
   const answer = await relay.send({ path, headers, body: JSON.stringify(input), signal });
-  if (answer.headers["content-type"]?.startsWith(ANSWER_TYPE) === true) return answer;
+  if (answer.headers["content-type"]?.startsWith(RESPONSE_TYPE) === true) return answer;
   // The API server has answered instead of the console.
   const status = v.pipe(v.string(), v.parseJson(), v.object({ message: v.string() }));
   const parsed = v.safeParse(status, await readAnswer(answer));

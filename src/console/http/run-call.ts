@@ -5,24 +5,24 @@ import { getDotPath, safeParse, type GenericSchema, type InferOutput } from "val
 import { findJsonExcess, type Logger } from "../../base/index.ts";
 import type { Call } from "../api/call.ts";
 import { calls, type CallName } from "../api/calls.ts";
-import { ConsoleError, explain } from "../console-error.ts";
-import type { Admission } from "../gate.ts";
+import { ConsoleError, toConsoleError } from "../console-error.ts";
+import type { Authorization } from "../authorizer.ts";
 import type { Context } from "../handler.ts";
 import { handlers } from "../handlers.ts";
-import { endWithFailure, writeResult } from "./answer.ts";
+import { endWithFailure, writeResult } from "./response.ts";
 
 export interface Exchange {
   readonly request: Request;
   readonly response: Response;
   readonly logger: Logger;
   /** Authenticates the caller and looks up their permissions. */
-  readonly admit: () => Promise<Admission>;
+  readonly admit: () => Promise<Authorization>;
 }
 
 type AnyHandler = (input: unknown, context: Context) => Promise<unknown> | AsyncIterable<unknown>;
 
 /** How often a stream rechecks its caller's permissions. */
-const ADMIT_EVERY_MS = 15_000;
+const REAUTHORIZE_MS = 15_000;
 /** A file to import is the largest input. */
 export const INPUT_BYTES_MAX = 128_000_000;
 const READER_BYTES_MAX = 1_000_000;
@@ -40,7 +40,7 @@ export async function runCall(name: CallName, exchange: Exchange): Promise<void>
   const isChange = call.needs === "edit";
   let logged = {};
   try {
-    requireRight(call, admission);
+    requirePermission(call, admission);
     const mayBeLarge = caller.lacks.edit === undefined;
     const input = await readInput(
       call.input,
@@ -49,7 +49,7 @@ export async function runCall(name: CallName, exchange: Exchange): Promise<void>
     );
     logged = pick(input, call.logged ?? []);
     const signal = isChange ? new AbortController().signal : watchReader(admission, exchange);
-    await ensemble.during(async () => {
+    await ensemble.keepAliveDuring(async () => {
       const answer = (handlers[name] as AnyHandler)(input, { ...admission, signal });
       const results = answer instanceof Promise ? [await answer] : answer;
       for await (const result of results) {
@@ -60,7 +60,7 @@ export async function runCall(name: CallName, exchange: Exchange): Promise<void>
       }
     });
   } catch (error) {
-    const reason = explain(error)?.message;
+    const reason = toConsoleError(error)?.message;
     if (isChange) logger.warn("Change failed", { ...record, ...logged, ip: request.ip, reason });
     if (isChange || !response.destroyed) throw error;
   }
@@ -109,13 +109,13 @@ async function readJson(
   }
 }
 
-function requireRight({ needs }: Call, { caller }: Admission): void {
+function requirePermission({ needs }: Call, { caller }: Authorization): void {
   const reason = caller.lacks.look ?? caller.lacks[needs];
   if (reason !== undefined) throw new ConsoleError("notAllowed", reason);
 }
 
 /** Returns a signal that aborts when the browser disconnects or the user loses a permission. */
-function watchReader({ caller }: Admission, { response, admit }: Exchange): AbortSignal {
+function watchReader({ caller }: Authorization, { response, admit }: Exchange): AbortSignal {
   const stop = new AbortController();
   const timer = setInterval(() => {
     // An empty line keeps proxies from closing a quiet stream.
@@ -126,9 +126,12 @@ function watchReader({ caller }: Admission, { response, admit }: Exchange): Abor
         if (lost !== undefined) throw new ConsoleError("notAllowed", lost);
       })
       .catch((error: unknown) => {
-        endWithFailure(response, explain(error) ?? new ConsoleError("failed", String(error)));
+        endWithFailure(
+          response,
+          toConsoleError(error) ?? new ConsoleError("failed", String(error)),
+        );
       });
-  }, ADMIT_EVERY_MS);
+  }, REAUTHORIZE_MS);
   const finish = (): void => {
     clearInterval(timer);
     stop.abort();

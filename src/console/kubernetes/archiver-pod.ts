@@ -16,11 +16,11 @@ import {
 import type { ClusterEnsemble } from "../../operator/inspect/index.ts";
 import { SubtreeParser, type Subtree } from "../../subtree/index.ts";
 import { readAnswer } from "../../system/index.ts";
-import type { When } from "../api/backups.ts";
+import type { RecoveryTargetInput } from "../api/backups.ts";
 import type { Backups } from "../backups/backups.ts";
 import { ConsoleError } from "../console-error.ts";
-import { forPage } from "./cluster-context.ts";
-import { findRefusal, type May } from "./rights.ts";
+import { withConsoleErrors } from "./cluster-context.ts";
+import { findDenial, type AccessCheck } from "./permissions.ts";
 
 const FIX = "Use 'kubectl ensemble restore' for a full restore";
 
@@ -28,29 +28,31 @@ const FIX = "Use 'kubectl ensemble restore' for a full restore";
 export async function reachArchive(
   { cluster }: ClusterEnsemble,
   { store, schedule }: { readonly store: KubeObject; readonly schedule: KubeObject | undefined },
-  may: May,
+  may: AccessCheck,
 ): Promise<Pick<Backups, "read" | "findDeletions">> {
-  const without = (reason: string) => {
+  const unavailable = (reason: string) => {
     const unknown = { unknown: `${reason}. ${FIX}` };
     return { read: unknown, findDeletions: unknown };
   };
   const spec = store["spec"] as StoreSpec;
-  if (schedule === undefined) return without("Reading the archive requires a backup schedule");
+  if (schedule === undefined) return unavailable("Reading the archive requires a backup schedule");
   if (spec.recipients.length > 0)
-    return without("The archive is encrypted, and no pod has its key");
+    return unavailable("The archive is encrypted, and no pod has its key");
   const { archive } = readBackupStatus(schedule);
-  if (archive === undefined) return without("The schedule has archived nothing yet");
+  if (archive === undefined) return unavailable("The schedule has archived nothing yet");
   const { namespace } = cluster;
   const exec = { verb: "create", type: POD, subresource: "exec", namespace };
-  const refusal = await findRefusal(may, exec);
-  if (refusal !== null) return without(`${refusal}, which is needed to read the archive`);
+  const refusal = await findDenial(may, exec);
+  if (refusal !== null) return unavailable(`${refusal}, which is needed to read the archive`);
   const archiver = archiverName(schedule.metadata.name);
   const location = locationOf(spec);
   const log = `ensemble backup log '${location}' --ensemble ${archive} --deleted`;
   return {
     read: (path, when, signal) => {
-      const words = ["backup", "export", `--ensemble=${archive}`, ...exportOptions(when)];
-      return forPage(runExport(cluster, archiver, [...words, "--", location, path], signal));
+      const args = ["backup", "export", `--ensemble=${archive}`, ...exportOptions(when)];
+      return withConsoleErrors(
+        runExport(cluster, archiver, [...args, "--", location, path], signal),
+      );
     },
     findDeletions: {
       unknown: `To list deletions: kubectl exec -n ${namespace} deploy/${archiver} -- ${log}`,
@@ -58,7 +60,7 @@ export async function reachArchive(
   };
 }
 
-function exportOptions(when: When): string[] {
+function exportOptions(when: RecoveryTargetInput): string[] {
   if (when.kind === "latest") return [];
   if (when.kind === "time") return [`--time=${new Date(when.timeMs).toISOString()}`];
   return [`--${when.kind}=${when.zxid}`];
@@ -67,7 +69,7 @@ function exportOptions(when: When): string[] {
 async function runExport(
   cluster: Cluster,
   archiver: string,
-  words: readonly string[],
+  args: readonly string[],
   signal: AbortSignal,
 ): Promise<Subtree> {
   const pods = await cluster.list(POD, backupLabels(archiver));
@@ -76,7 +78,7 @@ async function runExport(
     throw new ConsoleError("failed", `The ${archiver} pod is not running. ${FIX}`);
   }
   const place = { pod: name, container: BACKUP_CONTAINER };
-  const { stdout, stderr, result, close } = await execInPod(cluster, place, ["ensemble", ...words]);
+  const { stdout, stderr, result, close } = await execInPod(cluster, place, ["ensemble", ...args]);
   signal.addEventListener("abort", close);
   try {
     signal.throwIfAborted();

@@ -13,7 +13,7 @@ import type { ClusterEnsemble } from "../../operator/inspect/index.ts";
 import { systemTimers } from "../../system/index.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Relay } from "../http/relay.ts";
-import { forPage } from "./cluster-context.ts";
+import { withConsoleErrors } from "./cluster-context.ts";
 
 export interface ChartConsole extends Pick<Relay, "token" | "send"> {
   /** `namespace/name` of its Service. */
@@ -52,7 +52,7 @@ export async function findChartConsole({
       const head = { method: "POST", path: base + path, contentType: "application/json" } as const;
       // With a length, the console could answer before the API server has seen the body's end.
       const opening = connection.open({ ...head, ...request, isChunked: true });
-      return forPage(cluster.explain(call, opening));
+      return withConsoleErrors(cluster.explain(call, opening));
     },
   };
 }

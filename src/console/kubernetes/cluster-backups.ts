@@ -17,17 +17,17 @@ import type { Unavailable } from "../api/call.ts";
 import type { Backups } from "../backups/backups.ts";
 import { ConsoleError } from "../console-error.ts";
 import { reachArchive } from "./archiver-pod.ts";
-import { forPage } from "./cluster-context.ts";
-import { describeHoldings } from "./describe-holdings.ts";
-import { findRefusal, type May } from "./rights.ts";
+import { withConsoleErrors } from "./cluster-context.ts";
+import { summariseArchive } from "./summarise-archive.ts";
+import { findDenial, type AccessCheck } from "./permissions.ts";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 /** The operator's default backup timeout. */
 const BACKUP_MS_MAX = 3_600_000;
 
 export async function findBackups(
   target: ClusterEnsemble,
-  may: May,
+  may: AccessCheck,
   clock: Clock,
 ): Promise<Backups | Unavailable> {
   const { cluster, name } = target;
@@ -45,12 +45,14 @@ export async function findBackups(
   const isInStore = (object: KubeObject): boolean => specOf(object)["store"] === storeName;
   const schedule = schedules.find(isInStore);
   const objects = { storeName, schedule, backups: backups.filter(isInStore) };
-  const refusal = await findRefusal(may, { verb: "create", type: BACKUP, namespace });
+  const refusal = await findDenial(may, { verb: "create", type: BACKUP, namespace });
   const fullRestore = `kubectl ensemble restore ${name} -n ${namespace} --store ${storeName}`;
   return {
-    describe: async () => describeHoldings(target.ensemble, objects, clock.wallMs()),
+    describe: async () => summariseArchive(target.ensemble, objects, clock.wallMs()),
     backUp:
-      refusal === null ? () => forPage(backUp(target, storeName, clock)) : { unknown: refusal },
+      refusal === null
+        ? () => withConsoleErrors(backUp(target, storeName, clock))
+        : { unknown: refusal },
     ...(await reachArchive(target, { store, schedule }, may)),
     fullRestore,
   };
@@ -62,8 +64,8 @@ async function backUp(target: ClusterEnsemble, store: string, clock: Clock): Pro
   const naming = { name: undefined, wallMs: clock.wallMs() };
   const object = await cluster.create(BACKUP, buildManifest(BACKUP, target, naming, { store }));
   const { name } = object.metadata;
-  for (let waitedMs = 0; waitedMs < BACKUP_MS_MAX; waitedMs += LOOK_MS) {
-    await sleep(LOOK_MS);
+  for (let waitedMs = 0; waitedMs < BACKUP_MS_MAX; waitedMs += POLL_MS) {
+    await sleep(POLL_MS);
     const current = await attempt(cluster.get(BACKUP, name));
     if (current instanceof EnsembleError) {
       if (current.code === "notServing") continue;

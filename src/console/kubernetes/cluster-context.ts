@@ -17,7 +17,7 @@ import { EnsembleContext } from "../ensemble-context.ts";
 import { TimedCache } from "./timed-cache.ts";
 
 /** How the console connects to members: by port forwarding, or from inside the cluster. */
-export interface Way {
+export interface Transport {
   /** The console's credentials for the members. */
   readonly access: Access;
   /** Returns the current state of the object. */
@@ -28,59 +28,59 @@ export interface Way {
   readonly chooseTls: (target: ClusterEnsemble) => Promise<Access["tls"]>;
 }
 
-const ANSWER_MS_MAX = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 const SESSION_TIMEOUT_MS = 10_000;
 
 export function createClusterContext(
   { cluster, name, ensemble }: ClusterEnsemble,
-  way: Way,
+  transport: Transport,
   clock: Clock,
 ): EnsembleContext {
-  const options = { ...way.access, timeoutMs: ANSWER_MS_MAX };
-  const look = share(clock, async () => {
-    const target = await way.read();
-    const [pods, tls] = await Promise.all([listMemberPods(target), way.chooseTls(target)]);
+  const options = { ...transport.access, timeoutMs: REQUEST_TIMEOUT_MS };
+  const discover = cached(clock, async () => {
+    const target = await transport.read();
+    const [pods, tls] = await Promise.all([listMemberPods(target), transport.chooseTls(target)]);
     return { target, pods, tls };
   });
-  const find = share(clock, async () => {
-    const { target, pods, tls } = await look();
+  const find = cached(clock, async () => {
+    const { target, pods, tls } = await discover();
     const withTls = tls === undefined ? {} : { tls };
-    const found = await findLiveMembers(target, way, pods, { ...options, ...withTls });
+    const found = await findLiveMembers(target, transport, pods, { ...options, ...withTls });
     return { ...found, members: found.members.map((member) => ({ ...member, ...withTls })) };
   });
   const connect = async () => {
-    const { target, pods, tls } = await look();
+    const { target, pods, tls } = await discover();
     requireRunning(target, pods);
     const running = pods.filter(({ isRunning }) => isRunning);
-    const servers = await Promise.all(running.map((pod) => way.serverOf(target, pod)));
+    const servers = await Promise.all(running.map((pod) => transport.serverOf(target, pod)));
     return connectOnce(servers.join(","), {
-      firstConnectTimeoutMs: 2 * ANSWER_MS_MAX,
+      firstConnectTimeoutMs: 2 * REQUEST_TIMEOUT_MS,
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
-      ...way.access,
+      ...transport.access,
       ...(tls !== undefined && { tls }),
     });
   };
-  const adminLogins = share(clock, async () => {
+  const adminLogins = cached(clock, async () => {
     const secret = await attempt(cluster.get(SECRET, adminSecretName(ensemble)));
-    if (secret instanceof EnsembleError) return way.access;
+    if (secret instanceof EnsembleError) return transport.access;
     const auth = operatorCredentials(secretEntry(secret, "password"));
-    return { ...way.access, auth: [...way.access.auth, { scheme: "digest", auth }] };
+    return { ...transport.access, auth: [...transport.access.auth, { scheme: "digest", auth }] };
   });
   return new EnsembleContext({
     name: `${cluster.namespace}/${name}`,
     clock,
     target: { find, options, doctor: `kubectl ensemble doctor ${name} -n ${cluster.namespace}` },
     nodeOf: async (member) => {
-      return (await look()).pods.find((pod) => pod.name === member.name)?.node ?? undefined;
+      return (await discover()).pods.find((pod) => pod.name === member.name)?.node ?? undefined;
     },
-    connect: () => forPage(connect()),
+    connect: () => withConsoleErrors(connect()),
     adminLogins,
     rootFix: `Grant it access to the operator's password in Secret ${adminSecretName(ensemble)}`,
   });
 }
 
 /** Converts an `EnsembleError` to a `ConsoleError`, whose code tells the page whether to retry. */
-export async function forPage<Result>(work: Promise<Result>): Promise<Result> {
+export async function withConsoleErrors<Result>(work: Promise<Result>): Promise<Result> {
   const result = await attempt(work);
   if (!(result instanceof EnsembleError)) return result;
   const { code, message } = result;
@@ -88,7 +88,7 @@ export async function forPage<Result>(work: Promise<Result>): Promise<Result> {
   throw new ConsoleError(isKnown ? code : "failed", message, { cause: result });
 }
 
-function share<Value>(clock: Clock, ask: () => Promise<Value>): () => Promise<Value> {
+function cached<Value>(clock: Clock, ask: () => Promise<Value>): () => Promise<Value> {
   const recent = new TimedCache<Value>(clock);
-  return () => recent.get("", () => forPage(ask()));
+  return () => recent.get("", () => withConsoleErrors(ask()));
 }

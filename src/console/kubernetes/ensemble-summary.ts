@@ -2,9 +2,9 @@
 import type { KubeObject } from "../../kube/index.ts";
 import type { Ensemble } from "../../operator/index.ts";
 import { findFault } from "../../operator/inspect/index.ts";
-import type { EnsembleChoice } from "../api/session.ts";
+import type { EnsembleList } from "../api/session.ts";
 
-type Summary = EnsembleChoice["ensembles"][number];
+type Summary = EnsembleList["ensembles"][number];
 
 export function summarise(object: KubeObject): Summary {
   const { namespace = "", name } = object.metadata;

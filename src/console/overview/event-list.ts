@@ -1,11 +1,11 @@
 /** The events of all members and of the console, in the order of their times. No I/O. */
 import type { EventView } from "../api/overview.ts";
-import type { Wording } from "./server-events.ts";
+import type { EventText } from "./server-events.ts";
 
 /** Beyond this, the oldest event is evicted. */
 const EVENTS_MAX = 1000;
 /** The deduplication window: all members report an ensemble-wide change at about the same time. */
-const SAME_WITHIN_MS = 2000;
+const DEDUP_WINDOW_MS = 2000;
 
 export class EventList {
   /** The newest first. */
@@ -17,9 +17,9 @@ export class EventList {
   }
 
   /** @param source - the name of the member that reports the event; "" for the console. */
-  add(source: string, ms: number, [tone, text]: Wording): void {
+  add(source: string, ms: number, [tone, text]: EventText): void {
     const isReported = this.#events.some((it) => {
-      return it.text === text && it.source !== source && Math.abs(it.ms - ms) < SAME_WITHIN_MS;
+      return it.text === text && it.source !== source && Math.abs(it.ms - ms) < DEDUP_WINDOW_MS;
     });
     if (isReported) return;
     const index = this.#events.findLastIndex((it) => it.ms > ms) + 1;

@@ -1,5 +1,5 @@
 /** Finds eligible targets for a leadership transfer, and performs it. */
-import { APACHE_CANNOT_HAND_OVER, postAdmin } from "../../admin/actions/index.ts";
+import { ZOOKEEPER_TRANSFER_UNSUPPORTED, postAdmin } from "../../admin/actions/index.ts";
 import { adminOf, type AdminAddress, type AskOptions } from "../../admin/index.ts";
 import { assertDefined } from "../../base/index.ts";
 import { describeProblem, reportOf } from "../../diagnose/index.ts";
@@ -12,7 +12,7 @@ import { StatusPoller, type StatusSnapshot } from "./status-poller.ts";
 export function offerHandOver({
   status,
   probes,
-  pasts,
+  histories,
 }: StatusSnapshot): HandOverChoice | Unavailable {
   const { leader, members } = status;
   if (members.some(({ role }) => role === "standalone")) {
@@ -20,14 +20,15 @@ export function offerHandOver({
   }
   if (leader === null) return { unknown: "There is no known leader" };
   const index = members.findIndex(({ id, role }) => id === leader && role === "leader");
-  if (reportOf(probes[index])?.hasDetails !== true) return { unknown: APACHE_CANNOT_HAND_OVER };
-  const blocker = pasts[index]?.blocker ?? null;
+  if (reportOf(probes[index])?.hasDetails !== true)
+    return { unknown: ZOOKEEPER_TRANSFER_UNSUPPORTED };
+  const blocker = histories[index]?.blocker ?? null;
   if (blocker !== null) return { unknown: `Cannot query the leader, because ${blocker}` };
   const targets = members.flatMap(({ id, votes, problem }) => {
     if (id === null || id === leader || !votes) return [];
     // The leader waits for a target that is behind.
-    const isFit = problem === null || problem === "behind";
-    return { id, hindrance: isFit ? null : describeProblem(problem) };
+    const isEligible = problem === null || problem === "behind";
+    return { id, hindrance: isEligible ? null : describeProblem(problem) };
   });
   if (targets.some((target) => target.hindrance === null)) return { leader, targets };
   return { unknown: "No other voter is in sync with the leader" };

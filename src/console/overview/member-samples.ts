@@ -1,9 +1,9 @@
 /** The last 15 minutes of one member's metrics, by the console's clock. No I/O. */
-import type { Figure, Line } from "../api/overview.ts";
+import type { PlotMetric, Line } from "../api/overview.ts";
 
-export const PAST_SECONDS = 900;
+export const HISTORY_SECONDS = 900;
 
-export type Sample = Readonly<Record<Figure, number | null>>;
+export type Sample = Readonly<Record<PlotMetric, number | null>>;
 
 /** The seconds from `from`, in `count` steps of `step` seconds. */
 export interface Steps {
@@ -35,21 +35,21 @@ export class MemberSamples {
     if (Object.values(sample).some((value) => value !== null)) this.#bySecond.set(second, sample);
   }
 
-  forgetBefore(first: number): void {
+  evictBefore(first: number): void {
     for (const second of this.#bySecond.keys()) if (second < first) this.#bySecond.delete(second);
   }
 
-  lineOf(figure: Figure, { from, step, count }: Steps, nowSecond: number): Line {
+  lineOf(metric: PlotMetric, { from, step, count }: Steps, nowSecond: number): Line {
     const values = Array.from({ length: count }, (_, index) => {
-      return this.#valueOf(figure, from + index * step, step);
+      return this.#valueOf(metric, from + index * step, step);
     });
-    return { values, now: this.#valueOf(figure, nowSecond - NOW_SECONDS, NOW_SECONDS) };
+    return { values, now: this.#valueOf(metric, nowSecond - NOW_SECONDS, NOW_SECONDS) };
   }
 
-  #valueOf(figure: Figure, from: number, seconds: number): number | null {
+  #valueOf(metric: PlotMetric, from: number, seconds: number): number | null {
     const all = Array.from({ length: seconds }, (_, index) => this.#bySecond.get(from + index));
-    const values = all.flatMap((sample) => sample?.[figure] ?? []);
-    return values.length === 0 ? null : Math.round(combine[figure](values) * 100) / 100;
+    const values = all.flatMap((sample) => sample?.[metric] ?? []);
+    return values.length === 0 ? null : Math.round(combine[metric](values) * 100) / 100;
   }
 }
 
@@ -58,7 +58,7 @@ export class MemberSamples {
  * their length, so that a point keeps its value while the plot moves.
  */
 export function stepsFor(firstSecond: number, nowSecond: number): Steps {
-  const span = Math.min(PAST_SECONDS, Math.max(SPAN_SECONDS_MIN, nowSecond - firstSecond));
+  const span = Math.min(HISTORY_SECONDS, Math.max(SPAN_SECONDS_MIN, nowSecond - firstSecond));
   const step = Math.ceil(span / STEPS_MAX);
   const from = Math.floor((nowSecond - span) / step) * step;
   return { from, step, count: Math.ceil((nowSecond - from) / step) };

@@ -1,17 +1,17 @@
 /** The handlers for the calls of the Overview page. */
 import { numberOf } from "../../admin/index.ts";
-import type { Figure, MemberView, Plots, TreeSize, overviewCalls } from "../api/overview.ts";
+import type { PlotMetric, MemberView, Plots, TreeSize, overviewCalls } from "../api/overview.ts";
 import type { Handlers } from "../handler.ts";
 import { handOver, offerHandOver } from "./hand-over.ts";
 import { StatusPoller, type StatusSnapshot } from "./status-poller.ts";
 import { describeProblem, reportOf, type MemberStatus } from "../../diagnose/index.ts";
 import { stepsFor } from "./member-samples.ts";
-import { titleOf } from "./seen-events.ts";
+import { titleOf } from "./inferred-events.ts";
 
 export const overviewHandlers: Handlers<typeof overviewCalls> = {
   overview: async ({ events }, { ensemble }) => {
     const poller = ensemble.part(StatusPoller);
-    const snapshot = await poller.look();
+    const snapshot = await poller.poll();
     const { state, reason, next, unknown, members } = snapshot.status;
     return {
       atMs: snapshot.atMs,
@@ -32,19 +32,22 @@ export const overviewHandlers: Handlers<typeof overviewCalls> = {
 
 function describeMember(member: MemberStatus): MemberView {
   const { id, name, role, problem, detail, lag, syncMeanMs, clients, version } = member;
-  const trouble =
+  const health =
     problem === null ? { problem, detail: null } : { problem: describeProblem(problem), detail };
-  const figures = { lag, syncMs: syncMeanMs, clients, version };
-  return { id, name, title: titleOf(member), role, ...trouble, ...figures };
+  const metrics = { lag, syncMs: syncMeanMs, clients, version };
+  return { id, name, title: titleOf(member), role, ...health, ...metrics };
 }
 
-function describePlots({ atMs, status, pasts }: StatusSnapshot): Plots {
+function describePlots({ atMs, status, histories }: StatusSnapshot): Plots {
   const nowSecond = Math.floor(atMs / 1000);
-  const steps = stepsFor(Math.min(...pasts.map(({ samples }) => samples.firstSecond)), nowSecond);
-  const linesOf = (figure: Figure) =>
-    pasts.map(({ samples }) => samples.lineOf(figure, steps, nowSecond));
+  const steps = stepsFor(
+    Math.min(...histories.map(({ samples }) => samples.firstSecond)),
+    nowSecond,
+  );
+  const linesOf = (metric: PlotMetric) =>
+    histories.map(({ samples }) => samples.lineOf(metric, steps, nowSecond));
   const sampled = status.members.flatMap((member, index) => {
-    const { blocker } = pasts[index]!;
+    const { blocker } = histories[index]!;
     return blocker === null ? [] : { title: titleOf(member), blocker };
   });
   const missing = [...Map.groupBy(sampled, ({ blocker }) => blocker)].map(([why, members]) => {

@@ -4,13 +4,13 @@ import { formatCount, formatDuration } from "../../base/index.ts";
 import { describeProblem, problemOfCause } from "../../diagnose/index.ts";
 import type { Tone } from "../api/overview.ts";
 
-export type Wording = readonly [tone: Tone, text: string];
+export type EventText = readonly [tone: Tone, text: string];
 
 const ids = v.array(v.number());
 const keys = v.array(v.string());
 
 /** 0.1.0 servers omit this field. */
-const standstill = { stood_still: v.optional(v.boolean(), false) };
+const stallField = { stood_still: v.optional(v.boolean(), false) };
 
 const serverEvent = v.variant("kind", [
   v.object({ kind: v.literal("started") }),
@@ -20,7 +20,7 @@ const serverEvent = v.variant("kind", [
     hand_over: v.boolean(),
     leader_id: v.optional(v.number()),
     reason: v.optional(v.string(), ""),
-    ...standstill,
+    ...stallField,
   }),
   v.object({
     kind: v.literal("serving"),
@@ -32,7 +32,7 @@ const serverEvent = v.variant("kind", [
     kind: v.literal("learner_lost"),
     learner_id: v.number(),
     cause: v.string(),
-    ...standstill,
+    ...stallField,
   }),
   v.object({ kind: v.picklist(["problem", "problem_over"]), code: v.string() }),
   v.object({ kind: v.picklist(["sessions_expired", "slow_syncs"]), count: v.number() }),
@@ -52,7 +52,7 @@ const causes = new Map([
  *
  * @param id - the server that reports the event; null if it is standalone.
  */
-export function wordEvent(reported: unknown, id: number | null): Wording | null {
+export function formatEvent(reported: unknown, id: number | null): EventText | null {
   const { success, output: event } = v.safeParse(serverEvent, reported);
   if (!success) return null;
   const who = id === null ? "The server" : `Server ${id}`;
@@ -65,7 +65,8 @@ export function wordEvent(reported: unknown, id: number | null): Wording | null 
       if (event.hand_over) return ["plain", "Leadership transfer started"];
       return [
         "warn",
-        `${who} ${id === null ? "stopped serving" : "started an election"}${why(event, id)}`,
+        `${who} ${id === null ? "stopped serving" : "started an election"}` +
+          electionCause(event, id),
       ];
     case "serving":
       if (id === null) return ["good", `${who} is serving`];
@@ -94,12 +95,12 @@ export function wordEvent(reported: unknown, id: number | null): Wording | null 
       return ["plain", `${who} has new settings: ${changed}`];
     }
     case "members":
-      return wordMembers(event.voters, event.observers);
+      return formatMembership(event.voters, event.observers);
   }
 }
 
 /** Returns the cause of an election. A stalled server cannot tell whether others failed. */
-function why(
+function electionCause(
   event: v.InferOutput<typeof serverEvent> & { kind: "looking" },
   id: number | null,
 ): string {
@@ -110,7 +111,10 @@ function why(
   return hasFollowed ? `: ${reason} (it followed server ${event.leader_id})` : `: ${reason}`;
 }
 
-export function wordMembers(voters: readonly number[], observers: readonly number[]): Wording {
+export function formatMembership(
+  voters: readonly number[],
+  observers: readonly number[],
+): EventText {
   const others = observers.length === 0 ? "" : `; observers ${observers.join(", ")}`;
   return ["plain", `Membership changed: voters ${voters.join(", ")}${others}`];
 }

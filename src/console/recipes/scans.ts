@@ -7,7 +7,7 @@ import { Scan } from "./scan.ts";
 const PAUSE_FACTOR = 10;
 const PAUSE_MS_MIN = 3000;
 /** A scan ends when no page has asked for it for this long. */
-const UNWANTED_MS = 5000;
+const IDLE_TIMEOUT_MS = 5000;
 /** Beyond this, the least recently used scan is evicted. */
 const ROOTS_MAX = 20;
 
@@ -48,7 +48,7 @@ export class Scans {
     const startMs = this.#nowMs();
     search.nextMs = Infinity;
     if (!search.shown.progress.isDone) search.shown = scan;
-    const isWanted = (): boolean => this.#nowMs() - search.askedMs < UNWANTED_MS;
+    const isWanted = (): boolean => this.#nowMs() - search.askedMs < IDLE_TIMEOUT_MS;
     try {
       await scan.run(client, this.#ensemble.options.clock, isWanted);
     } catch (error) {

@@ -8,7 +8,7 @@ import type { ReportedSettings, ReportedValue } from "./join-settings.ts";
 
 export async function askSettings(server: Server): Promise<Answer<ReportedSettings>> {
   const own = await askEnsemble(server, "settings");
-  if (!own.ok) return askFew(server, own.message);
+  if (!own.ok) return askPartialSettings(server, own.message);
   const values = own.value.settings.map(
     ({ key, value, source, ...row }): [string, ReportedValue] => {
       const next = row.awaiting_restart ? { next: row.next_value } : {};
@@ -32,7 +32,10 @@ async function askRisks({ admin, options }: Server): Promise<string[]> {
   return answer.value.findings.map(({ message, advice }) => `${message}. ${advice}.`);
 }
 
-async function askFew(server: Server, reason: string): Promise<Answer<ReportedSettings>> {
+async function askPartialSettings(
+  server: Server,
+  reason: string,
+): Promise<Answer<ReportedSettings>> {
   const [conf, properties] = await Promise.all([askConf(server), askProperties(server)]);
   if (!conf.ok) {
     return server.isEnsemble ? failure(conf.code, `${reason}, and ${conf.message}`) : conf;

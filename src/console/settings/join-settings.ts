@@ -24,7 +24,7 @@ interface Warning extends Omit<SettingWarning, "servers"> {
 }
 
 /** Keys that are expected to differ between servers. */
-const OWN_KEY = /(Dir|File|Path|Port|Address|Host|\.location|\.file|^peerType)$/u;
+const PER_SERVER_KEY = /(Dir|File|Path|Port|Address|Host|\.location|\.file|^peerType)$/u;
 const NOT_SET: ReportedValue = { text: null, source: null };
 
 export function joinSettings(all: readonly ReportedSettings[]): Omit<SettingsView, "gaps"> {
@@ -76,7 +76,9 @@ function compare(
     const preset = defaultOf(row, values);
     return { server, ...value, preset, inForce: value.text ?? preset };
   });
-  const groups = Map.groupBy(known, ({ inForce, next }) => JSON.stringify({ inForce, next }));
+  const groups = Map.groupBy(known, ({ inForce: effective, next }) =>
+    JSON.stringify({ inForce: effective, next }),
+  );
   const values = Array.from(groups.values(), (group): SettingValue => {
     const next = group[0]?.next;
     return {
@@ -88,8 +90,10 @@ function compare(
   });
   return {
     values,
-    isChanged: known.some(({ inForce, preset }) => inForce !== preset),
-    differs: !OWN_KEY.test(key) && new Set(known.map(({ inForce }) => inForce)).size > 1,
+    isChanged: known.some(({ inForce: effective, preset }) => effective !== preset),
+    differs:
+      !PER_SERVER_KEY.test(key) &&
+      new Set(known.map(({ inForce: effective }) => effective)).size > 1,
   };
 }
 
@@ -105,8 +109,8 @@ function warningsOf({ server, values, warnings }: ReportedSettings): Warning[] {
   const set = [...values].flatMap(([key, { text }]) =>
     text === null ? [] : [[key, text] as const],
   );
-  const unsafe = findUnsafeSettings(new Map(set)).map(({ key, isGrave, harm, fix }) => {
-    return { server, key, isGrave, text: `${capitalise(harm)}. ${fix}.` };
+  const unsafe = findUnsafeSettings(new Map(set)).map(({ key, isGrave, risk, fix }) => {
+    return { server, key, isGrave, text: `${capitalise(risk)}. ${fix}.` };
   });
   const parsed = warnings.map(({ key: name, message, remark }) => {
     const key = findConfigKey(name ?? "")?.name ?? "";

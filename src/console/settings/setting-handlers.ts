@@ -1,5 +1,5 @@
 /** Handles the call of the Settings page. */
-import { AnswerCache, gapsOf, reachServers } from "../../admin/actions/index.ts";
+import { ResponseCache, gapsOf, reachServers } from "../../admin/actions/index.ts";
 import type { UnavailableServer } from "../../admin/actions/index.ts";
 import type { settingCalls } from "../api/settings.ts";
 import type { Handlers } from "../handler.ts";
@@ -13,7 +13,7 @@ export const settingHandlers: Handlers<typeof settingCalls> = {
       const ask = () => askSettings(server);
       return [
         server.name,
-        await ensemble.part(AnswerCache).get(["settings", server.name], ask),
+        await ensemble.part(ResponseCache).get(["settings", server.name], ask),
       ] as const;
     });
     const lacks: UnavailableServer[] = [...reached.lacks];

@@ -5,7 +5,7 @@ import type { EnsembleClient } from "../../client/index.ts";
 import { deleteInBatches, scanSubtree, type ScannedNode } from "../../recipes/index.ts";
 import { isPermanent } from "../../wire/index.ts";
 import type { DeletionPlan } from "../api/tree.ts";
-import { ConsoleError, explain } from "../console-error.ts";
+import { ConsoleError, toConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
 
 const BATCH_MAX = 1000;
@@ -32,7 +32,7 @@ export async function deleteNodes(
     try {
       for await (const done of deleteInBatches(client, paths, BATCH_MAX)) deleted = done;
     } catch (error) {
-      const known = explain(error);
+      const known = toConsoleError(error);
       if (known === null) throw error;
       const progress = `${formatCount(deleted)} of ${formatCount(paths.length)} nodes were deleted`;
       throw new ConsoleError(known.code, `${known.message}. ${progress}`);

@@ -11,7 +11,7 @@ import { toBytes } from "./node-value.ts";
 type Input<Name extends keyof typeof treeCalls> = InputOf<(typeof treeCalls)[Name]>;
 
 /** The default of `jute.maxbuffer`, less room for the rest of the request. */
-const USUAL_BYTES_MAX = 1_000_000;
+const DEFAULT_BYTES_MAX = 1_000_000;
 
 export async function createNode(
   { path, value, isSequential, isOpen }: Input<"createNode">,
@@ -31,7 +31,7 @@ export async function setValue(
   context: Context,
 ): Promise<{ version: number }> {
   const bytes = toBytes(read.value);
-  const { version } = await changeAsRead(read, context, (client) => {
+  const { version } = await changeIfUnmodified(read, context, (client) => {
     return explainSize(client.setData(read.path, bytes, read.version), bytes);
   });
   return { version };
@@ -42,7 +42,7 @@ export async function setAcl(
   context: Context,
 ): Promise<{ version: number }> {
   const acl = read.acl.map(toAcl);
-  const { aversion } = await changeAsRead(read, context, (client) => {
+  const { aversion } = await changeIfUnmodified(read, context, (client) => {
     return client.setAcl(read.path, acl, read.version).catch((error: unknown) => {
       if (!(error instanceof ZkError) || error.code !== "invalidAcl") throw error;
       const expected = "each entry needs an enabled scheme and a valid identity";
@@ -53,7 +53,7 @@ export async function setAcl(
 }
 
 /** Versions restart when a node is recreated, so its czxid is checked too. */
-function changeAsRead(
+function changeIfUnmodified(
   { path, created, version }: { path: string; created: string; version: number },
   { ensemble, caller }: Context,
   change: (client: EnsembleClient) => Promise<Stat>,
@@ -87,7 +87,7 @@ async function explainSize<Result>(writing: Promise<Result>, bytes: Buffer): Pro
     return await writing;
   } catch (error) {
     const isLost = error instanceof ZkError && error.code === "connectionLoss";
-    if (!isLost || bytes.length <= USUAL_BYTES_MAX) throw error;
+    if (!isLost || bytes.length <= DEFAULT_BYTES_MAX) throw error;
     const message = `The server closed the connection: ${bytes.length} bytes are probably more`;
     throw new ConsoleError("badInput", `${message} than its jute.maxbuffer allows`);
   }

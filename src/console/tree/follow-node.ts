@@ -8,7 +8,7 @@ import { NodeWatcher, unlessDenied } from "./node-watcher.ts";
 import { toValue } from "./node-value.ts";
 
 const AGE_MS_MAX = 1000;
-const CLOSED = { unknown: "The node's ACL denies the console read access" };
+const DENIED = { unknown: "The node's ACL denies the console read access" };
 
 export function followNode(
   { path }: { readonly path: string },
@@ -20,11 +20,11 @@ export function followNode(
   return NodeWatcher.follow(context, async (watcher, client) => {
     const stat = await watcher.stat(path, AGE_MS_MAX);
     if (stat === null) return null;
-    if (stat instanceof ZkError) throw new ConsoleError("notAllowed", CLOSED.unknown);
+    if (stat instanceof ZkError) throw new ConsoleError("notAllowed", DENIED.unknown);
     const key = `${stat.czxid}/${stat.aversion}`;
     if (access === undefined || key !== accessKey) access = await unlessDenied(client.getAcl(path));
     accessKey = key;
-    const acl = access instanceof ZkError ? CLOSED : describeAcl(access.acl, lacks.read);
+    const acl = access instanceof ZkError ? DENIED : describeAcl(access.acl, lacks.read);
     const aclVersion = access instanceof ZkError ? stat.aversion : access.stat.aversion;
     const shown = { path, acl, aclVersion };
     if (lacks.read !== undefined) {
@@ -34,7 +34,7 @@ export function followNode(
     if (!(data instanceof ZkError)) {
       return { ...shown, ...describeStat(data.stat), value: toValue(data.bytes) };
     }
-    return data.code === "noNode" ? null : { ...shown, ...describeStat(stat), value: CLOSED };
+    return data.code === "noNode" ? null : { ...shown, ...describeStat(stat), value: DENIED };
   });
 }
 

@@ -6,7 +6,7 @@ import type { Context } from "../handler.ts";
 import { NodeWatcher, unlessDenied } from "./node-watcher.ts";
 import { Listings } from "./listings.ts";
 import { previewOf } from "./node-value.ts";
-import { Unfolded, type Place } from "./unfolded.ts";
+import { ExpandedTree, type RowPosition } from "./expanded-tree.ts";
 
 /** How stale the children may be: of an expanded node, and of any other. */
 const OPEN_AGE_MS_MAX = 1000;
@@ -27,18 +27,22 @@ export function followRows(
   };
   return NodeWatcher.follow(context, async (watcher, client) => {
     const listed = await Promise.all(open.map((path) => list(watcher, client, path)));
-    const unfolded = new Unfolded(new Map(listed.flat()));
-    const { total } = unfolded;
+    const expanded = new ExpandedTree(new Map(listed.flat()));
+    const { total } = expanded;
     const first = Math.max(0, Math.min(from, total - count));
     const places = Array.from({ length: Math.min(count, total) }, (_, at) => {
-      return unfolded.at(first + at);
+      return expanded.at(first + at);
     });
     const rows = await Promise.all(places.map((place) => readRow(watcher, place, showsValues)));
-    return { total, from: first, rows, selected: unfolded.indexOf(selected) };
+    return { total, from: first, rows, selected: expanded.indexOf(selected) };
   });
 }
 
-async function readRow(watcher: NodeWatcher, place: Place, showsValue: boolean): Promise<Row> {
+async function readRow(
+  watcher: NodeWatcher,
+  place: RowPosition,
+  showsValue: boolean,
+): Promise<Row> {
   const stat = await watcher.stat(place.path, ROW_AGE_MS_MAX);
   const empty = { ...place, children: 0, bytes: 0, isEphemeral: false, preview: null };
   if (stat === null) return { ...empty, problem: "deleted" };

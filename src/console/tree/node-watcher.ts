@@ -10,7 +10,7 @@ import type { EnsembleContext } from "../ensemble-context.ts";
 
 const ROUND_MS = 250;
 
-interface Seen {
+interface CachedNode {
   /** An error if the node's ACL hides it. */
   readonly stat: Promise<Stat | null | ZkError>;
   readonly readMs: number;
@@ -19,14 +19,14 @@ interface Seen {
 }
 
 /** Counts the watchers of each path: they share the session, and so the servers' watches. */
-class WatchUsers {
+class WatchRefCounts {
   readonly byPath = new Map<string, number>();
 }
 
 export class NodeWatcher {
   readonly #ensemble: EnsembleContext;
   readonly #client: EnsembleClient;
-  readonly #seen = new Map<string, Seen>();
+  readonly #seen = new Map<string, CachedNode>();
   /** The paths of the present round. */
   readonly #wanted = new Set<string>();
 
@@ -38,7 +38,7 @@ export class NodeWatcher {
   /** Yields the result of `look` at once, and again whenever it differs. */
   static async *follow<View>(
     { ensemble, signal }: { readonly ensemble: EnsembleContext; readonly signal: AbortSignal },
-    look: (watcher: NodeWatcher, client: EnsembleClient) => Promise<View>,
+    readView: (watcher: NodeWatcher, client: EnsembleClient) => Promise<View>,
   ): AsyncGenerator<View, void, undefined> {
     let shown: string | undefined;
     while (!signal.aborted) {
@@ -46,7 +46,7 @@ export class NodeWatcher {
       const watcher = new NodeWatcher(ensemble, client);
       try {
         while (!signal.aborted && (await ensemble.reader()) === client) {
-          const view = await look(watcher, client);
+          const view = await readView(watcher, client);
           watcher.#dropUnwanted();
           const text = JSON.stringify(view);
           if (text !== shown) yield view;
@@ -100,7 +100,7 @@ export class NodeWatcher {
   }
 
   #countUser(path: string, change: number): number {
-    const { byPath } = this.#ensemble.part(WatchUsers);
+    const { byPath } = this.#ensemble.part(WatchRefCounts);
     const count = (byPath.get(path) ?? 0) + change;
     if (count > 0) byPath.set(path, count);
     else byPath.delete(path);

@@ -8,7 +8,7 @@ export interface Check {
   /** Also the heading of its section in docs/tools/doctor.md. */
   readonly name: string;
   /** Completes "The check has passed: …". */
-  readonly good: string;
+  readonly passMessage: string;
   readonly run: (facts: Facts) => Outcome[];
 }
 

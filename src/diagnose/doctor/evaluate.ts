@@ -87,7 +87,7 @@ export function evaluate(gathered: Facts, chosen: readonly string[] = CHECK_NAME
   };
 }
 
-function resultOf({ name, good }: Check, outcomes: readonly Outcome[] | null): CheckResult {
+function resultOf({ name, passMessage }: Check, outcomes: readonly Outcome[] | null): CheckResult {
   const merged = merge(outcomes ?? []);
   const kinds = ["error", "warning", "notChecked"] as const;
   const worst = kinds.find((kind) => merged.some((outcome) => outcome.kind === kind));
@@ -95,7 +95,7 @@ function resultOf({ name, good }: Check, outcomes: readonly Outcome[] | null): C
   return {
     check: name,
     status,
-    ...(status === "passed" && { passed: good }),
+    ...(status === "passed" && { passed: passMessage }),
     findings: merged.filter((outcome) => outcome.kind !== "notChecked"),
     notChecked: merged.filter((outcome) => outcome.kind === "notChecked"),
     docs: `docs/tools/doctor.md#${name}`,

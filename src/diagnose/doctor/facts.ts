@@ -46,7 +46,7 @@ export interface Subject {
   /** The only settings that a replicated ZooKeeper server reports: its system properties. */
   readonly properties?: Settings | undefined;
   readonly host: Known<HostReport>;
-  readonly syncs: Known<Syncs>;
+  readonly syncs: Known<FsyncStats>;
   /** Known only on Kubernetes. */
   readonly placement?: Placement | undefined;
 }
@@ -55,7 +55,7 @@ export interface FileFacts extends Subject {
   /** The reason why a server would not start, apart from its id. */
   readonly refusal: string | null;
   /** What is wrong with the snapshots and logs; null if nothing is, or the server runs. */
-  readonly damage: string | null;
+  readonly corruption: string | null;
   /** The reason why `myid` cannot be used. */
   readonly idProblem: string | null;
   /** Ports of the file on which another program listens. */
@@ -124,7 +124,7 @@ export interface Settings {
 }
 
 /** Fsync latency, from a disk test or since server startup. */
-export interface Syncs {
+export interface FsyncStats {
   readonly count: number;
   readonly meanMs: number;
   readonly maxMs: number;

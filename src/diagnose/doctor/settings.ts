@@ -56,7 +56,7 @@ export function clientPortsOf(subject: Subject, settings: Settings): ClientPort[
 }
 
 /** Whether only this machine can connect as a client, as under `ensemble up`. */
-export function isTrial(subject: Subject): boolean {
+export function isLoopbackOnly(subject: Subject): boolean {
   const settings = optional(subject.settings);
   const ports = settings === undefined ? [] : clientPortsOf(subject, settings);
   return ports.length > 0 && ports.every(({ host }) => host !== null && isLoopback(host));

@@ -13,9 +13,9 @@ export interface ZooKeeperProcess {
 
 /** Returns null if there is none, or if it belongs to another user. */
 export function findProcess(dataDir: string): ZooKeeperProcess | null {
-  const pids = unlessHidden(() => readdirSync("/proc")) ?? [];
+  const pids = tryRead(() => readdirSync("/proc")) ?? [];
   for (const pid of pids.filter((name) => /^\d+$/u.test(name))) {
-    const found = unlessHidden(() => readProcess(Number(pid), dataDir));
+    const found = tryRead(() => readProcess(Number(pid), dataDir));
     if (found !== null) return found;
   }
   return null;
@@ -44,7 +44,7 @@ function readProcess(pid: number, dataDir: string): ZooKeeperProcess | null {
 }
 
 /** A process may exit at any time, and this user may not be allowed to read its files. */
-function unlessHidden<Value>(read: () => Value): Value | null {
+function tryRead<Value>(read: () => Value): Value | null {
   try {
     return read();
   } catch (error) {

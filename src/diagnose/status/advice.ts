@@ -1,18 +1,18 @@
 /** The sentences below the table of `status`: what is unknown, and what to do next. No I/O. */
-import { takesClients } from "../../admin/index.ts";
+import { acceptsClients } from "../../admin/index.ts";
 import { findIdle } from "../../health/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches } from "./branches.ts";
-import { isListWhole, isStandalone } from "./conclude.ts";
-import { adviseOnRoom } from "./data-room.ts";
+import { isMemberListComplete, isStandalone } from "./conclude.ts";
+import { adviseOnCapacity } from "./data-capacity.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation } from "./gather-status.ts";
 import { stepForAlert } from "./member-alerts.ts";
 import {
   followsFromLinks,
   isFault,
   isLinkFault,
-  isTurnedAway,
-  needsChoice,
+  isCallerRejected,
+  hasDivergedHistory,
   rankOf,
   stepFor,
   type Problem,
@@ -31,21 +31,23 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   const { state, members } = known;
   const isCause = state !== "well" && members.some(({ problem }) => problem !== null);
   // A lone server cannot tell whether the others are down, or cut off from it.
-  const areOthersUnknown = !isListWhole(observation) && state !== "well";
-  const odd = members.flatMap((member, index) =>
-    needsChoice(member.problem) ? [[observation.probes[index]!, nameOf(member)] as const] : [],
+  const areOthersUnknown = !isMemberListComplete(observation) && state !== "well";
+  const diverged = members.flatMap((member, index) =>
+    hasDivergedHistory(member.problem)
+      ? [[observation.probes[index]!, nameOf(member)] as const]
+      : [],
   );
   // Discarding data comes after bringing back servers that could complete a quorum.
   const steps = [
     ...adviseOnMembers(known, areOthersUnknown),
     ...adviseOnLostDisks(members, observation),
-    ...adviseOnBranches(new Map(odd), observation),
+    ...adviseOnBranches(new Map(diverged), observation),
     ...adviseOnAlerts(known),
     ...(state === "well" ? adviseOnLoneVoter(observation) : []),
     ...(state === "well" ? adviseOnBalance(members, observation, doctor) : []),
   ];
   if (areOthersUnknown)
-    return state === "unknown" && !isTurnedAway(members)
+    return state === "unknown" && !isCallerRejected(members)
       ? [NAME_ALL, ...steps]
       : [...steps, NAME_ALL];
   if (isCause) return [...steps, `if the cause is still unclear, run '${doctor}'`];
@@ -68,7 +70,7 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
     const named = members.filter(({ name }) => same.some(({ server }) => server === name));
     return stepForAlert(same[0]!, named.length === 0 ? null : namesOf(named));
   });
-  const room = adviseOnRoom(dataRoom);
+  const room = adviseOnCapacity(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
 }
 
@@ -90,7 +92,7 @@ function adviseOnBalance(
 ): string[] {
   const servers = members.flatMap(({ clients, ...member }, index) => {
     const report = reportOf(probes[index]);
-    if (clients === null || report === undefined || !takesClients(report)) return [];
+    if (clients === null || report === undefined || !acceptsClients(report)) return [];
     return { ...member, clients, isEnsemble: report.hasDetails };
   });
   const idle = findIdle(servers);
@@ -103,20 +105,20 @@ function adviseOnBalance(
 }
 
 function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[] {
-  const troubled = members
+  const unhealthy = members
     .flatMap(({ problem, ...member }) => (problem === null ? [] : { ...member, problem }))
     // The advice for a fault comes from its alert.
     .filter(({ problem }) => !isFault(problem))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
   const hasLeader = members.some(({ role }) => role === "leader" || role === "standalone");
-  const hasLinkFault = troubled.some(({ problem }) => isLinkFault(problem));
-  const causes = troubled.filter(({ problem }) =>
+  const hasLinkFault = unhealthy.some(({ problem }) => isLinkFault(problem));
+  const causes = unhealthy.filter(({ problem }) =>
     hasLinkFault ? !followsFromLinks(problem) : hasLeader || !effects.has(problem),
   );
   // The choice of a history decides whose lines are right.
-  const isUndecided = troubled.some(({ problem }) => needsChoice(problem));
-  const shown = (causes.length > 0 || areOthersUnknown ? causes : troubled)
-    .filter(({ problem }) => !needsChoice(problem) && problem !== "tooFewWholeDisks")
+  const isUndecided = unhealthy.some(({ problem }) => hasDivergedHistory(problem));
+  const shown = (causes.length > 0 || areOthersUnknown ? causes : unhealthy)
+    .filter(({ problem }) => !hasDivergedHistory(problem) && problem !== "tooFewWholeDisks")
     .filter(({ problem }) => !isUndecided || problem !== "formerVoters");
   return Array.from(
     Map.groupBy(shown, ({ problem }) => problem),
@@ -127,7 +129,7 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
 /** Names the intact disk with the most data, because `recover` rejects incomplete disks. */
 function adviseOnLostDisks(members: readonly MemberStatus[], observation: Observation): string[] {
   const { probes } = observation;
-  if (isListWhole(observation) && probes.length > 0 && probes.every(isIncomplete)) {
+  if (isMemberListComplete(observation) && probes.length > 0 && probes.every(isIncomplete)) {
     return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
   }
   if (members.every(({ problem }) => problem !== "tooFewWholeDisks")) return [];

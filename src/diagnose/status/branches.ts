@@ -39,16 +39,16 @@ export function describeHistory(probe: Probe): string | null {
 /**
  * Returns the choices between the leader's history and those of diverged members.
  *
- * @param odd the diverged members, with the names that steps use.
+ * @param diverged the diverged members, with the names that steps use.
  */
 export function adviseOnBranches(
-  odd: ReadonlyMap<Probe, string>,
+  diverged: ReadonlyMap<Probe, string>,
   { probes }: Observation,
 ): string[] {
   const leader = leaderOf(probes);
   // An incomplete disk cannot be kept.
-  const whole = new Map([...odd].filter(([probe]) => !isIncomplete(probe)));
-  const sides = groupByHistory(leader === undefined ? whole : odd);
+  const intact = new Map([...diverged].filter(([probe]) => !isIncomplete(probe)));
+  const sides = groupByHistory(leader === undefined ? intact : diverged);
   if (leader === undefined) {
     const keep = (side: Side): string =>
       `to keep ${describe(side)}, and discard what only the others have: ${stepToKeep(side)}`;
@@ -68,7 +68,7 @@ export function adviseOnBranches(
     const keepServed =
       `to keep the live data, ${name}, and discard ${lossOf(side.standing, served, who)}: ` +
       `stop ${who}, run '${REJOIN}' there, ${lines}and start it`;
-    if (![...whole.values()].includes(side.who[0] ?? "")) return [keepServed];
+    if (![...intact.values()].includes(side.who[0] ?? "")) return [keepServed];
     return [
       keepServed,
       `or, to keep ${describe(side)}, and discard ` +
@@ -81,9 +81,9 @@ function isRecoveredAlone(standing: Standing | null): boolean {
   return standing?.branch?.isAlone === true && standing.branch.origin?.cause === "recovery";
 }
 
-function groupByHistory(odd: ReadonlyMap<Probe, string>): Side[] {
+function groupByHistory(diverged: ReadonlyMap<Probe, string>): Side[] {
   const sides = new Map<string, Side>();
-  const newestFirst = [...odd].sort(([a], [b]) => Number(endOf(b) - endOf(a)));
+  const newestFirst = [...diverged].sort(([a], [b]) => Number(endOf(b) - endOf(a)));
   for (const [probe, who] of newestFirst) {
     const standing = standingOf(probe);
     const key = (standing && (newOrigin(standing)?.key ?? standing.historyId)) ?? who;

@@ -1,7 +1,7 @@
 /** Determines the ensemble's state. What is unobservable counts as neither down nor healthy. */
 import type { Mode } from "../../admin/index.ts";
 import { reportOf, type Observation, type Probe } from "./gather-status.ts";
-import { describeProblem, isTurnedAway, needsChoice } from "./problems.ts";
+import { describeProblem, isCallerRejected, hasDivergedHistory } from "./problems.ts";
 import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
 
 export interface Findings extends Pick<Status, "voters" | "inSync" | "mayFail" | "dataRoom"> {
@@ -28,21 +28,21 @@ export function conclude(findings: Findings): Conclusion {
   }
   // The member list may come from the diverged leader, so its counts would mislead.
   const leaders = members.filter(({ role }) => role === "leader");
-  if (leaders.length > 1 && leaders.some(({ problem }) => needsChoice(problem))) {
+  if (leaders.length > 1 && leaders.some(({ problem }) => hasDivergedHistory(problem))) {
     return ["degraded", "has a split brain: two leaders with diverged histories accept writes"];
   }
-  if (head === undefined && isListWhole(observation) && !isUnsure(members)) {
+  if (head === undefined && isMemberListComplete(observation) && !isUnsure(members)) {
     return ["down", "is not writable: its leader is not responding"];
   }
-  if (!mayWrite && isListWhole(observation)) {
-    const why = isStandalone(observation) ? "" : `: only ${shareOf(findings)}`;
+  if (!mayWrite && isMemberListComplete(observation)) {
+    const why = isStandalone(observation) ? "" : `: only ${describeInSync(findings)}`;
     return ["down", `is not writable${why}`];
   }
   return concludeByMembers(findings) ?? concludeByAlerts(findings);
 }
 
 /** Whether the member list is complete. Without a configuration, three servers likely are. */
-export function isListWhole(observation: Observation): boolean {
+export function isMemberListComplete(observation: Observation): boolean {
   const { config, probes } = observation;
   return config !== null || isStandalone(observation) || probes.length >= 3;
 }
@@ -59,9 +59,9 @@ export function isStandalone({ config, probes }: Observation): boolean {
 function concludeWithoutService({ members, mayWrite, observation }: Findings): Conclusion {
   const running = observation.probes.filter(reportOf).length;
   const answering = `${running} of ${members.length} servers responded`;
-  if (mayWrite || !isListWhole(observation)) {
+  if (mayWrite || !isMemberListComplete(observation)) {
     if (running > 0) return ["unknown", `${UNKNOWN}: ${answering}, without a leader`];
-    if (isTurnedAway(members))
+    if (isCallerRejected(members))
       return ["unknown", `${UNKNOWN}: servers accept connections, but reject this client`];
     const who =
       members.length === 1 ? "the only known server is unreachable" : "no server responds";
@@ -88,8 +88,11 @@ function concludeByMembers(findings: Findings): Conclusion | null {
   if (hasRole(members, "leader") && has("staleLeader")) {
     return ["degraded", "is serving, but two servers claim to be leader"];
   }
-  if (members.some(({ problem }) => needsChoice(problem))) {
-    return ["degraded", `is serving, but server histories have diverged: ${shareOf(findings)}`];
+  if (members.some(({ problem }) => hasDivergedHistory(problem))) {
+    return [
+      "degraded",
+      `is serving, but server histories have diverged: ${describeInSync(findings)}`,
+    ];
   }
   if (has("otherData")) return ["degraded", "is serving, but server data has diverged"];
   const isListKnown = observation.config !== null || isStandalone(observation);
@@ -100,11 +103,12 @@ function concludeByMembers(findings: Findings): Conclusion | null {
     return ["degraded", `is serving, but only ${inSync} of ${voters} voters can be checked`];
   }
   const spare = mayFail === 0 ? "one more failure stops it" : tolerance(mayFail);
-  if (inSync < voters) return ["degraded", `is serving, but only ${shareOf(findings)}: ${spare}`];
-  const troubled = members.filter(({ problem }) => problem !== null).length;
-  if (troubled === 0) return null;
-  const who = troubled === 1 ? "1 server has a problem" : `${troubled} servers have problems`;
-  return ["degraded", `is serving and ${shareOf(findings)}, but ${who}`];
+  if (inSync < voters)
+    return ["degraded", `is serving, but only ${describeInSync(findings)}: ${spare}`];
+  const unhealthy = members.filter(({ problem }) => problem !== null).length;
+  if (unhealthy === 0) return null;
+  const who = unhealthy === 1 ? "1 server has a problem" : `${unhealthy} servers have problems`;
+  return ["degraded", `is serving and ${describeInSync(findings)}, but ${who}`];
 }
 
 function concludeByAlerts(findings: Findings): Conclusion {
@@ -114,7 +118,7 @@ function concludeByAlerts(findings: Findings): Conclusion {
   }
   const serves = isStandalone(observation)
     ? "is serving from one standalone server"
-    : `is serving: ${shareOf(findings)}; ${tolerance(mayFail)}`;
+    : `is serving: ${describeInSync(findings)}; ${tolerance(mayFail)}`;
   const count = alerts.length + Number(dataRoom?.state === "low");
   if (count === 0) return ["well", serves];
   return ["well", `${serves}; it has ${count === 1 ? "1 warning" : `${count} warnings`}`];
@@ -124,7 +128,7 @@ function tolerance(count: number): string {
   return `tolerates ${count} ${count === 1 ? "failure" : "failures"}`;
 }
 
-function shareOf({ inSync, voters }: Findings): string {
+function describeInSync({ inSync, voters }: Findings): string {
   return `${inSync} of ${voters} voters ${inSync === 1 ? "is" : "are"} in sync`;
 }
 

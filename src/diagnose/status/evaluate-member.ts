@@ -11,7 +11,7 @@ import {
   type Observation,
 } from "./gather-status.ts";
 import { findLinkFault } from "./link-faults.ts";
-import { concernsOf } from "./member-alerts.ts";
+import { activeAlertsOf } from "./member-alerts.ts";
 import { isRefusal, problemOfCause, problemOfFault, rankOf, type Problem } from "./problems.ts";
 import { failuresToStop, votersOf } from "./quorum-margin.ts";
 
@@ -32,13 +32,13 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
       fault !== null && (own.problem === null || rankOf(fault.problem) < rankOf(own.problem));
     return isCause ? { ...own, ...fault } : own;
   }
-  if (probe.isRecovering === true) return out("recovering");
-  if (probe.member.isStopped === true) return out("connectionRefused");
+  if (probe.isRecovering === true) return outOfSync("recovering");
+  if (probe.member.isStopped === true) return outOfSync("connectionRefused");
   const code = report?.code ?? "noAddress";
   const problem = code === "notAllowed" ? "badAnswer" : code;
   const detail = report?.message ?? null;
   // The leader notices a frozen learner only after `syncLimit`.
-  if (problem === "silent") return out(problem, detail);
+  if (problem === "silent") return outOfSync(problem, detail);
   const isInSync = askLeaderAbout(probe, observation);
   const isGuess = problem === "noAddress" || probe.member.isPortAssumed === true;
   // Names and ports may be valid only inside the ensemble's own network.
@@ -52,7 +52,7 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
   }
   const isStopped =
     problem === "connectionRefused" || (problem === "noAddress" && isInSync === false);
-  return isStopped ? out("connectionRefused", detail) : { problem, detail, isInSync };
+  return isStopped ? outOfSync("connectionRefused", detail) : { problem, detail, isInSync };
 }
 
 /** Followers notice a leader's exit immediately. So if one serves, the only absent voter is up. */
@@ -82,21 +82,23 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
     .map(({ code, message }) => ({ problem: problemOfCause(code), message }))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
   if (cause?.problem !== "wrongEnsemble" && isForeign(probe, observation)) {
-    return out("otherEnsemble");
+    return outOfSync("otherEnsemble");
   }
-  if (cause?.problem === "incompleteDisk" && isShutOut(report, probes)) return out("wrongEnsemble");
+  if (cause?.problem === "incompleteDisk" && isRejectedAsForeign(report, probes))
+    return outOfSync("wrongEnsemble");
   const { id } = probe.member;
   const isListed = [...(config?.servers.keys() ?? [])].some((sid) => Number(sid) === id);
-  if (config !== null && id !== null && !isListed) return out("notMember");
-  const isOdd = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
-  if (isOdd || cause?.problem === "otherBranch") return out("otherBranch", describeHistory(probe));
-  if (hasFormerVoters(probe, reportOf(leader))) return out("formerVoters");
-  if (report.mode === "read-only") return out("readOnly");
+  if (config !== null && id !== null && !isListed) return outOfSync("notMember");
+  const isDiverged = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
+  if (isDiverged || cause?.problem === "otherBranch")
+    return outOfSync("otherBranch", describeHistory(probe));
+  if (hasFormerVoters(probe, reportOf(leader))) return outOfSync("formerVoters");
+  if (report.mode === "read-only") return outOfSync("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
-    return out("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
+    return outOfSync("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
   }
-  if (cause?.problem === "lookingForLeader" && lacksWholeDisks(report, probes)) {
-    return out(
+  if (cause?.problem === "lookingForLeader" && lacksIntactDisks(report, probes)) {
+    return outOfSync(
       "tooFewWholeDisks",
       "No quorum can form without the disks that are empty or have lost data",
     );
@@ -106,15 +108,15 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
     const isInSync = isOnlyPort && report.mode !== null;
     return { problem: cause.problem, detail: cause.message, isInSync };
   }
-  if (report.mode === null) return out("lookingForLeader");
-  if (report.mode === "leader" && probe !== leader) return out("staleLeader");
+  if (report.mode === null) return outOfSync("lookingForLeader");
+  if (report.mode === "leader" && probe !== leader) return outOfSync("staleLeader");
   if (report.mode === "follower" && askLeaderAbout(probe, observation) === false) {
-    return out("notInSync");
+    return outOfSync("notInSync");
   }
   if (probe.isStuck === true)
-    return out("writesHang", `Outstanding requests: ${report.outstanding ?? 0}`);
-  if (probe.isBehind === true) return out("behind");
-  const fault = concernsOf(probe, observation).find(({ isFault }) => isFault);
+    return outOfSync("writesHang", `Outstanding requests: ${report.outstanding ?? 0}`);
+  if (probe.isBehind === true) return outOfSync("behind");
+  const fault = activeAlertsOf(probe, observation).find(({ isFault }) => isFault);
   if (fault !== undefined)
     return { problem: problemOfFault(fault.alert), detail: fault.message, isInSync: true };
   const { failedReloads: detail } = report;
@@ -148,7 +150,7 @@ function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolea
 }
 
 /** A member detects this only if it hears the others. Ignores another ensemble's disk. */
-function lacksWholeDisks({ config }: ServerReport, probes: readonly Probe[]): boolean {
+function lacksIntactDisks({ config }: ServerReport, probes: readonly Probe[]): boolean {
   if (config === null || leaderOf(probes) !== undefined) return false;
   const lost = probes.filter((probe) => isIncomplete(probe) && probe.member.isForeign !== true);
   const isUp = (id: number): boolean => lost.every(({ member }) => member.id !== id);
@@ -157,7 +159,7 @@ function lacksWholeDisks({ config }: ServerReport, probes: readonly Probe[]): bo
 }
 
 /** Whether a follower takes this disk for a foreign one. Its leader may have no identity. */
-function isShutOut({ ensembleId }: ServerReport, probes: readonly Probe[]): boolean {
+function isRejectedAsForeign({ ensembleId }: ServerReport, probes: readonly Probe[]): boolean {
   const followers = probes.map(reportOf).filter((other) => other?.mode === "follower");
   return (
     ensembleId !== null &&
@@ -185,6 +187,6 @@ function askLeaderAbout(probe: Probe, observation: Observation): boolean | null 
   return synced <= seen.length ? false : null;
 }
 
-function out(problem: Problem, detail: string | null = null): Verdict {
+function outOfSync(problem: Problem, detail: string | null = null): Verdict {
   return { problem, detail, isInSync: false };
 }

@@ -24,7 +24,7 @@ export function evaluateStatus(
   doctor: string,
   ofArchivers: readonly MemberAlert[] = [],
 ): Status {
-  const observation = { ...seen, config: configInForce(seen) };
+  const observation = { ...seen, config: activeConfig(seen) };
   const { probes, config } = observation;
   const members = probes.map((probe) => describeMember(probe, observation));
   // A guessed id is not shown, but stands for its vote.
@@ -38,7 +38,7 @@ export function evaluateStatus(
     );
   const own = probes.filter((_, index) => members[index]!.problem !== "otherEnsemble");
   const head = leaderOf(own) ?? own.find((probe) => reportOf(probe)?.mode === "standalone");
-  const figures = {
+  const summary = {
     voters: voters.length,
     inSync: voters.filter(({ inSync }) => inSync === true).length,
     mayFail: Math.max(0, margin(({ inSync }) => inSync === true) - 1),
@@ -48,21 +48,21 @@ export function evaluateStatus(
   };
   // A slow follower still acknowledges writes.
   const mayWrite = margin(({ inSync, problem }) => inSync !== false || problem === "behind") > 0;
-  const [state, reason] = conclude({ ...figures, mayWrite, head, observation });
+  const [state, reason] = conclude({ ...summary, mayWrite, head, observation });
   return {
     state,
     reason,
     ensemble: reportOf(head ?? own.find(reportOf))?.ensembleId ?? null,
     history: reportOf(head ?? own.find(reportOf))?.historyId ?? null,
     leader: head?.member.id ?? null,
-    ...figures,
+    ...summary,
     unknown: listUnknown(observation, members),
-    next: adviseOn({ ...figures, state }, observation, doctor),
+    next: adviseOn({ ...summary, state }, observation, doctor),
   };
 }
 
 /** A sole voter accepts writes, so its configuration overrides that of the first seed. */
-function configInForce({ probes, config }: Observation): Observation["config"] {
+function activeConfig({ probes, config }: Observation): Observation["config"] {
   const leader = leaderOf(probes);
   return leader !== undefined && isAlone(leader) ? (reportOf(leader)?.config ?? config) : config;
 }

@@ -38,29 +38,29 @@ export interface Observation extends Pick<Members, "config"> {
 
 /** Under load, every learner lags a little. A healthy one has caught up after this time. */
 const CATCH_UP_MS = 1000;
-const CATCH_UP_LOOKS = 5;
+const CATCH_UP_POLLS = 5;
 
 export async function gatherStatus(
   { members, config }: Members,
   options: AskOptions = {},
 ): Promise<Observation> {
-  let probes = await Promise.all(members.map((member) => lookAt(member, options)));
+  let probes = await Promise.all(members.map((member) => probeMember(member, options)));
   const goal = reportOf(leaderOf(probes))?.zxid ?? 0n;
   const isBehind = (probe: Probe): boolean => (positionOf(probe, probes) ?? goal) < goal;
-  const lookAgain = () => Promise.all(probes.map((probe) => askAgain(probe, options)));
+  const pollAgain = () => Promise.all(probes.map((probe) => askAgain(probe, options)));
   const firstZxid = writerZxidOf(probes);
-  let waiting = keepWaiting(members, probes, firstZxid);
-  for (let round = 0; round < CATCH_UP_LOOKS; round++) {
+  let waiting = stillStalled(members, probes, firstZxid);
+  for (let round = 0; round < CATCH_UP_POLLS; round++) {
     if (waiting.length === 0 && !probes.some(isBehind)) break;
-    await delay(CATCH_UP_MS / CATCH_UP_LOOKS);
-    probes = await lookAgain();
-    waiting = keepWaiting(waiting, probes, firstZxid);
+    await delay(CATCH_UP_MS / CATCH_UP_POLLS);
+    probes = await pollAgain();
+    waiting = stillStalled(waiting, probes, firstZxid);
   }
   // Reads also queue briefly without a new zxid. Opening a session tests whether writes work.
-  if (waiting.length > 0 && (await takesSession(probes, options))) waiting = [];
+  if (waiting.length > 0 && (await acceptsSession(probes, options))) waiting = [];
   if (waiting.length > 0) {
-    probes = await lookAgain();
-    waiting = keepWaiting(waiting, probes, firstZxid);
+    probes = await pollAgain();
+    waiting = stillStalled(waiting, probes, firstZxid);
   }
   return {
     config,
@@ -71,7 +71,7 @@ export async function gatherStatus(
 }
 
 /** Returns the members with outstanding requests, if the zxid has not advanced. */
-function keepWaiting(
+function stillStalled(
   members: readonly Member[],
   probes: readonly Probe[],
   firstZxid: bigint | null,
@@ -82,7 +82,7 @@ function keepWaiting(
 }
 
 /** Tries all members that serve, because one of them may only be cut off from the rest. */
-async function takesSession(probes: readonly Probe[], options: AskOptions): Promise<boolean> {
+async function acceptsSession(probes: readonly Probe[], options: AskOptions): Promise<boolean> {
   const tries = probes.map(async (probe) => {
     const { member } = probe;
     if (member.address === null || (reportOf(probe)?.mode ?? null) === null) return false;
@@ -153,7 +153,7 @@ export function positionOf(probe: Probe, probes: readonly Probe[]): bigint | nul
   return position < epochStart ? epochStart : position;
 }
 
-async function lookAt(member: Member, shared: AskOptions): Promise<Probe> {
+async function probeMember(member: Member, shared: AskOptions): Promise<Probe> {
   const { address, admin } = member;
   if (address === null) return { member, report: null, monitor: null };
   const options = memberOptions(member, shared);

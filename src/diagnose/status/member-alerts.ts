@@ -1,23 +1,29 @@
 /** Collects the conditions of alerts that hold on the members. No I/O. */
 import { numberOf } from "../../admin/index.ts";
-import { describeFix, evaluateHealth, findAlertEntry, type Concern } from "../../health/index.ts";
+import {
+  describeFix,
+  evaluateHealth,
+  findAlertEntry,
+  type ActiveAlert,
+} from "../../health/index.ts";
 import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 import type { MemberAlert, MemberStatus } from "./status-result.ts";
 
 const TREES_DIFFER = "EnsembleTreesDiffer";
-const ODD_LEADER: Concern = {
+const DIVERGED_LEADER: ActiveAlert = {
   alert: TREES_DIFFER,
   isFault: true,
   message: "it is the leader, and its data differs from all followers'",
 };
-const ONE_OF_TWO: Concern = {
-  ...ODD_LEADER,
+const ONE_OF_TWO: ActiveAlert = {
+  ...DIVERGED_LEADER,
   message: "the leader and its only follower have different data, and either may be right",
 };
 
 /** Returns a member's concerns. Two or more followers that all differ blame their leader. */
-export function concernsOf(probe: Probe, { probes }: Observation): readonly Concern[] {
-  const isDifference = ({ alert, isFault }: Concern): boolean => isFault && alert === TREES_DIFFER;
+export function activeAlertsOf(probe: Probe, { probes }: Observation): readonly ActiveAlert[] {
+  const isDifference = ({ alert, isFault }: ActiveAlert): boolean =>
+    isFault && alert === TREES_DIFFER;
   const followers = probes.filter((each) => reportOf(each)?.mode === "follower");
   const isLeaderAlone =
     followers.length > 0 && followers.every((each) => reported(each).some(isDifference));
@@ -27,7 +33,7 @@ export function concernsOf(probe: Probe, { probes }: Observation): readonly Conc
   if (followers.length === 1) {
     return probe === leader || probe === followers[0] ? [ONE_OF_TWO, ...others] : others;
   }
-  return probe === leader ? [ODD_LEADER, ...others] : others;
+  return probe === leader ? [DIVERGED_LEADER, ...others] : others;
 }
 
 /** Returns the alerts of all members, the faults first. One about the ensemble appears once. */
@@ -37,7 +43,7 @@ export function listAlerts(
 ): MemberAlert[] {
   const all = observation.probes.flatMap((probe, index) => {
     if (members[index]?.problem === "otherEnsemble") return [];
-    return concernsOf(probe, observation).map((concern) => {
+    return activeAlertsOf(probe, observation).map((concern) => {
       const isShared = findAlertEntry(concern.alert)?.isShared === true;
       return { ...concern, server: isShared ? null : probe.member.name };
     });
@@ -57,7 +63,7 @@ export function stepForAlert({ alert, message }: MemberAlert, who: string | null
 }
 
 /** A server that reports no alerts is evaluated by `srvr` and `mntr`, without a history. */
-function reported(probe: Probe): readonly Concern[] {
+function reported(probe: Probe): readonly ActiveAlert[] {
   const report = reportOf(probe);
   if (report === undefined) return [];
   if (report.concerns !== null) return report.concerns;
@@ -67,7 +73,7 @@ function reported(probe: Probe): readonly Concern[] {
     read(limit) > 0 ? read(used) / read(limit) : 0;
   return evaluateHealth({
     atMs: 0,
-    hasOtherData: read("digest_mismatches_count") > 0,
+    hasDiverged: read("digest_mismatches_count") > 0,
     outstanding: report.outstanding ?? 0,
     filesShare: shareOf("open_file_descriptor_count", "max_file_descriptor_count"),
     quotas: [...monitor.keys()].flatMap((name) => {

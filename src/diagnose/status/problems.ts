@@ -176,7 +176,7 @@ const FAULTS: ReadonlyMap<string, Problem> = new Map<AlertName, Problem>([
 ]);
 
 /** Whether a member has diverged, and cannot join until the user chooses a history. */
-export function needsChoice(problem: Problem | null): boolean {
+export function hasDivergedHistory(problem: Problem | null): boolean {
   return problem !== null && wordings[problem][1] === chooseHistory;
 }
 
@@ -221,7 +221,9 @@ export function problemOfCause(code: string): Problem {
 }
 
 /** Whether some member is up but rejects this client. */
-export function isTurnedAway(members: readonly { readonly problem: Problem | null }[]): boolean {
+export function isCallerRejected(
+  members: readonly { readonly problem: Problem | null }[],
+): boolean {
   return members.some(({ problem }) => isRefusal(problem));
 }
 

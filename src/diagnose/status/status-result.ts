@@ -1,6 +1,6 @@
 /** The result of `status`, as `--json` prints it. Null stands for unknown. */
 import type { DataRoom, Mode } from "../../admin/index.ts";
-import type { Concern } from "../../health/index.ts";
+import type { ActiveAlert } from "../../health/index.ts";
 import type { Problem } from "./problems.ts";
 
 export interface Status {
@@ -26,7 +26,7 @@ export interface Status {
   readonly next: readonly string[];
 }
 
-export interface MemberAlert extends Concern {
+export interface MemberAlert extends ActiveAlert {
   /** The name of the member; null if it concerns the ensemble. */
   readonly server: string | null;
 }

@@ -18,7 +18,7 @@ export interface Call {
 const ACCESS_REVIEW = typeOf("authorization.k8s.io", "v1", "SelfSubjectAccessReview");
 
 /** Quotas and admission policies also return 403, so an access review checks for an RBAC denial. */
-async function lacksRight(call: Call, client: KubeClient): Promise<boolean> {
+async function lacksPermission(call: Call, client: KubeClient): Promise<boolean> {
   const { verb, type, subresource, name, namespace } = call;
   if (subresource !== undefined || verb === "get" || verb === "list") return true;
   const resourceAttributes = { verb, group: type.group, resource: type.plural, name, namespace };
@@ -38,7 +38,7 @@ export async function explainFailure(
   const resource = `${type.plural}${group}${subresource === undefined ? "" : `/${subresource}`}`;
   const place = namespace === undefined ? "" : ` in the namespace ${namespace}`;
   const options = { cause: error };
-  if (error.code === "FORBIDDEN" && (await lacksRight(call, client))) {
+  if (error.code === "FORBIDDEN" && (await lacksPermission(call, client))) {
     const more = subresource === "portforward" ? " (Kubernetes 1.35+ also requires create)" : "";
     const message = `You lack permission to ${verb} ${resource}${place}${more}`;
     return new EnsembleError("notAllowed", message, options);

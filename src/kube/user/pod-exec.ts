@@ -17,7 +17,7 @@ export interface PodProgram {
 export async function execInPod(
   cluster: Cluster,
   { pod, container }: { readonly pod: string; readonly container: string },
-  words: readonly string[],
+  command: readonly string[],
 ): Promise<PodProgram> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const result = { isSuccess: false };
@@ -25,7 +25,7 @@ export async function execInPod(
     cluster.namespace,
     pod,
     container,
-    [...words],
+    [...command],
     stdout,
     stderr,
     null,

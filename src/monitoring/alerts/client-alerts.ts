@@ -13,7 +13,7 @@ import {
   top,
 } from "./steps.ts";
 
-const whoLoads: Step = { text: "Find the hot paths and the busiest clients.", ...top };
+const findLoad: Step = { text: "Find the hot paths and the busiest clients.", ...top };
 const checkDisks: Step = { text: "If the load is normal, compare fsync latencies.", ...status };
 
 const overload: Alert["mitigation"] = [
@@ -39,7 +39,7 @@ const writesSlow: Alert = {
   summary: "p99 write latency of $ensemble is {{ $value | humanizeDuration }}",
   meaning: "The p99 write latency, measured on the servers, is above 500 ms.",
   impact: "Locks and elections of applications are slow. A client's reads wait behind its writes.",
-  diagnosis: [whoLoads, checkDisks],
+  diagnosis: [findLoad, checkDisks],
   mitigation: overload,
   pages: ["security/limits.md", "reference/performance.md"],
 };
@@ -56,7 +56,7 @@ const requestsPileUp: Alert = {
   impact:
     "Latency rises. At `globalOutstandingLimit` the member stops reading from busy connections, " +
     "and their clients may time out.",
-  diagnosis: [whoLoads, checkDisks],
+  diagnosis: [findLoad, checkDisks],
   mitigation: overload,
   pages: ["security/limits.md", "operate/cores.md"],
 };

@@ -4,16 +4,16 @@ import type { Step } from "../alert.ts";
 /** The commands of a step, for both places. */
 type Commands = Required<Omit<Step, "text">>;
 
-function look(command: string, flags = ""): Commands {
+function diagnosticCommand(command: string, flags = ""): Commands {
   return {
     machine: [`ensemble ${command} -s $SERVERS${flags}`],
     kubernetes: [`kubectl ensemble ${command} $NAME -n $NS${flags}`],
   };
 }
 
-export const status = look("status");
-export const doctor = look("doctor");
-export const top = look("top");
+export const status = diagnosticCommand("status");
+export const doctor = diagnosticCommand("doctor");
+export const top = diagnosticCommand("top");
 
 /** Runs a command of the shell. */
 export function shell(line: string): Commands {

@@ -12,7 +12,7 @@ const PURGE = "autopurge.purgeInterval";
 
 const TLS_KEY = /^(?:ssl\.|secureClientPort|(?:client\.)?portUnification$|sslQuorum$)/u;
 /** The operator decides these, and the old values have no meaning for pods. */
-const PLACE_KEY = /^(?:admin\.|metricsProvider\.|reconfigEnabled$|version$|electionAlg$)/u;
+const HOST_SPECIFIC_KEY = /^(?:admin\.|metricsProvider\.|reconfigEnabled$|version$|electionAlg$)/u;
 
 const BLOCKERS = new Map<string, readonly [problem: string, fix: string]>([
   [
@@ -59,7 +59,7 @@ export function carrySettings(old: Settings): Carried {
   const refused = findSettingProblems(
     config,
     config,
-    new Map([...findClosedDoor(config), ...findKeyProblems(config)]),
+    new Map([...findAuthLockout(config), ...findKeyProblems(config)]),
   );
   return {
     config: Object.fromEntries(Object.entries(config).filter(([key]) => !refused.has(key))),
@@ -68,7 +68,7 @@ export function carrySettings(old: Settings): Carried {
 }
 
 /** Members get no JAAS file or certificates here, so only digest authentication can work. */
-function findClosedDoor(config: Readonly<Record<string, string>>): [string, string][] {
+function findAuthLockout(config: Readonly<Record<string, string>>): [string, string][] {
   const key = "enforce.auth.schemes";
   const schemes = requiredSchemesOf(config);
   if (!(key in config) || schemes.length === 0 || schemes.includes("digest")) return [];
@@ -80,7 +80,8 @@ function evaluate(key: string, value: string): "carry" | "drop" | Finding {
   if (blocker !== undefined) {
     return value.toLowerCase() === "true" ? finding("blocks", key, ...blocker) : "drop";
   }
-  if (isOperatorKey(key) || PLACE_KEY.test(key) || key.startsWith("quorum.auth.")) return "drop";
+  if (isOperatorKey(key) || HOST_SPECIFIC_KEY.test(key) || key.startsWith("quorum.auth."))
+    return "drop";
   if (TLS_KEY.test(key)) {
     const fix = "Clients must connect without TLS until you stop the old servers and set spec.tls.";
     const message = "Members have no TLS during the import";

@@ -3,7 +3,7 @@ import { isLoopback } from "../../base/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
 import { CONDITIONS } from "../api/conditions.ts";
 import { checkImport } from "../members/imported-servers.ts";
-import { describeTakenIds, firstFreeSid, hasRoom } from "../plan/import.ts";
+import { describeTakenIds, firstFreeSid, hasFreeIds } from "../plan/import.ts";
 import { finding, type Finding } from "./finding.ts";
 import type { OldServer } from "./read-old-server.ts";
 
@@ -33,7 +33,7 @@ export function findObstacles(
   const lines = [...(config?.servers.values() ?? [])];
   const findings: Finding[] = [];
   const ids = lines.map(({ sid }) => ({ sid: Number(sid), address: "", line: "" }));
-  if (!hasRoom(firstFreeSid(ids), replicas)) {
+  if (!hasFreeIds(firstFreeSid(ids), replicas)) {
     findings.push(finding("blocks", "IdsTaken", describeTakenIds(ids)));
   }
   const local = lines.filter(({ addresses }) => addresses.some(({ host }) => isLoopback(host)));

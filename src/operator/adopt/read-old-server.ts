@@ -31,7 +31,7 @@ export interface OldServer {
   readonly diskBytes: number | null;
 }
 
-const REACH_MS_MAX = 5000;
+const CONNECT_TIMEOUT_MS = 5000;
 /** The first request to ZooKeeper's admin server can take many seconds. */
 const ask = { timeoutMs: 30_000 };
 
@@ -49,7 +49,7 @@ const CONF_KEYS = [
 export async function readOldServer(member: Member): Promise<OldServer | null> {
   const { address, name } = member;
   if (address === null) return null;
-  const report = await askServer(address, { timeoutMs: REACH_MS_MAX });
+  const report = await askServer(address, { timeoutMs: CONNECT_TIMEOUT_MS });
   if (!report.ok || report.value.mode === null) return null;
   const admin = adminOf(member, report.value);
   const [conf, monitor, inside] = await Promise.all([
@@ -58,14 +58,14 @@ export async function readOldServer(member: Member): Promise<OldServer | null> {
     admin === null ? null : readAdminSettings(admin, member.admin !== undefined),
   ]);
   const reported = parseConf(conf.ok ? conf.value : "").settings;
-  const figure = (key: string): number | null => numberOf(monitor.ok ? monitor.value.get(key) : "");
+  const metric = (key: string): number | null => numberOf(monitor.ok ? monitor.value.get(key) : "");
   return {
     name,
     report: report.value,
     settings: new Map([...settingsOfConf(reported), ...(inside?.settings ?? [])]),
     hasAllSettings: inside?.hasFile === true,
-    dataBytes: figure("approximate_data_size"),
-    watches: figure("watch_count"),
+    dataBytes: metric("approximate_data_size"),
+    watches: metric("watch_count"),
     diskBytes: diskBytesOf(reported),
   };
 }

@@ -6,18 +6,18 @@ import { PORT_MAX } from "../../base/index.ts";
 import { THRESHOLDS } from "../../monitoring/index.ts";
 import {
   NAME_LENGTH_MAX,
-  preset,
-  choice,
+  withDefault,
+  strictObject,
   group,
   flag,
-  whole,
+  intRange,
   text,
   matching,
-  word,
-  textMap,
+  enumOf,
+  stringMap,
   optionalList,
   list,
-  handedOn,
+  passThrough,
   keyedList,
   required,
   setOf,
@@ -43,7 +43,7 @@ const LOAD_BALANCER_RULES: readonly Rule[] = [
 ];
 
 const LOAD_BALANCER_FIELDS = {
-  annotations: textMap("Annotations of the Service.", ANNOTATION_LENGTH_MAX),
+  annotations: stringMap("Annotations of the Service.", ANNOTATION_LENGTH_MAX),
   loadBalancerClass: text("The load balancer class. Defaults to the cluster's."),
   loadBalancerSourceRanges: list(
     "Addresses from which the load balancer accepts connections; all unless set.",
@@ -67,16 +67,16 @@ const ALIASES = keyedList(
   "Additional Services for the members, such as those of replaced servers. Created after any " +
     "import has completed. An existing Service is taken over only if its ensemble.dev/successor " +
     "annotation names this ensemble.",
-  choice("A Service.", {
+  strictObject("A Service.", {
     name: required(dnsLabel("Its name.")),
-    port: required(whole("Its port.", [1, PORT_MAX])),
+    port: required(intRange("Its port.", [1, PORT_MAX])),
     clusterIP: text("Its cluster IP, or None. Allocated if unset.", RANGE_LENGTH_MAX),
   }),
   32,
   "name",
 );
 
-const POD_ALIASES = choice(
+const POD_ALIASES = strictObject(
   "Host names of former pods, as HOST.SERVICE. Each resolves to the client Service and uses " +
     "its port. Created at the same time as aliases.",
   {
@@ -90,12 +90,12 @@ export const SERVICE_SCHEMA = group("How clients reach the members.", {
   client: group(
     "The client Service, named after the ensemble. It selects all members that serve clients.",
     {
-      type: preset(
-        word("The type of the Service.", ["ClusterIP", "NodePort", "LoadBalancer"]),
+      type: withDefault(
+        enumOf("The type of the Service.", ["ClusterIP", "NodePort", "LoadBalancer"]),
         "ClusterIP",
       ),
-      port: preset(whole(CLIENT_PORT, [1024, PORT_MAX]), 2181),
-      nodePort: whole("The node port. Allocated if unset.", [1, PORT_MAX]),
+      port: withDefault(intRange(CLIENT_PORT, [1024, PORT_MAX]), 2181),
+      nodePort: intRange("The node port. Allocated if unset.", [1, PORT_MAX]),
       ...LOAD_BALANCER_FIELDS,
     },
     [
@@ -110,11 +110,11 @@ export const SERVICE_SCHEMA = group("How clients reach the members.", {
       },
     ],
   ),
-  external: choice(
+  external: strictObject(
     "A Service for each member, for clients outside the cluster; none unless set.",
     {
-      type: preset(
-        word("The type of these Services.", ["NodePort", "LoadBalancer"]),
+      type: withDefault(
+        enumOf("The type of these Services.", ["NodePort", "LoadBalancer"]),
         "LoadBalancer",
       ),
       ...LOAD_BALANCER_FIELDS,
@@ -128,19 +128,19 @@ export const SERVICE_SCHEMA = group("How clients reach the members.", {
 /** `spec.metrics` */
 export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
   serviceMonitor: group("A ServiceMonitor for the members.", {
-    enabled: preset(flag("Whether to create it."), false),
-    labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
-    intervalSeconds: preset(whole("Scrape interval, in seconds.", [1, 3600]), 30),
+    enabled: withDefault(flag("Whether to create it."), false),
+    labels: stringMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
+    intervalSeconds: withDefault(intRange("Scrape interval, in seconds.", [1, 3600]), 30),
   }),
   rules: group("A PrometheusRule with alerts.", {
-    enabled: preset(flag("Whether to create it."), false),
-    labels: textMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
-    thresholds: choice(
+    enabled: withDefault(flag("Whether to create it."), false),
+    labels: stringMap("Labels by which Prometheus selects it.", LABEL_LENGTH_MAX),
+    thresholds: strictObject(
       "Overrides alert thresholds. Commands and conditions keep the defaults.",
       Object.fromEntries(
         Object.entries(THRESHOLDS).map(([name, { per, description }]) => [
           name,
-          whole(description, [0, per === 100 ? 100 : 1_000_000]),
+          intRange(description, [0, per === 100 ? 100 : 1_000_000]),
         ]),
       ),
     ),
@@ -154,10 +154,10 @@ export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
     ),
   }),
   // A default would reach every object, and an older operator refuses unknown fields.
-  dashboard: choice("A ConfigMap with a dashboard, for Grafana's sidecar.", {
-    enabled: preset(flag("Whether to create it."), false),
-    labels: textMap("Extra labels; grafana_dashboard defaults to 1.", LABEL_LENGTH_MAX),
-    annotations: textMap("Annotations, such as the Grafana folder.", ANNOTATION_LENGTH_MAX),
+  dashboard: strictObject("A ConfigMap with a dashboard, for Grafana's sidecar.", {
+    enabled: withDefault(flag("Whether to create it."), false),
+    labels: stringMap("Extra labels; grafana_dashboard defaults to 1.", LABEL_LENGTH_MAX),
+    annotations: stringMap("Annotations, such as the Grafana folder.", ANNOTATION_LENGTH_MAX),
   }),
 });
 
@@ -165,21 +165,21 @@ export const METRICS_SCHEMA = group("Objects for Prometheus and Grafana.", {
 export const NETWORK_POLICY_SCHEMA = group(
   "Access to the members' ports. Only members can reach the quorum's ports.",
   {
-    enabled: preset(flag("Whether to create a NetworkPolicy."), true),
+    enabled: withDefault(flag("Whether to create a NetworkPolicy."), true),
     clients: list(
       "Peers that may connect as clients; all unless set.",
-      handedOn("A peer as in a NetworkPolicy."),
+      passThrough("A peer as in a NetworkPolicy."),
       64,
     ),
     monitoring: list(
       "Peers that may read metrics; all unless set.",
-      handedOn("A peer as in a NetworkPolicy."),
+      passThrough("A peer as in a NetworkPolicy."),
       64,
     ),
     egress: optionalList(
       "Egress rules, such as for S3 or a KDC. If set, even to an empty list, members and " +
         "backup pods may connect only to each other, to DNS, and as these rules allow.",
-      handedOn("A rule as in a NetworkPolicy."),
+      passThrough("A rule as in a NetworkPolicy."),
       64,
     ),
   },

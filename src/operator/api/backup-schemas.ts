@@ -5,18 +5,18 @@
 import { BACKUP_STATUS, RESTORE_STATUS, SCHEDULE_STATUS, STORE_STATUS } from "./backup-status.ts";
 import {
   required,
-  preset,
-  choice,
+  withDefault,
+  strictObject,
   group,
   flag,
-  whole,
+  intRange,
   text,
   matching,
   objectName,
   zxid,
   optionalList,
   list,
-  handedOn,
+  passThrough,
 } from "./fields.ts";
 import type { Field, Value } from "./fields.ts";
 import { COMMON_METADATA_SCHEMA, STORE_POD_SCHEMA } from "./pod-schema.ts";
@@ -29,7 +29,7 @@ const TRANSACTIONS_MAX = 2_000_000_000;
 const DEADLINE_SECONDS_MAX = 604_800;
 
 /** The fields that select a recovery target. They are the same wherever data is restored. */
-export const MOMENT_FIELDS = {
+export const RECOVERY_TARGET_FIELDS = {
   backup: objectName("An EnsembleBackup in the same namespace. If unset, store is required."),
   store: STORE,
   archive: text(
@@ -53,7 +53,7 @@ export const MOMENT_FIELDS = {
 };
 
 /** The rules for these fields. */
-export const MOMENT_RULES = [
+export const RECOVERY_TARGET_RULES = [
   {
     rule: "has(self.backup) != has(self.store)",
     message: "Expected either a backup or a store",
@@ -66,16 +66,16 @@ export const MOMENT_RULES = [
   },
 ];
 
-const STORE_SPEC = choice(
+const STORE_SPEC = strictObject(
   "The storage location: exactly one of s3, volume and nfs.",
   {
-    s3: choice("An S3 or S3-compatible bucket.", {
+    s3: strictObject("An S3 or S3-compatible bucket.", {
       bucket: required(text("The name of the bucket.", 255)),
       prefix: text("The prefix of all objects in the bucket.", 512),
       region: text("The region of the bucket.", 64),
       endpoint: text("The URL of the service, if it is not AWS.", 512),
       pathStyle: flag("Whether to use path-style URLs. Defaults to true if endpoint is set."),
-      singleWriter: preset(
+      singleWriter: withDefault(
         flag(
           "Whether to accept an object store without conditional writes. If true, let only one " +
             "schedule or backup write at a time.",
@@ -87,10 +87,13 @@ const STORE_SPEC = choice(
           "the identity of their service account.",
       ),
     }),
-    volume: choice("A volume. All its pods run on one node, as most volumes are ReadWriteOnce.", {
-      claimName: required(objectName("The PersistentVolumeClaim, in the same namespace.")),
-    }),
-    nfs: choice("An NFS export.", {
+    volume: strictObject(
+      "A volume. All its pods run on one node, as most volumes are ReadWriteOnce.",
+      {
+        claimName: required(objectName("The PersistentVolumeClaim, in the same namespace.")),
+      },
+    ),
+    nfs: strictObject("An NFS export.", {
       server: required(text("The name or address of the server.")),
       path: required(text("The exported directory.", 1024)),
     }),
@@ -118,9 +121,9 @@ const RETENTION = group(
       pattern: "^[1-9][0-9]*[smhdw]$",
       expected: "a number and a unit, such as 7d",
     }),
-    daily: whole("Number of daily backups to keep.", [0, COUNT_MAX]),
-    weekly: whole("Number of weekly backups to keep.", [0, COUNT_MAX]),
-    monthly: whole("Number of monthly backups to keep.", [0, COUNT_MAX]),
+    daily: intRange("Number of daily backups to keep.", [0, COUNT_MAX]),
+    weekly: intRange("Number of weekly backups to keep.", [0, COUNT_MAX]),
+    monthly: intRange("Number of monthly backups to keep.", [0, COUNT_MAX]),
     formerArchives: optionalList(
       "Other inactive archives to apply retention to. Those from before this Ensemble's " +
         "restores and recoveries are always covered. Ignored if the Ensemble started from copied " +
@@ -144,33 +147,33 @@ const RETENTION = group(
   ],
 );
 
-const SCHEDULE_SPEC = choice("What to archive, and its retention.", {
+const SCHEDULE_SPEC = strictObject("What to archive, and its retention.", {
   ensemble: required(ENSEMBLE),
   store: required(STORE),
-  schedule: preset(
+  schedule: withDefault(
     text("Cron schedule for the in-memory restore test and a new base backup.", 100),
     "0 2 * * *",
   ),
-  timeZone: preset(text("The time zone of the schedule.", 64), "UTC"),
-  baseAfter: preset(
-    whole("Also take a base backup after this many transactions.", [1000, TRANSACTIONS_MAX]),
+  timeZone: withDefault(text("The time zone of the schedule.", 64), "UTC"),
+  baseAfter: withDefault(
+    intRange("Also take a base backup after this many transactions.", [1000, TRANSACTIONS_MAX]),
     10_000_000,
   ),
   retention: RETENTION,
-  suspended: preset(flag("Whether to suspend archiving. The archive is kept."), false),
-  resources: handedOn("Resources of the archiver container."),
+  suspended: withDefault(flag("Whether to suspend archiving. The archive is kept."), false),
+  resources: passThrough("Resources of the archiver container."),
 });
 
-const BACKUP_SPEC = choice(
+const BACKUP_SPEC = strictObject(
   "What is backed up.",
   {
     ensemble: required(ENSEMBLE),
     store: required(STORE),
-    deadlineSeconds: preset(
-      whole("Timeout for the backup, in seconds.", [10, DEADLINE_SECONDS_MAX]),
+    deadlineSeconds: withDefault(
+      intRange("Timeout for the backup, in seconds.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
-    resources: handedOn("Resources of the container that writes the backup."),
+    resources: passThrough("Resources of the container that writes the backup."),
   },
   [
     {
@@ -180,23 +183,23 @@ const BACKUP_SPEC = choice(
   ],
 );
 
-const RESTORE_SPEC = choice(
+const RESTORE_SPEC = strictObject(
   "The Ensemble whose data is replaced, and the recovery target.",
   {
     ensemble: required(ENSEMBLE),
-    ...MOMENT_FIELDS,
+    ...RECOVERY_TARGET_FIELDS,
     ensembleUid: text(
       "Set to the Ensemble's status.ensembleUid to confirm replacing all its data. If unset, " +
         "the status only shows what would be restored. A restore changes status.ensembleUid.",
       64,
     ),
-    deadlineSeconds: preset(
-      whole("Timeout for reading the archive, in seconds.", [10, DEADLINE_SECONDS_MAX]),
+    deadlineSeconds: withDefault(
+      intRange("Timeout for reading the archive, in seconds.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
-    resources: handedOn("Resources of the container that reads the archive."),
+    resources: passThrough("Resources of the container that reads the archive."),
   },
-  MOMENT_RULES,
+  RECOVERY_TARGET_RULES,
 );
 
 export interface BackupKind {
@@ -211,7 +214,7 @@ export interface BackupKind {
 }
 
 const PHASE = ["Phase", "string", ".status.phase"] as const;
-const OF = ["Ensemble", "string", ".spec.ensemble"] as const;
+const ENSEMBLE_COLUMN = ["Ensemble", "string", ".spec.ensemble"] as const;
 const TIME = ["Time", "date", ".status.time"] as const;
 
 export const BACKUP_KINDS: readonly BackupKind[] = [
@@ -239,7 +242,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     spec: SCHEDULE_SPEC,
     status: SCHEDULE_STATUS,
     columns: [
-      OF,
+      ENSEMBLE_COLUMN,
       PHASE,
       ["From", "date", ".status.from"],
       ["Verified", "date", ".status.lastVerifiedTime"],
@@ -252,7 +255,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     description: "An on-demand backup of an Ensemble.",
     spec: BACKUP_SPEC,
     status: BACKUP_STATUS,
-    columns: [OF, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
+    columns: [ENSEMBLE_COLUMN, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
   },
   {
     kind: "EnsembleRestore",
@@ -261,7 +264,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     description: "Restores an Ensemble to a point in time, replacing its data.",
     spec: RESTORE_SPEC,
     status: RESTORE_STATUS,
-    columns: [OF, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
+    columns: [ENSEMBLE_COLUMN, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
   },
 ];
 

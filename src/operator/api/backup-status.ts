@@ -45,7 +45,7 @@ function listOf<Fields extends Entries>(description: string, fields: Fields) {
   return optionalList(description, open("", fields), 500);
 }
 
-const MOMENT = {
+const RECOVERY_POINT = {
   archive: longLine("The name of the archive in the store."),
   zxid: longLine("The last transaction that it contains."),
   time: time("The time of that transaction."),
@@ -79,12 +79,12 @@ export const SCHEDULE_STATUS = statusOf(
   },
 );
 
-export const BACKUP_STATUS = statusOf("Running, Complete, Failed or Refused.", MOMENT);
+export const BACKUP_STATUS = statusOf("Running, Complete, Failed or Refused.", RECOVERY_POINT);
 
 export const RESTORE_STATUS = statusOf(
   "Preparing, AwaitsConsent, Restoring, Complete, Failed or Refused.",
   {
-    ...MOMENT,
+    ...RECOVERY_POINT,
     checksum: longLine("The checksum of the restored data."),
     refusedFor: longLine("A digest of the last attempt that the archive could not satisfy."),
   },
@@ -99,7 +99,7 @@ export interface PhaseStatus {
 
 type Facts<Of extends Field> = Omit<Value<Of>, keyof PhaseStatus>;
 
-export type MomentStatus = Facts<typeof RESTORE_STATUS>;
+export type RecoveryPointStatus = Facts<typeof RESTORE_STATUS>;
 export type ScheduleStatus = PhaseStatus & Facts<typeof SCHEDULE_STATUS>;
 export type StoreStatus = PhaseStatus &
   Omit<Facts<typeof STORE_STATUS>, "archives"> & { readonly archives?: readonly ArchiveStatus[] };

@@ -4,7 +4,7 @@
  */
 import * as v from "valibot";
 import { API_VERSION, ENSEMBLE_KIND } from "./ensemble.ts";
-import { choice, matching, open, preset, required } from "./fields.ts";
+import { strictObject, matching, open, withDefault, required } from "./fields.ts";
 import { SPEC_SCHEMA } from "./spec-schema.ts";
 import { STATUS_SCHEMA } from "./status-schema.ts";
 import { SIZE_RULES } from "./storage-schema.ts";
@@ -33,12 +33,12 @@ const RULES = [
   },
 ];
 
-export const ENSEMBLE_SCHEMA = choice(
+export const ENSEMBLE_SCHEMA = strictObject(
   "A ZooKeeper-compatible coordination service that runs itself.",
   {
     apiVersion: required(v.literal(API_VERSION)),
     kind: required(v.literal(ENSEMBLE_KIND)),
-    metadata: required(open("", { name: required(NAME), namespace: preset(NAME, "default") })),
+    metadata: required(open("", { name: required(NAME), namespace: withDefault(NAME, "default") })),
     spec: SPEC_SCHEMA,
     status: STATUS_SCHEMA,
   },

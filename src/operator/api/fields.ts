@@ -42,7 +42,7 @@ export function required<Output>(field: Field<Output>): Field<Output> & Present 
 }
 
 /** Gives a field a default, which is checked like a value and gets the defaults of its fields. */
-export function preset<Output>(field: Field<Output>, value: unknown): Field<Output> & Present {
+export function withDefault<Output>(field: Field<Output>, value: unknown): Field<Output> & Present {
   return required(v.optional(field, value) as Field<Output>);
 }
 
@@ -80,7 +80,7 @@ export function open<Of extends Entries>(description: string, fields: Of): Field
 }
 
 /** A closed object without a default, so its presence can carry meaning. */
-export function choice<Of extends Entries>(
+export function strictObject<Of extends Entries>(
   description: string,
   fields: Of,
   rules: readonly Rule[] = [],
@@ -110,7 +110,7 @@ export function group<Of extends Entries>(
   fields: Of,
   rules: readonly Rule[] = [],
 ): Field<Shape<Of>> & Present {
-  return preset(choice(description, fields, rules), {});
+  return withDefault(strictObject(description, fields, rules), {});
 }
 
 export function flag(description: string): Field<boolean> {
@@ -127,7 +127,10 @@ export const int32 = (description: string): Field<number> => integer(description
 export const int64 = (description: string): Field<number> => integer(description, "int64");
 
 /** A whole number in a range that includes both ends. */
-export function whole(description: string, [min, max]: readonly [number, number]): Field<number> {
+export function intRange(
+  description: string,
+  [min, max]: readonly [number, number],
+): Field<number> {
   const number = v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
   return expecting(
     `a whole number from ${min} to ${max}`,
@@ -166,7 +169,7 @@ export function matching(
   return expecting(expected, describe(description, checks, { pattern }));
 }
 
-export function word<const Word extends string>(
+export function enumOf<const Word extends string>(
   description: string,
   words: readonly Word[],
 ): Field<Word> {
@@ -216,18 +219,18 @@ function optionalMap<Output>(description: string, value: Field<Output>, limits: 
 
 /** A map with the default `{}`. */
 export function mapOf<Output>(description: string, value: Field<Output>, limits: MapLimits) {
-  return preset(optionalMap(description, value, limits), {});
+  return withDefault(optionalMap(description, value, limits), {});
 }
 
 /** A string map, such as labels and annotations. */
-export function optionalTexts(description: string, valueLengthMax: number) {
+export function optionalStringMap(description: string, valueLengthMax: number) {
   const limits = { maxEntries: 64, expected: "a map of strings" };
   return optionalMap(description, line("", valueLengthMax), limits);
 }
 
 /** A string map with the default `{}`. */
-export function textMap(description: string, valueLengthMax: number) {
-  return preset(optionalTexts(description, valueLengthMax), {});
+export function stringMap(description: string, valueLengthMax: number) {
+  return withDefault(optionalStringMap(description, valueLengthMax), {});
 }
 
 function array<Item>(description: string, item: Field<Item>, maxItems: number, keywords: object) {
@@ -245,7 +248,7 @@ export function optionalList<Item>(description: string, item: Field<Item>, maxIt
 
 /** Such a list with the default `[]`. */
 export function list<Item>(description: string, item: Field<Item>, maxItems: number) {
-  return preset(optionalList(description, item, maxItems), []);
+  return withDefault(optionalList(description, item, maxItems), []);
 }
 
 export function setOf<Item>(description: string, item: Field<Item>, maxItems: number) {
@@ -264,7 +267,7 @@ export function keyedList<Item>(
 }
 
 /** An object that Kubernetes gets unchanged, and validates there. */
-export function handedOn(description: string): Field<Readonly<Record<string, unknown>>> {
+export function passThrough(description: string): Field<Readonly<Record<string, unknown>>> {
   const keywords = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
   return describe(description, v.custom<Record<string, unknown>>(isRecord, "an object"), keywords);
 }

@@ -32,53 +32,57 @@ const OPERATOR_KEY_PREFIXES: readonly string[] = ["server.", "group.", "weight."
 type Config = Readonly<Record<string, string>>;
 
 /** A setting with values that would lock the operator out. */
-interface Door {
+interface LockoutRule {
   readonly key: string;
   /** The value that it must have, and why. */
   readonly expected: string;
   /** @param config - all settings, without ZooKeeper's prefix. */
-  readonly isOpen: (value: string, config: Config) => boolean;
+  readonly isAllowed: (value: string, config: Config) => boolean;
 }
 
 const NO_STORES = "because member certificates are configured only in spec.tls";
 const METRICS_TLS = /^metricsProvider\.(?:httpsPort$|ssl\.)/u;
 
-const DOORS: readonly Door[] = [
+const LOCKOUT_RULES: readonly LockoutRule[] = [
   {
     key: "reconfigEnabled",
     expected: "true, because the operator needs it to change members",
-    isOpen: isYes,
+    isAllowed: isYes,
   },
   {
     key: "DigestAuthenticationProvider.enabled",
     expected: "true, because the operator authenticates to members with digest",
-    isOpen: isYes,
+    isAllowed: isYes,
   },
-  ...[KEY_FILE_KEY, JAAS_KEY].map((key): Door => {
+  ...[KEY_FILE_KEY, JAAS_KEY].map((key): LockoutRule => {
     const expected = "an absolute path, because members use a different working directory";
-    return { key, expected, isOpen: (value) => value.startsWith("/") };
+    return { key, expected, isAllowed: (value) => value.startsWith("/") };
   }),
-  ...[SASL_STEP_KEYS[0], "sessionRequireClientSASLAuth"].map((key): Door => {
+  ...[SASL_STEP_KEYS[0], "sessionRequireClientSASLAuth"].map((key): LockoutRule => {
     const expected = `false, unless ${JAAS_KEY} names a JAAS file`;
-    return { key, expected, isOpen: (value, config) => !isYes(value) || JAAS_KEY in config };
+    return { key, expected, isAllowed: (value, config) => !isYes(value) || JAAS_KEY in config };
   }),
   {
     key: "enforce.auth.schemes",
     expected: `an additional scheme, unless ${JAAS_KEY} names a JAAS file`,
-    isOpen: (_, config) => requiredSchemesOf(config).join() !== "sasl" || JAAS_KEY in config,
+    isAllowed: (_, config) => requiredSchemesOf(config).join() !== "sasl" || JAAS_KEY in config,
   },
   {
     key: "ensemble.maxFeeds",
     expected: `more than 0, because backups need a feed when ${SASL_STEP_KEYS[2]} is set`,
-    isOpen: (value, config) => Number(value) !== 0 || !isYes(config[SASL_STEP_KEYS[2]]),
+    isAllowed: (value, config) => Number(value) !== 0 || !isYes(config[SASL_STEP_KEYS[2]]),
   },
   {
     key: "admin.commandURL",
     expected: "/commands, because the operator uses that path",
-    isOpen: (value) => value === "/commands",
+    isAllowed: (value) => value === "/commands",
   },
   ...["sslQuorum", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification"].map(
-    (key): Door => ({ key, expected: `false, ${NO_STORES}`, isOpen: (value) => !isYes(value) }),
+    (key): LockoutRule => ({
+      key,
+      expected: `false, ${NO_STORES}`,
+      isAllowed: (value) => !isYes(value),
+    }),
   ),
 ];
 
@@ -96,9 +100,9 @@ export function findKeyProblems(config: Config): ReadonlyMap<string, string> {
       problems.set(key, `${key}: must not be set, ${NO_STORES}`);
       continue;
     }
-    const door = DOORS.find((candidate) => candidate.key === withoutPrefix(key));
-    if (door === undefined || door.isOpen(value, plain)) continue;
-    problems.set(key, `${key}: expected ${door.expected}, found '${value}'`);
+    const rule = LOCKOUT_RULES.find((candidate) => candidate.key === withoutPrefix(key));
+    if (rule === undefined || rule.isAllowed(value, plain)) continue;
+    problems.set(key, `${key}: expected ${rule.expected}, found '${value}'`);
   }
   return problems;
 }

@@ -6,14 +6,14 @@ import {
   NAME_LENGTH_MAX,
   required,
   expecting,
-  choice,
+  strictObject,
   flag,
   line,
   text,
   matching,
   objectName,
   optionalList,
-  handedOn,
+  passThrough,
 } from "./fields.ts";
 import type { Value, Shape } from "./fields.ts";
 
@@ -40,7 +40,7 @@ const VOLUME_NAME = matching("The name of the volume.", 63, {
   expected: "a name of lower-case letters, digits and '-'",
 });
 
-const VARIABLE = choice("A variable, as in a container.", {
+const VARIABLE = strictObject("A variable, as in a container.", {
   name: required(
     matching("The name of the variable.", NAME_LENGTH_MAX, {
       pattern: "^[-._a-zA-Z][-._a-zA-Z0-9]*$",
@@ -48,18 +48,18 @@ const VARIABLE = choice("A variable, as in a container.", {
     }),
   ),
   value: expecting("a string; put numbers in quotes", line("Its value.", VALUE_LENGTH_MAX)),
-  valueFrom: handedOn("Where its value comes from, such as secretKeyRef."),
+  valueFrom: passThrough("Where its value comes from, such as secretKeyRef."),
 });
 
-const SOURCE = handedOn("A source, as in a pod.");
+const SOURCE = passThrough("A source, as in a pod.");
 const SOURCES = Object.fromEntries(VOLUME_KINDS.map((kind) => [kind, SOURCE]));
 
-const VOLUME = choice("A volume with exactly one source, as in a pod.", {
+const VOLUME = strictObject("A volume with exactly one source, as in a pod.", {
   name: required(VOLUME_NAME),
   ...(SOURCES as Record<(typeof VOLUME_KINDS)[number], typeof SOURCE>),
 });
 
-const MOUNT = choice("A mount, as in a container.", {
+const MOUNT = strictObject("A mount, as in a container.", {
   name: required(VOLUME_NAME),
   mountPath: required(
     matching("The mount path in the container.", PATH_LENGTH_MAX, {
@@ -76,7 +76,7 @@ export const ADDITION_FIELDS = {
   env: optionalList("Environment variables.", VARIABLE, 64),
   secrets: optionalList(
     `Secrets to mount, as ${SECRETS_FOLDER}/<name>/<entry>.`,
-    choice("A Secret.", { name: required(objectName("Its name, in the same namespace.")) }),
+    strictObject("A Secret.", { name: required(objectName("Its name, in the same namespace.")) }),
     64,
   ),
   volumes: optionalList("Additional volumes.", VOLUME, 64),

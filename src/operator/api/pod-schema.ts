@@ -6,21 +6,21 @@
 import { ADDITION_FIELDS } from "./pod-additions.ts";
 import {
   required,
-  preset,
+  withDefault,
   withRules,
-  choice,
+  strictObject,
   group,
   flag,
-  whole,
+  intRange,
   text,
   matching,
-  word,
+  enumOf,
   objectName,
-  textMap,
-  optionalTexts,
+  stringMap,
+  optionalStringMap,
   optionalList,
   list,
-  handedOn,
+  passThrough,
   type Rule,
   type Value,
 } from "./fields.ts";
@@ -30,7 +30,9 @@ const LABEL_LENGTH_MAX = 63;
 const ANNOTATION_LENGTH_MAX = 4096;
 const USER_ID_MAX = 2_147_483_647;
 
-const PULL_SECRET = choice("A Secret.", { name: required(objectName("Name of the pull secret.")) });
+const PULL_SECRET = strictObject("A Secret.", {
+  name: required(objectName("Name of the pull secret.")),
+});
 
 /** `spec.image` */
 export const IMAGE_SCHEMA = group("The image of the members.", {
@@ -46,8 +48,8 @@ export const IMAGE_SCHEMA = group("The image of the members.", {
     pattern: "^sha256:[0-9a-f]{64}$",
     expected: "'sha256:' and 64 hexadecimal digits",
   }),
-  pullPolicy: preset(
-    word("The image pull policy.", ["Always", "IfNotPresent", "Never"]),
+  pullPolicy: withDefault(
+    enumOf("The image pull policy.", ["Always", "IfNotPresent", "Never"]),
     "IfNotPresent",
   ),
   pullSecrets: list("Secrets for pulling the image.", PULL_SECRET, 16),
@@ -65,7 +67,7 @@ const OWN_LABEL_RULE: Rule = {
 
 function metadataFields(whose: string) {
   const texts = (description: string, lengthMax: number) =>
-    withRules(optionalTexts(description, lengthMax), [OWN_LABEL_RULE]);
+    withRules(optionalStringMap(description, lengthMax), [OWN_LABEL_RULE]);
   return {
     labels: texts(`Labels of ${whose}.`, LABEL_LENGTH_MAX),
     annotations: texts(`Annotations of ${whose}.`, ANNOTATION_LENGTH_MAX),
@@ -73,7 +75,7 @@ function metadataFields(whose: string) {
 }
 
 /** `spec.commonMetadata` of an ensemble and of a store. */
-export const COMMON_METADATA_SCHEMA = choice(
+export const COMMON_METADATA_SCHEMA = strictObject(
   "Labels and annotations for all objects that the operator creates, including claims and " +
     "backup objects. A change restarts nothing. Pods get theirs from podTemplate.",
   metadataFields("these objects"),
@@ -81,16 +83,16 @@ export const COMMON_METADATA_SCHEMA = choice(
 
 export type CommonMetadata = Value<typeof COMMON_METADATA_SCHEMA>;
 
-const TOLERATION = choice("A toleration, as in a pod.", {
+const TOLERATION = strictObject("A toleration, as in a pod.", {
   key: text("The taint's key. Unless set, every key matches, and operator is Exists."),
-  operator: word("How to compare the value; Equal unless set.", ["Exists", "Equal"]),
+  operator: enumOf("How to compare the value; Equal unless set.", ["Exists", "Equal"]),
   value: text("The taint's value.", LABEL_LENGTH_MAX),
-  effect: word("The taint's effect; every effect unless set.", [
+  effect: enumOf("The taint's effect; every effect unless set.", [
     "NoSchedule",
     "PreferNoSchedule",
     "NoExecute",
   ]),
-  tolerationSeconds: whole(
+  tolerationSeconds: intRange(
     "How long to tolerate NoExecute, in seconds; without limit unless set.",
     [0, USER_ID_MAX],
   ),
@@ -99,9 +101,9 @@ const TOLERATION = choice("A toleration, as in a pod.", {
 const POD_METADATA = metadataFields("the pods");
 
 const ID_FIELDS = {
-  runAsUser: whole("The UID of the process.", [1, USER_ID_MAX]),
-  runAsGroup: whole("The GID of the process.", [1, USER_ID_MAX]),
-  fsGroup: whole("The group that owns the volumes.", [1, USER_ID_MAX]),
+  runAsUser: intRange("The UID of the process.", [1, USER_ID_MAX]),
+  runAsGroup: intRange("The GID of the process.", [1, USER_ID_MAX]),
+  fsGroup: intRange("The group that owns the volumes.", [1, USER_ID_MAX]),
   userFromCluster: flag(
     "Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign them (OpenShift).",
   ),
@@ -110,15 +112,15 @@ const ID_FIELDS = {
 /**
  * `spec.podTemplate` of a store. Unset fields fall back to the ensemble's, so none has a default.
  */
-export const STORE_POD_SCHEMA = choice(
+export const STORE_POD_SCHEMA = strictObject(
   "Settings of the pods that use the store. Labels, annotations and pull Secrets are added to " +
     "those of the Ensemble; scheduling fields and user and group ids override the Ensemble's.",
   {
     ...POD_METADATA,
     imagePullSecrets: optionalList("Secrets for pulling the image.", PULL_SECRET, 16),
-    nodeSelector: optionalTexts("The node selector of the pods.", LABEL_LENGTH_MAX),
+    nodeSelector: optionalStringMap("The node selector of the pods.", LABEL_LENGTH_MAX),
     tolerations: optionalList("Tolerations of the pods.", TOLERATION, 32),
-    nodeAffinity: handedOn("Node affinity, as in a pod."),
+    nodeAffinity: passThrough("Node affinity, as in a pod."),
     priorityClassName: objectName("The priority class of the pods."),
     ...ID_FIELDS,
     ...ADDITION_FIELDS,
@@ -127,15 +129,15 @@ export const STORE_POD_SCHEMA = choice(
 
 /** `spec.podTemplate` */
 export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods.", {
-  labels: preset(POD_METADATA.labels, {}),
-  annotations: preset(POD_METADATA.annotations, {}),
-  nodeSelector: textMap("The node selector of the members.", LABEL_LENGTH_MAX),
+  labels: withDefault(POD_METADATA.labels, {}),
+  annotations: withDefault(POD_METADATA.annotations, {}),
+  nodeSelector: stringMap("The node selector of the members.", LABEL_LENGTH_MAX),
   tolerations: list("Tolerations of the members.", TOLERATION, 32),
-  affinity: handedOn("Affinity, as in a pod. Defaults to preferred anti-affinity across nodes."),
+  affinity: passThrough("Affinity, as in a pod. Defaults to preferred anti-affinity across nodes."),
   topologySpreadConstraints: list(
     "How members spread over zones or other domains. Without a labelSelector, a " +
       "constraint selects the members of this ensemble.",
-    handedOn("A constraint as in a pod."),
+    passThrough("A constraint as in a pod."),
     8,
   ),
   priorityClassName: objectName("The priority class of the pods."),
@@ -145,13 +147,13 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
     "The pods' service account. Defaults to one without permissions. Its token is mounted only " +
       "if an ensemble.jwt setting refers to its files.",
   ),
-  terminationGracePeriodSeconds: preset(
-    whole("Seconds for graceful shutdown. A leader transfers leadership first.", [5, 3600]),
+  terminationGracePeriodSeconds: withDefault(
+    intRange("Seconds for graceful shutdown. A leader transfers leadership first.", [5, 3600]),
     60,
   ),
-  runAsUser: preset(ID_FIELDS.runAsUser, 1000),
-  runAsGroup: preset(ID_FIELDS.runAsGroup, 1000),
-  fsGroup: preset(ID_FIELDS.fsGroup, 1000),
+  runAsUser: withDefault(ID_FIELDS.runAsUser, 1000),
+  runAsGroup: withDefault(ID_FIELDS.runAsGroup, 1000),
+  fsGroup: withDefault(ID_FIELDS.fsGroup, 1000),
   userFromCluster: ID_FIELDS.userFromCluster,
   ...ADDITION_FIELDS,
 });
@@ -178,7 +180,7 @@ export const PROBES_SCHEMA = group("Probes of the members' pods.", {
 /** `spec.podDisruptionBudget` */
 export const POD_DISRUPTION_BUDGET_SCHEMA = group(
   "The budget that protects the quorum while nodes are drained.",
-  { enabled: preset(flag("Whether to create a PodDisruptionBudget."), true) },
+  { enabled: withDefault(flag("Whether to create a PodDisruptionBudget."), true) },
 );
 
 function probe(
@@ -186,10 +188,13 @@ function probe(
   defaults: { readonly periodSeconds: number; readonly failureThreshold: number },
 ) {
   return group(description, {
-    periodSeconds: preset(whole("Seconds between two probes.", [1, 300]), defaults.periodSeconds),
-    timeoutSeconds: preset(whole("Probe timeout, in seconds.", [1, 300]), 5),
-    failureThreshold: preset(
-      whole("Consecutive failures before the probe fails.", [1, 10_000]),
+    periodSeconds: withDefault(
+      intRange("Seconds between two probes.", [1, 300]),
+      defaults.periodSeconds,
+    ),
+    timeoutSeconds: withDefault(intRange("Probe timeout, in seconds.", [1, 300]), 5),
+    failureThreshold: withDefault(
+      intRange("Consecutive failures before the probe fails.", [1, 10_000]),
       defaults.failureThreshold,
     ),
   });

@@ -6,12 +6,12 @@
  */
 import {
   required,
-  preset,
+  withDefault,
   open,
-  choice,
+  strictObject,
   flag,
   int64,
-  whole,
+  intRange,
   text,
   zxid,
   optionalList,
@@ -19,12 +19,12 @@ import {
 } from "./fields.ts";
 
 /** `spec.recovery` */
-export const RECOVERY_SCHEMA = choice(
+export const RECOVERY_SCHEMA = strictObject(
   "Recovers from permanent quorum loss, using one member's data. Valid once, for the ensemble " +
     "and transaction that it names. The Recovered condition reports any problem.",
   {
     survivor: required(
-      whole("The id of the member that still has its data; see status.members.", [1, 99]),
+      intRange("The id of the member that still has its data; see status.members.", [1, 99]),
     ),
     ensembleUid: required(text("The ensemble that lost its quorum: status.ensembleUid.", 64)),
     zxid: required(
@@ -33,7 +33,7 @@ export const RECOVERY_SCHEMA = choice(
           "acknowledged after it may be lost.",
       ),
     ),
-    acceptDataLoss: preset(
+    acceptDataLoss: withDefault(
       flag("Whether you accept the loss. If false, the operator only reports what may be lost."),
       false,
     ),

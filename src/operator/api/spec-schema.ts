@@ -7,7 +7,7 @@
 import * as v from "valibot";
 import { METRICS_SCHEMA, NETWORK_POLICY_SCHEMA, SERVICE_SCHEMA } from "./access-schema.ts";
 import { TLS_SCHEMA } from "./tls-schema.ts";
-import { MOMENT_FIELDS, MOMENT_RULES } from "./backup-schemas.ts";
+import { RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES } from "./backup-schemas.ts";
 import { PLACEMENT_SCHEMA } from "./placement-schema.ts";
 import {
   COMMON_METADATA_SCHEMA,
@@ -20,13 +20,13 @@ import { RECOVERY_SCHEMA } from "./recovery-schema.ts";
 import { RESOURCES_SCHEMA, STORAGE_SCHEMA } from "./storage-schema.ts";
 import {
   required,
-  preset,
+  withDefault,
   expecting,
   withRules,
-  choice,
+  strictObject,
   group,
   flag,
-  whole,
+  intRange,
   matching,
   objectName,
   oneOf,
@@ -49,14 +49,14 @@ const CONFIG = mapOf(
   { maxEntries: 200, expected: "keys and values of a ZooKeeper configuration file" },
 );
 
-const RESTORE = choice("Start from a backup.", MOMENT_FIELDS, MOMENT_RULES);
+const RESTORE = strictObject("Start from a backup.", RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES);
 
 const SERVER = matching("A name or address and a port, such as zk-0.example.com:2181.", 259, {
   pattern: String.raw`^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5}$`,
   expected: "a name or address, ':' and a port",
 });
 
-const IMPORT = choice(
+const IMPORT = strictObject(
   "Take over a running ensemble. The condition Imported reports when its servers can " +
     "be stopped.",
   {
@@ -69,7 +69,7 @@ const IMPORT = choice(
     authSecretName: objectName(
       "A Secret with username and password of a user who may reconfigure that ensemble.",
     ),
-    takeOver: preset(
+    takeOver: withDefault(
       flag(
         "Whether the members replace its servers as voters once all have caught up. While this " +
           "is false, both serve, so that clients can move gradually.",
@@ -79,11 +79,11 @@ const IMPORT = choice(
   },
 );
 
-const BOOTSTRAP = preset(
-  choice(
+const BOOTSTRAP = withDefault(
+  strictObject(
     "How the ensemble starts: exactly one of these. It cannot be changed later.",
     {
-      empty: choice("Start empty.", {}),
+      empty: strictObject("Start empty.", {}),
       restore: RESTORE,
       import: IMPORT,
     },
@@ -107,15 +107,15 @@ const BOOTSTRAP = preset(
 );
 
 export const SPEC_FIELDS = {
-  replicas: preset(
-    whole("Number of voters. Use an odd number: 3 tolerate 1 failure, and 5 tolerate 2.", [
+  replicas: withDefault(
+    intRange("Number of voters. Use an odd number: 3 tolerate 1 failure, and 5 tolerate 2.", [
       1,
       MEMBERS_MAX,
     ]),
     3,
   ),
-  observers: preset(
-    whole("Number of observers: members that serve clients but do not vote.", [0, MEMBERS_MAX]),
+  observers: withDefault(
+    intRange("Number of observers: members that serve clients but do not vote.", [0, MEMBERS_MAX]),
     0,
   ),
   version: matching("The version of the members, such as 1.2.3; the operator's unless set.", 64, {
@@ -135,7 +135,7 @@ export const SPEC_FIELDS = {
   tls: TLS_SCHEMA,
   metrics: METRICS_SCHEMA,
   networkPolicy: NETWORK_POLICY_SCHEMA,
-  clusterDomain: preset(
+  clusterDomain: withDefault(
     withRules(
       matching("The DNS domain of the cluster. It cannot be changed.", 180, {
         pattern: String.raw`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`,
@@ -152,8 +152,8 @@ export const SPEC_FIELDS = {
     "cluster.local",
   ),
   bootstrap: BOOTSTRAP,
-  progressDeadlineSeconds: preset(
-    whole(
+  progressDeadlineSeconds: withDefault(
+    intRange(
       "Seconds without progress towards the spec before Progressing becomes " +
         "DeadlineExceeded. The operator keeps trying. Allow more than a new member needs to " +
         "receive all data.",
@@ -166,9 +166,9 @@ export const SPEC_FIELDS = {
     "Whether the operator rebalances client connections after a rolling restart. Each moved " +
       "client is disconnected once more. Off by default.",
   ),
-  paused: preset(flag("Whether to pause reconciliation. The status is still updated."), false),
-  hibernated: preset(flag("Whether to stop all members and keep their volumes."), false),
-  deletionProtection: preset(
+  paused: withDefault(flag("Whether to pause reconciliation. The status is still updated."), false),
+  hibernated: withDefault(flag("Whether to stop all members and keep their volumes."), false),
+  deletionProtection: withDefault(
     flag(
       "Whether the API server refuses to delete this object, its namespace and its volume " +
         "claims. Enforced by admission policies that are installed with the operator.",
@@ -191,4 +191,4 @@ export type ClientServiceSpec = EnsembleSpec["service"]["client"];
 export type ExternalServiceSpec = NonNullable<EnsembleSpec["service"]["external"]>;
 export type ProbeSpec = EnsembleSpec["probes"]["startup"];
 export type ClientTlsRules = Omit<NonNullable<EnsembleSpec["tls"]["client"]>, "secretName">;
-export type MomentSpec = Value<typeof RESTORE>;
+export type RecoveryTargetSpec = Value<typeof RESTORE>;

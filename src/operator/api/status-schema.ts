@@ -17,7 +17,7 @@ import {
   line,
   text,
   time,
-  word,
+  enumOf,
   setOf,
   keyedList,
   type Value,
@@ -27,7 +27,7 @@ const MEMBERS_MAX = 198;
 
 const CONDITION = open("A condition, as in other Kubernetes objects.", {
   type: required(line(`${Object.keys(CONDITIONS).join(", ")}.`, 316)),
-  status: required(word("True, False or Unknown.", ["True", "False", "Unknown"])),
+  status: required(enumOf("True, False or Unknown.", ["True", "False", "Unknown"])),
   observedGeneration: v.pipe(int64("The metadata.generation that was observed."), v.minValue(0)),
   lastTransitionTime: required(time("When the status changed last.")),
   reason: required(text("The reason in one word; see 'ensemble docs reference/ensemble'.", 1024)),
@@ -37,7 +37,7 @@ const CONDITION = open("A condition, as in other Kubernetes objects.", {
 const MEMBER = open("The last known state of a member.", {
   id: required(int64("The server id.")),
   name: line("The pod."),
-  role: word("leader, follower, observer, or none while it does not serve.", [
+  role: enumOf("leader, follower, observer, or none while it does not serve.", [
     "leader",
     "follower",
     "observer",
@@ -98,7 +98,7 @@ const IMPORTED_SERVER = open("A server of the imported ensemble.", {
 export const STATUS_SCHEMA = open("The observed state. The operator writes it.", {
   observedGeneration: int64("The metadata.generation that was observed."),
   operator: line("The lease (namespace/name) of the operator that manages this object."),
-  phase: word(
+  phase: enumOf(
     "Forming until the first quorum, or Importing until the imported servers have left. Then " +
       "Running, or Recovering from the start of a recovery until the survivor serves. Only while " +
       "Forming can a member with an empty volume become a voter by itself.",

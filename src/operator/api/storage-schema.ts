@@ -6,11 +6,11 @@
 import * as v from "valibot";
 import {
   required,
-  preset,
-  choice,
+  withDefault,
+  strictObject,
   group,
   matching,
-  word,
+  enumOf,
   objectName,
   oneOf,
   mapOf,
@@ -48,7 +48,7 @@ const STORAGE_CLASS_NAME = objectName(
 
 const KEEP_OR_DELETE = ["Retain", "Delete"] as const;
 
-const LOG_VOLUME = choice(
+const LOG_VOLUME = strictObject(
   "A dedicated volume for each member's transaction log, which determines write latency. It " +
     "cannot be added or removed later.",
   {
@@ -62,23 +62,23 @@ const LOG_VOLUME = choice(
 export const STORAGE_SCHEMA = group(
   "The volumes of members.",
   {
-    size: preset(
+    size: withDefault(
       size("Size of each data volume, such as 10Gi. It can grow but not shrink."),
       "10Gi",
     ),
     storageClassName: STORAGE_CLASS_NAME,
     logVolume: LOG_VOLUME,
     retention: group("What happens to volumes that no member uses any more.", {
-      whenScaled: preset(
-        word(
+      whenScaled: withDefault(
+        enumOf(
           "After a member is removed: Retain keeps its volumes, Delete deletes them when the " +
             "member has left the configuration.",
           KEEP_OR_DELETE,
         ),
         "Retain",
       ),
-      whenDeleted: preset(
-        word(
+      whenDeleted: withDefault(
+        enumOf(
           "After this object is deleted: Retain keeps all volumes, and the next object of the " +
             "same name continues with them. Delete deletes them with all data.",
           KEEP_OR_DELETE,

@@ -2,14 +2,14 @@
 import {
   NAME_LENGTH_MAX,
   required,
-  preset,
+  withDefault,
   open,
-  choice,
+  strictObject,
   group,
   flag,
-  whole,
+  intRange,
   matching,
-  word,
+  enumOf,
   objectName,
   optionalList,
 } from "./fields.ts";
@@ -32,19 +32,19 @@ const SECRET =
   "The Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, in the " +
   "ensemble's namespace.";
 
-const CLIENT = choice(
+const CLIENT = strictObject(
   "Client TLS. If unset, clients may connect with or without TLS, and need no certificate.",
   {
     secretName: objectName(`${SECRET} If unset, the ensemble's own CA is used.`),
-    clientAuthentication: preset(
-      word("mTLS for clients: None, Want (verified if sent) or Need.", CLIENT_AUTHENTICATION),
+    clientAuthentication: withDefault(
+      enumOf("mTLS for clients: None, Want (verified if sent) or Need.", CLIENT_AUTHENTICATION),
       "Need",
     ),
-    plaintext: preset(flag("Whether clients may also connect without encryption."), false),
+    plaintext: withDefault(flag("Whether clients may also connect without encryption."), false),
   },
 );
 
-const QUORUM = choice(
+const QUORUM = strictObject(
   "The certificate between members. By default, the ensemble's own CA issues it.",
   {
     secretName: required(objectName(SECRET)),
@@ -69,11 +69,11 @@ export const TLS_SCHEMA = group("TLS for client and quorum connections.", {
     DNS_NAME,
     64,
   ),
-  caGeneration: whole(
+  caGeneration: intRange(
     "Change this number to rotate the ensemble's own CA. Defaults to 1.",
     [1, 1_000_000],
   ),
-  overlapSeconds: whole(
+  overlapSeconds: intRange(
     "During CA rotation, the time that clients get to trust the new CA, and again to stop " +
       "using the old one. Defaults to a week.",
     [0, 2 * WEEK_SECONDS],
@@ -84,12 +84,12 @@ export const TLS_SCHEMA = group("TLS for client and quorum connections.", {
 export const TLS_STATUS = open("The members' current TLS settings; absent without TLS.", {
   enabled: required(flag("Whether the stage moves towards Required.")),
   stage: required(
-    word(
+    enumOf(
       "Members have no TLS (Off), also accept it (Accepting), connect to each other with it " +
         "(Dialling), or accept nothing else from each other (Required).",
       TLS_STAGES,
     ),
   ),
-  clientAuthentication: required(word("As in spec.tls.client.", CLIENT_AUTHENTICATION)),
+  clientAuthentication: required(enumOf("As in spec.tls.client.", CLIENT_AUTHENTICATION)),
   plaintext: required(flag("As in spec.tls.client.")),
 });

@@ -3,7 +3,7 @@ import { JOB, type KubeObject, type Manifest, type ObjectCache } from "../../kub
 import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
-import type { MomentSpec } from "../api/spec-schema.ts";
+import type { RecoveryTargetSpec } from "../api/spec-schema.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
@@ -33,7 +33,7 @@ export class Refusal extends Error {
 }
 
 /** Applies a child, or deletes it. @throws what `putChild()` throws. */
-export async function keepChild(
+export async function syncChild(
   tools: BackupTools,
   wanted: object,
   isWanted = true,
@@ -83,18 +83,18 @@ export function isBeingListed({ cache }: BackupTools, store: string, namespace: 
 }
 
 /** The archive and the zxid of a recovery target, where the spec determines them. */
-export interface FoundMoment {
+export interface ResolvedTarget {
   readonly store: BackupContext["store"];
   readonly archive: string | null;
   readonly zxid: string | null;
 }
 
 /** Resolves the store and archive of a recovery target. @throws Refusal */
-export function findMoment(
+export function resolveTarget(
   tools: BackupTools,
-  { backup, store, archive }: MomentSpec,
+  { backup, store, archive }: RecoveryTargetSpec,
   namespace: string,
-): FoundMoment {
+): ResolvedTarget {
   if (backup === undefined) {
     const found = findStore(tools, store ?? "", namespace);
     return { store: found, archive: archive ?? null, zxid: null };

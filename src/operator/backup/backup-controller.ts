@@ -15,10 +15,10 @@ import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
 import { readOwner, repeatedReport, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
-import { beginRestored, beginnerOf } from "./begin-restored.ts";
+import { createBootstrapRestore, bootstrappedBy } from "./bootstrap-restore.ts";
 import { abandonLostPods } from "./lost-pods.ts";
 import { reconcileBackup } from "./reconcile-backup.ts";
-import { holdWhileNeeded, reconcileRestore } from "./reconcile-restore.ts";
+import { syncFinalizer, reconcileRestore } from "./reconcile-restore.ts";
 import { reconcileSchedule } from "./reconcile-schedule.ts";
 import { reconcileStore } from "./reconcile-store.ts";
 import { BACKUP, CACHED_TYPES, RESTORE, SCHEDULE, STORE, ownerOf } from "./resources.ts";
@@ -83,8 +83,8 @@ export class BackupController extends ControllerBase {
     if (type === STORE || type === ENSEMBLE) this.#wakeDependents(type, name);
     if (type === SCHEDULE || type === BACKUP || type === RESTORE) this.#wakeStores(name);
     // If a user deletes a restore that has failed, its ensemble gets another one.
-    const beginner = type === RESTORE ? beginnerOf(name.name) : null;
-    if (beginner !== null) this.queue.add(formatKey(ENSEMBLE, { ...name, name: beginner }));
+    const bootstrapped = type === RESTORE ? bootstrappedBy(name.name) : null;
+    if (bootstrapped !== null) this.queue.add(formatKey(ENSEMBLE, { ...name, name: bootstrapped }));
     if (type === ENSEMBLE || RECONCILERS.has(type)) {
       this.queue.add(formatKey(type, name));
       return;
@@ -118,18 +118,19 @@ export class BackupController extends ControllerBase {
     const object = this.cache.get(type, name);
     if (object === undefined || !this.#options.mayAct()) return {};
     if (type === ENSEMBLE) {
-      await beginRestored(object, this.#tools);
+      await createBootstrapRestore(object, this.#tools);
       return {};
     }
     const reconcile = RECONCILERS.get(type);
-    if (type === RESTORE) await holdWhileNeeded(object, this.#tools);
+    if (type === RESTORE) await syncFinalizer(object, this.#tools);
     if (reconcile === undefined || isBeingDeleted(object)) return {};
     const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "");
     const { report: next, ...result } = await this.#try(reconcile, object);
     const { client, events, timers } = this.#options;
-    const said = repeatedReport(object) ?? next;
+    const current = repeatedReport(object) ?? next;
     try {
-      if (said !== null) await report(client, type, object, { ...said, wallMs: timers.wallMs() });
+      if (current !== null)
+        await report(client, type, object, { ...current, wallMs: timers.wallMs() });
       if (next !== null) recordEvent(events, object, warningOf(object, next));
     } catch (error) {
       // The watch delivers the newer version, which is then reconciled.

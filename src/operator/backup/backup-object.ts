@@ -1,6 +1,6 @@
 /** Reads the spec and writes the status of the backup resources. */
 import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
-import type { MomentStatus, PhaseStatus } from "../api/backup-status.ts";
+import type { RecoveryPointStatus, PhaseStatus } from "../api/backup-status.ts";
 import type { ConditionStatus } from "../api/conditions.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
@@ -35,7 +35,7 @@ export function readOwner<Spec>({ kind, metadata, ...rest }: KubeObject): Backup
 }
 
 /** Returns the status; empty before the first report. */
-export function readStatus(object: KubeObject): PhaseStatus & MomentStatus {
+export function readStatus(object: KubeObject): PhaseStatus & RecoveryPointStatus {
   return object["status"] ?? {};
 }
 

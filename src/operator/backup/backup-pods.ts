@@ -8,7 +8,7 @@ import { isOwnedBy } from "../objects/child-writer.ts";
 import { labelsOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
 
-const ANSWER_MS_MAX = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 
 /** The only reason for which a kubelet calls a pod with ready containers unready. */
 const GATES_REASON = "ReadinessGatesNotReady";
@@ -53,15 +53,15 @@ export function lostNodeOf(pod: KubeObject | undefined): string | null {
 
 /** Returns the termination message of the container's last failure; null if there is none. */
 export function failureOf(pod: KubeObject | undefined): string | null {
-  const ended = lastEndOf(pod);
+  const ended = lastTerminationOf(pod);
   return ended === undefined || ended.exitCode === 0 ? null : (ended.message ?? null);
 }
 
 /** Returns why a pod does not do its work; null if no reason is known. */
-export function troubleOf(pod: KubeObject | undefined): string | null {
+export function problemOf(pod: KubeObject | undefined): string | null {
   const lost = lostNodeOf(pod);
   if (lost !== null) return `Node ${lost} is lost. Another node takes over if it can use the store`;
-  const ended = lastEndOf(pod);
+  const ended = lastTerminationOf(pod);
   if (ended !== undefined && ended.exitCode !== 0) {
     return errorOf(ended.message) ?? `The pod exited with code ${ended.exitCode}`;
   }
@@ -72,7 +72,7 @@ export function troubleOf(pod: KubeObject | undefined): string | null {
 
 export function keepsFailing(pod: KubeObject | undefined): boolean {
   const { restartCount = 0 } = containerOf(statusOf(pod), BACKUP_CONTAINER) ?? {};
-  return restartCount >= 2 && (lastEndOf(pod)?.exitCode ?? 0) !== 0;
+  return restartCount >= 2 && (lastTerminationOf(pod)?.exitCode ?? 0) !== 0;
 }
 
 /** Whether the scheduler has found no node for a pod. */
@@ -87,13 +87,13 @@ export function isUnschedulable(pod: KubeObject | undefined): boolean {
  */
 export async function askPod(pod: KubeObject | undefined, path: string): Promise<unknown> {
   const host = formatHost(statusOf(pod).podIP ?? "");
-  const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   const answer = await fetch(`http://${host}:${BACKUP_PORT}${path}`, { signal, redirect: "error" });
   if (answer.status !== 200) throw new Error(`HTTP status ${answer.status}`);
   return JSON.parse(await readAnswer(answer.body));
 }
 
-function lastEndOf(pod: KubeObject | undefined) {
+function lastTerminationOf(pod: KubeObject | undefined) {
   const container = containerOf(statusOf(pod), BACKUP_CONTAINER);
   return container?.state?.terminated ?? container?.lastState?.terminated;
 }

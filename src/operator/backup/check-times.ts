@@ -22,7 +22,7 @@ export function checkSchedule({ schedule, timeZone }: ScheduleSpec): void {
  *
  * @throws Refusal
  */
-export function checkMoment({ time }: RestoreSpec, createdMs: number): void {
+export function checkRecoveryTarget({ time }: RestoreSpec, createdMs: number): void {
   if (time === undefined) return;
   const parsed = parseTime(time, createdMs);
   if ("expected" in parsed)

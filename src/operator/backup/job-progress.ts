@@ -2,7 +2,7 @@
 import type { KubeObject } from "../../kube/index.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import type { BackupTools } from "./backup-context.ts";
-import { troubleOf } from "./backup-pods.ts";
+import { problemOf } from "./backup-pods.ts";
 import { refusalOfJob } from "./pod-refusals.ts";
 
 interface JobStatus {
@@ -18,10 +18,10 @@ export interface JobProgress {
   /** True if it has succeeded, but its pod was deleted together with the result. */
   readonly isResultLost: boolean;
   /** Why it has failed or is stuck; null if unknown. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
 }
 
-export async function lookAtJob(
+export async function inspectJob(
   { client, timers }: BackupTools,
   job: KubeObject | undefined,
   pod: KubeObject | undefined,
@@ -31,12 +31,12 @@ export async function lookAtJob(
     conditions.find((one) => one.type === type && one.status === "True");
   const failure = find("Failed");
   const hasNoPod = pod === undefined && job !== undefined;
-  const trouble = hasNoPod
+  const problem = hasNoPod
     ? await refusalOfJob(client, job)
-    : (troubleOf(pod) ?? (await findMountFailure(client, pod, timers.wallMs())));
+    : (problemOf(pod) ?? (await findMountFailure(client, pod, timers.wallMs())));
   return {
     hasFailed: failure !== undefined,
     isResultLost: hasNoPod && find("Complete") !== undefined,
-    trouble: trouble ?? failure?.message ?? null,
+    problem: problem ?? failure?.message ?? null,
   };
 }

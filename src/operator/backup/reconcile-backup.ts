@@ -1,19 +1,19 @@
 /** Takes the backup that an `EnsembleBackup` wants, once. */
 import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
 import type { BackupSpec } from "../api/backup-schemas.ts";
-import type { MomentStatus } from "../api/backup-status.ts";
+import type { RecoveryPointStatus } from "../api/backup-status.ts";
 import { buildBackupJob, withCommon } from "../desired/backup-children.ts";
 import { deleteChild } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { isBeingCreated } from "../objects/pod-failures.ts";
-import { findEnsemble, findStore, isBeingListed, keepChild } from "./backup-context.ts";
+import { findEnsemble, findStore, isBeingListed, syncChild } from "./backup-context.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findJobPod, lostNodeOf, resultOf } from "./backup-pods.ts";
-import { lookAtJob } from "./job-progress.ts";
+import { inspectJob } from "./job-progress.ts";
 
 /** Poll interval for a Job without a container. No watch reports the reason. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** @throws Refusal, OperatorError, KubeError. */
 export async function reconcileBackup(
@@ -29,11 +29,11 @@ export async function reconcileBackup(
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
   const job = buildBackupJob(withCommon(owner, context), context) as Manifest;
   const live = tools.cache.get(JOB, job.metadata);
-  await keepChild(tools, job);
+  await syncChild(tools, job);
   const pod = findJobPod(tools.cache, live);
   const result = resultOf(pod);
   if (result !== null) return { report: describeResult(result) };
-  const { hasFailed, isResultLost, trouble } = await lookAtJob(tools, live, pod);
+  const { hasFailed, isResultLost, problem } = await inspectJob(tools, live, pod);
   const isEvicted = pod && lostNodeOf(pod) !== null && (hasFailed || isBeingDeleted(pod));
   if (live !== undefined && (isEvicted === true || isResultLost)) {
     // The backup has not failed by itself, so another Job retries it.
@@ -42,14 +42,14 @@ export async function reconcileBackup(
       report: { phase: "Running", message: "Retrying the backup, because its pod was lost" },
     };
   }
-  if (hasFailed) return { report: { phase: "Failed", message: trouble ?? "The Job failed" } };
+  if (hasFailed) return { report: { phase: "Failed", message: problem ?? "The Job failed" } };
   const hasNoPod = pod === undefined && live !== undefined;
-  const report = { phase: "Running", message: trouble ?? "The backup is being written" };
-  return hasNoPod || isBeingCreated(pod) ? { report, requeueAfterMs: LOOK_MS } : { report };
+  const report = { phase: "Running", message: problem ?? "The backup is being written" };
+  return hasNoPod || isBeingCreated(pod) ? { report, requeueAfterMs: POLL_MS } : { report };
 }
 
 function describeResult(text: string): Report {
-  const { ensemble, zxid, time, nodeCount } = JSON.parse(text) as MomentStatus & {
+  const { ensemble, zxid, time, nodeCount } = JSON.parse(text) as RecoveryPointStatus & {
     readonly ensemble: string;
   };
   const message = `Backed up to zxid ${zxid ?? ""}`;

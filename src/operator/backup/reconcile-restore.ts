@@ -22,18 +22,18 @@ import { findMountFailure } from "../objects/pod-failures.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import type { Recorded } from "../plan/ensemble-observed.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
-import { findEnsemble, findMoment, isBeingListed, keepChild } from "./backup-context.ts";
+import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-context.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
-import { findPod, troubleOf } from "./backup-pods.ts";
-import { checkMoment } from "./check-times.ts";
+import { findPod, problemOf } from "./backup-pods.ts";
+import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
 import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
 /** Poll interval during a restore. */
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 
 const ENDED = ["Complete", "Failed"];
 
@@ -43,7 +43,7 @@ const EPOCH_STEP = 100;
 type Result = WorkResult & { readonly report: Report | null };
 
 /** Keeps a finalizer on a restore while stopped members wait for data from its pod. */
-export async function holdWhileNeeded(object: KubeObject, tools: BackupTools): Promise<void> {
+export async function syncFinalizer(object: KubeObject, tools: BackupTools): Promise<void> {
   const owner = readOwner<RestoreSpec>(object);
   const { namespace, spec } = owner;
   const found = tools.cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
@@ -66,31 +66,31 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   const { object: ensembleObject, ensemble } = findEnsemble(tools, owner);
   const address = offerAddress(owner);
   const { status } = ensemble;
-  const isBeginning = isOwnedBy(object, ensembleObject.metadata.uid);
+  const isBootstrap = isOwnedBy(object, ensembleObject.metadata.uid);
   if (status?.recovery?.source === address) {
     if (status.phase === "Recovering") {
       const message = progressOf(ensemble) ?? "The members are loading the restored data";
-      return { report: { phase: "Restoring", message }, requeueAfterMs: LOOK_MS };
+      return { report: { phase: "Restoring", message }, requeueAfterMs: POLL_MS };
     }
     await withdraw(owner, tools);
-    const message = `${spell(ensemble)} was restored from the archive`;
+    const message = `${titleOf(ensemble)} was restored from the archive`;
     return { report: { phase: "Complete", message } };
   }
   const recorded = readRecord(ensemble);
-  if (isBeginning && !awaitsFirstData(recorded)) {
+  if (isBootstrap && !awaitsFirstData(recorded)) {
     await withdraw(owner, tools);
-    const message = `${spell(ensemble)} was not restored: it resumed from its existing volumes`;
+    const message = `${titleOf(ensemble)} was not restored: it resumed from its existing volumes`;
     return { report: { phase: "Failed", message } };
   }
   const { ensembleUid: consent } = owner.spec;
   if (consent !== undefined && recorded.recovery && isFormer(recorded.recovery, consent)) {
     await withdraw(owner, tools);
     const message =
-      `${spell(ensemble)} has been restored or recovered since spec.ensembleUid was set. To ` +
+      `${titleOf(ensemble)} has been restored or recovered since spec.ensembleUid was set. To ` +
       `replace all data again, set it to ${recorded.ensembleUid ?? ""}, not ${consent}`;
     return { report: { phase: "AwaitsConsent", message } };
   }
-  checkMoment(owner.spec, Date.parse(String(object.metadata["creationTimestamp"])));
+  checkRecoveryTarget(owner.spec, Date.parse(String(object.metadata["creationTimestamp"])));
   return prepare(owner, { ensemble, object }, tools);
 }
 
@@ -110,7 +110,7 @@ async function prepare(
 ): Promise<Result> {
   const { namespace, spec, uid, name } = owner;
   const { ask, cache, image, timers } = tools;
-  const { store, archive, zxid } = findMoment(tools, spec, namespace);
+  const { store, archive, zxid } = resolveTarget(tools, spec, namespace);
   const recorded = readRecord(ensemble);
   const ensembleUid = awaitsFirstData(recorded) ? null : recorded.ensembleUid;
   const facts = { archive: archive ?? archiveOf(recorded), zxid, lastZxid: lastEpochOf(ensemble) };
@@ -119,10 +119,10 @@ async function prepare(
   if (isBeingListed(tools, store.name, namespace)) return { report: null, requeueAfterMs: 1000 };
   const context = { ensemble, store, image };
   const offer = buildOffer(withCommon(owner, context), context, facts) as Manifest[];
-  for (const child of offer) await keepChild(tools, child);
+  for (const child of offer) await syncChild(tools, child);
   const instance = offerName(name);
   const policy = buildBackupPolicy(withCommon(owner, context), instance, ensemble, "members");
-  await keepChild(tools, policy, ensemble.spec.networkPolicy.enabled);
+  await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   const newest = findPod(cache, { namespace, instance });
   const pod = isOutdated(newest, offer[0]) ? undefined : newest;
   if (!isPodReady(pod)) {
@@ -130,7 +130,7 @@ async function prepare(
     if (refusal !== null) return { report: refusal };
     const deployment = cache.get(DEPLOYMENT, { namespace, name: instance });
     const message =
-      troubleOf(pod) ??
+      problemOf(pod) ??
       (await findMountFailure(tools.client, pod, timers.wallMs())) ??
       refusalOfDeployment(deployment) ??
       "The archive is being read";
@@ -145,14 +145,14 @@ async function prepare(
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
-    return { report: { phase: "Preparing", message }, requeueAfterMs: LOOK_MS };
+    return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
   }
   const read = (await ask(pod, `/${uid}/`).catch(() => null)) as Offer | null;
   if (read === null) {
     const message = "The operator cannot reach the restore pod";
-    return { report: { phase: "Preparing", message }, requeueAfterMs: LOOK_MS };
+    return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
   }
-  const moment = {
+  const point = {
     archive: read.archive,
     zxid: read.zxid,
     time: read.time,
@@ -161,16 +161,16 @@ async function prepare(
   };
   if (!hasConsent(spec, ensemble)) {
     const message = describeConsent(spec, ensembleUid, read);
-    return { report: { phase: "AwaitsConsent", message, facts: moment }, requeueAfterMs: LOOK_MS };
+    return { report: { phase: "AwaitsConsent", message, facts: point }, requeueAfterMs: POLL_MS };
   }
   const message = progressOf(ensemble) ?? "The data is ready for the members";
-  return { report: { phase: "Restoring", message, facts: moment }, requeueAfterMs: LOOK_MS };
+  return { report: { phase: "Restoring", message, facts: point }, requeueAfterMs: POLL_MS };
 }
 
 async function withdraw(owner: BackupOwner<RestoreSpec>, tools: BackupTools): Promise<void> {
   const metadata = metadataOf(owner, offerName(owner.name));
   for (const { kind } of [DEPLOYMENT, SERVICE, NETWORK_POLICY]) {
-    await keepChild(tools, { kind, metadata }, false);
+    await syncChild(tools, { kind, metadata }, false);
   }
 }
 
@@ -199,6 +199,6 @@ function describeConsent(
   return `${consent} ${ensembleUid}${isOld ? `, not ${spec.ensembleUid}` : ""}`;
 }
 
-function spell({ metadata }: Ensemble): string {
+function titleOf({ metadata }: Ensemble): string {
   return `Ensemble ${metadata.name}`;
 }

@@ -12,17 +12,17 @@ import {
   findEnsemble,
   findStore,
   isBeingListed,
-  keepChild,
+  syncChild,
   type BackupTools,
 } from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
-import { findPod, isUnschedulable, keepsFailing, lostNodeOf, troubleOf } from "./backup-pods.ts";
+import { findPod, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
 
 /** Poll interval for the archiver. */
-const LOOK_MS = 15_000;
+const POLL_MS = 15_000;
 
 /** The part of the archiver's own report that the status has, too. */
 interface ArchiverReport {
@@ -44,19 +44,19 @@ export async function reconcileSchedule(
   const { namespace, spec, uid } = schedule;
   const name = archiverName(schedule.name);
   if (tools.cache.get(STORE, { namespace, name: spec.store }) === undefined) {
-    await keepChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
+    await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
   checkSchedule(spec);
   const { ensemble } = findEnsemble(tools, schedule);
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
-  await keepChild(tools, buildArchiver(owner, context));
-  await keepChild(tools, buildArchiverService(owner));
+  await syncChild(tools, buildArchiver(owner, context));
+  await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
-  await keepChild(tools, policy, ensemble.spec.networkPolicy.enabled);
+  await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble)) {
-    await keepMonitoring(manifest as Manifest, isWanted, uid, tools);
+    await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
   if (spec.suspended) {
     return { report: { phase: "Suspended", message: "spec.suspended is true" } };
@@ -65,21 +65,21 @@ export async function reconcileSchedule(
   const refusal = refusalOfDeployment(tools.cache.get(DEPLOYMENT, { namespace, name }));
   if (pod === undefined && refusal !== null) {
     const report = { phase: "NotArchiving", message: refusal, isWarning: true };
-    return { report, requeueAfterMs: LOOK_MS };
+    return { report, requeueAfterMs: POLL_MS };
   }
   const failure = await findMountFailure(tools.client, pod, tools.timers.wallMs());
   if (failure !== null) {
     const report = { phase: "NotArchiving", message: failure, isWarning: true };
-    return { report, requeueAfterMs: LOOK_MS };
+    return { report, requeueAfterMs: POLL_MS };
   }
   return {
-    report: await look(pod, tools, ensemble.status?.phase === "Forming"),
-    requeueAfterMs: LOOK_MS,
+    report: await pollArchiver(pod, tools, ensemble.status?.phase === "Forming"),
+    requeueAfterMs: POLL_MS,
   };
 }
 
 /** The Prometheus operator may not be installed. Each form of its objects is applied once. */
-async function keepMonitoring(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
+async function syncMonitoring(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
   const [key, form] = [`${child.kind} ${uid}`, JSON.stringify(isWanted && child)];
   if (tools.unwatched.get(key) === form) return;
   try {
@@ -91,7 +91,7 @@ async function keepMonitoring(child: Manifest, isWanted: boolean, uid: string, t
   }
 }
 
-async function look(
+async function pollArchiver(
   pod: KubeObject | undefined,
   { ask }: BackupTools,
   isForming: boolean,
@@ -100,7 +100,7 @@ async function look(
   try {
     seen = (await ask(pod, "/status")) as ArchiverReport;
   } catch {
-    const message = troubleOf(pod) ?? "The archiver is starting";
+    const message = problemOf(pod) ?? "The archiver is starting";
     const isStuck = lostNodeOf(pod) !== null || isUnschedulable(pod) || keepsFailing(pod);
     return { phase: isStuck ? "NotArchiving" : "Starting", message, isWarning: isStuck };
   }

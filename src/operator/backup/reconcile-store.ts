@@ -13,10 +13,10 @@ import { hashOf } from "../objects/applied-children.ts";
 import { deleteChild, isOurs } from "../objects/child-writer.ts";
 import { annotationsOf, createdMsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
-import { findStore, keepChild, type BackupTools } from "./backup-context.ts";
+import { findStore, syncChild, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findJobPod, resultOf } from "./backup-pods.ts";
-import { lookAtJob } from "./job-progress.ts";
+import { inspectJob } from "./job-progress.ts";
 import { BACKUP, RESTORE, SCHEDULE } from "./resources.ts";
 import { parseListing, type StoreListing } from "./store-listing.ts";
 
@@ -29,10 +29,10 @@ const PAUSE_MS_MIN = 10_000;
 const USERS_MS = 3000;
 
 /** Poll interval for a Job without a pod. No watch reports a rejection. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** Phases of a store's users that trigger a new listing. */
-const NEWS = new Set(["Archiving", "Suspended", "Complete", "Refused"]);
+const RELIST_PHASES = new Set(["Archiving", "Suspended", "Complete", "Refused"]);
 
 type Result = WorkResult & { readonly report: Report | null };
 
@@ -52,8 +52,8 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
     .sort()
     .map((ensemble) => cache.get(ENSEMBLE, { namespace, name: ensemble }))
     .find((found) => found !== undefined);
-  const digest = hashOf([store.spec, user?.metadata.uid, users.flatMap(newsOf).sort()]);
-  const ensemble = user ? readFields(user, user.metadata.name) : nameless(namespace);
+  const digest = hashOf([store.spec, user?.metadata.uid, users.flatMap(relistTriggersOf).sort()]);
+  const ensemble = user ? readFields(user, user.metadata.name) : placeholderEnsemble(namespace);
   const wanted = buildListingJob(owner, { ensemble, store, image }, digest) as Manifest;
   const job = cache.get(JOB, wanted.metadata);
   if (job !== undefined && isOurs(job, wanted)) return follow(job, { object, digest }, tools);
@@ -64,12 +64,12 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   const waitMs = (Date.parse(status.triedTime ?? "") + pauseMs || firstMs) - timers.wallMs();
   const report = status.phase === "Refused" ? listing : null;
   if (waitMs > 0) return { report, requeueAfterMs: waitMs };
-  await keepChild(tools, wanted);
+  await syncChild(tools, wanted);
   return { report };
 }
 
 /** A placeholder without user and group ids, so that a listing sets no wrong volume ownership. */
-function nameless(namespace: string): Ensemble {
+function placeholderEnsemble(namespace: string): Ensemble {
   const names = { apiVersion: API_VERSION, kind: ENSEMBLE_KIND } as const;
   const { podTemplate, ...rest } = defaultSpec();
   const spec = { ...rest, podTemplate: { ...podTemplate, userFromCluster: true } };
@@ -96,16 +96,16 @@ async function follow(
     const facts = { archives: listing.archives, listedTime: triedTime, triedTime, triedFor };
     return { report: { phase: "Listed", message: describe(listing), facts } };
   }
-  const { hasFailed, trouble } = await lookAtJob(tools, job, pod);
+  const { hasFailed, problem } = await inspectJob(tools, job, pod);
   // A Job that has succeeded may have lost its pod.
   if (hasFailed || tools.timers.wallMs() > Date.parse(triedTime) + PAUSE_MS) {
-    const message = trouble ?? "The listing pod returned no result";
+    const message = problem ?? "The listing pod returned no result";
     return { report: { phase: "NotListed", message, facts: { triedTime, triedFor } } };
   }
   // The store may have been corrected, or may have got an Ensemble with other settings for pods.
-  if (trouble !== null && triedFor !== digest) return remove();
-  const report = trouble === null ? null : { phase: "NotListed", message: trouble };
-  return { report, requeueAfterMs: LOOK_MS };
+  if (problem !== null && triedFor !== digest) return remove();
+  const report = problem === null ? null : { phase: "NotListed", message: problem };
+  return { report, requeueAfterMs: POLL_MS };
 }
 
 function findUsers({ metadata }: KubeObject, { cache }: BackupTools): KubeObject[] {
@@ -117,9 +117,9 @@ function findUsers({ metadata }: KubeObject, { cache }: BackupTools): KubeObject
     });
 }
 
-function newsOf(user: KubeObject): string[] {
+function relistTriggersOf(user: KubeObject): string[] {
   const { phase = "", archive = "" } = readStatus(user);
-  return NEWS.has(phase) ? [`${user.metadata.uid} ${phase} ${archive}`] : [];
+  return RELIST_PHASES.has(phase) ? [`${user.metadata.uid} ${phase} ${archive}`] : [];
 }
 
 function describe({ archives, omitted, warning }: StoreListing): string {

@@ -9,7 +9,7 @@ import type { ArchiveStatus } from "../api/backup-status.ts";
 import { BACKUP_CONTAINER, STORE_LABEL } from "../desired/backup-pods.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
-import type { FoundMoment } from "./backup-context.ts";
+import type { ResolvedTarget } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { failureOf } from "./backup-pods.ts";
 import { parseListing, type PodRefusal, type StoreListing } from "./store-listing.ts";
@@ -17,7 +17,7 @@ import { parseListing, type PodRefusal, type StoreListing } from "./store-listin
 /** A restore, and what its pod is to read. */
 export interface Attempt {
   readonly object: KubeObject;
-  readonly store: FoundMoment["store"];
+  readonly store: ResolvedTarget["store"];
   /** Null for the only one in the store. */
   readonly archive: string | null;
 }
@@ -62,7 +62,7 @@ export function findRefusal(attempt: Attempt, pod: KubeObject | undefined): Repo
   const lines = [
     ...(refusal.archive === null
       ? explainChoice(attempt, listing)
-      : explainMoment(spec, refusal, listing)),
+      : explainTarget(spec, refusal, listing)),
     ...(listing.warning === undefined ? [] : [listing.warning]),
     ...(spec.backup === undefined ? [] : ["For another target, replace spec.backup by spec.store"]),
     `To retry, edit the spec: kubectl edit ensemblerestore/${name} -n ${namespace}`,
@@ -78,7 +78,7 @@ function explainChoice({ store, archive }: Attempt, { archives, omitted }: Store
   return [`${subject} ${problem}. Set spec.archive to one of these:`, ...list(archives, omitted)];
 }
 
-function explainMoment(
+function explainTarget(
   { time = "" }: RestoreSpec,
   { archive, message }: PodRefusal,
   { archives, omitted }: StoreListing,

@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Ensemble } from "../api/index.ts";
 import { ownHosts, type TlsUse } from "../desired/tls.ts";
 import type { Lifetime, ObservedCertificates, ObservedStores } from "../plan/tls-observed.ts";
-import { TLS_NOTES, needsOwnAuthority, noteOf } from "./read-secrets.ts";
+import { TLS_ANNOTATIONS, needsOwnCa, annotationOf } from "./read-secrets.ts";
 import type { Mounted, Source, TlsSecrets } from "./read-secrets.ts";
 import { formatCertificates, hasIssued, trustPath, type Stores } from "./stores.ts";
 
@@ -13,7 +13,7 @@ export function observeCertificates(
   nowMs: number,
 ): ObservedCertificates {
   const { objects, authority, sources, mounted, isBlocked, problems } = secrets;
-  const generation = Number(noteOf(objects.authority, TLS_NOTES.generation));
+  const generation = Number(annotationOf(objects.authority, TLS_ANNOTATIONS.generation));
   const own = authority === null ? "missing" : { generation, ...lifetimeOf(authority) };
   const compare = (use: TlsUse): ObservedStores[] => {
     const source = sources[use];
@@ -24,7 +24,7 @@ export function observeCertificates(
     nowMs,
     problems,
     isBlocked,
-    authority: needsOwnAuthority({ ensemble }) ? own : "unused",
+    authority: needsOwnCa({ ensemble }) ? own : "unused",
     stores: mounted === null ? null : [...compare("quorum"), ...compare("client")],
   };
 }

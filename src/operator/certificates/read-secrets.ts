@@ -6,7 +6,7 @@ import { toUtf8 } from "../../base/index.ts";
 import { KubeError, SECRET, type KubeObject } from "../../kube/index.ts";
 import type { Owner } from "../desired/index.ts";
 import { homeOf } from "../desired/member-names.ts";
-import { memberTlsName, ownAuthorityName, requiredHost, tlsEntries } from "../desired/tls.ts";
+import { memberTlsName, ownCaName, requiredHost, tlsEntries } from "../desired/tls.ts";
 import type { TlsUse } from "../desired/tls.ts";
 import { assertOurs } from "../objects/child-writer.ts";
 import { annotationsOf, type ClusterReader } from "../objects/cluster-reader.ts";
@@ -45,7 +45,7 @@ export interface TlsSecrets {
 }
 
 /** The annotations of the operator's Secrets. */
-export const TLS_NOTES = {
+export const TLS_ANNOTATIONS = {
   generation: "ensemble.dev/ca-generation",
   source: (use: TlsUse) => `ensemble.dev/${use}-source`,
   changed: (use: TlsUse) => `ensemble.dev/${use}-ca-changed`,
@@ -53,7 +53,7 @@ export const TLS_NOTES = {
 
 /** The entries as cert-manager writes them. */
 const USER_ENTRIES: StoreEntries = { key: "tls.key", chain: "tls.crt", trusted: "ca.crt" };
-const AUTHORITY_ENTRIES: StoreEntries = { ...USER_ENTRIES, trusted: "tls.crt" };
+const CA_ENTRIES: StoreEntries = { ...USER_ENTRIES, trusted: "tls.crt" };
 
 /** @throws KubeError on a transient API server error. */
 export async function readTlsSecrets(
@@ -76,20 +76,20 @@ export async function readTlsSecrets(
     if (secret !== undefined) assertOurs(secret, owner);
     return secret;
   };
-  const ownName = ownAuthorityName(ensemble);
+  const ownName = ownCaName(ensemble);
   const objects = {
-    authority: needsOwnAuthority(owner) ? await read(ownName, ours) : undefined,
+    authority: needsOwnCa(owner) ? await read(ownName, ours) : undefined,
     members: await read(memberTlsName(ensemble), ours),
   };
   const isBlocked = problems.length > 0;
-  const authority = parseOwn(unlessCopied(objects.authority, owner), AUTHORITY_ENTRIES);
+  const authority = parseOwn(unlessCopied(objects.authority, owner), CA_ENTRIES);
   const readSource = async (use: TlsUse): Promise<Source | null> => {
     const secretName = ensemble.spec.tls[use]?.secretName;
     if (secretName === undefined) {
       return authority && { ...authority, secretName: ownName, isOwn: true };
     }
     const host = requiredHost(ensemble, use);
-    const stores = await read(secretName, (secret) => parseUsers(secret, host, nowMs));
+    const stores = await read(secretName, (secret) => parseUserSecret(secret, host, nowMs));
     return stores === undefined ? null : { ...stores, secretName, isOwn: false };
   };
   const sources = { quorum: await readSource("quorum"), client: await readSource("client") };
@@ -99,17 +99,17 @@ export async function readTlsSecrets(
 
 /** A copy must not use the keys of its source. The Secrets of 0.2.0 do not name their Ensemble. */
 function unlessCopied(secret: KubeObject | undefined, { ensemble }: Owner): KubeObject | undefined {
-  const madeFor = noteOf(secret, HOME) || ensemble.status?.recovery?.copiedFrom?.ensemble;
+  const madeFor = annotationOf(secret, HOME) || ensemble.status?.recovery?.copiedFrom?.ensemble;
   return madeFor === undefined || madeFor === homeOf(ensemble.metadata) ? secret : undefined;
 }
 
-export function needsOwnAuthority({ ensemble }: Pick<Owner, "ensemble">): boolean {
+export function needsOwnCa({ ensemble }: Pick<Owner, "ensemble">): boolean {
   const { quorum, client } = ensemble.spec.tls;
   return quorum === undefined || client?.secretName === undefined;
 }
 
 /** Returns an annotation of a Secret; empty if there is none. */
-export function noteOf(secret: KubeObject | undefined, name: string): string {
+export function annotationOf(secret: KubeObject | undefined, name: string): string {
   return (secret && annotationsOf(secret)[name]) ?? "";
 }
 
@@ -121,7 +121,7 @@ function describeProblem(name: string, error: unknown): string {
   throw error;
 }
 
-function parseUsers(secret: KubeObject | undefined, host: string, nowMs: number): Stores {
+function parseUserSecret(secret: KubeObject | undefined, host: string, nowMs: number): Stores {
   if (secret === undefined) throw new StoreError("not found in the Ensemble's namespace");
   const stores = parseStores(textsOf(secret), USER_ENTRIES);
   checkStores(stores, host, nowMs);
@@ -131,8 +131,10 @@ function parseUsers(secret: KubeObject | undefined, host: string, nowMs: number)
 function parseMounted(secret: KubeObject | undefined): TlsSecrets["mounted"] {
   const parse = (use: TlsUse): Mounted | null => {
     const stores = parseOwn(secret, tlsEntries(use));
-    const changedMs = Date.parse(noteOf(secret, TLS_NOTES.changed(use))) || 0;
-    return stores && { ...stores, source: noteOf(secret, TLS_NOTES.source(use)), changedMs };
+    const changedMs = Date.parse(annotationOf(secret, TLS_ANNOTATIONS.changed(use))) || 0;
+    return (
+      stores && { ...stores, source: annotationOf(secret, TLS_ANNOTATIONS.source(use)), changedMs }
+    );
   };
   const [quorum, client] = [parse("quorum"), parse("client")];
   return quorum && client && { quorum, client };

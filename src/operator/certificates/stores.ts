@@ -24,7 +24,7 @@ export class StoreError extends Error {
 }
 
 /** The extended key usages `serverAuth` and `clientAuth`. */
-const BOTH_ENDS = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
+const MTLS_USAGES = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
 
 /** Reads the texts of a Secret. @throws StoreError */
 export function parseStores(texts: ReadonlyMap<string, string>, entries: StoreEntries): Stores {
@@ -108,7 +108,7 @@ export function checkStores(stores: Stores, host: string, nowMs: number): void {
     throw new StoreError(`expected a certificate with the DNS name ${host}`);
   }
   // Despite its type, the list is undefined for a certificate that is good for everything.
-  if (!BOTH_ENDS.every((usage) => (own.keyUsage ?? BOTH_ENDS).includes(usage))) {
+  if (!MTLS_USAGES.every((usage) => (own.keyUsage ?? MTLS_USAGES).includes(usage))) {
     throw new StoreError("expected a certificate with the usages 'server auth' and 'client auth'");
   }
   try {

@@ -12,7 +12,7 @@ import {
   ARCHIVER_ENTRY,
   TLS_USES,
   memberTlsName,
-  ownAuthorityName,
+  ownCaName,
   ownHosts,
   storeSettings,
   tlsEntries,
@@ -23,10 +23,10 @@ import { annotationsOf } from "../objects/cluster-reader.ts";
 import { HOME } from "../objects/resources.ts";
 import type { CertificateAction } from "../plan/ensemble-action.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
-import { TLS_NOTES, type Mounted, type Source, type TlsSecrets } from "./read-secrets.ts";
+import { TLS_ANNOTATIONS, type Mounted, type Source, type TlsSecrets } from "./read-secrets.ts";
 import { formatCertificates, formatKey, type KeyStore } from "./stores.ts";
 
-const AUTHORITY_DAYS = 3650;
+const CA_DAYS = 3650;
 const CERTIFICATE_DAYS = 90;
 
 export interface WriteContext {
@@ -52,7 +52,7 @@ export function writeTlsSecret(action: CertificateAction, context: WriteContext)
       ? content
       : { ...content, annotations: { ...content.annotations, [HOME]: home } };
   if (action.kind === "createAuthority") {
-    return put(named(createAuthority(context)), objects.authority, context);
+    return put(named(createCa(context)), objects.authority, context);
   }
   const storesOf = (use: TlsUse): Mounted => {
     if (action.kind === "createStores") {
@@ -64,14 +64,14 @@ export function writeTlsSecret(action: CertificateAction, context: WriteContext)
   return put(named(formatMounted(storesOf, context.owner)), objects.members, context);
 }
 
-function createAuthority({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {
+function createCa({ owner: { ensemble }, nowMs }: WriteContext): SecretContent {
   const { caGeneration = TLS_DEFAULTS.caGeneration } = ensemble.spec.tls;
   // Some clients tell the CAs in a trust store apart only by their names.
   const commonName = `Ensemble CA ${randomBytes(8).toString("hex")}`;
-  const { key, chain } = issueRoot({ commonName, nowMs, days: AUTHORITY_DAYS });
+  const { key, chain } = issueRoot({ commonName, nowMs, days: CA_DAYS });
   return {
-    name: ownAuthorityName(ensemble),
-    annotations: { [TLS_NOTES.generation]: String(caGeneration) },
+    name: ownCaName(ensemble),
+    annotations: { [TLS_ANNOTATIONS.generation]: String(caGeneration) },
     texts: { "tls.key": formatKey(key), "tls.crt": formatCertificates(chain) },
   };
 }
@@ -120,8 +120,9 @@ function formatMounted(storesOf: (use: TlsUse) => Mounted, { ensemble }: Owner):
     const { key, chain, trusted, source, changedMs } = storesOf(use);
     texts[tlsEntries(use).key] = formatKey(key) + formatCertificates(chain);
     texts[tlsEntries(use).trusted] = formatCertificates(trusted);
-    annotations[TLS_NOTES.source(use)] = source;
-    if (changedMs > 0) annotations[TLS_NOTES.changed(use)] = new Date(changedMs).toISOString();
+    annotations[TLS_ANNOTATIONS.source(use)] = source;
+    if (changedMs > 0)
+      annotations[TLS_ANNOTATIONS.changed(use)] = new Date(changedMs).toISOString();
   }
   return { name: memberTlsName(ensemble), annotations, texts };
 }

@@ -155,7 +155,7 @@ export function buildOffer(
     ...(archive === null ? [] : ["--ensemble", archive]),
     ...(spec.time === undefined ? [] : ["--time", spec.time]),
     ...(spec.before === undefined ? [] : ["--before", spec.before]),
-    ...momentArgs(zxid ?? spec.zxid),
+    ...zxidArgs(zxid ?? spec.zxid),
     ...identityArgs(spec.identitySecretName),
     ...["--namespace", owner.namespace, ...REPORT_ARGS],
   ];
@@ -196,7 +196,7 @@ function accessOf(ensemble: Ensemble): { readonly hasTls: boolean; readonly logs
   return { hasTls: dialsTls(ensemble), logsIn };
 }
 
-function momentArgs(zxid: string | undefined): string[] {
+function zxidArgs(zxid: string | undefined): string[] {
   return zxid === undefined ? [] : ["--zxid", zxid];
 }
 

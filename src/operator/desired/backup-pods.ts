@@ -237,7 +237,7 @@ const LOST_NODE_SECONDS = 20;
 function placement({ ensemble, store }: BackupPodOptions): object {
   const own = store.spec.podTemplate ?? {};
   if ((own.nodeSelector ?? own.nodeAffinity) !== undefined) {
-    const near = store.spec.volume && together(store.name);
+    const near = store.spec.volume && storeAffinity(store.name);
     const affinity = present({ ...near, nodeAffinity: own.nodeAffinity });
     return present({ nodeSelector: own.nodeSelector, affinity });
   }
@@ -259,7 +259,7 @@ function placement({ ensemble, store }: BackupPodOptions): object {
   const preferred = required.map((preference) => ({ weight: 100, preference }));
   const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: preferred };
   return {
-    affinity: { ...together(store.name), ...(required.length === 0 ? {} : { nodeAffinity }) },
+    affinity: { ...storeAffinity(store.name), ...(required.length === 0 ? {} : { nodeAffinity }) },
   };
 }
 
@@ -270,7 +270,7 @@ interface NodeAffinity {
 }
 
 /** Most volumes can be used on one node at a time. The first of the pods chooses the node. */
-function together(store: string): object {
+function storeAffinity(store: string): object {
   const labelSelector = { matchLabels: { [STORE_LABEL]: store } };
   const topologyKey = "kubernetes.io/hostname";
   const terms = [{ labelSelector, topologyKey }];

@@ -25,7 +25,7 @@ export function zoneSpread(matchLabels: Labels): Readonly<Record<string, unknown
 }
 
 /** Whether a container has `POD_UID_VARIABLE`. */
-export function tellsPodUid(
+export function exposesPodUid(
   container: { readonly env?: readonly { readonly name?: string }[] } | undefined,
 ): boolean {
   return container?.env?.some(({ name }) => name === POD_UID_VARIABLE.name) === true;

@@ -26,7 +26,7 @@ export interface PodOptions {
   /** Whether to declare that /tmp does not prevent the removal of a node. @default true */
   readonly releasesNodes?: boolean;
   /** Whether the member gets the uid of its pod, so that it can be fenced. @default true */
-  readonly tellsPodUid?: boolean;
+  readonly exposesPodUid?: boolean;
   /** The port at which members listen for clients. @default `CLIENT_PORT` */
   readonly clientPort?: number;
 }
@@ -104,7 +104,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
     args,
     env: [
       { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } },
-      ...(options.tellsPodUid === false ? [] : [POD_UID_VARIABLE]),
+      ...(options.exposesPodUid === false ? [] : [POD_UID_VARIABLE]),
     ],
     ports: Object.entries(ports).map(([name, containerPort]) => ({
       name,

@@ -56,7 +56,7 @@ export function memberTlsName({ metadata }: Ensemble): string {
 }
 
 /** Returns the name of the Secret with the ensemble's own CA, which no pod mounts. */
-export function ownAuthorityName({ metadata }: Ensemble): string {
+export function ownCaName({ metadata }: Ensemble): string {
   return `${metadata.name}-own-ca`;
 }
 

@@ -27,7 +27,7 @@ import {
 } from "./mounted.ts";
 
 /** Kubernetes shows the content of this file in the status of the pod. */
-const LAST_WORDS_FILE = "/dev/termination-log";
+const TERMINATION_LOG = "/dev/termination-log";
 
 /**
  * The membership of a copy must be newer than any in the logs, which name the source's hosts. All
@@ -79,7 +79,7 @@ export async function refuseCopy(
   const ensembleUid = (await peekVolume(folders))?.ensembleId ?? "unnamed";
   const report = formatCopyReport({ ensemble, ensembleUid });
   // The file exists only in a pod.
-  await writeFile(LAST_WORDS_FILE, report, { flag: "r+" }).catch(() => null);
+  await writeFile(TERMINATION_LOG, report, { flag: "r+" }).catch(() => null);
   const problem = `${report}, and this is ${home}; see 'ensemble docs kubernetes/copies'`;
   const file = folders.dataDir;
   throw new StorageError("wrong-ensemble", `Cannot use '${file}'. ${problem}`, { file });
@@ -105,7 +105,7 @@ export async function takeCopy(
       throw new ConfigError({ file: mounted.fileOf("members"), expected });
     }
     const servers = [...stored.servers.values()].map(({ sid, role }) => {
-      return { ...(listed.servers.get(sid) ?? beside(own, sid)), role };
+      return { ...(listed.servers.get(sid) ?? siblingSpec(own, sid)), role };
     });
     // An earlier start may have come this far.
     if (hostsOf(servers).join() !== hostsOf([...stored.servers.values()]).join()) {
@@ -121,7 +121,7 @@ export async function takeCopy(
 }
 
 /** Returns the line of a member whose volume was not copied. Its pod may come later. */
-function beside(own: ServerSpec, sid: bigint): ServerSpec {
+function siblingSpec(own: ServerSpec, sid: bigint): ServerSpec {
   const addresses = own.addresses.map((address) => {
     const metadata = ensembleOfHost(address.host);
     const pod = metadata === null ? `member-${sid}` : podName({ metadata }, Number(sid));

@@ -14,7 +14,7 @@ import { TEXT_BYTES_MAX, openMounted, readSettings, type MountedSettings } from 
 import { removeStaged, stage } from "./staged-data.ts";
 
 /** Milliseconds between two checks for orders. Clients may wait for a switch meanwhile. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** Milliseconds between two attempts to get the data. */
 const RETRY_MS = 2000;
 /** Milliseconds between two checks that the member is still ready for the switch. */
@@ -42,7 +42,7 @@ export class RestoreFollower {
   #isClosed = false;
   #stop = new AbortController();
   #work = Promise.resolve();
-  #looks = Promise.resolve();
+  #polls = Promise.resolve();
 
   constructor(options: FollowerOptions) {
     this.#options = options;
@@ -62,19 +62,19 @@ export class RestoreFollower {
   start(server: { dataBytesMax(): number; stop(): Promise<void> }): { close(): void } {
     this.#server = server;
     let retry: NodeJS.Timeout | undefined;
-    const look = (): void => {
+    const poll = (): void => {
       if (this.#isClosed) return;
-      this.#looks = this.#looks
-        .then(() => this.#look())
+      this.#polls = this.#polls
+        .then(() => this.#poll())
         .catch((error: unknown) => {
           this.#warn(error);
           // The files may never change again.
           clearTimeout(retry);
-          retry = setTimeout(look, RETRY_MS).unref();
+          retry = setTimeout(poll, RETRY_MS).unref();
         });
     };
     const watches = ["zoo.cfg", "staging", "recovery"].map((name) =>
-      watchText(this.#mounted.fileOf(name), "", look, LOOK_MS),
+      watchText(this.#mounted.fileOf(name), "", poll, POLL_MS),
     );
     return {
       close: () => {
@@ -85,12 +85,12 @@ export class RestoreFollower {
     };
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     // The switch withdraws the order too. So the order is read before the settings.
     const text = await this.#mounted.readText("staging", TEXT_BYTES_MAX);
     const settings = await readSettings(this.#mounted);
     if (settings.ensembleId !== this.#options.ensembleUid) {
-      if (await this.#isGivenUp()) this.#switch.resolve(undefined);
+      if (await this.#isSuperseded()) this.#switch.resolve(undefined);
       return;
     }
     const order = text === null || this.#options.isObserver ? null : parseStagingOrder(text);
@@ -105,7 +105,7 @@ export class RestoreFollower {
   }
 
   /** A survivor begins only after all pods have ended, so running members take no part in that. */
-  async #isGivenUp(): Promise<boolean> {
+  async #isSuperseded(): Promise<boolean> {
     const order = parseRecoveryOrder(
       (await this.#mounted.readText("recovery", TEXT_BYTES_MAX)) ?? "",
     );

@@ -12,7 +12,7 @@ export interface FollowedSettings {
 }
 
 /** Milliseconds between two checks for new settings. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 /** Milliseconds until a refused change is tried again. The files of a removed key may be gone. */
 const RETRY_MS = 10_000;
@@ -39,9 +39,9 @@ export function followSettings(
   };
   // Also for an unreadable file, so that the reason is logged.
   const onText = (): void => reload();
-  const watches = [watchText(file, text, onText, LOOK_MS)];
+  const watches = [watchText(file, text, onText, POLL_MS)];
   // No text is known, so the keys are read once more: they may have changed since the start.
-  if (keyFile !== undefined) watches.push(watchText(keyFile, "", onText, LOOK_MS));
+  if (keyFile !== undefined) watches.push(watchText(keyFile, "", onText, POLL_MS));
   return {
     close: () => {
       clearTimeout(retry);

@@ -141,7 +141,7 @@ async function prepareSurvivor(
   const folders = { dataDir, dataLogDir, logger, createFolders, keys };
   const storage = await Storage.open({ ...folders, ...unused });
   try {
-    const config = await aloneWith(await readMembers(mounted), storage, survivor, folders);
+    const config = await singleVoterConfig(await readMembers(mounted), storage, survivor, folders);
     await storage.saveActiveConfig(formatQuorumConfig(config));
     // Saving the new identity marks the preparation as done. Replaced pods stay fenced.
     const whole = { isIdSettled: true, isIncomplete: false };
@@ -160,7 +160,7 @@ async function prepareSurvivor(
  *
  * @throws EnsembleError when the survivor's data is not the expected data.
  */
-async function aloneWith(
+async function singleVoterConfig(
   members: QuorumConfig,
   storage: Storage,
   { sid, zxid }: Survivor,

@@ -17,11 +17,11 @@ import {
 } from "../../storage/index.ts";
 import type { MountedSettings } from "./mounted.ts";
 
-const ARRIVING = "restoring";
-const WHOLE_PREFIX = "restored-";
+const PARTIAL = "restoring";
+const COMPLETE_PREFIX = "restored-";
 
 /** Room for the log to grow in, besides the room for snapshots. */
-const LOG_ROOM_BYTES = 16 * 2 ** 20;
+const LOG_HEADROOM_BYTES = 16 * 2 ** 20;
 
 export interface StageOptions {
   readonly ensembleUid: string;
@@ -35,7 +35,7 @@ export interface StageOptions {
 
 /** Returns the directory with the whole data for an identity; null if the volume has none. */
 export async function findStaged(dataDir: string, ensembleUid: string): Promise<Folder | null> {
-  const folder = dataFolder(dataDir).within(`${WHOLE_PREFIX}${ensembleUid}`);
+  const folder = dataFolder(dataDir).within(`${COMPLETE_PREFIX}${ensembleUid}`);
   return (await nodeFiles.exists(folder.path)) ? folder : null;
 }
 
@@ -52,7 +52,7 @@ export async function stage(settings: MountedSettings, options: StageOptions): P
     await removeStaged(settings.dataDir, null);
   }
   const data = dataFolder(settings.dataDir);
-  const arriving = new Folder(nodeFiles, data.fileOf(ARRIVING), keys);
+  const arriving = new Folder(nodeFiles, data.fileOf(PARTIAL), keys);
   const accept = async (offer: Offer): Promise<void> => {
     if (checksum !== undefined && offer.checksum !== checksum) {
       throw new Error("the offered data has changed");
@@ -63,33 +63,33 @@ export async function stage(settings: MountedSettings, options: StageOptions): P
           `${formatBytes(dataBytesMax)} for data. Raise spec.resources.limits.memory`,
       );
     }
-    await checkRoom(data, offer);
+    await checkFreeSpace(data, offer);
   };
   // Loaded only here, to save memory: restores are rare.
   const { fetchRestored } = await import("../../backup/index.ts");
   await fetchRestored(source, arriving, { accept, ...(signal && { signal }) });
-  const name = `${WHOLE_PREFIX}${ensembleUid}`;
-  await data.rename(ARRIVING, name);
+  const name = `${COMPLETE_PREFIX}${ensembleUid}`;
+  await data.rename(PARTIAL, name);
   return data.within(name);
 }
 
 /** Removes all restored data that is not in use, except that for the identity `kept`. */
 export async function removeStaged(dataDir: string, kept: string | null): Promise<void> {
   const data = dataFolder(dataDir);
-  const remove = (): Promise<void> => rm(data.fileOf(ARRIVING), { recursive: true, force: true });
+  const remove = (): Promise<void> => rm(data.fileOf(PARTIAL), { recursive: true, force: true });
   await remove();
   for (const name of await data.names()) {
-    if (!name.startsWith(WHOLE_PREFIX) || name === `${WHOLE_PREFIX}${kept ?? ""}`) continue;
+    if (!name.startsWith(COMPLETE_PREFIX) || name === `${COMPLETE_PREFIX}${kept ?? ""}`) continue;
     // Rename it first, so that a crash leaves no partial data under the final name.
-    await data.rename(name, ARRIVING);
+    await data.rename(name, PARTIAL);
     await remove();
   }
 }
 
 /** The member must be able to write its next snapshot, whichever data it serves by then. */
-async function checkRoom(data: Folder, { files }: Offer): Promise<void> {
+async function checkFreeSpace(data: Folder, { files }: Offer): Promise<void> {
   const offered = files.reduce((sum, { bytes }) => sum + bytes, 0);
-  const needed = offered + Math.max(offered, await snapshotBytes(data)) + LOG_ROOM_BYTES;
+  const needed = offered + Math.max(offered, await snapshotBytes(data)) + LOG_HEADROOM_BYTES;
   const { bavail, blocks, bsize } = await statfs(data.path);
   if (blocks === 0 || bavail * bsize >= needed) return;
   throw new Error(

@@ -6,7 +6,7 @@ import type { Condition } from "../api/conditions.ts";
 import { readStatus as readBackupStatus } from "../backup/backup-object.ts";
 import { BACKUP, RESTORE, SCHEDULE } from "../backup/resources.ts";
 import { memberLabels } from "../desired/child.ts";
-import { zoneOf } from "../reconcile/observe/known-nodes.ts";
+import { zoneOf } from "../reconcile/observe/node-cache.ts";
 import { listOf, outcomeOf, type Outcome } from "./backup-objects.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 import { listMemberPods, type MemberPod } from "./member-pods.ts";

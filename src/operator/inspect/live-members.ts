@@ -7,14 +7,14 @@ import type { MemberPod } from "./member-pods.ts";
 import { chooseTls, type MemberPorts } from "./reach-members.ts";
 
 /** Each query opens a new tunnel through the API server and the node. */
-const ANSWER_MS_MAX = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 
 export type LiveOptions = Access & { readonly timeoutMs: number };
 
 /** Returns the user's access options, with the TLS that the ensemble needs. */
 export async function chooseOptions(target: ClusterEnsemble, access: Access): Promise<LiveOptions> {
   const tls = await chooseTls(target, access.tls);
-  return { ...access, ...(tls !== undefined && { tls }), timeoutMs: ANSWER_MS_MAX };
+  return { ...access, ...(tls !== undefined && { tls }), timeoutMs: REQUEST_TIMEOUT_MS };
 }
 
 /** Returns the members with their configuration. Servers without a pod have no address. */

@@ -7,7 +7,7 @@ import {
   isPodReady,
   nodeNameOf,
   statusOf,
-  type Explained,
+  type StatusReason,
   type KubeObject,
   type PodStatus,
 } from "../../kube/index.ts";
@@ -78,7 +78,7 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
   };
 }
 
-function explain(status: PodStatus): Explained {
+function explain(status: PodStatus): StatusReason {
   const scheduled = conditionOf(status, "PodScheduled");
   if (scheduled?.status === "False") return scheduled;
   const { state = {}, lastState = {} } = containerOf(status, MEMBER_CONTAINER) ?? {};

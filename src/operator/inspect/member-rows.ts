@@ -48,10 +48,11 @@ export function joinMembers(
       const isReady = pods === null ? status?.ready === true : pod?.isReady === true;
       const isWell = isRunning && (own === undefined ? isReady : own.problem === null);
       const problem = isRunning ? (own?.problem ?? null) : null;
-      const trouble = problem === null ? (status?.reason ?? "not ready") : describeProblem(problem);
+      const problemText =
+        problem === null ? (status?.reason ?? "not ready") : describeProblem(problem);
       const known = own ?? (isWell ? status : undefined);
       const isLost = !isWell && status?.reason === "NodeLost";
-      const seen = isWell ? "serves" : isRunning ? trouble : (pod?.state ?? "no pod");
+      const seen = isWell ? "serves" : isRunning ? problemText : (pod?.state ?? "no pod");
       const detail = (isRunning ? own?.detail : pod?.detail) ?? null;
       return {
         pod: podName(ensemble, id),
@@ -75,10 +76,11 @@ export function joinMembers(
 
 /** Evaluates an ensemble by its pods' probes, when the members themselves cannot be queried. */
 export function evaluateByProbes(members: readonly MemberRow[]): Pick<Status, "state" | "reason"> {
-  const well = members.filter(({ isWell }) => isWell).length;
-  const share = `${well} of ${members.length} members are ready`;
+  const healthy = members.filter(({ isWell }) => isWell).length;
+  const share = `${healthy} of ${members.length} members are ready`;
   if (members.length === 0) return { state: "down", reason: "is not serving: it has no pods" };
-  if (well === 0) return { state: "down", reason: "is not serving: no member is ready" };
-  if (well < members.length) return { state: "degraded", reason: `is serving, but only ${share}` };
+  if (healthy === 0) return { state: "down", reason: "is not serving: no member is ready" };
+  if (healthy < members.length)
+    return { state: "degraded", reason: `is serving, but only ${share}` };
   return { state: "well", reason: `is serving: ${share}` };
 }

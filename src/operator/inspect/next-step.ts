@@ -4,8 +4,8 @@ import { LIMITS } from "../../health/index.ts";
 import { CONDITIONS, type Condition } from "../api/conditions.ts";
 import type { ClusterState, PlacedPod, ScheduleState } from "./cluster-state.ts";
 import type { MemberRow } from "./member-rows.ts";
-import { adviseOnCrowding, adviseOnLostNode } from "./placement-advice.ts";
-import { findFault, weigh } from "./weigh-conditions.ts";
+import { adviseOnColocation, adviseOnLostNode } from "./placement-advice.ts";
+import { findFault, severityOf } from "./condition-severity.ts";
 
 const IMAGE_STATES = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
 const CRASH_STATES = ["CrashLoopBackOff", "Error", "OOMKilled"];
@@ -43,7 +43,7 @@ export function chooseNextStep(
     adviseOnConditions(state) ??
     adviseOnMembers(members, state, live) ??
     adviseOnBackups(state) ??
-    adviseOnCrowding(state, members) ??
+    adviseOnColocation(state, members) ??
     adviseOnArchivers(state, live.wallMs) ??
     adviseOnOperator(state) ??
     live.steps[0] ??
@@ -63,21 +63,21 @@ function adviseOnMembers(
   { name, namespace }: ClusterState,
   { steps }: Live,
 ): string | null {
-  const troubled = members.filter(({ isWell }) => !isWell);
-  const stopped = troubled.find(({ isRunning }) => !isRunning);
+  const unhealthy = members.filter(({ isWell }) => !isWell);
+  const stopped = unhealthy.find(({ isRunning }) => !isRunning);
   if (stopped !== undefined) {
     const hasPod = stopped.restarts !== null;
     const object = hasPod
       ? `pod/${stopped.pod}`
       : `statefulset/${stopped.pod.replace(/-\d+$/u, "")}`;
-    const look = `kubectl events -n ${namespace} --for ${object}`;
-    return `Wait for ${stopped.pod}. If it does not start: ${look}`;
+    const hint = `kubectl events -n ${namespace} --for ${object}`;
+    return `Wait for ${stopped.pod}. If it does not start: ${hint}`;
   }
   // The faults of members that serve come first among the steps.
   const [step] = steps;
-  if (step !== undefined && troubled.some(({ problem }) => isFault(problem))) return step;
+  if (step !== undefined && unhealthy.some(({ problem }) => isFault(problem))) return step;
   const logs = `kubectl ensemble logs ${name} -n ${namespace} --since 10m`;
-  return troubled[0] === undefined ? null : `Read the log of ${troubled[0].pod}: ${logs}`;
+  return unhealthy[0] === undefined ? null : `Read the log of ${unhealthy[0].pod}: ${logs}`;
 }
 
 function adviseOnPod(pod: PlacedPod, { name, namespace }: ClusterState): string | null {
@@ -122,15 +122,15 @@ function adviseOnConditions({ conditions, name, namespace }: ClusterState): stri
 /** An operator that fails at its work writes no status for the newest spec. */
 function adviseOnOperator({ isStatusOld }: ClusterState): string | null {
   if (!isStatusOld) return null;
-  const look = "If this persists, see 'ensemble runbook EnsembleOperatorFails'";
-  return `Wait for the operator, which has not reconciled the latest spec. ${look}`;
+  const hint = "If this persists, see 'ensemble runbook EnsembleOperatorFails'";
+  return `Wait for the operator, which has not reconciled the latest spec. ${hint}`;
 }
 
 /** The fallback, so that an unhealthy condition never results in "nothing to do". */
 function adviseOnRest({ conditions }: ClusterState): string | null {
   const open =
     findFault(conditions) ??
-    conditions.find((one) => one.status === "False" && weigh(one) === "note");
+    conditions.find((one) => one.status === "False" && severityOf(one) === "note");
   return open === undefined ? null : meaningOf(open);
 }
 
@@ -161,12 +161,12 @@ function adviseOnArchivers(state: ClusterState, wallMs: number): string | null {
   if (starting !== undefined) {
     return `Nothing is archived yet. If this persists: ${describeCommand(starting, state)}`;
   }
-  const unproven = schedules.find(({ phase, lastVerifiedTime, creationTime }) => {
+  const untested = schedules.find(({ phase, lastVerifiedTime, creationTime }) => {
     const ageMs = wallMs - Date.parse(lastVerifiedTime ?? creationTime ?? "");
     return phase === "Archiving" && ageMs > LIMITS.drillDays * DAY_MS;
   });
-  if (unproven === undefined) return null;
-  return `No restore test passed in ${LIMITS.drillDays} days: ${describeCommand(unproven, state)}`;
+  if (untested === undefined) return null;
+  return `No restore test passed in ${LIMITS.drillDays} days: ${describeCommand(untested, state)}`;
 }
 
 function describeCommand({ name }: ScheduleState, { namespace }: ClusterState): string {

@@ -11,7 +11,7 @@ export type OperatorState =
 
 /** Far longer than a lease lasts, because the caller's clock may differ from the operator's. */
 const SILENCE_MS_MAX = 60_000;
-const FIRST_ANSWER_MS_MAX = 20_000;
+const FIRST_RECONCILE_MS_MAX = 20_000;
 
 /** @throws EnsembleError if the lease cannot be read. */
 export async function findOperator(
@@ -24,9 +24,9 @@ export async function findOperator(
     if (object instanceof EnsembleError || ensemble.status !== null)
       return { isRunning: null, lease };
     const ageMs = wallMs - Date.parse(String(object.metadata["creationTimestamp"]));
-    if (ageMs < FIRST_ANSWER_MS_MAX) return { isRunning: null, lease };
-    const look = "kubectl get pods -A -l app.kubernetes.io/name=ensemble-operator";
-    const advice = `Never reconciled. Check that an operator watches this namespace: ${look}`;
+    if (ageMs < FIRST_RECONCILE_MS_MAX) return { isRunning: null, lease };
+    const hint = "kubectl get pods -A -l app.kubernetes.io/name=ensemble-operator";
+    const advice = `Never reconciled. Check that an operator watches this namespace: ${hint}`;
     return { isRunning: false, lease, advice };
   }
   const { namespace = cluster.namespace, name } = nameOf(lease);

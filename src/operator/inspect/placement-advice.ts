@@ -5,7 +5,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { NODE_LOST, type MemberRow } from "./member-rows.ts";
 
 /** Returns the condition that reports a majority in one failure domain, if any. */
-export function findCrowding(conditions: readonly Condition[]): Condition | undefined {
+export function findColocatedMajority(conditions: readonly Condition[]): Condition | undefined {
   return conditions.find(
     ({ reason }) => reason === "MajorityOnNode" || reason === "MajorityInZone",
   );
@@ -28,19 +28,19 @@ export function adviseOnLostNode(
 }
 
 /** Returns the step for a majority in one failure domain; null if there is none. */
-export function adviseOnCrowding(
+export function adviseOnColocation(
   state: ClusterState,
   members: readonly MemberRow[],
 ): string | null {
-  const crowding = findCrowding(state.conditions);
-  if (crowding === undefined) return null;
-  const place = crowding.reason === "MajorityOnNode" ? "node" : "zone";
+  const colocation = findColocatedMajority(state.conditions);
+  if (colocation === undefined) return null;
+  const place = colocation.reason === "MajorityOnNode" ? "node" : "zone";
   const voters = members.filter((member) => member.role !== "observer" && member[place] !== null);
-  const [crowd = []] = [...Map.groupBy(voters, (member) => member[place]).values()].sort(
+  const [colocated = []] = [...Map.groupBy(voters, (member) => member[place]).values()].sort(
     (a, b) => b.length - a.length,
   );
   // Without permission to read Nodes, only the condition's message names the members.
-  const { pod } = crowd.findLast(({ role }) => role !== "leader") ?? { pod: "POD" };
+  const { pod } = colocated.findLast(({ role }) => role !== "leader") ?? { pod: "POD" };
   // Without a free node or zone, a move copies all data and still leaves a co-located majority.
   return (
     `Bring back or add a ${place} without a voter. If no member then moves there by itself, ` +

@@ -9,9 +9,9 @@ import { chooseOptions, findLiveMembers } from "./live-members.ts";
 import type { MemberPod } from "./member-pods.ts";
 import { joinMembers, evaluateByProbes, type MemberRow } from "./member-rows.ts";
 import { chooseNextStep } from "./next-step.ts";
-import { findCrowding } from "./placement-advice.ts";
+import { findColocatedMajority } from "./placement-advice.ts";
 import type { MemberPorts } from "./reach-members.ts";
-import { withConditions } from "./weigh-conditions.ts";
+import { withConditions } from "./condition-severity.ts";
 
 export interface EnsembleStatus
   extends Omit<ClusterState, "pods">, Pick<Status, "state" | "reason" | "alerts"> {
@@ -50,8 +50,8 @@ export async function readStatus(
   const live = asked?.state === "unknown" ? null : asked;
   const members = joinMembers(target.ensemble, pods, live);
   const { state, reason } = withConditions(live ?? evaluateByProbes(members), facts.conditions);
-  const crowding = state === "down" ? undefined : findCrowding(facts.conditions);
-  const whole = crowding === undefined ? reason : `${reason}. ${crowding.message}`;
+  const colocation = state === "down" ? undefined : findColocatedMajority(facts.conditions);
+  const whole = colocation === undefined ? reason : `${reason}. ${colocation.message}`;
   return {
     state,
     reason: state === "down" && facts.isHibernated ? "is hibernated" : whole,

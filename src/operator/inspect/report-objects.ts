@@ -7,7 +7,7 @@ import { BACKUP, RESTORE, SCHEDULE, STORE } from "../backup/resources.ts";
 import { ARCHIVES_LABEL } from "../desired/backup-pods.ts";
 import { OPERATOR_LABELS, memberLabels } from "../desired/child.ts";
 import { adminSecretName } from "../desired/identity.ts";
-import { memberTlsName, ownAuthorityName } from "../desired/tls.ts";
+import { memberTlsName, ownCaName } from "../desired/tls.ts";
 import { OPTIONAL_CHILDREN } from "../objects/resources.ts";
 import { listOf } from "./backup-objects.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
@@ -51,7 +51,7 @@ function secretNames({ ensemble }: ClusterEnsemble): string[] {
   const names = [
     adminSecretName(ensemble),
     hasTls ? memberTlsName(ensemble) : undefined,
-    hasTls && users.includes(undefined) ? ownAuthorityName(ensemble) : undefined,
+    hasTls && users.includes(undefined) ? ownCaName(ensemble) : undefined,
     status?.phase === "Running" ? undefined : spec.bootstrap.import?.authSecretName,
     ...users,
   ];

@@ -14,7 +14,7 @@ export type ReportFile = readonly [name: string, text: string];
 
 const OWN_CONTAINERS = [MEMBER_CONTAINER, BACKUP_CONTAINER, "operator"];
 const LINES_MAX = 50_000;
-const ANSWER_MS_MAX = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 /** A member's HTTP endpoints. None of them returns znode data. */
 const PAGES = [
@@ -76,7 +76,7 @@ export async function readPages(
     PAGES.map(async ([file, port, path]): Promise<ReportFile> => {
       const url = `http://127.0.0.1:${await ports.open(name, port)}${path}`;
       try {
-        const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+        const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
         const { body } = await fetch(url, { signal, redirect: "error" });
         return [`members/${name}/${file}`, await readAnswer(body)];
       } catch (cause) {

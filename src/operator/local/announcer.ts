@@ -3,7 +3,7 @@
  * members have changed, or it has been waiting for something for long.
  */
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
-import { hasQuorum, isHealthy, membersToBe, type EnsembleView } from "../plan/ensemble-view.ts";
+import { hasQuorum, isHealthy, expectedMembers, type EnsembleView } from "../plan/ensemble-view.ts";
 import { membersToReload } from "../plan/settings.ts";
 import type { MemberReport } from "./local-member.ts";
 
@@ -63,25 +63,25 @@ export class Announcer {
   /** Reports what is new in `view`; `step` is the planner's answer to it. */
   update(view: EnsembleView, step: EnsembleStep, nowMs: number): void {
     if (!hasQuorum(view)) {
-      this.#updateWithout(nowMs);
+      this.#updateWithoutQuorum(nowMs);
       return;
     }
     this.#servingSinceMs ??= nowMs;
     this.#missingSinceMs = null;
     this.#waitingSinceMs = nowMs;
-    const isComplete = membersToBe(view).every((member) => isHealthy(view, member));
+    const isComplete = expectedMembers(view).every((member) => isHealthy(view, member));
     const isHeldLongEnough = nowMs - this.#servingSinceMs >= ANNOUNCE_HOLD_MS;
     if (!this.#isAnnounced && (isComplete || isHeldLongEnough)) {
       this.#isAnnounced = true;
-      this.#tellMembers("serving", view);
+      this.#reportMembers("serving", view);
     }
     if (!this.#isAnnounced) return;
-    if (step.action.kind === "none") this.#tellMembers("membersChanged", view);
+    if (step.action.kind === "none") this.#reportMembers("membersChanged", view);
     this.#updateSettings(view);
     this.#updateWait(step, nowMs);
   }
 
-  #updateWithout(nowMs: number): void {
+  #updateWithoutQuorum(nowMs: number): void {
     this.#servingSinceMs = null;
     // An idle ensemble is polled rarely, so the time since the last poll proves nothing.
     this.#missingSinceMs ??= nowMs;
@@ -94,7 +94,7 @@ export class Announcer {
     this.#options.onEvent({ kind: "stillWaiting" });
   }
 
-  #tellMembers(kind: "serving" | "membersChanged", { observed }: EnsembleView): void {
+  #reportMembers(kind: "serving" | "membersChanged", { observed }: EnsembleView): void {
     const { voters = [], observers = [] } = observed.committed ?? {};
     const members = JSON.stringify([voters.toSorted(), observers.toSorted()]);
     if (kind === "membersChanged" && members === this.#members) return;

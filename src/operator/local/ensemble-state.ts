@@ -22,7 +22,7 @@ export interface EnsembleState extends Omit<Recorded, "firstSid" | "imported" | 
 }
 
 /** Version 1 of the content, from builds before 0.1.0. */
-interface FirstState {
+interface StateV1 {
   readonly version: 1;
   readonly namespace: string;
   readonly name: string;
@@ -51,7 +51,7 @@ export function readEnsembleState(
   } catch (error) {
     throw new FileError(`${file}: expected valid JSON`, { cause: error });
   }
-  if (isFirstState(value)) return upgrade(value, mayFound);
+  if (isStateV1(value)) return upgrade(value, mayFound);
   if (isEnsembleState(value)) return value;
   throw new FileError(`${file}: expected the content that 'ensemble up' wrote`);
 }
@@ -80,7 +80,7 @@ export function newEnsembleState(namespace: string, name: string): EnsembleState
  * Converts version 1, from before 0.1.0. The ensemble is still forming if a permission to form it
  * is left, because servers use up the permission at their first start.
  */
-function upgrade(first: FirstState, mayFound: (sid: number) => boolean): EnsembleState {
+function upgrade(first: StateV1, mayFound: (sid: number) => boolean): EnsembleState {
   const { namespace, name, members, ensembleId, bootstrappedReplicas } = first;
   const state = { ...newEnsembleState(namespace, name), ensembleUid: ensembleId ?? null };
   if (bootstrappedReplicas === null) return { ...state, members };
@@ -92,9 +92,9 @@ function upgrade(first: FirstState, mayFound: (sid: number) => boolean): Ensembl
 
 type Fields<T> = Partial<Record<keyof T, unknown>>;
 
-function isFirstState(value: unknown): value is FirstState {
+function isStateV1(value: unknown): value is StateV1 {
   if (!isRecord(value)) return false;
-  const { version, name, namespace, ...rest } = value as Fields<FirstState>;
+  const { version, name, namespace, ...rest } = value as Fields<StateV1>;
   return (
     version === 1 &&
     typeof name === "string" &&

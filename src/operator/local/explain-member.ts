@@ -9,11 +9,11 @@ import type { MemberReport } from "./local-member.ts";
 const readiness = object({ causes: array(object({ message: string() })) });
 
 /** The part of a report that locates a member. */
-export type MemberPlace = Pick<MemberReport, "id" | "pid" | "clientAddress" | "adminAddress">;
+export type MemberEndpoints = Pick<MemberReport, "id" | "pid" | "clientAddress" | "adminAddress">;
 
 /** Returns a sentence about the member, without a full stop; null if it reports that it serves. */
 export async function explainMember(
-  member: MemberPlace,
+  member: MemberEndpoints,
   ensembleUid: string | null,
 ): Promise<string | null> {
   if (member.pid === null) return "It is not running";
@@ -21,11 +21,11 @@ export async function explainMember(
   const state = await askCommand(admin, "member_state", {});
   if (!state.ok) {
     const who = state.code === "badAnswer" ? "another program" : "nothing";
-    return explainSilence(member, `${who} responds there`);
+    return explainUnreachable(member, `${who} responds there`);
   }
   const { server_id: sid, ensemble_id: uid } = state.value;
   const isOther = sid !== member.id || (typeof uid === "string" && uid !== ensembleUid);
-  if (isOther) return explainSilence(member, "a server of another ensemble responds there");
+  if (isOther) return explainUnreachable(member, "a server of another ensemble responds there");
   const answer = await askPage(admin, "/readyz", {});
   if (!answer.ok) return "It is not responding";
   const { body } = answer.value;
@@ -33,8 +33,8 @@ export async function explainMember(
 }
 
 /** Describes a member that the operator cannot ask. It may still serve clients. */
-async function explainSilence(
-  { clientAddress, adminAddress }: MemberPlace,
+async function explainUnreachable(
+  { clientAddress, adminAddress }: MemberEndpoints,
   reason: string,
 ): Promise<string> {
   const answer = await askServer(addressOf(clientAddress));

@@ -6,8 +6,8 @@
 import { unwatchFile, watchFile } from "node:fs";
 import { readUserText } from "../../system/files/index.ts";
 
-const LOOK_MS = 250;
-const REST_MS = 300;
+const POLL_MS = 250;
+const DEBOUNCE_MS = 300;
 const RETRY_MS = 2000;
 
 /** A watch that lasts until it is closed. */
@@ -19,28 +19,28 @@ export interface FileWatch {
  * Calls `onText` whenever the text of `file` differs from `before`, or from the last call. The text
  * is null when the file does not exist or cannot be read. Such a read is retried.
  *
- * @param lookMs - milliseconds between two polls.
+ * @param pollMs - milliseconds between two polls.
  */
 export function watchText(
   file: string,
   before: string,
   onText: (text: string | null) => void,
-  lookMs = LOOK_MS,
+  pollMs = POLL_MS,
 ): FileWatch {
   let last: string | null = before;
   let timer: NodeJS.Timeout | undefined;
-  const look = (): void => {
+  const poll = (): void => {
     const text = readText(file);
-    if (text === null) timer = setTimeout(look, RETRY_MS).unref();
+    if (text === null) timer = setTimeout(poll, RETRY_MS).unref();
     if (text === last) return;
     last = text;
     onText(text);
   };
   const onChange = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(look, REST_MS);
+    timer = setTimeout(poll, DEBOUNCE_MS);
   };
-  watchFile(file, { interval: lookMs, persistent: false }, onChange);
+  watchFile(file, { interval: pollMs, persistent: false }, onChange);
   // Catch changes between the first reading and now.
   onChange();
   return {

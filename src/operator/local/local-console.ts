@@ -7,10 +7,10 @@
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createInterface } from "node:readline";
-import type { ProcessEnd, ServerCommand } from "./member-process.ts";
+import type { ProcessExit, ServerCommand } from "./member-process.ts";
 
 /** One line of the console's input. Only `servers` changes from line to line. */
-export interface ConsoleOrders {
+export interface ConsoleConfig {
   /** `namespace/name` of the ensemble. */
   readonly name: string;
   /** The connection string of the members. */
@@ -32,9 +32,9 @@ export type ConsoleEvent =
       readonly lastWords: string | null;
       readonly hasListened: boolean;
       readonly willRestart: boolean;
-    } & ProcessEnd);
+    } & ProcessExit);
 
-export interface LocalConsoleOptions extends Omit<ConsoleOrders, "servers" | "token"> {
+export interface LocalConsoleOptions extends Omit<ConsoleConfig, "servers" | "token"> {
   readonly program: ServerCommand;
   readonly onEvent: (event: ConsoleEvent) => void;
 }
@@ -72,9 +72,9 @@ export class LocalConsole {
   follow(servers: string): void {
     this.#servers = servers;
     const { name, login, logFile } = this.#options;
-    const orders = { name, servers, login, logFile, token: this.#token, port: this.#port };
+    const config = { name, servers, login, logFile, token: this.#token, port: this.#port };
     if (this.#isStopping) return;
-    this.#child?.stdin.write(`${JSON.stringify(orders satisfies ConsoleOrders)}\n`);
+    this.#child?.stdin.write(`${JSON.stringify(config satisfies ConsoleConfig)}\n`);
   }
 
   /** Starts the console, unless it was started before. Call `follow()` first. */
@@ -87,9 +87,9 @@ export class LocalConsole {
     this.#isStopping = true;
     clearTimeout(this.#restartTimer);
     this.#child?.stdin.end();
-    const patience = setTimeout(() => this.kill(), STOP_MS_MAX);
+    const killTimer = setTimeout(() => this.kill(), STOP_MS_MAX);
     await this.#ended;
-    clearTimeout(patience);
+    clearTimeout(killTimer);
   }
 
   /** Kills the process. Call `stop()` first. */
@@ -100,17 +100,17 @@ export class LocalConsole {
   #spawn(): void {
     this.#starts += 1;
     this.#ended = this.#run().then(
-      (end) => this.#onEnd(end),
-      (error: unknown) => this.#onEnd({ exitCode: null, signal: null, lastWords: String(error) }),
+      (end) => this.#onExit(end),
+      (error: unknown) => this.#onExit({ exitCode: null, signal: null, lastWords: String(error) }),
     );
   }
 
   /** Resolves at the end of the process. @throws the system's error if it cannot be started. */
-  async #run(): Promise<Ending> {
+  async #run(): Promise<ConsoleExit> {
     const { command, env } = this.#options.program;
     const [program = "", ...args] = command;
     const child = spawn(program, args, { env: { ...env }, detached: true });
-    const ended = new Promise<ProcessEnd>((resolve, reject) => {
+    const ended = new Promise<ProcessExit>((resolve, reject) => {
       child.on("error", reject).once("close", (exitCode, signal) => resolve({ exitCode, signal }));
     });
     let lastWords: string | null = null;
@@ -134,7 +134,7 @@ export class LocalConsole {
     this.#options.onEvent({ kind: "consoleListens", address });
   }
 
-  #onEnd(end: Ending): void {
+  #onExit(end: ConsoleExit): void {
     this.#child = null;
     this.#address = null;
     if (this.#isStopping) return;
@@ -146,4 +146,4 @@ export class LocalConsole {
   }
 }
 
-type Ending = ProcessEnd & { readonly lastWords: string | null };
+type ConsoleExit = ProcessExit & { readonly lastWords: string | null };

@@ -13,7 +13,7 @@ import { saslStepOf } from "../login-settings.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import {
   FailedHandOvers,
-  KnownMembership,
+  MembershipCache,
   NetworkMemberAccess,
   operatorDigest,
 } from "../members/index.ts";
@@ -24,7 +24,7 @@ import type { EnsembleStep } from "../plan/ensemble-action.ts";
 import { hasQuorum, viewEnsemble } from "../plan/ensemble-view.ts";
 import { planEnsemble, type EnsembleWanted } from "../plan/index.ts";
 import { Announcer, type EnsembleEvent } from "./announcer.ts";
-import { carryOut } from "./carry-out.ts";
+import { executeAction } from "./execute-action.ts";
 import { explainMember } from "./explain-member.ts";
 import { LocalFolder, type LocalFolderOptions } from "./local-folder.ts";
 import type { MemberEvent, MemberReport } from "./local-member.ts";
@@ -60,13 +60,13 @@ export interface ExplainedMember extends MemberReport {
 /** Pause after an action, before its effect is observed. */
 const AFTER_ACTION_MS = 20;
 /** Pause after a pass that failed. */
-const AFTER_REFUSAL_MS = 2_000;
+const AFTER_FAILURE_MS = 2_000;
 /** Pause while waiting for something that only members can report. */
 const POLL_MS = 100;
 /** Pause while the ensemble matches its spec. A process exit is noticed at once regardless. */
 const IDLE_MS = 1_000;
 /** How long a change of leader may leave the ensemble without a quorum. */
-const MOMENT_MS = 4_000;
+const FAILOVER_GRACE_MS = 4_000;
 
 const PASSWORD_BYTES = 24;
 
@@ -78,20 +78,20 @@ export class LocalEnsemble {
   readonly #announcer: Announcer;
   /** The operator's password, new for each run, because the operator starts all members. */
   readonly #adminPassword = randomBytes(PASSWORD_BYTES).toString("base64url");
-  readonly #membership = new KnownMembership();
+  readonly #membership = new MembershipCache();
   /** The pause between two passes. */
   readonly #delay = new WakeableDelay();
   #ensemble: Ensemble;
   #isStopping = false;
   /** Aborts the current pass. */
-  #looking = new AbortController();
+  #passAbort = new AbortController();
   #failure: Error | null = null;
   readonly #failedHandOvers = new FailedHandOvers();
   #quorumSeenMs: number | null = null;
   /** Members that have failed since the last pass. */
   readonly #failedSids = new Set<number>();
   /** The error of the last pass if it failed, so that a repetition is not reported. */
-  #refusal: string | null = null;
+  #lastError: string | null = null;
 
   private constructor(options: LocalEnsembleOptions, folder: LocalFolder) {
     const { clock, server, onEvent } = options;
@@ -151,8 +151,8 @@ export class LocalEnsemble {
     try {
       while (!this.#isStopping) {
         // A new one for each pass, because derived signals would accumulate on a long-lived one.
-        this.#looking = new AbortController();
-        const pass = this.#look(this.#looking.signal);
+        this.#passAbort = new AbortController();
+        const pass = this.#reconcileOnce(this.#passAbort.signal);
         await this.#delay.pause(await pass.catch((error: unknown) => this.#noteFailure(error)));
       }
     } catch (error) {
@@ -170,7 +170,7 @@ export class LocalEnsemble {
    *
    * @throws OperatorError UNSUPPORTED_CHANGE when `ensemble` has another name or namespace.
    */
-  want(ensemble: Ensemble): void {
+  setDesired(ensemble: Ensemble): void {
     const { name, namespace } = this.#ensemble.metadata;
     if (ensemble.metadata.name !== name || ensemble.metadata.namespace !== namespace) {
       throw new OperatorError(
@@ -186,7 +186,7 @@ export class LocalEnsemble {
   /** Stops all members, the leader last; `run()` then returns. */
   stop(): void {
     this.#isStopping = true;
-    this.#looking.abort();
+    this.#passAbort.abort();
     this.#delay.wake();
   }
 
@@ -218,13 +218,13 @@ export class LocalEnsemble {
   }
 
   /** Makes one pass: observes, plans, and carries out one action. @returns how long to pause. */
-  async #look(signal: AbortSignal): Promise<number> {
+  async #reconcileOnce(signal: AbortSignal): Promise<number> {
     const ensemble = this.#ensemble;
     const wanted = wantedOf(ensemble);
     await this.#renewPorts();
     let observation = await this.#observe(ensemble, false, signal);
     let step = planEnsemble(wanted, observation.observed);
-    if (isToAct(step)) {
+    if (needsAction(step)) {
       observation = await this.#observe(ensemble, true, signal);
       step = planEnsemble(wanted, observation.observed);
     }
@@ -235,7 +235,7 @@ export class LocalEnsemble {
     if (hasQuorum(view)) {
       this.#quorumSeenMs = nowMs;
       this.#processes.noteServed();
-    } else if (this.#quorumSeenMs !== null && nowMs - this.#quorumSeenMs < MOMENT_MS) {
+    } else if (this.#quorumSeenMs !== null && nowMs - this.#quorumSeenMs < FAILOVER_GRACE_MS) {
       // A short loss, as during a change of leader, is no reason to act.
       return POLL_MS;
     }
@@ -277,22 +277,22 @@ export class LocalEnsemble {
     signal: AbortSignal,
   ): Promise<number> {
     const { action } = step;
-    if (action.kind === "none") this.#refusal = null;
-    if (!isToAct(step)) return action.kind === "none" ? IDLE_MS : POLL_MS;
+    if (action.kind === "none") this.#lastError = null;
+    if (!needsAction(step)) return action.kind === "none" ? IDLE_MS : POLL_MS;
     // Report the reason first, because the process then reports its end itself.
-    if (action.kind === "deletePod") this.#tell(describeProgress(step));
+    if (action.kind === "deletePod") this.#reportProgress(describeProgress(step));
     try {
-      await carryOut(action, observation, this.#partsFor(ensemble), signal);
+      await executeAction(action, observation, this.#partsFor(ensemble), signal);
     } catch (error) {
       if (action.kind === "transferLeadership") this.#failedHandOvers.note(action.from);
       throw error;
     }
-    this.#refusal = null;
-    if (action.kind !== "deletePod") this.#tell(describeProgress(step));
+    this.#lastError = null;
+    if (action.kind !== "deletePod") this.#reportProgress(describeProgress(step));
     return AFTER_ACTION_MS;
   }
 
-  #tell(progress: Progress | null): void {
+  #reportProgress(progress: Progress | null): void {
     if (progress !== null) this.#options.onEvent({ kind: "progress", ...progress });
   }
 
@@ -305,9 +305,9 @@ export class LocalEnsemble {
       error instanceof OperatorError || error instanceof FileError || error instanceof PortError;
     if (!isKnown || this.#quorumSeenMs === null || this.#isStopping) throw error;
     const note = error.message.replaceAll("\n", "; ");
-    if (note !== this.#refusal) this.#tell({ reason: "ActionFailed", note });
-    this.#refusal = note;
-    return AFTER_REFUSAL_MS;
+    if (note !== this.#lastError) this.#reportProgress({ reason: "ActionFailed", note });
+    this.#lastError = note;
+    return AFTER_FAILURE_MS;
   }
 
   #partsFor({ spec }: Ensemble): LocalParts {
@@ -329,7 +329,7 @@ export class LocalEnsemble {
   }
 }
 
-function isToAct({ action }: EnsembleStep): boolean {
+function needsAction({ action }: EnsembleStep): boolean {
   return action.kind !== "none" && action.kind !== "wait";
 }
 

@@ -1,7 +1,7 @@
 /** The files on this machine that the settings of members name. */
 import { isAbsolute } from "node:path";
 import { toUtf8 } from "../../base/index.ts";
-import { readUserBytes, whyUnread } from "../../system/files/index.ts";
+import { readUserBytes, readFailureReason } from "../../system/files/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findFileProblems, needsOf, type MemberFile } from "../member-file-problems.ts";
 
@@ -13,7 +13,7 @@ export function findLocalFile(path: string): MemberFile {
     // A keytab is binary, but only has to exist.
     return { kind: "found", text: toUtf8(readUserBytes(path)).toString() };
   } catch (error) {
-    return { kind: "missing", why: `${path} cannot be read (${whyUnread(error)})` };
+    return { kind: "missing", why: `${path} cannot be read (${readFailureReason(error)})` };
   }
 }
 

@@ -11,7 +11,7 @@ import type { ObservedPod, ObservedReport } from "../plan/ensemble-observed.ts";
 import type { ObservedProcess } from "../plan/index.ts";
 import { servesMetrics, type MemberPaths } from "./member-files.ts";
 import { MemberProcess, lastConsoleLine } from "./member-process.ts";
-import type { ProcessEnd, ServerCommand } from "./member-process.ts";
+import type { ProcessExit, ServerCommand } from "./member-process.ts";
 
 export type ReportedRole = ObservedReport["role"];
 
@@ -25,7 +25,7 @@ export type MemberEvent =
       readonly id: number;
       /** The last line that it printed; null if it printed nothing. */
       readonly lastWords: string | null;
-    } & ProcessEnd)
+    } & ProcessExit)
   | { readonly kind: "roleChanged"; readonly id: number; readonly role: ReportedRole };
 
 /** A member as a user sees it. */
@@ -136,7 +136,7 @@ export class LocalMember {
 
   /** Returns the last line that it printed before it failed; null if it did not fail or print. */
   lastWords(): string | null {
-    return this.#failures === 0 ? null : findLastWords(this.#options.paths);
+    return this.#failures === 0 ? null : findLastOutput(this.#options.paths);
   }
 
   /** Starts its process with the present files. @throws FileError */
@@ -148,14 +148,14 @@ export class LocalMember {
     this.#uid += 1;
     const variables = JSON.parse(readTextIfExists(paths.variablesFile) ?? "{}") as object;
     const command = { ...server, env: { ...server.env, ...variables } };
-    const started = new MemberProcess(command, paths, (end) => this.#onEnd(end));
+    const started = new MemberProcess(command, paths, (end) => this.#onExit(end));
     this.#process = started;
     onEvent({ kind: "memberStarted", id: paths.id, pid: started.pid });
   }
 
   /** Counts a failed `start()` like a failed process, so that it is retried with backoff. */
   noteFailedStart(error: Error): void {
-    this.#onEnd({ exitCode: null, signal: null }, error.message);
+    this.#onExit({ exitCode: null, signal: null }, error.message);
   }
 
   /** Asks its process to end. */
@@ -178,7 +178,7 @@ export class LocalMember {
   }
 
   /** Records the role that the process of `uid` reported; "none" if it did not answer. */
-  heard(uid: string, role: ReportedRole): void {
+  recordRole(uid: string, role: ReportedRole): void {
     if (uid !== this.uid || !this.isRunning || role === this.#role) return;
     this.#role = role;
     const { paths, clock, onEvent } = this.#options;
@@ -198,7 +198,7 @@ export class LocalMember {
     return withoutLiveSettings(settings) + variables;
   }
 
-  #onEnd(end: ProcessEnd, reason?: string): void {
+  #onExit(end: ProcessExit, reason?: string): void {
     const { paths, clock, onEvent } = this.#options;
     const { id } = paths;
     const wasStopping = this.#process?.isStopping ?? false;
@@ -211,12 +211,12 @@ export class LocalMember {
       return;
     }
     this.#failures += 1;
-    onEvent({ kind: "memberFailed", id, ...end, lastWords: reason ?? findLastWords(paths) });
+    onEvent({ kind: "memberFailed", id, ...end, lastWords: reason ?? findLastOutput(paths) });
   }
 }
 
 /** Returns the last line of output. A member whose disk is full cannot log why it exited. */
-function findLastWords({ consoleFile, folder }: MemberPaths): string | null {
+function findLastOutput({ consoleFile, folder }: MemberPaths): string | null {
   const words = lastConsoleLine(consoleFile);
   if (words !== null || !isDiskFull(folder)) return words;
   return `No space left on the device of ${folder}`;

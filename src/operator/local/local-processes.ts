@@ -109,7 +109,7 @@ export class LocalProcesses {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     try {
-      for (let isDone = false; !isDone;) isDone = this.#carryOut(this.#plan());
+      for (let isDone = false; !isDone;) isDone = this.#execute(this.#plan());
     } catch (error) {
       this.#fail(toError(error));
     } finally {
@@ -126,7 +126,7 @@ export class LocalProcesses {
   }
 
   /** @returns whether there is nothing more to do now. */
-  #carryOut(action: ProcessAction): boolean {
+  #execute(action: ProcessAction): boolean {
     switch (action.kind) {
       case "start":
         this.#start(action.sid);

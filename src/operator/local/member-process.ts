@@ -21,7 +21,7 @@ export interface ServerCommand {
 }
 
 /** How a process ended. One of the two is null; both are if it could not be started. */
-export interface ProcessEnd {
+export interface ProcessExit {
   readonly exitCode: number | null;
   readonly signal: string | null;
 }
@@ -37,7 +37,7 @@ export class MemberProcess {
    * @param onEnd - called once, when the process is gone or could not be started.
    * @throws FileError when its console file cannot be written.
    */
-  constructor(server: ServerCommand, paths: MemberPaths, onEnd: (end: ProcessEnd) => void) {
+  constructor(server: ServerCommand, paths: MemberPaths, onEnd: (end: ProcessExit) => void) {
     const [program = "", ...args] = server.command;
     const options = ["--config", paths.folder, "--name", podNameOf(paths.id)];
     options.push("--log-file", paths.logFile, "--stop-on-stdin-end", "--listed-addresses");

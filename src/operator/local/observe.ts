@@ -49,7 +49,7 @@ export async function observeLocal(
   };
   const reports = await members.readReports(target, signal);
   for (const [sid, uid] of uids) {
-    processes.members.get(sid)?.heard(uid, reports.get(sid)?.role ?? "none");
+    processes.members.get(sid)?.recordRole(uid, reports.get(sid)?.role ?? "none");
   }
   const leader = [...reports].find(([, { role }]) => role === "leader")?.[0] ?? null;
   const committed = leader === null ? null : await readMembership(source, reports, target, signal);

@@ -1,5 +1,5 @@
 /** Public API of `operator/members/`: reads the state of members and sends them requests. */
 export { FailedHandOvers } from "./failed-hand-overs.ts";
-export { KnownMembership } from "./known-membership.ts";
+export { MembershipCache } from "./membership-cache.ts";
 export { NetworkMemberAccess } from "./network-member-access.ts";
 export { operatorDigest } from "./operator-digest.ts";

@@ -6,7 +6,7 @@ import type {
   ReportedLoad,
   ReportedSettings,
   ReportedStaging,
-  ReportedRoom,
+  ReportedMemory,
 } from "../plan/ensemble-observed.ts";
 import type { ReportedTls } from "../plan/tls-observed.ts";
 
@@ -28,7 +28,7 @@ export interface MemberState {
   readonly fenced?: readonly string[] | undefined;
   readonly saslStep?: number | undefined;
   readonly diskKeys?: readonly string[] | undefined;
-  readonly dataRoom?: ReportedRoom | undefined;
+  readonly dataRoom?: ReportedMemory | undefined;
   readonly load?: ReportedLoad | undefined;
   readonly alerts?: readonly ReportedAlert[] | undefined;
   /**
@@ -89,7 +89,7 @@ function toReportedTls(tls: NonNullable<Whole["tls"]>): ReportedTls {
   };
 }
 
-function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedRoom {
+function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedMemory {
   // Clients choose the paths, and a status has little room.
   const largest = room.largest.slice(0, SUBTREES_MAX).map(({ path }) => {
     return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;

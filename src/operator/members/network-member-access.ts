@@ -4,7 +4,7 @@
  * waits for a name service. Requests with the password use TLS if the members have it. Reports
  * never do, because the operator needs them to replace certificates that no longer work.
  */
-import { askCommand, CHANGE, askAdmin } from "../../admin/index.ts";
+import { askCommand, MUTATION_OPTIONS, askAdmin } from "../../admin/index.ts";
 import type { AdminAddress, AdminName, AdminOptions } from "../../admin/index.ts";
 import { formatHost } from "../../base/index.ts";
 import { ZkError, type MembershipChange } from "../../client/index.ts";
@@ -28,12 +28,12 @@ export interface MemberPorts {
 }
 
 /** The ports of a member and its `server.N` line. Only tests use others than those of pods. */
-export interface MemberPlaces {
+export interface MemberAddressing {
   portsOf(target: EnsembleTarget, sid: number): MemberPorts;
   lineOf(target: EnsembleTarget, sid: number, role: "participant" | "observer"): string;
 }
 
-const POD_PLACES: MemberPlaces = {
+const POD_ADDRESSING: MemberAddressing = {
   portsOf: ({ ensemble, members }, sid) => {
     const { clientPort: client = CLIENT_PORT } = members.find((one) => one.sid === sid) ?? {};
     // The first build of 0.1.0 gave pods the port of the Service. It did so even when that
@@ -53,17 +53,17 @@ const CHANGE_TIMEOUT_MS = 15_000;
 const ANSWER_BYTES_MAX = 256 * 1024;
 
 export class NetworkMemberAccess implements MemberAccess {
-  readonly #places: MemberPlaces;
+  readonly #addressing: MemberAddressing;
 
-  constructor(places: MemberPlaces = POD_PLACES) {
-    this.#places = places;
+  constructor(places: MemberAddressing = POD_ADDRESSING) {
+    this.#addressing = places;
   }
 
   async readReports(
     target: EnsembleTarget,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<number, ObservedReport>> {
-    return withLimit(signal, REPORT_TIMEOUT_MS, async (limited) => {
+    return withTimeout(signal, REPORT_TIMEOUT_MS, async (limited) => {
       const states = await Promise.all([
         ...target.members.map((member) => this.#readState(target, member, limited)),
         ...(target.imported?.servers ?? []).map(askImportedServer),
@@ -84,7 +84,7 @@ export class NetworkMemberAccess implements MemberAccess {
     target: EnsembleTarget,
     signal: AbortSignal,
   ): Promise<Membership | null> {
-    return withLimit(signal, READ_TIMEOUT_MS, async (limited) => {
+    return withTimeout(signal, READ_TIMEOUT_MS, async (limited) => {
       try {
         return await readMembership(this.#accessTo(servers, target, READ_TIMEOUT_MS, limited));
       } catch (error) {
@@ -95,7 +95,7 @@ export class NetworkMemberAccess implements MemberAccess {
   }
 
   readImport(source: ImportSource, signal: AbortSignal): Promise<ImportReading> {
-    return withLimit(signal, CHANGE_TIMEOUT_MS, (limited) => readImport(source, limited));
+    return withTimeout(signal, CHANGE_TIMEOUT_MS, (limited) => readImport(source, limited));
   }
 
   async addMember(
@@ -103,7 +103,7 @@ export class NetworkMemberAccess implements MemberAccess {
     change: Parameters<MemberAccess["addMember"]>[1],
     signal: AbortSignal,
   ): Promise<void> {
-    const line = this.#places.lineOf(target, change.sid, change.role);
+    const line = this.#addressing.lineOf(target, change.sid, change.role);
     await this.#reconfigure(target, { add: [line] }, change.fromVersion, signal);
   }
 
@@ -120,7 +120,7 @@ export class NetworkMemberAccess implements MemberAccess {
     { joining, leaving, fromVersion }: Parameters<MemberAccess["takeOver"]>[1],
     signal: AbortSignal,
   ): Promise<void> {
-    const add = joining.map(({ sid, role }) => this.#places.lineOf(target, sid, role));
+    const add = joining.map(({ sid, role }) => this.#addressing.lineOf(target, sid, role));
     await this.#reconfigure(target, { add, remove: leaving }, fromVersion, signal);
   }
 
@@ -168,7 +168,7 @@ export class NetworkMemberAccess implements MemberAccess {
       tls: tls && { ...tls.quorum, servername: memberHost(ensemble, sid) },
     };
     const answer = await askCommand(admin, name, {
-      ...CHANGE,
+      ...MUTATION_OPTIONS,
       authorization: `digest ${operatorCredentials(target.adminPassword)}`,
       parameters: { target: String(argument) },
       body,
@@ -195,7 +195,7 @@ export class NetworkMemberAccess implements MemberAccess {
     fromVersion: bigint,
     signal: AbortSignal,
   ): Promise<void> {
-    await withLimit(signal, CHANGE_TIMEOUT_MS, async (limited) => {
+    await withTimeout(signal, CHANGE_TIMEOUT_MS, async (limited) => {
       const servers = this.#serversOf(target);
       const access = this.#accessTo(servers, target, CHANGE_TIMEOUT_MS, limited);
       try {
@@ -211,7 +211,7 @@ export class NetworkMemberAccess implements MemberAccess {
   /** Returns the addresses where members should serve clients. */
   #serversOf(target: EnsembleTarget): string[] {
     const own = target.members.map(({ sid, podIp }) => {
-      return `${formatHost(podIp)}:${this.#places.portsOf(target, sid).client}`;
+      return `${formatHost(podIp)}:${this.#addressing.portsOf(target, sid).client}`;
     });
     return [...own, ...(target.imported?.servers ?? []).map(({ address }) => address)];
   }
@@ -219,7 +219,7 @@ export class NetworkMemberAccess implements MemberAccess {
   /** Returns the addresses where members may serve clients if those of `#serversOf()` fail. */
   #otherServersOf(target: EnsembleTarget): string[] {
     return target.members.flatMap(({ sid, podIp }) => {
-      const { otherClient = [] } = this.#places.portsOf(target, sid);
+      const { otherClient = [] } = this.#addressing.portsOf(target, sid);
       return otherClient.map((port) => `${formatHost(podIp)}:${port}`);
     });
   }
@@ -241,7 +241,7 @@ export class NetworkMemberAccess implements MemberAccess {
   }
 
   #adminOf(target: EnsembleTarget, { sid, podIp }: MemberTarget): AdminAddress {
-    return { host: podIp, port: this.#places.portsOf(target, sid).admin };
+    return { host: podIp, port: this.#addressing.portsOf(target, sid).admin };
   }
 }
 
@@ -256,7 +256,7 @@ function refused(problem: string, cause?: unknown): OperatorError {
  * Runs `work` with a signal that aborts with `signal`, after `timeoutMs`, and when the work is
  * done, so that no part of the work continues. Leaves no listener on `signal`.
  */
-async function withLimit<T>(
+async function withTimeout<T>(
   signal: AbortSignal,
   timeoutMs: number,
   work: (limited: AbortSignal) => Promise<T>,

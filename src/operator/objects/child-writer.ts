@@ -50,12 +50,12 @@ export function assertOurs(object: KubeObject, wanted: Wanted): void {
     const problem = `${what} belongs to a former ${kind} ${name} and is being deleted`;
     throw new KubeError("CONFLICT", problem);
   }
-  const whose = kind === ENSEMBLE.kind ? "does not belong to this Ensemble" : SOMEBODY_ELSE;
+  const whose = kind === ENSEMBLE.kind ? "does not belong to this Ensemble" : OTHER_OWNER;
   const problem = `${what} exists and ${whose}: choose another name, or delete it`;
   throw new OperatorError("NAME_TAKEN", problem);
 }
 
-const SOMEBODY_ELSE = "has another owner";
+const OTHER_OWNER = "has another owner";
 
 function identityOf(wanted: Wanted) {
   const any = { apiVersion: "", kind: "", name: "", content: {} };
@@ -65,7 +65,7 @@ function identityOf(wanted: Wanted) {
 }
 
 /** Returns the object that has a child's name, whoever owns it; undefined if there is none. */
-export async function findNamesake(
+export async function findByName(
   client: KubeClient,
   child: Pick<Manifest, "apiVersion" | "kind" | "metadata">,
 ): Promise<KubeObject | undefined> {
@@ -94,7 +94,7 @@ export async function putChild(
   const type = childType(child);
   const fieldManager = FIELD_MANAGER;
   const { kind, name } = identityOf(child);
-  let found = live ?? (await findNamesake(client, child));
+  let found = live ?? (await findByName(client, child));
   if (found?.kind === "Service" && kind === ENSEMBLE.kind && successorOf(found) === name) {
     found = await inherit(client, found, child);
   }
@@ -139,7 +139,7 @@ export async function deleteUnwatched(
   tools: WriterTools,
 ): Promise<void> {
   try {
-    const there = await findNamesake(tools.client, child);
+    const there = await findByName(tools.client, child);
     if (there !== undefined && isOwnedBy(there, ownerUid)) await deleteChild(there, tools);
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== "FORBIDDEN") throw error;

@@ -33,7 +33,7 @@ export function planAdoption(view: EnsembleView): EnsembleStep | null {
   if (uids.size > 1) {
     return {
       action: { kind: "wait" },
-      reason: describeStrangers(claims, uids),
+      reason: describeMixedVolumes(claims, uids),
       progress: "Waiting",
     };
   }
@@ -56,7 +56,7 @@ export function planAdoption(view: EnsembleView): EnsembleStep | null {
   return { action, reason, progress: "Waking" };
 }
 
-function describeStrangers(claims: readonly ObservedClaim[], uids: ReadonlySet<string>): string {
+function describeMixedVolumes(claims: readonly ObservedClaim[], uids: ReadonlySet<string>): string {
   const groups = [...uids].map((uid) => {
     const own = claims.filter((claim) => (claim.renewal ?? claim).ensembleUid === uid);
     return `${own.map(({ name }) => name).join(", ")} to ${uid}`;

@@ -71,10 +71,10 @@ function planStores(
   if (!stores.isCurrent || source.isNew || (source.isOwn && age > RENEWAL_AGE)) {
     if (source.hasSameIssuer) return change("renew", `The certificate ${purpose} is out of date`);
     // A user who names another Secret has clients that expect its certificate.
-    const isPressing = source.isNew || age > URGENT_AGE;
+    const isUrgent = source.isNew || age > URGENT_AGE;
     return (
       members("trust the new CA", ({ trusted }) => includesAll(trusted, source.trusted)) ??
-      (isPressing ? null : clients("trust the new CA")) ??
+      (isUrgent ? null : clients("trust the new CA")) ??
       change("switch", `The new CA ${purpose} is trusted`)
     );
   }
@@ -101,11 +101,11 @@ function findBehind(
   { observed }: EnsembleView,
   { use }: ObservedStores,
   has: (loaded: Fingerprints) => boolean,
-  ignoresSilent: boolean,
+  ignoresUnreachable: boolean,
 ): number[] {
   const behind = observed.members.filter(({ pod, report }) => {
     if (pod?.hasCertificates !== true) return false;
-    if (report?.tls === undefined) return !ignoresSilent && pod.trouble === null;
+    if (report?.tls === undefined) return !ignoresUnreachable && pod.trouble === null;
     const loaded = report.tls.loaded[use];
     return loaded !== null && !has(loaded);
   });

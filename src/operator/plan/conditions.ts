@@ -19,7 +19,7 @@ import {
   isOutOfDate,
   isHealthy,
   isToHibernate,
-  membersToBe,
+  expectedMembers,
   nameMembers,
   sidsOf,
   unhealthyVoters,
@@ -148,8 +148,8 @@ function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact
     return { reason: "Starting", message: "The members are restarting with the restored data" };
   }
   const unhealthy = unhealthyMembers(view);
-  const isByOurHand = step.progress !== "AsWanted" && step.progress !== "Waiting" && !staging;
-  if (common === null && unhealthy.length > 0 && !isByOurHand && !wanted.isPaused) {
+  const isPlanned = step.progress !== "AsWanted" && step.progress !== "Waiting" && !staging;
+  if (common === null && unhealthy.length > 0 && !isPlanned && !wanted.isPaused) {
     const verb = unhealthy.length === 1 ? "is" : "are";
     const message = `${nameMembers(view, unhealthy)} ${verb} unavailable`;
     return { reason: "MemberUnavailable", message };
@@ -291,7 +291,7 @@ function findUnusable({
 }
 
 function unhealthyMembers(view: EnsembleView): number[] {
-  return membersToBe(view)
+  return expectedMembers(view)
     .filter((member) => !isHealthy(view, member))
     .map(({ sid }) => sid);
 }

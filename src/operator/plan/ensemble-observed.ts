@@ -128,7 +128,7 @@ export interface Membership {
 }
 
 /** The reason why a pod does not run, according to its status. */
-export type PodTrouble =
+export type PodProblem =
   | "unschedulable"
   | "imageUnavailable"
   /** The member exited because its volume has the data of another ensemble. */
@@ -157,7 +157,7 @@ export interface ObservedPod {
   readonly isReady: boolean;
   /** Restarts of its container. */
   readonly restarts: number;
-  readonly trouble: PodTrouble | null;
+  readonly trouble: PodProblem | null;
   /** Present if its member has refused a volume that was made for another `Ensemble`. */
   readonly copiedFrom?: CopySource | undefined;
   /** True while a backup tool writes the files of its volume. */
@@ -267,7 +267,7 @@ export interface ObservedReport {
   /** Null if it stages nothing; absent while it starts, and for a version that cannot. */
   readonly staged?: ReportedStaging | null | undefined;
   /** Only a leader reports it. */
-  readonly dataRoom?: ReportedRoom | undefined;
+  readonly dataRoom?: ReportedMemory | undefined;
   /** Only for the status; no step depends on it. Absent for 0.1.0. */
   readonly alerts?: readonly ReportedAlert[] | undefined;
 }
@@ -279,7 +279,7 @@ export interface ReportedAlert {
 }
 
 /** How much of the memory for data is used. */
-export interface ReportedRoom {
+export interface ReportedMemory {
   readonly state: "ample" | "low" | "full";
   /** The voter with the least memory, and its limit. */
   readonly sid: number;

@@ -133,12 +133,12 @@ export function isOutOfDate({ pod, report, settingsDigest }: ObservedMember): bo
 }
 
 /** Whether a member's pod is out of date, or must mount a volume again. */
-export function isDue(member: ObservedMember): boolean {
+export function needsRestart(member: ObservedMember): boolean {
   return isOutOfDate(member) || member.claims.some(({ growth }) => growth === "awaitsRestart");
 }
 
 /** Whether a member's volume was deleted and disappears as soon as its pod ends. */
-export function isVolumeLeaving({ claims, pod }: ObservedMember): boolean {
+export function isVolumeTerminating({ claims, pod }: ObservedMember): boolean {
   return pod !== null && claims.some(({ state }) => state === "terminating");
 }
 
@@ -146,15 +146,15 @@ export function isVolumeLeaving({ claims, pod }: ObservedMember): boolean {
  * Whether a pod can end as far as its volume is concerned. Either the volume stays, or a majority
  * of the voters is known to have its data.
  */
-export function isVolumeSpared(view: EnsembleView, member: ObservedMember): boolean {
-  if (!isVolumeLeaving(member)) return true;
+export function isVolumeSafe(view: EnsembleView, member: ObservedMember): boolean {
+  if (!isVolumeTerminating(member)) return true;
   const { committed } = view.observed;
   if (committed === null) return false;
   return !committed.voters.includes(member.sid) || hasQuorumWithout(view, member.sid);
 }
 
 /** Returns all members in the membership, and all for which a pod is recorded, by ascending id. */
-export function membersToBe({ observed }: EnsembleView): ObservedMember[] {
+export function expectedMembers({ observed }: EnsembleView): ObservedMember[] {
   const { committed, recorded } = observed;
   const sids = new Set([
     ...sidsOf(recorded.sizes, recorded.firstSid),
@@ -222,5 +222,5 @@ function enumerate(names: string[]): string {
 }
 
 export function isStaying(view: EnsembleView, { sid }: ObservedMember): boolean {
-  return membersToBe(view).some((one) => one.sid === sid);
+  return expectedMembers(view).some((one) => one.sid === sid);
 }

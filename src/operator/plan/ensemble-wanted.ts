@@ -70,7 +70,7 @@ export interface EnsembleWanted {
   /** The time after which a member on a lost node is replaced. @default null, for never */
   readonly replaceAfterMs?: number | null;
   /** True if a replacement may leave the quorum dependent on one place. @default false */
-  readonly allowsCrowding?: boolean;
+  readonly allowsMajorityInOnePlace?: boolean;
   /** How long a new pod may wait for a node, while the former volume could serve. @default ever */
   readonly progressDeadlineMs?: number;
   /** Whether the user accepts that the quorum depends on one zone. @default false */

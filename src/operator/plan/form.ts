@@ -8,13 +8,13 @@ import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Sizes } from "./ensemble-observed.ts";
 import { planAdoption, planMarking } from "./adopt.ts";
 import { hasQuorum, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
-import { planRestoredBeginning } from "./restore.ts";
+import { planRestoreBootstrap } from "./restore.ts";
 
 const FIRST_SID = 1;
 
 /** Returns the first step of an ensemble that does not start with an import. */
-export function planBeginning(view: EnsembleView): EnsembleStep {
-  return planAdoption(view) ?? planRestoredBeginning(view) ?? planFounding(view);
+export function planBootstrap(view: EnsembleView): EnsembleStep {
+  return planAdoption(view) ?? planRestoreBootstrap(view) ?? planFounding(view);
 }
 
 function planFounding(view: EnsembleView): EnsembleStep {

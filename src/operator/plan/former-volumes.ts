@@ -5,7 +5,7 @@
  */
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
-import { isCaughtUp, isStaying, isVolumeLeaving, nameMembers } from "./ensemble-view.ts";
+import { isCaughtUp, isStaying, isVolumeTerminating, nameMembers } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 
 export function hasKeptVolumes({ claims, former }: ObservedMember): boolean {
@@ -29,7 +29,7 @@ export function planRelease(view: EnsembleView, member: ObservedMember): Ensembl
   if (!hasKeptVolumes(member) || view.leader === null) return null;
   const { sid } = member;
   const stays = isStaying(view, member);
-  if (stays && (!isCaughtUp(view, member) || isVolumeLeaving(member))) return null;
+  if (stays && (!isCaughtUp(view, member) || isVolumeTerminating(member))) return null;
   const reason = `${nameMembers(view, [sid])} ${stays ? "has caught up" : "has left"}`;
   return { action: { kind: "releaseVolumes", sid }, reason, progress: "Healing" };
 }
@@ -89,6 +89,6 @@ function recall(member: ObservedMember): EnsembleAction | null {
   // A claim without a volume gets the recalled one.
   const claim = claims.find(({ isKept, state }) => isKept !== true && state === "bound");
   if (claim !== undefined) return { kind: "deleteClaim", sid, name: claim.name, uid: claim.uid };
-  const isInTheWay = isVolumeLeaving(member) || pod.lacksClaim === true;
+  const isInTheWay = isVolumeTerminating(member) || pod.lacksClaim === true;
   return isInTheWay ? { kind: "deletePod", sid, uid, reason: "VolumeGone" } : null;
 }

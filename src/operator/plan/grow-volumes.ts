@@ -12,7 +12,7 @@ import type { ClaimGrowth, Component, ObservedMember } from "./ensemble-observed
 import {
   componentOf,
   isHealthy,
-  membersToBe,
+  expectedMembers,
   nameMembers,
   sidsOf,
   type EnsembleView,
@@ -21,7 +21,7 @@ import { outdatedMembers } from "./roll.ts";
 
 /** Grows a claim whose volume is smaller than wanted; null if there is none that can grow. */
 export function planClaimGrowth(view: EnsembleView): EnsembleStep | null {
-  for (const { sid, claims } of membersToBe(view)) {
+  for (const { sid, claims } of expectedMembers(view)) {
     // A claim without a volume cannot grow yet, and a claim that is being deleted need not.
     const short = claims.find(({ state, growth }) => state === "bound" && growth === "short");
     if (short === undefined) continue;
@@ -51,7 +51,7 @@ export function planTemplateGrowth(view: EnsembleView): EnsembleStep | null {
 export function planTemplateLabels(view: EnsembleView): EnsembleStep | null {
   const { mislabelled = [], isSettled } = view.observed.children;
   const isRefused = (component: Component): boolean =>
-    membersToBe(view).some(
+    expectedMembers(view).some(
       ({ sid, pod, claims }) => componentOf(sid) === component && !pod && claims.length === 0,
     );
   const component = mislabelled.find((one) => isAtRest(view) || (isSettled && isRefused(one)));
@@ -72,7 +72,7 @@ function isAtRest(view: EnsembleView): boolean {
   const isLeaving = ({ sid, pod }: ObservedMember): boolean =>
     pod !== null && (pod.state === "terminating" || !staying.has(sid));
   if (members.some(isLeaving)) return false;
-  return membersToBe(view).every((member) => isHealthy(view, member));
+  return expectedMembers(view).every((member) => isHealthy(view, member));
 }
 
 /** Waits until all volumes are as large as wanted; null if they are. */
@@ -93,7 +93,7 @@ export function planVolumes(view: EnsembleView): EnsembleStep | null {
 
 /** Returns the members that have a volume in one of these states of growth. */
 function membersWhoseVolumes(view: EnsembleView, ...growths: readonly ClaimGrowth[]): number[] {
-  return membersToBe(view)
+  return expectedMembers(view)
     .filter(({ claims }) => claims.some(({ growth }) => growths.includes(growth)))
     .map(({ sid }) => sid);
 }

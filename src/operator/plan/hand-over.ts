@@ -5,7 +5,13 @@
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
-import { isDue, isImported, isHealthy, memberOf, type EnsembleView } from "./ensemble-view.ts";
+import {
+  needsRestart,
+  isImported,
+  isHealthy,
+  memberOf,
+  type EnsembleView,
+} from "./ensemble-view.ts";
 
 /** Failures in a row after which no leadership transfer is tried any more. */
 const FAILURES_MAX = 3;
@@ -38,5 +44,5 @@ export function planHandOver(
 /** Sorts the best successor first: one that need not be replaced soon, then one with little lag. */
 function compareSuccessors(a: ObservedMember, b: ObservedMember): number {
   const lagOf = ({ report }: ObservedMember): number => report?.lag ?? 0;
-  return Number(isDue(a)) - Number(isDue(b)) || lagOf(a) - lagOf(b) || a.sid - b.sid;
+  return Number(needsRestart(a)) - Number(needsRestart(b)) || lagOf(a) - lagOf(b) || a.sid - b.sid;
 }

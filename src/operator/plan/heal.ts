@@ -9,13 +9,13 @@ import type { ObservedMember, ObservedPod } from "./ensemble-observed.ts";
 import {
   awaitedVoters,
   hasQuorumWithout,
-  isVolumeLeaving,
-  membersToBe,
+  isVolumeTerminating,
+  expectedMembers,
   nameMembers,
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { planHandOver } from "./hand-over.ts";
-import { endingMembers } from "./roll.ts";
+import { terminatingMembers } from "./roll.ts";
 
 /** Restarts in a row before the operator tries a new pod: about 20 minutes with the back-off. */
 const RESTARTS_MAX = 8;
@@ -26,9 +26,9 @@ const RESTARTS_MAX = 8;
  */
 export function planHealing(view: EnsembleView): EnsembleStep | null {
   const { committed } = view.observed;
-  if (committed === null || endingMembers(view).length > 0) return null;
+  if (committed === null || terminatingMembers(view).length > 0) return null;
   const awaited = awaitedVoters(view);
-  for (const member of membersToBe(view)) {
+  for (const member of expectedMembers(view)) {
     if (awaited.some((sid) => sid !== member.sid)) continue;
     const isVoter = committed.voters.includes(member.sid);
     if (isVoter && !hasQuorumWithout(view, member.sid)) continue;
@@ -47,7 +47,7 @@ function healMember(view: EnsembleView, member: ObservedMember): EnsembleStep | 
     return { action, reason: `${name} lost its volume permanently`, progress: "Healing" };
   }
   if (pod === null) return null;
-  if (isVolumeLeaving(member)) {
+  if (isVolumeTerminating(member)) {
     const reason = `The volume of ${name.toLowerCase()} was deleted, but its pod still uses it`;
     const handOver = planHandOver(view, sid, { reason, progress: "Healing", mayLead: () => true });
     return handOver ?? replacePod(sid, pod, "VolumeGone", reason);

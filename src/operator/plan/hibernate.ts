@@ -5,7 +5,12 @@
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Component } from "./ensemble-observed.ts";
-import { hasQuorum, isToHibernate, isVolumeLeaving, type EnsembleView } from "./ensemble-view.ts";
+import {
+  hasQuorum,
+  isToHibernate,
+  isVolumeTerminating,
+  type EnsembleView,
+} from "./ensemble-view.ts";
 import { planHandOver } from "./hand-over.ts";
 import { planHealing } from "./heal.ts";
 
@@ -14,7 +19,7 @@ export function planHibernation(view: EnsembleView): EnsembleStep | null {
   const { observed } = view;
   if (!isToHibernate(view)) return null;
   const { firstSid } = observed.recorded;
-  if (observed.members.some(isVolumeLeaving)) {
+  if (observed.members.some(isVolumeTerminating)) {
     const reason = "Stopping a pod whose claim was deleted would destroy its volume";
     const wait = { action: { kind: "wait" }, reason, progress: "Waiting" } as const;
     return planHealing(view) ?? wait;

@@ -4,7 +4,7 @@ import { hasQuorum, isCommitted, nameMembers, type EnsembleView } from "./ensemb
 import {
   describeTakenIds,
   firstFreeSid,
-  hasRoom,
+  hasFreeIds,
   importedMembers,
   nameServers,
   missingMembers,
@@ -51,7 +51,7 @@ function describeBeginning({ wanted, observed }: EnsembleView): ImportFact {
     return { reason, message };
   }
   if (importable === null) return { reason: "Joining", message: "The import has not started" };
-  if (!hasRoom(firstFreeSid(importable.servers), wanted.replicas)) {
+  if (!hasFreeIds(firstFreeSid(importable.servers), wanted.replicas)) {
     return { reason: "IdsTaken", message: describeTakenIds(importable.servers) };
   }
   return {

@@ -32,14 +32,14 @@ import {
   roleOf,
   wantedSize,
   whyNotJoining,
-  whyNotSmaller,
+  whyNoScaleDown,
 } from "./scale.ts";
 
 /** The highest id that a voting member can have. */
 const SID_MAX = 99;
 
 /** Returns the first step of an ensemble that starts with an import. */
-export function planImportBeginning(view: EnsembleView): EnsembleStep {
+export function planImportBootstrap(view: EnsembleView): EnsembleStep {
   return planAdoption(view) ?? planImport(view);
 }
 
@@ -54,7 +54,7 @@ function planImport({ wanted, observed }: EnsembleView): EnsembleStep {
   }
   const { servers } = importable;
   const firstSid = firstFreeSid(servers);
-  if (!hasRoom(firstSid, wanted.replicas)) return wait(describeTakenIds(servers));
+  if (!hasFreeIds(firstSid, wanted.replicas)) return wait(describeTakenIds(servers));
   const names = nameServers(servers);
   return {
     action: { kind: "recordImporting", firstSid, servers, sizes: { members: 1, observers: 0 } },
@@ -69,7 +69,7 @@ export function firstFreeSid(servers: readonly ImportedServer[]): number {
 }
 
 /** Whether `replicas` members, from `firstSid` on, have ids below those of observers. */
-export function hasRoom(firstSid: number, replicas: number): boolean {
+export function hasFreeIds(firstSid: number, replicas: number): boolean {
   return firstSid - 1 + replicas <= SID_MAX;
 }
 
@@ -143,7 +143,7 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
       return { action: { kind: "none" }, reason, progress: "Waiting" };
     }
     if (isOversized(view)) {
-      return { action: { kind: "wait" }, reason: whyNotSmaller(view), progress: "Waiting" };
+      return { action: { kind: "wait" }, reason: whyNoScaleDown(view), progress: "Waiting" };
     }
     const reason = "All members have caught up; the old servers stay until takeOver is true";
     return { action: { kind: "none" }, reason, progress: "AsWanted" };

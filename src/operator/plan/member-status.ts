@@ -1,8 +1,14 @@
 /** Builds the status fields about members: the last known state of each, and their numbers. */
 import type { MemberStatus } from "../api/status-schema.ts";
 import { formatHex } from "../../wire/index.ts";
-import type { EnsembleObserved, ObservedMember, PodTrouble } from "./ensemble-observed.ts";
-import { componentOf, isImported, isHealthy, membersToBe, viewEnsemble } from "./ensemble-view.ts";
+import type { EnsembleObserved, ObservedMember, PodProblem } from "./ensemble-observed.ts";
+import {
+  componentOf,
+  isImported,
+  isHealthy,
+  expectedMembers,
+  viewEnsemble,
+} from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { lastZxidOf } from "./last-zxid.ts";
@@ -21,7 +27,7 @@ export interface MembersStatus {
   readonly memberSummary: string;
 }
 
-const TROUBLES: Readonly<Record<PodTrouble, string>> = {
+const POD_PROBLEMS: Readonly<Record<PodProblem, string>> = {
   unschedulable: "PodUnschedulable",
   imageUnavailable: "ImageUnavailable",
   foreignVolume: "VolumeForeign",
@@ -37,7 +43,7 @@ const DISK_PROBLEMS = {
 /** Returns the status fields about members. */
 export function describeMembers(wanted: EnsembleWanted, observed: EnsembleObserved): MembersStatus {
   const view = viewEnsemble(wanted, observed);
-  const all = membersToBe(view).filter(({ sid }) => !isImported(observed, sid));
+  const all = expectedMembers(view).filter(({ sid }) => !isImported(observed, sid));
   const serving = all.filter((member) => isHealthy(view, member));
   return {
     members: all.map((member) => describeMember(view, member)),
@@ -75,7 +81,7 @@ function whyNotReady(view: EnsembleView, member: ObservedMember): string {
   if (node?.state === "lost" && isStranded(view, member)) return "NodeLost";
   if (pod === null) return "PodMissing";
   if (pod.state === "terminating") return "PodTerminating";
-  if (pod.trouble !== null) return TROUBLES[pod.trouble];
+  if (pod.trouble !== null) return POD_PROBLEMS[pod.trouble];
   if (pod.state === "pending") return "PodPending";
   if (report === null) return "NoAnswer";
   if (report.diskProblem !== null) return DISK_PROBLEMS[report.diskProblem];

@@ -3,7 +3,7 @@ import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
 import { findBlocker, isStranded, type Blocker } from "./relocate.ts";
-import { VOTERS_MIN, findCrowd } from "./room.ts";
+import { VOTERS_MIN, findCriticalDomain } from "./capacity.ts";
 
 /** Do not reword: released operators write this text, and released plugins look for it. */
 export const WAITS_FOR_ROOM = "A member keeps its volume until a node";
@@ -40,7 +40,8 @@ function describeOutlook(
         "the member's claims and force-delete its pod"
       );
     case "noRoom": {
-      const where = wanted.allowsCrowding === true ? "" : " that no quorum would depend on";
+      const where =
+        wanted.allowsMajorityInOnePlace === true ? "" : " that no quorum would depend on";
       const problem = probe?.problem ? ` (${probe.problem})` : "";
       const way = where && ", or set spec.placement.allowMajorityInOnePlace";
       return `${WAITS_FOR_ROOM}${where} has room${problem}: add one${way}`;
@@ -59,9 +60,9 @@ export function describeTolerance(view: EnsembleView): ConditionFact<"FaultToler
   if (voters.length < VOTERS_MIN) {
     return { reason: "TooFewVoters", message: "Fewer than three voters tolerate no failure" };
   }
-  const crowd = findCrowd(view, voters);
-  if (crowd !== null) {
-    const { kind, place, members } = crowd;
+  const domain = findCriticalDomain(view, voters);
+  if (domain !== null) {
+    const { kind, place, members } = domain;
     const whom = namesOf(view, members);
     const message = `Losing ${kind} ${place} would break the quorum: it hosts ${whom}`;
     return { reason: kind === "node" ? "MajorityOnNode" : "MajorityInZone", message };

@@ -31,11 +31,11 @@ import { planChildren, planSizes } from "./children.ts";
 import { planCopy, planCopyCertificates } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { EnsembleObserved } from "./ensemble-observed.ts";
-import { isHealthy, membersToBe, nameMembers, viewEnsemble } from "./ensemble-view.ts";
+import { isHealthy, expectedMembers, nameMembers, viewEnsemble } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { withFencesFirst } from "./fence.ts";
-import { planBeginning, planFormation, planFormed } from "./form.ts";
+import { planBootstrap, planFormation, planFormed } from "./form.ts";
 import { findOutdating } from "./former-volumes.ts";
 import { planClaimGrowth, planTemplateGrowth, planTemplateLabels } from "./grow-volumes.ts";
 import { planVolumes } from "./grow-volumes.ts";
@@ -45,7 +45,7 @@ import { describeHold, planHold } from "./hold.ts";
 import {
   planDeadServerRemoval,
   planFollowing,
-  planImportBeginning,
+  planImportBootstrap,
   planImported,
   planTakeOver,
 } from "./import.ts";
@@ -55,10 +55,10 @@ import { findProbing, planFencedPod, planRelocation } from "./relocate.ts";
 import { describeStaging, planFailedPod, planRestore } from "./restore.ts";
 import { planDeletion, planRetirement } from "./retire.ts";
 import { planReplacement, planRoll } from "./roll.ts";
-import { planFirstSaslStep, planSaslBeginning, planSaslStep } from "./sasl-steps.ts";
+import { planFirstSaslStep, planSaslBootstrap, planSaslStep } from "./sasl-steps.ts";
 import { planSizeCorrection, planScaling, planShrinking } from "./scale.ts";
 import { planSpread } from "./spread.ts";
-import { planTlsBeginning, planTlsStage } from "./tls-stages.ts";
+import { planTlsBootstrap, planTlsStage } from "./tls-stages.ts";
 
 /** A part of the planner: returns a step if it has one to ask for. */
 type Part = (view: EnsembleView) => EnsembleStep | null;
@@ -138,7 +138,7 @@ export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved)
   const { phase } = observed.recorded;
   const step = wanted.isPaused
     ? PAUSED
-    : (planSaslBeginning(view) ??
+    : (planSaslBootstrap(view) ??
       planHold(view) ??
       planFirstSaslStep(view) ??
       withFencesFirst(view, planPhase(view)));
@@ -185,8 +185,8 @@ const PAUSED: EnsembleStep = {
 function planPhase(view: EnsembleView): EnsembleStep {
   const { phase } = view.observed.recorded;
   if (phase === null) {
-    const begin = view.wanted.import === null ? planBeginning : planImportBeginning;
-    return planTlsBeginning(view) ?? begin(view);
+    const begin = view.wanted.import === null ? planBootstrap : planImportBootstrap;
+    return planTlsBootstrap(view) ?? begin(view);
   }
   for (const part of [planCopy, ...PARTS[phase]]) {
     const step = part(view);
@@ -201,7 +201,7 @@ function planRest(view: EnsembleView): EnsembleStep {
     const reason = "The ensemble has no quorum, and the operator cannot restore it";
     return { action: { kind: "wait" }, reason, progress: "Waiting" };
   }
-  const unhealthy = membersToBe(view).filter((member) => !isHealthy(view, member));
+  const unhealthy = expectedMembers(view).filter((member) => !isHealthy(view, member));
   if (unhealthy.length > 0) {
     const reason = `${nameMembers(
       view,

@@ -11,7 +11,7 @@ import {
   isImported,
   isHealthy,
   isToHibernate,
-  membersToBe,
+  expectedMembers,
   sidsOf,
   viewEnsemble,
   type EnsembleView,
@@ -57,7 +57,7 @@ export function isOverdue({ since }: Progress, now: string, deadlineSeconds: num
 function countRemaining(view: EnsembleView): number {
   const { members } = view.observed;
   if (isToHibernate(view)) return members.filter(({ pod }) => pod !== null).length;
-  const unhealthy = membersToBe(view).filter((member) => !isHealthy(view, member));
+  const unhealthy = expectedMembers(view).filter((member) => !isHealthy(view, member));
   const short = members.filter(({ claims }) => claims.some(({ growth }) => growth !== "none"));
   const { outgrown } = view.observed.children;
   const volumes = short.length + outgrown.length;

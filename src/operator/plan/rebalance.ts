@@ -4,7 +4,7 @@
  */
 import { planShedding } from "../../health/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import { membersToBe, nameMembers, type EnsembleView } from "./ensemble-view.ts";
+import { expectedMembers, nameMembers, type EnsembleView } from "./ensemble-view.ts";
 
 /** Clients are moved only for this long after the start of a member, and once in each pause. */
 const AFTER_START_MS = 300_000;
@@ -14,7 +14,7 @@ const PAUSE_MS = 60_000;
 export function planRebalance(view: EnsembleView): EnsembleStep | null {
   const { rebalancesClients, isLeaderServing } = view.wanted;
   if (rebalancesClients !== true || view.observed.recorded.phase !== "Running") return null;
-  const members = membersToBe(view);
+  const members = expectedMembers(view);
   const loads = members.flatMap(({ sid, report }) => (report?.load ? { sid, ...report.load } : []));
   if (loads.length < members.length || loads.every(({ uptimeMs }) => uptimeMs > AFTER_START_MS)) {
     return null;

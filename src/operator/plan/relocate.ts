@@ -19,17 +19,17 @@ import {
   awaitedVoters,
   isHealthy,
   isStaying,
-  isVolumeLeaving,
+  isVolumeTerminating,
   memberOf,
-  membersToBe,
+  expectedMembers,
   nameMembers,
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { canFence, isFencedByAny, isFencedByOthers, planFence } from "./fence.ts";
 import { planKeeping, planOutdating, planRecall, planRelease } from "./former-volumes.ts";
 import { planHandOver } from "./hand-over.ts";
-import { endingMembers } from "./roll.ts";
-import { hasRoom, probingFor, type Probing } from "./room.ts";
+import { terminatingMembers } from "./roll.ts";
+import { hasCapacity, probingFor, type Probing } from "./capacity.ts";
 
 /** A member with a pod, and the node that it depends on. */
 interface Placed extends ObservedMember {
@@ -58,7 +58,7 @@ export function planFencedPod(view: EnsembleView): EnsembleStep | null {
   if (view.observed.recorded.recovery?.staged === undefined) return null;
   for (const member of view.observed.members) {
     // The restored data is on the present volume, so a recall does not matter any more.
-    const step = isVolumeLeaving(member) ? null : planReturn(view, member);
+    const step = isVolumeTerminating(member) ? null : planReturn(view, member);
     if (step !== null) return { ...step, progress: "Restoring" };
   }
   return null;
@@ -81,7 +81,7 @@ function planReturn(view: EnsembleView, member: ObservedMember): EnsembleStep | 
   if (pod === null || pod.state === "terminating" || node?.state !== "ready") return null;
   if (!isFencedByAny(view, pod.uid)) return null;
   const isNeeded = view.leader === null && claims.every(({ isKept }) => isKept === true);
-  if (isVolumeLeaving(member) && !isNeeded) return null;
+  if (isVolumeTerminating(member) && !isNeeded) return null;
   if (isToMove(member) && view.leader !== null) return null;
   const action = { kind: "deletePod", sid, uid: pod.uid, reason: "Fenced" } as const;
   const reason = `${nameMembers(view, [sid])} is fenced, but its node is back`;
@@ -93,7 +93,7 @@ function planReturn(view: EnsembleView, member: ObservedMember): EnsembleStep | 
  * nothing else can be done, so a refused one holds up nothing.
  */
 export function findProbing(view: EnsembleView): Probing | null {
-  if (view.leader === null || isAnyOnItsWay(view)) return null;
+  if (view.leader === null || isAnyRelocating(view)) return null;
   const waiting = view.observed.members.filter(
     (member) => isStranded(view, member) && findBlocker(view, member) === "noRoom",
   );
@@ -104,8 +104,8 @@ export function findProbing(view: EnsembleView): Probing | null {
 }
 
 /** True if a member is about to use capacity that a probe may have found too. */
-function isAnyOnItsWay(view: EnsembleView): boolean {
-  return membersToBe(view).some((member) =>
+function isAnyRelocating(view: EnsembleView): boolean {
+  return expectedMembers(view).some((member) =>
     isStranded(view, member)
       ? isFencedByOthers(view, member)
       : member.pod === null || member.pod.uid !== member.node?.podUid,
@@ -135,7 +135,9 @@ export function findBlocker(view: EnsembleView, member: Placed): Blocker | null 
   const isUnfit = pod.uid === node.podUid && pod.canBeFenced !== true;
   if (isUnfit || !canFence(view)) return "noFence";
   if (isDecided || !isStaying(view, member)) return null;
-  return hasRoom(member, probingFor(view, member, null)) && !isAnyOnItsWay(view) ? null : "noRoom";
+  return hasCapacity(member, probingFor(view, member, null)) && !isAnyRelocating(view)
+    ? null
+    : "noRoom";
 }
 
 function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
@@ -150,7 +152,7 @@ function planRescue(view: EnsembleView, member: Placed): EnsembleStep | null {
     return planHandOver(view, sid, { reason: why, progress: "Healing", mayLead: () => true });
   }
   // The node is back, and its kubelet ends the pod.
-  const isBack = node.state === "ready" && !isToMove(member) && !isVolumeLeaving(member);
+  const isBack = node.state === "ready" && !isToMove(member) && !isVolumeTerminating(member);
   if (blocker !== null || isBack) return null;
   const isPlaced = pod.uid === node.podUid;
   // The volumes of a member that has left are a matter of the retention.
@@ -173,9 +175,10 @@ function planMove(view: EnsembleView, member: ObservedMember): EnsembleStep | nu
   if (claim === undefined) return planNewClaims(view, member);
   // Move no member while a restore is staged: its volume keeps the replaced data, and the switch
   // should survive the failure of a voter.
-  if ((view.observed.recorded.staging ?? null) !== null && !isVolumeLeaving(member)) return null;
-  const leaving = view.observed.members.filter(isVolumeLeaving).map((one) => one.sid);
-  const others = [...awaitedVoters(view), ...endingMembers(view), ...leaving];
+  if ((view.observed.recorded.staging ?? null) !== null && !isVolumeTerminating(member))
+    return null;
+  const leaving = view.observed.members.filter(isVolumeTerminating).map((one) => one.sid);
+  const others = [...awaitedVoters(view), ...terminatingMembers(view), ...leaving];
   if (others.some((other) => other !== sid) || !isDataElsewhere(view, sid)) return null;
   const reason = `${nameMembers(view, [sid])} is being moved on request`;
   const keeping = isStaying(view, member) ? planKeeping(member, claim, reason) : null;
@@ -194,7 +197,7 @@ function isDataElsewhere(view: EnsembleView, sid: number): boolean {
   const voters = view.observed.committed?.voters ?? [];
   const keeping = voters
     .map((voter) => memberOf(view.observed, voter))
-    .filter((one) => one.sid !== sid && isHealthy(view, one) && !isVolumeLeaving(one));
+    .filter((one) => one.sid !== sid && isHealthy(view, one) && !isVolumeTerminating(one));
   return isMajority(keeping.length, voters.length);
 }
 

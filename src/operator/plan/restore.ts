@@ -15,7 +15,7 @@ import {
   isCaughtUp,
   isHealthy,
   isToHibernate,
-  isVolumeLeaving,
+  isVolumeTerminating,
   memberOf,
   nameMembers,
   sidsOf,
@@ -115,7 +115,7 @@ function awaitedVoters(view: EnsembleView, voters: readonly ObservedMember[]): O
 
 function hasStaged({ observed }: EnsembleView, member: ObservedMember): boolean {
   const { pod, report } = member;
-  if (pod?.state !== "running" || isVolumeLeaving(member) || !report?.staged) return false;
+  if (pod?.state !== "running" || isVolumeTerminating(member) || !report?.staged) return false;
   const { ensembleUid, isWhole } = report.staged;
   const isWanted = ensembleUid === observed.recorded.staging?.ensembleUid;
   return isWhole && isWanted && hasTriedSettings(member);
@@ -172,7 +172,7 @@ function replaceData(recovery: RecordedRecovery, sizes?: Recorded["sizes"]): Ens
 }
 
 /** Returns the first step of a new ensemble that begins with a backup; null for any other. */
-export function planRestoredBeginning(view: EnsembleView): EnsembleStep | null {
+export function planRestoreBootstrap(view: EnsembleView): EnsembleStep | null {
   const { restore = null, replicas, isHibernated } = view.wanted;
   if (restore === null || isHibernated) return null;
   if (restore === "awaited") {
@@ -197,7 +197,7 @@ export function planFailedPod(view: EnsembleView): EnsembleStep | null {
   const { children, members } = view.observed;
   for (const { sid, pod } of children.isSettled ? members : []) {
     if (pod === null || pod.isCurrent || pod.state === "terminating") continue;
-    if (pod.trouble === null || pod.isReady || isVolumeLeaving(memberOf(view.observed, sid)))
+    if (pod.trouble === null || pod.isReady || isVolumeTerminating(memberOf(view.observed, sid)))
       continue;
     const action = { kind: "deletePod", sid, uid: pod.uid, reason: "OutOfDateAndUnready" } as const;
     return {

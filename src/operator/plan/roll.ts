@@ -11,12 +11,12 @@ import type { DeletionReason, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, ObservedPod } from "./ensemble-observed.ts";
 import {
   hasQuorumWithout,
-  isDue,
+  needsRestart,
   isImported,
   isOutOfDate,
   isHealthy,
-  isVolumeSpared,
-  membersToBe,
+  isVolumeSafe,
+  expectedMembers,
   nameMembers,
   unhealthyVoters,
   type EnsembleView,
@@ -32,22 +32,22 @@ interface Candidate extends ObservedMember {
 export function outdatedMembers({ observed }: EnsembleView): readonly Candidate[] {
   return observed.members.filter(
     (member): member is Candidate =>
-      member.pod !== null && member.pod.state !== "terminating" && isDue(member),
+      member.pod !== null && member.pod.state !== "terminating" && needsRestart(member),
   );
 }
 
 /** Returns the members whose pods are ending. */
-export function endingMembers({ observed }: EnsembleView): number[] {
+export function terminatingMembers({ observed }: EnsembleView): number[] {
   const ending = observed.members.filter(({ pod }) => pod?.state === "terminating");
   return ending.map(({ sid }) => sid);
 }
 
 /** Replaces a pod that is out of date and does not serve. This needs no quorum. */
 export function planReplacement(view: EnsembleView): EnsembleStep | null {
-  if (!view.observed.children.isSettled || endingMembers(view).length > 0) return null;
+  if (!view.observed.children.isSettled || terminatingMembers(view).length > 0) return null;
   const idle = outdatedMembers(view).find((member) => isIdle(view, member));
   if (idle === undefined) return null;
-  const reason = `${describeFlaw(view, idle)} and is not serving`;
+  const reason = `${describeRestartCause(view, idle)} and is not serving`;
   return deletePod(idle, isOutOfDate(idle) ? "OutOfDateAndUnready" : "VolumeGrown", reason);
 }
 
@@ -57,7 +57,7 @@ export function planReplacement(view: EnsembleView): EnsembleStep | null {
  */
 function isIdle(view: EnsembleView, candidate: Candidate): boolean {
   const { sid, pod, report } = candidate;
-  if (pod.isReady || report?.isSynced === true || !isVolumeSpared(view, candidate)) return false;
+  if (pod.isReady || report?.isSynced === true || !isVolumeSafe(view, candidate)) return false;
   const { committed } = view.observed;
   if (committed !== null && !committed.voters.includes(sid)) return true;
   if (committed !== null && hasQuorumWithout(view, sid)) return true;
@@ -79,12 +79,12 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
       `${nameMembers(view, awaited)} must be synchronised before the next pod is replaced`,
     );
   }
-  if (!isVolumeSpared(view, candidate)) {
+  if (!isVolumeSafe(view, candidate)) {
     return wait(
       `Restarting ${nameMembers(view, [candidate.sid]).toLowerCase()} would destroy its volume`,
     );
   }
-  const reason = describeFlaw(view, candidate);
+  const reason = describeRestartCause(view, candidate);
   if (candidate.sid === leaderSid) {
     const handOver = planHandOver(view, candidate.sid, {
       reason: `${reason}, so it transfers leadership first`,
@@ -96,7 +96,7 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
   return deletePod(candidate, isOutOfDate(candidate) ? "OutOfDate" : "VolumeGrown", reason);
 }
 
-function describeFlaw(view: EnsembleView, candidate: Candidate): string {
+function describeRestartCause(view: EnsembleView, candidate: Candidate): string {
   const name = nameMembers(view, [candidate.sid]);
   if (isOutOfDate(candidate)) return `${name} is out of date`;
   return `${name} must remount its expanded volume`;
@@ -106,7 +106,7 @@ function describeObstacle(view: EnsembleView): string | null {
   const { children, committed } = view.observed;
   if (!children.isSettled) return "The StatefulSet controller has not processed the latest change";
   if (committed === null) return "Without a quorum, pods that may be serving are not restarted";
-  const ending = endingMembers(view);
+  const ending = terminatingMembers(view);
   if (ending.length > 0)
     return `Waiting for the pod of ${nameMembers(view, ending).toLowerCase()} to stop`;
   return null;
@@ -126,7 +126,7 @@ function awaitedMembers(view: EnsembleView, candidate: Candidate): number[] {
   const isServing = isHealthy(view, candidate);
   const canDoWithout = hasQuorumWithout(view, candidate.sid);
   const unhealthy = isServing
-    ? membersToBe(view)
+    ? expectedMembers(view)
         .filter((member) => !isHealthy(view, member))
         .map(({ sid }) => sid)
     : unhealthyVoters(view);

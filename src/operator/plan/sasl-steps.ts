@@ -6,7 +6,13 @@
 import { securing } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
-import { isDue, isHealthy, membersToBe, nameMembers, type EnsembleView } from "./ensemble-view.ts";
+import {
+  needsRestart,
+  isHealthy,
+  expectedMembers,
+  nameMembers,
+  type EnsembleView,
+} from "./ensemble-view.ts";
 
 /** Returns the remaining steps: positive when enabling SASL, negative when disabling it. */
 export function saslStepsLeft({ wanted, observed }: EnsembleView): number {
@@ -14,7 +20,7 @@ export function saslStepsLeft({ wanted, observed }: EnsembleView): number {
 }
 
 /** Takes all steps at once while no member runs; null if members run, or nothing is left to do. */
-export function planSaslBeginning(view: EnsembleView): EnsembleStep | null {
+export function planSaslBootstrap(view: EnsembleView): EnsembleStep | null {
   const { recorded, members, children } = view.observed;
   const sizes = Object.values(children.sizes);
   const isAtRest = members.every(({ pod }) => pod === null) && sizes.every((size) => !size);
@@ -40,7 +46,7 @@ export function planSaslStep(view: EnsembleView): EnsembleStep | null {
   const reason = `SASL between the members is being turned ${left > 0 ? "on" : "off"}`;
   const behind =
     left > 0
-      ? membersToBe(view).filter((member) => !servesIn(view, member, now))
+      ? expectedMembers(view).filter((member) => !servesIn(view, member, now))
       : members.filter((member) => mayBeBeyond(view, member, now));
   if (behind.length > 0) {
     const sids = behind.map(({ sid }) => sid);
@@ -66,7 +72,7 @@ function mayBeBeyond(view: EnsembleView, member: ObservedMember, step: number): 
 }
 
 function isUpToDate({ observed: { children } }: EnsembleView, member: ObservedMember): boolean {
-  return children.isCurrent && children.isSettled && !isDue(member);
+  return children.isCurrent && children.isSettled && !needsRestart(member);
 }
 
 function record(saslStep: number, reason: string): EnsembleStep {

@@ -15,7 +15,7 @@ import {
   isCaughtUp,
   isCommitted,
   isHealthy,
-  isVolumeLeaving,
+  isVolumeTerminating,
   lastSid,
   memberOf,
   nameMembers,
@@ -112,11 +112,11 @@ function dismiss(view: EnsembleView, sid: number, { version }: Membership): Ense
  */
 function losingVoters({ observed }: EnsembleView): number[] {
   const voters = observed.committed?.voters ?? [];
-  return voters.filter((sid) => isVolumeLeaving(memberOf(observed, sid)));
+  return voters.filter((sid) => isVolumeTerminating(memberOf(observed, sid)));
 }
 
 /** Explains why surplus members cannot leave now. */
-export function whyNotSmaller(view: EnsembleView): string {
+export function whyNoScaleDown(view: EnsembleView): string {
   const losing = losingVoters(view);
   if (losing.length > 0) {
     return `The deleted volume of ${nameMembers(view, losing).toLowerCase()} is in use`;
@@ -142,7 +142,7 @@ export function planScaling(view: EnsembleView): EnsembleStep | null {
     }
     if (joining !== null) return admit(view, joining, committed);
     if (size < target) return grow(view, component);
-    return { action: { kind: "wait" }, reason: whyNotSmaller(view), progress: "Waiting" };
+    return { action: { kind: "wait" }, reason: whyNoScaleDown(view), progress: "Waiting" };
   }
   return null;
 }
@@ -171,7 +171,7 @@ function joiningMember(
 export function whyNotJoining(view: EnsembleView, sid: number): string | null {
   const member = memberOf(view.observed, sid);
   const name = nameMembers(view, [sid]);
-  if (isVolumeLeaving(member)) return `${name} needs a new volume before it joins the ensemble`;
+  if (isVolumeTerminating(member)) return `${name} needs a new volume before it joins the ensemble`;
   return isCaughtUp(view, member) ? null : `${name} must catch up before it joins the ensemble`;
 }
 

@@ -1,7 +1,7 @@
 /** Moves a voter out of a node or zone that the quorum depends on, after a replacement. */
 import type { EnsembleStep } from "./ensemble-action.ts";
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
-import { findCrowd, hasRoom, probingFor, votersOf } from "./room.ts";
+import { findCriticalDomain, hasCapacity, probingFor, votersOf } from "./capacity.ts";
 
 /** The scheduler may choose the same place again, and each move copies all data. */
 const MOVES_PER_REPLACEMENT = 2;
@@ -13,17 +13,17 @@ export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep
   const movesMax = (leader?.report?.fenced?.length ?? 0) * MOVES_PER_REPLACEMENT;
   if ((wanted.replaceAfterMs ?? null) === null || (observed.ownMoves ?? 0) >= movesMax) return null;
   const voters = votersOf(view);
-  const crowd = findCrowd(view, voters);
-  const member = crowd?.members.findLast((one) => one !== leader);
-  if (crowd === null || member?.claims[0]?.isKept === undefined) return null;
+  const domain = findCriticalDomain(view, voters);
+  const member = domain?.members.findLast((one) => one !== leader);
+  if (domain === null || member?.claims[0]?.isKept === undefined) return null;
   // Nothing suggests that the cluster has another zone.
-  if (crowd.kind === "zone" && crowd.members.length === voters.length) return null;
-  const probing = probingFor(view, member, crowd);
+  if (domain.kind === "zone" && domain.members.length === voters.length) return null;
+  const probing = probingFor(view, member, domain);
   if (member.probe?.question !== probing.question) return { ...idle, action: probing };
-  if (!hasRoom(member, probing)) return null;
+  if (!hasCapacity(member, probing)) return null;
   const { sid } = member;
   const reason =
-    `The quorum depends on ${crowd.kind} ${crowd.place}, and ` +
+    `The quorum depends on ${domain.kind} ${domain.place}, and ` +
     `${nameMembers(view, [sid]).toLowerCase()} can be scheduled elsewhere`;
   return { action: { kind: "requestMove", sid }, reason, progress: "Healing" };
 }

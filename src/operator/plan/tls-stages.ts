@@ -7,13 +7,19 @@ import { TLS_STAGES, type TlsStage } from "../api/tls-schema.ts";
 import type { TlsStatus } from "../api/status-schema.ts";
 import { planCertificates, securing } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import { componentOf, isDue, isHealthy, membersToBe, nameMembers } from "./ensemble-view.ts";
+import {
+  componentOf,
+  needsRestart,
+  isHealthy,
+  expectedMembers,
+  nameMembers,
+} from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { WantedTls } from "./ensemble-wanted.ts";
 import { planHandOver } from "./hand-over.ts";
 
 /** Decides on TLS and creates the certificates, before anything else is recorded or created. */
-export function planTlsBeginning(view: EnsembleView): EnsembleStep | null {
+export function planTlsBootstrap(view: EnsembleView): EnsembleStep | null {
   const { tls: wanted } = view.wanted;
   if (wanted === undefined) return null;
   const first = { ...wanted.clients, ...firstStage(view, wanted) };
@@ -71,8 +77,8 @@ function move(view: EnsembleView, now: TlsStatus, direction: 1 | -1): EnsembleSt
 
 function waitForStage(view: EnsembleView, stage: TlsStage): EnsembleStep | null {
   const { isCurrent, isSettled } = view.observed.children;
-  const behind = membersToBe(view).filter((member) => {
-    const isThere = member.report?.tls?.stage === stage && !isDue(member);
+  const behind = expectedMembers(view).filter((member) => {
+    const isThere = member.report?.tls?.stage === stage && !needsRestart(member);
     return !(isCurrent && isSettled && isThere && isHealthy(view, member));
   });
   return behind.length === 0 ? null : waitFor(view, behind, `reach the TLS stage ${stage}`);

@@ -3,15 +3,15 @@
  * moment: it only saves calls and counts failures, and safety never depends on it.
  */
 import type { KubeObject } from "../../kube/index.ts";
-import { KnownSecrets } from "../certificates/known-secrets.ts";
-import { FailedHandOvers, KnownMembership } from "../members/index.ts";
+import { SecretCache } from "../certificates/secret-cache.ts";
+import { FailedHandOvers, MembershipCache } from "../members/index.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
-import type { ChildTrouble, PutAside } from "./children/child-trouble.ts";
+import type { ChildError, DeferredChild } from "./children/child-error.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import { KeptVolumes } from "./children/kept-volumes.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
-import { KnownFiles } from "./observe/known-files.ts";
+import { FileCheckCache } from "./observe/file-check-cache.ts";
 
 export interface EnsembleMemory {
   /** The uid of the object that this memory is about. */
@@ -20,8 +20,8 @@ export interface EnsembleMemory {
   adminPassword: string | null;
   /** The login for imported servers, once it was read. */
   importLogin: ImportLogin | null;
-  readonly tlsSecrets: KnownSecrets;
-  readonly files: KnownFiles;
+  readonly tlsSecrets: SecretCache;
+  readonly files: FileCheckCache;
   readonly applied: AppliedChildren;
   /** The result of the operator's last write, and the versions that are known to be older. */
   written: { readonly object: KubeObject; readonly older: ReadonlySet<string> } | null;
@@ -35,7 +35,7 @@ export interface EnsembleMemory {
   /** The moves that the operator has asked for by itself. */
   ownMoves: number;
   readonly keptVolumes: KeptVolumes;
-  readonly membership: KnownMembership;
+  readonly membership: MembershipCache;
   /** Since when no quorum has served, by the monotonic clock; null while a quorum serves. */
   quorumMissedSinceMs: number | null;
   /** Since when the operator has been waiting for something; null if it is not waiting. */
@@ -47,11 +47,11 @@ export interface EnsembleMemory {
   /** The `commonMetadata` that all Secrets are known to have, as JSON; null if none is. */
   labelledWith: string | null;
   /** Optional children that could not be created or changed, by kind and name. */
-  readonly putAside: Map<string, PutAside>;
+  readonly deferred: Map<string, DeferredChild>;
   /** The other operator that manages the ensemble; null if this operator does. */
-  leftTo: string | null;
+  managedBy: string | null;
   /** The reason why a child that members need could not be created or changed. */
-  vitalTrouble: ChildTrouble | null;
+  blockingError: ChildError | null;
 }
 
 /** The memories of all ensembles, by key. */
@@ -66,8 +66,8 @@ export class EnsembleMemories {
       uid,
       adminPassword: null,
       importLogin: null,
-      tlsSecrets: new KnownSecrets(),
-      files: new KnownFiles(),
+      tlsSecrets: new SecretCache(),
+      files: new FileCheckCache(),
       applied: new AppliedChildren(),
       written: null,
       statusWrittenMs: -Infinity,
@@ -76,15 +76,15 @@ export class EnsembleMemories {
       failedHandOvers: new FailedHandOvers(),
       ownMoves: 0,
       keptVolumes: new KeptVolumes(),
-      membership: new KnownMembership(),
+      membership: new MembershipCache(),
       quorumMissedSinceMs: null,
       waitingSinceMs: null,
       refusals: new GrowthRefusals(),
       unwatched: new Map(),
       labelledWith: null,
-      putAside: new Map(),
-      leftTo: null,
-      vitalTrouble: null,
+      deferred: new Map(),
+      managedBy: null,
+      blockingError: null,
     };
     this.#byKey.set(key, memory);
     return memory;
@@ -118,10 +118,10 @@ export function rememberWrite(memory: EnsembleMemory, before: KubeObject, after:
 }
 
 /** Time that a change of leader may take, including requests that fail meanwhile. */
-const MOMENT_MS = 4_000;
+const FAILOVER_GRACE_MS = 4_000;
 
 /** Whether no quorum serves, but for no longer than a change of leader may take. */
-export function isQuorumAwayForAMoment(
+export function isInFailoverGrace(
   memory: EnsembleMemory,
   view: EnsembleView,
   nowMs: number,
@@ -132,5 +132,5 @@ export function isQuorumAwayForAMoment(
     return false;
   }
   memory.quorumMissedSinceMs ??= nowMs;
-  return nowMs - memory.quorumMissedSinceMs < MOMENT_MS;
+  return nowMs - memory.quorumMissedSinceMs < FAILOVER_GRACE_MS;
 }

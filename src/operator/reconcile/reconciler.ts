@@ -21,27 +21,27 @@ import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { planEnsemble } from "../plan/index.ts";
 import { isCopy, readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
-import { carryOut, type OutwardAction } from "./carry-out.ts";
+import { executeAction, type ExternalAction } from "./execute-action.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
-import type { ChildTrouble } from "./children/child-trouble.ts";
+import type { ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
-import { keepOptional } from "./children/optional-children.ts";
+import { syncOptional } from "./children/optional-children.ts";
 import { markPods } from "./children/pod-marks.ts";
 import { labelCopies } from "./children/volumes.ts";
-import { releaseWithNamespace } from "./dying-namespace.ts";
+import { releaseWithNamespace } from "./terminating-namespace.ts";
 import {
   EnsembleMemories,
-  isQuorumAwayForAMoment,
+  isInFailoverGrace,
   newestOf,
   rememberWrite,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
-import { KnownNodes } from "./observe/known-nodes.ts";
+import { NodeCache } from "./observe/node-cache.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
 import { OtherOperators } from "./observe/other-operators.ts";
 import { describeAction, describeFailure } from "./status/action-events.ts";
-import { StatusKeeper } from "./status/status-keeper.ts";
+import { StatusWriter } from "./status/status-writer.ts";
 import { findUnsupported } from "./unsupported.ts";
 import { wantedOf } from "./wanted.ts";
 
@@ -59,8 +59,8 @@ const AFTER_REFUSAL_MS = 2_000;
 
 /** Delay while waiting for something that only members can report; longer if it takes long. */
 const POLL_MS = 1_000;
-const PATIENT_POLL_MS = 5_000;
-const IMPATIENCE_MS = 120_000;
+const SLOW_POLL_MS = 5_000;
+const FAST_POLL_WINDOW_MS = 120_000;
 
 /** Delay while everything is as wanted. Each check asks the members, but not the API server. */
 const IDLE_MS = 15_000;
@@ -94,17 +94,17 @@ export interface ReconcilerOptions {
 export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #logger: Logger;
-  readonly #statuses: StatusKeeper;
+  readonly #statuses: StatusWriter;
   readonly #memories = new EnsembleMemories();
   readonly #others: OtherOperators;
-  readonly #nodes: KnownNodes;
+  readonly #nodes: NodeCache;
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#logger = options.logger;
-    this.#statuses = new StatusKeeper(options);
+    this.#statuses = new StatusWriter(options);
     this.#others = new OtherOperators(options);
-    this.#nodes = new KnownNodes(options);
+    this.#nodes = new NodeCache(options);
   }
 
   /** Reconciles the ensemble of a key once, as the work of a queue. */
@@ -121,14 +121,14 @@ export class Reconciler {
     try {
       const other = await this.#others.find(object);
       if (other !== null) return this.#leaveTo(other, object, memory);
-      memory.leftTo = null;
-      return await this.#look(object, memory, signal);
+      memory.managedBy = null;
+      return await this.#reconcileOnce(object, memory, signal);
     } catch (error) {
       if (isTaken(error) || isRefused(error)) return this.#stall(object, error, memory);
       if (this.#mayHaveLostRole(error) && this.#options.mayAct()) {
         if (await releaseWithNamespace(this.#options.client, object)) return {};
       }
-      if (!isOvertaken(error)) {
+      if (!isConflict(error)) {
         await this.#statuses.noteFailure(newestOf(cached, memory), memory);
         throw error;
       }
@@ -138,16 +138,16 @@ export class Reconciler {
   }
 
   #leaveTo(operator: string, object: KubeObject, memory: EnsembleMemory): WorkResult {
-    if (memory.leftTo !== operator) {
+    if (memory.managedBy !== operator) {
       const note = `Operator ${operator} manages this ensemble: use one operator per namespace`;
       const reason = "ManagedByAnother";
       this.#record(object, { type: "Warning", reason, action: "Observe", note });
-      memory.leftTo = operator;
+      memory.managedBy = operator;
     }
     return { requeueAfterMs: IDLE_MS };
   }
 
-  async #look(
+  async #reconcileOnce(
     object: KubeObject,
     memory: EnsembleMemory,
     signal: AbortSignal,
@@ -176,17 +176,17 @@ export class Reconciler {
     const view = viewEnsemble(wantedOf(observation), observation.observed);
     const isWantedToServe = !ensemble.spec.hibernated && !isBeingDeleted(object);
     const nowMs = this.#options.timers.monotonicMs();
-    if (isWantedToServe && isQuorumAwayForAMoment(memory, view, nowMs)) {
+    if (isWantedToServe && isInFailoverGrace(memory, view, nowMs)) {
       // This also happens while the leadership changes: no reason to act or to raise an alarm.
       return { requeueAfterMs: AFTER_CONFLICT_MS };
     }
     if (!ensemble.spec.paused && !isBeingDeleted(object)) {
-      this.#checkLead();
+      this.#assertLeader();
       if (step.action.kind === "recordRecovery" && isCopy(step.action)) {
         await labelCopies(ensemble, observation.observed.members, this.#options.client);
       }
       await markPods(observation, this.#options.client, this.#options.timers.wallMs());
-      await keepOptional(observation, memory, this.#options);
+      await syncOptional(observation, memory, this.#options);
     }
     await this.#statuses.write(observation, step, memory);
     return this.#act(observation, step, memory, signal);
@@ -201,7 +201,7 @@ export class Reconciler {
     const wantsFinalizer = storage.retention.whenDeleted === "Delete" || importing;
     let newest = object;
     if (!paused && !isDeleted && wantsFinalizer !== hasFinalizer(object)) {
-      this.#checkLead();
+      this.#assertLeader();
       const change = wantsFinalizer ? addFinalizer : removeFinalizer;
       newest = await change(this.#options.client, object);
       rememberWrite(memory, object, newest);
@@ -267,7 +267,7 @@ export class Reconciler {
     switch (action.kind) {
       case "none":
         memory.waitingSinceMs = null;
-        return { requeueAfterMs: isReloading(observation) ? PATIENT_POLL_MS : IDLE_MS };
+        return { requeueAfterMs: isReloading(observation) ? SLOW_POLL_MS : IDLE_MS };
       case "wait":
         // The login may be the reason to wait, and may have changed by the next attempt.
         memory.importLogin = null;
@@ -286,13 +286,13 @@ export class Reconciler {
         return { requeueAfterMs: AFTER_ACTION_MS };
       default:
         memory.waitingSinceMs = null;
-        return this.#carryOut(observation, { ...step, action }, memory, signal);
+        return this.#execute(observation, { ...step, action }, memory, signal);
     }
   }
 
-  async #carryOut(
+  async #execute(
     observation: Observation,
-    step: EnsembleStep & { readonly action: OutwardAction },
+    step: EnsembleStep & { readonly action: ExternalAction },
     memory: EnsembleMemory,
     signal: AbortSignal,
   ): Promise<WorkResult> {
@@ -300,24 +300,24 @@ export class Reconciler {
     const { action, reason } = step;
     const { namespace, name } = observation.ensemble.metadata;
     const logger = this.#logger.child({ ensemble: `${namespace}/${name}` });
-    this.#checkLead();
+    this.#assertLeader();
     logger.info("Action", { action, reason });
     try {
       const options = { ...memory, client, members, wallMs: timers.wallMs() };
-      await carryOut(action, observation, options, signal);
+      await executeAction(action, observation, options, signal);
       if (action.kind === "requestMove") memory.ownMoves += 1;
-      memory.vitalTrouble = null;
+      memory.blockingError = null;
     } catch (error) {
       if (action.kind === "transferLeadership") memory.failedHandOvers.note(action.from);
       const isRefusal = error instanceof OperatorError;
-      const isOver = isOvertaken(error) || (error instanceof KubeError && error.retriable);
+      const isOver = isConflict(error) || (error instanceof KubeError && error.retriable);
       if (isOver || !(error instanceof Error)) throw error;
       if (isTaken(error)) {
-        memory.vitalTrouble = this.#tell(observation.object, error);
+        memory.blockingError = this.#recordWarning(observation.object, error);
         return { requeueAfterMs: AFTER_TAKEN_MS };
       }
       if (error instanceof KubeError) {
-        memory.vitalTrouble = { reason: "ObjectRefused", message: error.said };
+        memory.blockingError = { reason: "ObjectRefused", message: error.said };
       }
       this.#record(observation.object, describeFailure(step, error));
       if (!isRefusal) throw error;
@@ -331,11 +331,11 @@ export class Reconciler {
 
   /** Reports that a needed object cannot be made. Nothing is done until it can. */
   async #stall(object: KubeObject, error: Error, memory: EnsembleMemory): Promise<WorkResult> {
-    await this.#statuses.stall(object, this.#tell(object, error), memory);
+    await this.#statuses.stall(object, this.#recordWarning(object, error), memory);
     return { requeueAfterMs: AFTER_TAKEN_MS };
   }
 
-  #tell(object: KubeObject, error: Error): ChildTrouble {
+  #recordWarning(object: KubeObject, error: Error): ChildError {
     const { message } = error;
     const reason = isTaken(error) ? "NameTaken" : "ObjectRefused";
     const note = { type: "Warning", reason, action: "ApplyChild", note: message } as const;
@@ -365,7 +365,7 @@ export class Reconciler {
   #pollMs(memory: EnsembleMemory): number {
     const nowMs = this.#options.timers.monotonicMs();
     memory.waitingSinceMs ??= nowMs;
-    return nowMs - memory.waitingSinceMs < IMPATIENCE_MS ? POLL_MS : PATIENT_POLL_MS;
+    return nowMs - memory.waitingSinceMs < FAST_POLL_WINDOW_MS ? POLL_MS : SLOW_POLL_MS;
   }
 
   /**
@@ -377,7 +377,7 @@ export class Reconciler {
     return isForbidden && this.#options.namespaces.length > 0;
   }
 
-  #checkLead(): void {
+  #assertLeader(): void {
     if (this.#options.mayAct()) return;
     throw new KubeError("CANCELLED", "This operator is not the leader");
   }
@@ -404,7 +404,7 @@ function isImporting(ensemble: Ensemble): boolean {
 }
 
 /** True if the state differs from what was observed, so that the operator must look again. */
-function isOvertaken(error: unknown): boolean {
+function isConflict(error: unknown): boolean {
   const codes = ["CONFLICT", "ALREADY_EXISTS", "NAMESPACE_TERMINATING"];
   return error instanceof KubeError && codes.includes(error.code);
 }

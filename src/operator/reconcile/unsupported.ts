@@ -4,7 +4,7 @@ import { findAdditionProblems, findMetadataProblems } from "../desired/addition-
 import { RESERVED_IN_MEMBERS } from "../desired/pod-template.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { SASL_STEP_KEYS, saslStepOf } from "../login-settings.ts";
-import { hasRoom } from "../plan/import.ts";
+import { hasFreeIds } from "../plan/import.ts";
 import { readRecord } from "../plan/record.ts";
 import { ConfigError } from "../../config/index.ts";
 import { readMemberSource } from "../in-pod/member-source.ts";
@@ -73,7 +73,7 @@ function findImportProblems(ensemble: Ensemble): string[] {
   if (bootstrap.import === undefined) return [];
   const problems: string[] = [];
   const { phase, firstSid } = readRecord(ensemble);
-  if (!hasRoom(firstSid, replicas)) {
+  if (!hasFreeIds(firstSid, replicas)) {
     problems.push(`spec.replicas: expected at most ${100 - firstSid}, because ids end at 99`);
   }
   if (phase !== "Running" && phase !== "Recovering" && saslStepOf(config) > 0) {

@@ -30,7 +30,7 @@ export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): 
     restore: wantedRestore(ensemble, restore),
     recovery: consentOf(spec),
     replaceAfterMs: replaceAfterSeconds === null ? null : replaceAfterSeconds * 1000,
-    allowsCrowding: spec.placement?.allowMajorityInOnePlace === true,
+    allowsMajorityInOnePlace: spec.placement?.allowMajorityInOnePlace === true,
     progressDeadlineMs: spec.progressDeadlineSeconds * 1000,
     ignoresZones: spec.placement?.spreadOverZones === false,
     tls: wantedTls(ensemble, imageOf(ensemble, defaultImage) === defaultImage),

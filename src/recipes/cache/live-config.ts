@@ -4,8 +4,8 @@
  */
 import { ZkError, callGuarded, checkArgument, checkOptions, is } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
-import { checkPlace, signalOf } from "../checks.ts";
-import { keepLooking } from "../keep-looking.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
+import { watchLoop } from "../watch-loop.ts";
 import { Lifetime } from "../lifetime.ts";
 import { isRefusal, orNull, unlessAborted } from "../retry.ts";
 import { Readers } from "./readers.ts";
@@ -61,7 +61,7 @@ export class LiveConfig<T> implements Disposable {
     parse: ConfigParser<T>,
     options: LiveConfigOptions<T> = {},
   ): Promise<LiveConfig<T>> {
-    checkPlace(OPEN, client, path);
+    checkClientAndPath(OPEN, client, path);
     checkArgument(OPEN, "parse", parse, is.function);
     const rules = { signal: is.signal, fallback: is.anything, onProblem: is.function };
     checkOptions(OPEN, options, rules);
@@ -107,8 +107,8 @@ export class LiveConfig<T> implements Disposable {
   /** Follows the node in the background. Resolves when there is a first value. */
   #follow(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const following = keepLooking(this.#client, this.path, this.#life.signal, async (wake) => {
-        await this.#look(wake);
+      const following = watchLoop(this.#client, this.path, this.#life.signal, async (wake) => {
+        await this.#reload(wake);
         if (this.#current === null) throw this.#problem;
         resolve();
         return true;
@@ -124,7 +124,7 @@ export class LiveConfig<T> implements Disposable {
     });
   }
 
-  async #look(wake: () => void): Promise<void> {
+  async #reload(wake: () => void): Promise<void> {
     // Sent one after the other, so the watch is set before the data is read.
     const watching = orNull(this.#client.exists(this.path, { watch: wake }), "noAuth");
     const reading = orNull(this.#client.getData(this.path), "noNode").catch((error: unknown) => {
@@ -162,17 +162,17 @@ export class LiveConfig<T> implements Disposable {
     const { fallback, onProblem } = this.#options;
     if (this.#current === null && fallback !== undefined) this.#current = { value: fallback };
     if (onProblem !== undefined) this.#callOnProblem(problem);
-    else if (this.#current !== null) this.#tellClient(problem);
+    else if (this.#current !== null) this.#reportToClient(problem);
   }
 
   #callOnProblem(problem: unknown): void {
     callGuarded(
       () => this.#options.onProblem?.(problem),
-      (error) => this.#tellClient(error),
+      (error) => this.#reportToClient(error),
     );
   }
 
-  #tellClient(error: unknown): void {
+  #reportToClient(error: unknown): void {
     this.#client.reportError(error, { action: "use the configuration", path: this.path });
   }
 }

@@ -19,12 +19,12 @@ import type {
 } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
-import { checkPlace, isLimit, signalOf } from "../checks.ts";
+import { checkClientAndPath, isLimit, signalOf } from "../checks.ts";
 import { Lifetime } from "../lifetime.ts";
 import { catchUp } from "../nodes.ts";
 import { ReadBacklog } from "../read-backlog.ts";
 import { inAnySession, isRefusal, orNull, pauseBeforeRetry, unlessAborted } from "../retry.ts";
-import { LOOK_AGAIN_MS } from "../wake-up.ts";
+import { POLL_INTERVAL_MS } from "../wake-up.ts";
 import { CachedTree, bytesOf, type CacheChange, type CachedNode } from "./cached-tree.ts";
 import { Readers } from "./readers.ts";
 
@@ -62,7 +62,7 @@ export class TreeCache implements Disposable {
   #failure: { readonly error: unknown } | null = null;
   /** Pending while a watch that the program has removed is being set again. */
   #watching = Promise.resolve();
-  #certainMs = -Infinity;
+  #syncedMs = -Infinity;
   #hits = 0;
   #misses = 0;
   #revision = 0;
@@ -89,7 +89,7 @@ export class TreeCache implements Disposable {
     path: string,
     options: TreeCacheOptions = {},
   ): Promise<TreeCache> {
-    checkPlace("open a TreeCache", client, path);
+    checkClientAndPath("open a TreeCache", client, path);
     const rules = { signal: is.signal, bytesMax: isLimit, checkMs: is.milliseconds() };
     checkOptions("open a TreeCache", options, rules);
     const cache = new TreeCache(client, path, options.bytesMax ?? BYTES_MAX);
@@ -103,7 +103,7 @@ export class TreeCache implements Disposable {
       throw error;
     }
     cache.#life.goToBackground();
-    void cache.#keepChecking(options.checkMs ?? CHECK_MS);
+    void cache.#checkLoop(options.checkMs ?? CHECK_MS);
     return cache;
   }
 
@@ -141,7 +141,7 @@ export class TreeCache implements Disposable {
    * Grows while no server can be reached, and after `close`.
    */
   get ageMs(): number {
-    return performance.now() - this.#certainMs;
+    return performance.now() - this.#syncedMs;
   }
 
   /** Returns a node, or null when it does not exist. The `stat` is of the last change of `data`. */
@@ -204,7 +204,7 @@ export class TreeCache implements Disposable {
     for (const path of retried) this.#backlog.add(path, true);
     await unlessAborted(signal, this.#backlog.settled());
     this.#life.throwIfFailed();
-    if (!this.#life.hasEnded) this.#certainMs = Math.max(this.#certainMs, nowMs);
+    if (!this.#life.hasEnded) this.#syncedMs = Math.max(this.#syncedMs, nowMs);
   }
 
   async #watchAgain(): Promise<void> {
@@ -296,13 +296,13 @@ export class TreeCache implements Disposable {
     if (this.#tree.bytes > this.#bytesMax) this.#fail(this.#overflow(this.path, "its nodes need"));
   }
 
-  async #keepChecking(checkMs: number): Promise<void> {
+  async #checkLoop(checkMs: number): Promise<void> {
     const { signal } = this.#life;
     let retriedMs = performance.now();
     while (!signal.aborted) {
       await pauseBeforeRetry(signal, checkMs);
       // The change of an ACL has no event.
-      const isDue = performance.now() - retriedMs >= LOOK_AGAIN_MS;
+      const isDue = performance.now() - retriedMs >= POLL_INTERVAL_MS;
       if (isDue) retriedMs = performance.now();
       try {
         await this.#catchUp(signal, isDue ? this.#forbidden() : []);

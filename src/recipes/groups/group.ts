@@ -8,7 +8,7 @@ import type { DataAndStat, EnsembleClient, NodeData, RequestOptions } from "../.
 import { joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
 import { followTree } from "../cache/follow-tree.ts";
-import { checkPlace, signalOf } from "../checks.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
 import { withContent, type Content } from "../content.ts";
 import { KeptNode } from "../kept-node.ts";
 import { groupLayouts, type GroupLayoutName } from "./group-layouts.ts";
@@ -33,7 +33,7 @@ export class Group {
   readonly #bad: BadNodes;
 
   constructor(client: EnsembleClient, path: string, options: GroupOptions = {}) {
-    checkPlace("make a Group", client, path);
+    checkClientAndPath("make a Group", client, path);
     checkOptions("make a Group", options, { layout: is.oneOf(Object.keys(groupLayouts)) });
     this.#bad = new BadNodes(client, "list the member");
     this.#client = client;

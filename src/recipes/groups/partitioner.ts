@@ -6,13 +6,13 @@
 import { checkArgument, checkOptions, is } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
-import { checkPlace } from "../checks.ts";
+import { checkClientAndPath } from "../checks.ts";
 import { Hold } from "../hold.ts";
 import { KeptNode } from "../kept-node.ts";
 import { loopOver } from "../lifetime.ts";
 import { Lock } from "../locks/lock.ts";
 import { ensureNode } from "../nodes.ts";
-import { Division } from "./division.ts";
+import { Assignment } from "./assignment.ts";
 import { Party } from "./party.ts";
 
 /** How long the members must stay the same before the items are divided. */
@@ -47,7 +47,7 @@ export interface Share {
 export class Partitioner {
   readonly #client: EnsembleClient;
   readonly #path: string;
-  readonly #division: Division;
+  readonly #assignment: Assignment;
   readonly #id: string;
   readonly #settleMs: number;
 
@@ -57,14 +57,14 @@ export class Partitioner {
     items: Iterable<string>,
     options: PartitionerOptions = {},
   ) {
-    checkPlace(MAKE, client, path);
+    checkClientAndPath(MAKE, client, path);
     checkArgument(MAKE, "items", items, isIterable);
     const all = [...items];
     checkArgument(MAKE, "items", all, is.listOf(is.name));
     checkOptions(MAKE, options, { id: is.name, settleMs: is.milliseconds() });
     this.#client = client;
     this.#path = path;
-    this.#division = new Division(client, path, all);
+    this.#assignment = new Assignment(client, path, all);
     this.#id = options.id ?? crypto.randomUUID();
     this.#settleMs = options.settleMs ?? SETTLE_MS;
   }
@@ -87,7 +87,7 @@ export class Partitioner {
     await ensureNode(this.#client, partyPath, signal);
     const name = `${crypto.randomUUID().replaceAll("-", "")}-${this.#id}`;
     // The list comes first, so that whoever sees the member finds it.
-    const list = await this.#division.publish(name, signal);
+    const list = await this.#assignment.publish(name, signal);
     try {
       yield* this.#turns(partyPath, name, signal);
     } finally {
@@ -104,7 +104,7 @@ export class Partitioner {
     try {
       for (;;) {
         const turn = await party.settled(this.#settleMs);
-        const items = await this.#division.shareOf(name, party.members, turn, party.endTurn);
+        const items = await this.#assignment.shareOf(name, party.members, turn, party.endTurn);
         if (items !== null && !turn.aborted && (await this.#hold(items, holds, party, turn))) {
           yield { items, signal: turn, holds: new Map(holds) };
         }
@@ -134,7 +134,7 @@ export class Partitioner {
     }
     const missing = items.filter((item) => !holds.has(item));
     const attempts = missing.map(async (item) => {
-      const path = this.#division.lockOf(item);
+      const path = this.#assignment.lockOf(item);
       const hold = await new Lock(this.#client, path, { layout: "kazoo" }).acquire({
         signal: turn,
       });

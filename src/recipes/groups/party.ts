@@ -4,7 +4,7 @@
  */
 import type { EnsembleClient } from "../../client/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
-import { keepLooking } from "../keep-looking.ts";
+import { watchLoop } from "../watch-loop.ts";
 import { whenAborted } from "../lifetime.ts";
 import { ensureNode } from "../nodes.ts";
 import { orNull, pauseBeforeRetry } from "../retry.ts";
@@ -30,7 +30,7 @@ export class Party {
     this.#signal = signal;
     this.#bad = new BadNodes(client, "give a share to");
     signal?.addEventListener("abort", this.endTurn);
-    keepLooking(client, path, this.#ending.signal, (wake) => this.#look(wake)).catch(
+    watchLoop(client, path, this.#ending.signal, (wake) => this.#refresh(wake)).catch(
       (error: unknown) => {
         this.#failure = { error };
         this.endTurn();
@@ -71,12 +71,12 @@ export class Party {
     this.#ending.abort();
   }
 
-  async #look(wake: () => void): Promise<boolean> {
+  async #refresh(wake: () => void): Promise<boolean> {
     const found = await orNull(this.#client.getChildren(this.#path, { watch: wake }), "noNode");
     if (found === null) {
       // Somebody has deleted it, or the servers have lost their data. The members come back.
       await ensureNode(this.#client, this.#path, this.#ending.signal);
-      return this.#look(wake);
+      return this.#refresh(wake);
     }
     const members = found.children.sort();
     // Kazoo counts every child, and all members must divide alike.

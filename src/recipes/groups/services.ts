@@ -8,7 +8,7 @@ import { joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
 import { followTree } from "../cache/follow-tree.ts";
 import { TreeCache } from "../cache/tree-cache.ts";
-import { checkPlace, signalOf } from "../checks.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
 import { KeptNode } from "../kept-node.ts";
 import { catchUp, childrenOf } from "../nodes.ts";
 import { inAnySession, requestOptions, unlessAborted, withRetry } from "../retry.ts";
@@ -104,7 +104,7 @@ export class Services {
   readonly #bad: BadNodes;
 
   constructor(client: EnsembleClient, path: string) {
-    checkPlace("make Services", client, path);
+    checkClientAndPath("make Services", client, path);
     this.#bad = new BadNodes(client, "list the instance");
     this.#client = client;
     this.path = path;

@@ -7,7 +7,7 @@ import type { CreatedNode, EnsembleClient, NodeData } from "../../client/index.t
 import { joinPath } from "../../wire/index.ts";
 import { signalOf } from "../checks.ts";
 import { Hold } from "../hold.ts";
-import { childrenOf, isThere } from "../nodes.ts";
+import { childrenOf, watchIfExists } from "../nodes.ts";
 import { inAnySession, isRenewal, requestOptions, withRetry, pauseBeforeRetry } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
 import { layoutProblem, predecessor, type Layout } from "./lock-layouts.ts";
@@ -112,7 +112,7 @@ async function untilTurn(
       await pauseBeforeRetry(signal);
     } else if (mayWait) {
       const other = joinPath(path, before);
-      await untilWoken(client, [other], signal, (watch) => isThere(client, other, watch));
+      await untilWoken(client, [other], signal, (watch) => watchIfExists(client, other, watch));
     } else {
       return "taken";
     }

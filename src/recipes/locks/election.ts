@@ -5,10 +5,10 @@
 import { checkOptions, hasCode, is } from "../../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
-import { checkPlace, signalOf } from "../checks.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
 import { Hold } from "../hold.ts";
 import { loopOver } from "../lifetime.ts";
-import { catchUp, childrenOf, isThere } from "../nodes.ts";
+import { catchUp, childrenOf, watchIfExists } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
 import { contend, tryToHold, type AcquireOptions, type Contest } from "./contend.ts";
@@ -46,7 +46,7 @@ export class Election {
   readonly #contest: Contest;
 
   constructor(client: EnsembleClient, path: string, options: ElectionOptions = {}) {
-    checkPlace("make an Election", client, path);
+    checkClientAndPath("make an Election", client, path);
     const rules = { id: is.text, layout: is.oneOf(Object.keys(layouts)) };
     checkOptions("make an Election", options, rules);
     const layout = layouts[options.layout ?? "leaderLatch"];
@@ -166,7 +166,7 @@ export class Election {
   #untilChange(leader: string | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { client, path, layout } = this.#contest;
     if (leader !== undefined) {
-      return untilWoken(client, [leader], signal, (watch) => isThere(client, leader, watch));
+      return untilWoken(client, [leader], signal, (watch) => watchIfExists(client, leader, watch));
     }
     return untilWoken(client, [path], signal, async (watch) => {
       if ((await client.exists(path, { watch })) === null) return true;

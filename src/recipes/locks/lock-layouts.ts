@@ -24,7 +24,7 @@ const READ_OR_WRITE = "__(?:READ|WRIT)__";
 /** Matches the name of a sequential node. */
 export const SEQUENCE = /\d{10}$/u;
 /** The highest sequence number, and the negative ones that follow it. */
-const USED_UP = /(?:2147483647|[-_]-\d{9,10})$/u;
+const EXHAUSTED = /(?:2147483647|[-_]-\d{9,10})$/u;
 
 /** One holder at a time. */
 export const lockLayouts: Readonly<Record<LockLayoutName, Layout>> = {
@@ -62,7 +62,7 @@ export const latchLayout: Layout = curatorLayout("latch-");
 
 /** Returns why these contenders would not agree on whose turn it is; null if they do. */
 export function layoutProblem(layout: Layout, children: readonly string[]): string | null {
-  if (children.some((child) => USED_UP.test(child))) {
+  if (children.some((child) => EXHAUSTED.test(child))) {
     return "its sequence numbers are exhausted; delete the node while it is not in use";
   }
   const foreign = children.find((child) => SEQUENCE.test(child) && !layout.names.test(child));

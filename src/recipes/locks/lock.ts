@@ -4,7 +4,7 @@
  * `Lock`. The two do not see each other's nodes, so all who use a path must use one layout.
  */
 import { checkOptions, is, type EnsembleClient } from "../../client/index.ts";
-import { checkPlace } from "../checks.ts";
+import { checkClientAndPath } from "../checks.ts";
 import { lockLayouts, type LockLayoutName } from "./lock-layouts.ts";
 import { QueuedLock } from "./queued-lock.ts";
 
@@ -25,7 +25,7 @@ export function readLockOptions(action: string, options: LockOptions): Required<
 /** A distributed lock. Its path must contain only the nodes of holders and waiters. */
 export class Lock extends QueuedLock {
   constructor(client: EnsembleClient, path: string, options: LockOptions = {}) {
-    checkPlace("make a Lock", client, path);
+    checkClientAndPath("make a Lock", client, path);
     const { id, layout } = readLockOptions("make a Lock", options);
     super({ client, path, layout: lockLayouts[layout], data: id });
   }

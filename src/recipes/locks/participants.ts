@@ -3,7 +3,7 @@ import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { signalOf } from "../checks.ts";
 import { catchUp, childrenOf } from "../nodes.ts";
-import { readRoster, type Lineup, type Place } from "../recognize/roster.ts";
+import { readRoster, type Lineup, type RecipeLocation } from "../recognize/roster.ts";
 import { inAnySession, orNull, requestOptions } from "../retry.ts";
 import type { Contest } from "./contend.ts";
 import { isReader } from "./lock-layouts.ts";
@@ -38,7 +38,7 @@ export function contendersOf(
 /** Returns the participants after all writes that were committed before the call. */
 export async function readParticipants(
   client: EnsembleClient,
-  place: Place,
+  place: RecipeLocation,
   options: RequestOptions,
 ): Promise<Participants> {
   const signal = signalOf("list the participants", options);

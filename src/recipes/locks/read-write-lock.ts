@@ -3,7 +3,7 @@
  * `InterProcessReadWriteLock`; with "kazoo", with kazoo's `ReadLock` and `WriteLock`.
  */
 import type { EnsembleClient, RequestOptions } from "../../client/index.ts";
-import { checkPlace } from "../checks.ts";
+import { checkClientAndPath } from "../checks.ts";
 import { readLayouts, writeLayouts } from "./lock-layouts.ts";
 import { readLockOptions, type LockOptions } from "./lock.ts";
 import type { Participants } from "./participants.ts";
@@ -20,7 +20,7 @@ export class ReadWriteLock {
   readonly write: QueuedLock;
 
   constructor(client: EnsembleClient, path: string, options: LockOptions = {}) {
-    checkPlace("make a ReadWriteLock", client, path);
+    checkClientAndPath("make a ReadWriteLock", client, path);
     const { id: data, layout } = readLockOptions("make a ReadWriteLock", options);
     this.read = QueuedLock.of({ client, path, data, layout: readLayouts[layout] });
     this.write = QueuedLock.of({ client, path, data, layout: writeLayouts[layout] });

@@ -4,7 +4,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { checkArgument, is, type EnsembleClient, type RequestOptions } from "../../client/index.ts";
-import { checkPlace, signalOf } from "../checks.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
 import type { Hold } from "../hold.ts";
 import type { AcquireOptions } from "./contend.ts";
 import { Lock, readLockOptions, type LockOptions } from "./lock.ts";
@@ -30,7 +30,7 @@ export class ReentrantLock {
   readonly #lock: Lock;
 
   constructor(client: EnsembleClient, path: string, options: LockOptions = {}) {
-    checkPlace("make a ReentrantLock", client, path);
+    checkClientAndPath("make a ReentrantLock", client, path);
     this.#client = client;
     this.#path = path;
     this.#lock = new Lock(client, path, readLockOptions("make a ReentrantLock", options));

@@ -26,7 +26,7 @@ export async function runWhileHeld<T, Held extends Hold | SeveralHolds>(
   const held = await acquire();
   const stop = new AbortController();
   const forget = onAbort(options.signal, (reason) => {
-    if (!isTimeLimit(reason)) stop.abort(reason);
+    if (!isTimeout(reason)) stop.abort(reason);
   });
   for (const hold of holdsOf(held)) Hold.lend(hold, stop.signal);
   try {
@@ -64,6 +64,6 @@ function holdsOf(held: Hold | SeveralHolds): Iterable<Hold> {
 }
 
 /** Whether `AbortSignal.timeout` gave this reason. Programs limit their wait with it. */
-function isTimeLimit(reason: unknown): boolean {
+function isTimeout(reason: unknown): boolean {
   return reason instanceof DOMException && reason.name === "TimeoutError";
 }

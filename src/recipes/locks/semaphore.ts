@@ -14,7 +14,7 @@ import {
 import type { CreatedNode, EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
-import { checkPlace, signalOf } from "../checks.ts";
+import { checkClientAndPath, signalOf } from "../checks.ts";
 import { Hold } from "../hold.ts";
 import { catchUp, childrenOf, ensureNode } from "../nodes.ts";
 import { inAnySession, orNull, requestOptions, pauseBeforeRetry } from "../retry.ts";
@@ -39,7 +39,7 @@ export class Semaphore {
 
   /** @throws ZkError `badArguments` when `limit` is not a whole number above 0. */
   constructor(client: EnsembleClient, path: string, limit: number, options: LockOptions = {}) {
-    checkPlace("make a Semaphore", client, path);
+    checkClientAndPath("make a Semaphore", client, path);
     checkArgument("make a Semaphore", "limit", limit, is.integer(1));
     const { id, layout } = readLockOptions("make a Semaphore", options);
     this.#path = path;

@@ -6,22 +6,22 @@
  */
 import { deleteForSure, type ReadOptions } from "../../client/index.ts";
 import { baseName, joinPath } from "../../wire/index.ts";
-import { isThere } from "../nodes.ts";
+import { watchIfExists } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
 import type { ItemReader } from "./item-reader.ts";
-import { claimItem, type Delivery, type QueuePlace } from "./queue-item.ts";
+import { claimItem, type Delivery, type QueueContext } from "./queue-item.ts";
 import { WAITER_NAME, dueMsOf, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
 
 /** The number of waiters that watch the queue. */
-const FRONT = 4;
+const WATCHERS_MAX = 4;
 /** The first waiter is skipped if it leaves an item unclaimed for this long. */
 const STALL_MS = 2000;
 /** The longest sleep before an item is due, because the clock may be set meanwhile. */
 const SLEEP_MS_MAX = 60_000;
 
 export interface ConsumerParts {
-  readonly place: QueuePlace;
+  readonly place: QueueContext;
   readonly reader: ItemReader;
   /** Whether the names of items tell when they are due. */
   readonly hasDelays: boolean;
@@ -31,7 +31,7 @@ export interface ConsumerParts {
 }
 
 /** A snapshot of the queue. */
-interface Look {
+interface QueueState {
   /** The items without a claim that are due, in their order. */
   readonly due: readonly string[];
   /** How long it takes until another one is due. */
@@ -57,17 +57,17 @@ export class Consumer {
   /** Claims the first item that is free and due, whoever waits. */
   async tryTake(): Promise<Delivery | null> {
     for (;;) {
-      const look = await this.#look();
-      if (look.due.length === 0) return null;
-      for (const name of look.due) {
-        const delivery = await this.#claim(name, look);
+      const state = await this.#readState();
+      if (state.due.length === 0) return null;
+      for (const name of state.due) {
+        const delivery = await this.#claim(name, state);
         if (delivery !== null) return delivery;
       }
     }
   }
 
   async take(): Promise<Delivery> {
-    const first = await this.#look();
+    const first = await this.#readState();
     const [name] = first.waiters.length === 0 ? first.due : [];
     const direct = name === undefined ? null : await this.#claim(name, first);
     if (direct !== null) return direct;
@@ -82,26 +82,26 @@ export class Consumer {
   }
 
   async #step(): Promise<Delivery | null> {
-    const look = await this.#look();
-    const rank = look.waiters.indexOf(this.#own);
+    const state = await this.#readState();
+    const rank = state.waiters.indexOf(this.#own);
     if (rank < 0) {
       await this.#join();
       return null;
     }
-    const name = look.due[rank] ?? (this.#stallLeftMs(look) <= 0 ? look.due[0] : undefined);
+    const name = state.due[rank] ?? (this.#stallLeftMs(state) <= 0 ? state.due[0] : undefined);
     if (name === undefined) {
-      await (rank < FRONT
+      await (rank < WATCHERS_MAX
         ? this.#watchQueue()
-        : this.#watchLine(look.waiters[rank - FRONT]!, rank));
+        : this.#watchLine(state.waiters[rank - WATCHERS_MAX]!, rank));
       // A node that was bad may have been repaired.
       this.#bad.clear();
       return null;
     }
-    const delivery = await this.#claim(name, look);
+    const delivery = await this.#claim(name, state);
     if (delivery === null) return null;
     this.#own = "";
     // A skipped consumer rejoins the line when it resumes.
-    if (look.due[rank] === undefined) this.#remove(look.waiters[0]!);
+    if (state.due[rank] === undefined) this.#remove(state.waiters[0]!);
     return delivery;
   }
 
@@ -117,10 +117,10 @@ export class Consumer {
   #watchQueue(): Promise<void> {
     const { items, claims } = this.#parts.place;
     return this.#sleep([items, claims], async (watch) => {
-      const look = await this.#list({ watch });
-      const rank = look.waiters.indexOf(this.#own);
-      const hasTurn = rank < 0 || rank < look.due.length;
-      return hasTurn ? 0 : Math.min(look.waitMs, this.#stallLeftMs(look));
+      const state = await this.#list({ watch });
+      const rank = state.waiters.indexOf(this.#own);
+      const hasTurn = rank < 0 || rank < state.due.length;
+      return hasTurn ? 0 : Math.min(state.waitMs, this.#stallLeftMs(state));
     });
   }
 
@@ -129,7 +129,7 @@ export class Consumer {
     const { client, claims } = this.#parts.place;
     const path = joinPath(claims, ahead);
     return this.#sleep([path], async (watch) => {
-      return (await isThere(client, path, watch)) ? rank * STALL_MS : 0;
+      return (await watchIfExists(client, path, watch)) ? rank * STALL_MS : 0;
     });
   }
 
@@ -150,13 +150,13 @@ export class Consumer {
   }
 
   /** Returns the time that the first waiter has left to claim the first item. */
-  #stallLeftMs({ due: [item], waiters: [waiter] }: Look): number {
+  #stallLeftMs({ due: [item], waiters: [waiter] }: QueueState): number {
     const pair = `${waiter ?? ""}/${item ?? ""}`;
     if (pair !== this.#stall.pair) this.#stall = { pair, sinceMs: performance.now() };
     return item === undefined ? Infinity : this.#stall.sinceMs + STALL_MS - performance.now();
   }
 
-  async #claim(name: string, { postponements }: Look): Promise<Delivery | null> {
+  async #claim(name: string, { postponements }: QueueState): Promise<Delivery | null> {
     const { place, reader, signal } = this.#parts;
     const node = await reader.read(name, signal);
     if (node === "bad") this.#bad.add(name);
@@ -165,12 +165,12 @@ export class Consumer {
     return claimItem(place, node, spent, signal);
   }
 
-  #look(): Promise<Look> {
+  #readState(): Promise<QueueState> {
     const { place, signal } = this.#parts;
     return inAnySession(place.client, signal, () => this.#list(requestOptions(signal)));
   }
 
-  async #list(options: ReadOptions): Promise<Look> {
+  async #list(options: ReadOptions): Promise<QueueState> {
     const { place, reader, hasDelays, withFolders } = this.#parts;
     const { client, items, claims } = place;
     const [all, { children: side }] = await withFolders(() =>

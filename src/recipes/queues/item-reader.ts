@@ -3,14 +3,14 @@ import { ZkError } from "../../client/index.ts";
 import { isInSubtree, joinPath } from "../../wire/index.ts";
 import { BadNodes } from "../bad-nodes.ts";
 import { inAnySession, isRefusal, orNull, unlessAborted } from "../retry.ts";
-import { decodeItem, type ItemNode, type QueuePlace } from "./queue-item.ts";
+import { decodeItem, type ItemNode, type QueueContext } from "./queue-item.ts";
 
 /** The reader of one queue. */
 export class ItemReader {
-  readonly #place: QueuePlace;
+  readonly #place: QueueContext;
   readonly #bad: BadNodes;
 
-  constructor(place: QueuePlace) {
+  constructor(place: QueueContext) {
     this.#place = place;
     this.#bad = new BadNodes(place.client, "deliver");
   }

@@ -29,8 +29,8 @@ import { joinPath, type Stat } from "../../wire/index.ts";
 import { commitOnce } from "../commit-once.ts";
 import { withContent, type Content } from "../content.ts";
 import { Hold } from "../hold.ts";
-import { asErrorOf } from "../in-call.ts";
-import { keepLooking } from "../keep-looking.ts";
+import { asErrorOf } from "../error-context.ts";
+import { watchLoop } from "../watch-loop.ts";
 import { catchUp, childrenOf } from "../nodes.ts";
 import {
   inAnySession,
@@ -44,7 +44,7 @@ import { TICKET_PREFIX, postponementName, postponementsAmong } from "./queue-lay
 import type { QueueLayout } from "./queue-layouts.ts";
 
 /** Where the nodes of a queue are. */
-export interface QueuePlace {
+export interface QueueContext {
   readonly client: EnsembleClient;
   readonly layout: QueueLayout;
   readonly items: string;
@@ -116,7 +116,7 @@ const SEQUENCE_DIGITS = 10;
 
 /** @throws ZkError `marshallingError` when the node cannot be an item of this queue. */
 export function decodeItem(
-  { layout, items }: QueuePlace,
+  { layout, items }: QueueContext,
   name: string,
   { data, stat }: DataAndStat,
 ): ItemNode {
@@ -138,7 +138,7 @@ export function decodeItem(
  * @param spent the names of nodes among the claims that the same transaction deletes.
  */
 export async function claimItem(
-  place: QueuePlace,
+  place: QueueContext,
   node: ItemNode,
   spent: readonly string[],
   signal: AbortSignal | undefined,
@@ -159,7 +159,7 @@ export async function claimItem(
 }
 
 class Claim {
-  readonly #place: QueuePlace;
+  readonly #place: QueueContext;
   readonly #node: ItemNode;
   readonly #item: string;
   readonly #claim: string;
@@ -174,7 +174,7 @@ class Claim {
   /** Resolves when all calls of `done` so far have ended. */
   #finishing: Promise<unknown> = Promise.resolve();
 
-  constructor(place: QueuePlace, node: ItemNode) {
+  constructor(place: QueueContext, node: ItemNode) {
     const { name } = node;
     this.#place = place;
     this.#node = node;
@@ -244,7 +244,7 @@ class Claim {
   async #followItem(hold: Hold): Promise<void> {
     const [{ client }, path, { signal }] = [this.#place, this.#item, this.#removal];
     try {
-      await keepLooking(client, path, signal, async (watch) => {
+      await watchLoop(client, path, signal, async (watch) => {
         // A change by the item's own `done` needs no new read.
         await this.#finishing;
         if (this.#isDone || signal.aborted) return false;
@@ -288,7 +288,7 @@ class Claim {
     // Only the ticket can tell a `done` that has lost its reply whether it has succeeded.
     await this.#finishing;
     const { client, claims } = this.#place;
-    const giveBack = (...more: TransactionOp[]): Promise<unknown> => {
+    const requeue = (...more: TransactionOp[]): Promise<unknown> => {
       const all = client.transaction().delete(this.#ticket, 0).delete(this.#claim);
       for (const op of more) all.add(op);
       return inAnySession(client, undefined, () => all.commit());
@@ -297,11 +297,11 @@ class Claim {
       const name = this.#postponement;
       const later =
         name === undefined ? [] : [{ type: "create" as const, path: joinPath(claims, name) }];
-      await giveBack(...later)
+      await requeue(...later)
         .catch((error: unknown) => {
           if (!(error instanceof MultiError) || error.failedIndex < 2) return undefined;
           client.reportError(error, { action: "put off", path: this.#item });
-          return giveBack();
+          return requeue();
         })
         .catch(() => undefined);
     }
@@ -349,8 +349,8 @@ class Claim {
   async #isReplaced(signal: AbortSignal | undefined): Promise<boolean> {
     const { client } = this.#place;
     await catchUp(client, signal);
-    const look = () => client.exists(this.#item, requestOptions(signal));
-    const stat = await inAnySession(client, signal, look);
+    const readStat = () => client.exists(this.#item, requestOptions(signal));
+    const stat = await inAnySession(client, signal, readStat);
     return stat !== null && stat.czxid !== this.#node.stat.czxid;
   }
 

@@ -27,7 +27,7 @@ export interface QueueLayout {
 }
 
 /** Appended to the queue path to form the default claims path. */
-export const CLAIMS_ENDING = "-claims";
+export const CLAIMS_SUFFIX = "-claims";
 /** Begins the name of the node that a consumer keeps beside its claim. */
 export const TICKET_PREFIX = "ticket-";
 /** The name of a waiter's protected sequential node, under the claims path. */
@@ -45,7 +45,7 @@ const FRAME_HEADER_BYTES = 5;
 const DELAY_MS_MAX = 10 * 365 * 86_400_000;
 
 const simple = {
-  folders: (path) => [path, path + CLAIMS_ENDING],
+  folders: (path) => [path, path + CLAIMS_SUFFIX],
   encode: (messages) => Buffer.concat(messages),
   decode: (data) => [data],
 } satisfies Partial<QueueLayout>;
@@ -80,7 +80,7 @@ export function dueMsOf(name: string): number {
 }
 
 /** Whether a child of the claims path is one of this library's own nodes. */
-export function isBesideClaims(name: string): boolean {
+export function isBookkeepingNode(name: string): boolean {
   return name.startsWith(TICKET_PREFIX) || WAITER.test(name) || POSTPONEMENT.test(name);
 }
 

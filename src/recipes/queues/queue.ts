@@ -5,16 +5,16 @@
 import { ZkError, checkArgument, checkOptions, hasCode, is, toJson } from "../../client/index.ts";
 import type { CreateNode, EnsembleClient, RequestOptions } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
-import { checkPlace, isLimit, signalOf } from "../checks.ts";
+import { checkClientAndPath, isLimit, signalOf } from "../checks.ts";
 import { commitWithReceipt } from "../commit-once.ts";
 import { Hold } from "../hold.ts";
-import { inCall } from "../in-call.ts";
+import { withErrorContext } from "../error-context.ts";
 import { loopOver, onAbort } from "../lifetime.ts";
 import { catchUp, ensureNode } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
 import { Consumer } from "./consumer.ts";
 import { ItemReader } from "./item-reader.ts";
-import type { Delivery, QueueItem, QueuePlace } from "./queue-item.ts";
+import type { Delivery, QueueItem, QueueContext } from "./queue-item.ts";
 import { queueLayouts, type QueueLayoutName, type QueueOrder } from "./queue-layouts.ts";
 
 /** Options of a `Queue`. All its clients must use the same layout, order and claims. */
@@ -51,7 +51,7 @@ const SIZE_MAX = 10_000;
 /** A queue. */
 export class Queue {
   readonly path: string;
-  readonly #place: QueuePlace;
+  readonly #place: QueueContext;
   readonly #reader: ItemReader;
   readonly #order: QueueOrder;
   readonly #rankOf: (rank?: number) => string;
@@ -59,7 +59,7 @@ export class Queue {
 
   /** @throws ZkError `badArguments` when the layout does not have the order. */
   constructor(client: EnsembleClient, path: string, options: QueueOptions = {}) {
-    checkPlace(MAKE, client, path);
+    checkClientAndPath(MAKE, client, path);
     checkOptions(MAKE, options, {
       layout: is.oneOf(Object.keys(queueLayouts)),
       order: is.oneOf(["fifo", "priority", "delay"]),
@@ -97,7 +97,7 @@ export class Queue {
     const op = await this.#opOf(message, options);
     const { signal } = options;
     const commit = () => commitWithReceipt(client, claims, op, signal);
-    await inCall(PUT, this.path, signal, () => this.#withFolders(signal, commit));
+    await withErrorContext(PUT, this.path, signal, () => this.#withFolders(signal, commit));
   }
 
   /**
@@ -109,8 +109,8 @@ export class Queue {
     const { client, items } = this.#place;
     const op = await this.#opOf(message, options);
     const { signal } = options;
-    const look = () => client.getData(items, requestOptions(signal));
-    await this.#withFolders(signal, () => inAnySession(client, signal, look));
+    const readParent = () => client.getData(items, requestOptions(signal));
+    await this.#withFolders(signal, () => inAnySession(client, signal, readParent));
     return op;
   }
 
@@ -207,7 +207,7 @@ export class Queue {
     const isFull = async (): Promise<boolean> =>
       (await this.#count(signal)) >= this.#sizeMax &&
       (await this.size(requestOptions(signal))) >= this.#sizeMax;
-    if (await inCall(PUT, this.path, signal, isFull)) {
+    if (await withErrorContext(PUT, this.path, signal, isFull)) {
       const reason = `it has ${this.#sizeMax} items (sizeMax)`;
       throw ZkError.because("quotaExceeded", PUT, { path: this.path, reason });
     }

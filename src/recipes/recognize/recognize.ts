@@ -13,13 +13,13 @@ import {
   writeLayouts,
 } from "../locks/lock-layouts.ts";
 import { PERMIT_NAME, semaphoreLayouts } from "../locks/semaphore-layouts.ts";
-import { CLAIMS_ENDING, isBesideClaims, queueLayouts } from "../queues/queue-layouts.ts";
+import { CLAIMS_SUFFIX, isBookkeepingNode, queueLayouts } from "../queues/queue-layouts.ts";
 import type { QueueLayoutName } from "../queues/queue-layouts.ts";
 import { RUN_NODES, parseRun } from "../run-format.ts";
 import type { NodeReader, Shape } from "./shape.ts";
 
 /** A node with its sorted children. */
-interface Look {
+interface Listing {
   readonly reader: NodeReader;
   readonly path: string;
   readonly names: readonly string[];
@@ -52,9 +52,9 @@ export async function recognize(
 ): Promise<Shape | null> {
   // The lock of kazoo's semaphore lies beside it, and is no recipe of its own.
   if (path.endsWith(semaphoreLayouts.kazoo.turns(""))) return null;
-  const look = { reader, path, names };
+  const listing = { reader, path, names };
   for (const rule of [asSemaphore, asLockingQueue, asRunOnce, asLock, asQueue, asGroup]) {
-    const shape = await rule(look);
+    const shape = await rule(listing);
     if (shape !== null) return shape;
   }
   return null;
@@ -66,7 +66,7 @@ export function isPartOf({ kind, path, folder }: Shape, name: string): boolean {
   return folder !== path || kind === "semaphore" || kind === "doubleBarrier" || SEQUENCE.test(name);
 }
 
-async function asSemaphore({ reader, path, names }: Look): Promise<Shape | null> {
+async function asSemaphore({ reader, path, names }: Listing): Promise<Shape | null> {
   const found = { kind: "semaphore", path, doubt: null } as const;
   const { curator, kazoo } = semaphoreLayouts;
   if (await reader.has(kazoo.turns(path))) {
@@ -78,7 +78,7 @@ async function asSemaphore({ reader, path, names }: Look): Promise<Shape | null>
   return PERMIT_NAME.test(permit) ? { ...found, library: "Curator", folder, sideFolder } : null;
 }
 
-async function asLockingQueue({ reader, path, names }: Look): Promise<Shape | null> {
+async function asLockingQueue({ reader, path, names }: Listing): Promise<Shape | null> {
   const { folders, prefix } = queueLayouts.kazoo;
   if (!consistsOf(names, ...folders(path))) return null;
   const [item] = await reader.children(folders(path)[0]);
@@ -86,14 +86,14 @@ async function asLockingQueue({ reader, path, names }: Look): Promise<Shape | nu
   return isQueue ? queueShape(path, "kazoo") : null;
 }
 
-async function asRunOnce({ reader, path, names }: Look): Promise<Shape | null> {
+async function asRunOnce({ reader, path, names }: Listing): Promise<Shape | null> {
   const [record, folder] = [joinPath(path, RUN_NODES.record), joinPath(path, RUN_NODES.lock)];
   if (!consistsOf(names, record, folder)) return null;
   if (parseRun((await reader.data(record))?.toString() ?? "") === null) return null;
   return { kind: "runOnce", path, library: null, doubt: null, folder };
 }
 
-async function asLock({ reader, path, names }: Look): Promise<Shape | null> {
+async function asLock({ reader, path, names }: Listing): Promise<Shape | null> {
   const first = names.find((name) => SEQUENCE.test(name));
   const found = lockShapes.find(({ layout }) => layout.names.test(first ?? ""));
   if (first === undefined || found === undefined) return null;
@@ -104,26 +104,26 @@ async function asLock({ reader, path, names }: Look): Promise<Shape | null> {
   return hasReaders ? { ...shape, kind: "readWriteLock", doubt: null } : shape;
 }
 
-async function asQueue({ reader, path, names }: Look): Promise<Shape | null> {
+async function asQueue({ reader, path, names }: Listing): Promise<Shape | null> {
   const first = names.find((name) => SEQUENCE.test(name));
   if (first === undefined) {
     // An empty queue is recognisable only by its claims path.
-    const isQueue = names.length === 0 && (await reader.has(path + CLAIMS_ENDING));
+    const isQueue = names.length === 0 && (await reader.has(path + CLAIMS_SUFFIX));
     return isQueue ? { ...queueShape(path, "curator"), library: null } : null;
   }
   const layout = queueLayoutOf(first);
   if (layout === undefined) return null;
   // A claim has the name of its item, but is ephemeral. In a busy queue, either may be gone.
   const stat = await reader.stat(joinPath(path, first));
-  const isClaim = stat === null ? path.endsWith(CLAIMS_ENDING) : stat.ephemeralOwner !== 0n;
+  const isClaim = stat === null ? path.endsWith(CLAIMS_SUFFIX) : stat.ephemeralOwner !== 0n;
   return isClaim ? null : queueShape(path, layout);
 }
 
-async function asGroup({ reader, path, names }: Look): Promise<Shape | null> {
+async function asGroup({ reader, path, names }: Listing): Promise<Shape | null> {
   const members = names.filter((name) => name !== READY);
   const samples = [...new Set([members[0], members.at(-1)])].flatMap((name) => name ?? []);
   const isClaim = (name: string): boolean => {
-    return isBesideClaims(name) || (SEQUENCE.test(name) && !!queueLayoutOf(name));
+    return isBookkeepingNode(name) || (SEQUENCE.test(name) && !!queueLayoutOf(name));
   };
   if (samples.length === 0 || samples.some(isClaim)) return null;
   for (const name of samples) {

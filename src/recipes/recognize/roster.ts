@@ -8,7 +8,7 @@ import type { NodeReader, Shape } from "./shape.ts";
 type RosterReader = Pick<NodeReader, "children" | "stat">;
 
 /** Where the nodes of a recipe are. */
-export type Place = Omit<Shape, "path" | "doubt">;
+export type RecipeLocation = Omit<Shape, "path" | "doubt">;
 
 /** Children of one node, in their order. */
 export interface Lineup {
@@ -25,7 +25,7 @@ export interface Roster {
   readonly oldest?: string;
 }
 
-export async function readRoster(reader: RosterReader, shape: Place): Promise<Roster> {
+export async function readRoster(reader: RosterReader, shape: RecipeLocation): Promise<Roster> {
   const { kind, folder, sideFolder } = shape;
   const names = await reader.children(folder);
   const main = { folder, names };
@@ -50,7 +50,7 @@ export async function readRoster(reader: RosterReader, shape: Place): Promise<Ro
   }
 }
 
-function lockRoster({ folder, library }: Place, children: readonly string[]): Roster {
+function lockRoster({ folder, library }: RecipeLocation, children: readonly string[]): Roster {
   const names = inOrder(lockLayouts[library === "kazoo" ? "kazoo" : "curator"], children);
   // The readers before the first writer hold the lock together.
   const writerAt = names.findIndex((name) => !isReader(name));
@@ -64,7 +64,7 @@ function lockRoster({ folder, library }: Place, children: readonly string[]): Ro
 /** A client of Curator that has the semaphore's lock creates its permit before it may use it. */
 async function semaphoreRoster(
   reader: RosterReader,
-  { library }: Place,
+  { library }: RecipeLocation,
   permits: Lineup,
   turns: Lineup,
 ): Promise<Roster> {

@@ -52,9 +52,9 @@ export class Account {
     return limit === 0 || this.usage[what] < limit;
   }
 
-  add(figure: keyof Usage, count: number): void {
-    this.usage[figure] += count;
-    this.#ofRule[figure] += count;
+  add(counter: keyof Usage, count: number): void {
+    this.usage[counter] += count;
+    this.#ofRule[counter] += count;
   }
 
   // These two run for each request, so they avoid the computed keys of `add`.

@@ -70,7 +70,7 @@ export class Accounts {
   }
 
   /** Applies reloaded settings, and drops surplus idle accounts. Call it at each turn. */
-  keep(): void {
+  tick(): void {
     if (this.#settings !== this.#live.identityLimits) this.#reload();
     for (const oldest of this.#idle) {
       if (this.#idle.size <= IDLE_MAX) break;

@@ -14,7 +14,7 @@ import type { Pacer, Waiter } from "./pacer.ts";
  * Longest delay of a connection's next request, as a part of its session timeout. A client may have
  * been idle for a third of the timeout before, and gives up after two thirds without a reply.
  */
-const DELAY_PART = 1 / 8;
+const DELAY_FRACTION = 1 / 8;
 /** Login packets of a connection that never wait, because its address may be deep in debt. */
 const FREE_LOGINS = 8;
 const LENGTH_BYTES = 4;
@@ -36,7 +36,7 @@ export class Meter implements WatchAllowance, Waiter {
   /** The identities by which the account was chosen. */
   #ids: readonly Id[] | null = null;
   /** True once the connection counts among those of its account. */
-  #isSeated = false;
+  #isCounted = false;
   #watches = 0;
   #restoredWatches = 0;
   #hasTurn = false;
@@ -78,15 +78,15 @@ export class Meter implements WatchAllowance, Waiter {
   }
 
   /** Counts the connection, at its first admitted request after the logins; false if refused. */
-  seat(mayRefuse: boolean): boolean {
-    if (this.#isSeated) return true;
+  countConnection(mayRefuse: boolean): boolean {
+    if (this.#isCounted) return true;
     const account = assertDefined(this.#account, "a request has an account");
     if (mayRefuse && !account.hasRoomFor("connections")) {
       account.add("refusedSessions", 1);
       this.#accounts.warn(account, "connections");
       return false;
     }
-    this.#isSeated = true;
+    this.#isCounted = true;
     account.add("connections", 1);
     return true;
   }
@@ -133,7 +133,7 @@ export class Meter implements WatchAllowance, Waiter {
     this.#ids = this.#connection.authInfo;
     this.#account = this.#accounts.acquire(this.#ids);
     this.#accounts.meters.add(this);
-    this.#addHoldings(this.#account, 1);
+    this.#addUsage(this.#account, 1);
   }
 
   detach(): void {
@@ -141,7 +141,7 @@ export class Meter implements WatchAllowance, Waiter {
     if (account === null) return;
     // A second wait for the same request could be too long.
     if (account.pacer?.leave(this) === true) this.#hasTurn = true;
-    this.#addHoldings(account, -1);
+    this.#addUsage(account, -1);
     this.#accounts.release(account);
     this.#account = null;
   }
@@ -150,15 +150,15 @@ export class Meter implements WatchAllowance, Waiter {
     this.#connection.endDelay();
   }
 
-  #addHoldings(account: Account, sign: 1 | -1): void {
+  #addUsage(account: Account, sign: 1 | -1): void {
     account.add("watches", sign * this.#watches);
-    if (this.#isSeated) account.add("connections", sign);
+    if (this.#isCounted) account.add("connections", sign);
   }
 
   #pace(pacer: Pacer, type: number, bytes: number): boolean {
     if (!this.#hasTurn && this.#takeFreePass(type)) return true;
     if (!this.#hasTurn && !pacer.isFree()) {
-      pacer.enter(this, this.#connection.timeoutMs * DELAY_PART);
+      pacer.enter(this, this.#connection.timeoutMs * DELAY_FRACTION);
       return false;
     }
     this.#hasTurn = false;
@@ -172,7 +172,7 @@ export class Meter implements WatchAllowance, Waiter {
     if (type !== OpCode.ping) return type === OpCode.closeSession;
     const nowMs = this.#accounts.clock.monotonicMs();
     if (nowMs < this.#freePingAtMs) return false;
-    this.#freePingAtMs = nowMs + this.#connection.timeoutMs * DELAY_PART;
+    this.#freePingAtMs = nowMs + this.#connection.timeoutMs * DELAY_FRACTION;
     return true;
   }
 }

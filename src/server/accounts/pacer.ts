@@ -23,7 +23,7 @@ export class Pacer {
   readonly #msPerRequest: number;
   readonly #msPerByte: number;
   /** In the order of their turns, each with the timer of its deadline. */
-  readonly #line = new Map<Waiter, NodeJS.Timeout>();
+  readonly #queue = new Map<Waiter, NodeJS.Timeout>();
   #requestCreditMs = CREDIT_MS_MAX;
   #byteCreditMs = CREDIT_MS_MAX;
   #filledAtMs: number;
@@ -41,7 +41,7 @@ export class Pacer {
 
   /** Returns true if a request need not wait. */
   isFree(): boolean {
-    return this.#line.size === 0 && this.#mayServe();
+    return this.#queue.size === 0 && this.#mayServe();
   }
 
   spend(requests: number, bytes: number): void {
@@ -51,14 +51,14 @@ export class Pacer {
 
   /** Puts a waiter in line. After `waitMsMax` it gets a turn, even without credit. */
   enter(waiter: Waiter, waitMsMax: number): void {
-    this.#line.set(waiter, setTimeout(() => this.#call(waiter), waitMsMax).unref());
+    this.#queue.set(waiter, setTimeout(() => this.#call(waiter), waitMsMax).unref());
     if (!this.#isScheduled) this.#serveLater();
   }
 
   /** Takes a waiter out of the line; returns false if it was not in it. */
   leave(waiter: Waiter): boolean {
-    clearTimeout(this.#line.get(waiter));
-    return this.#line.delete(waiter);
+    clearTimeout(this.#queue.get(waiter));
+    return this.#queue.delete(waiter);
   }
 
   #serveLater(): void {
@@ -71,13 +71,13 @@ export class Pacer {
   #serve(): void {
     this.#sliceEndMs = this.#clock.monotonicMs() + SLICE_MS;
     // The iteration also reaches those that enter again.
-    for (const waiter of this.#line.keys()) {
+    for (const waiter of this.#queue.keys()) {
       if (!this.#mayServe()) break;
       this.#call(waiter);
     }
     this.#sliceEndMs = Infinity;
     this.#isScheduled = false;
-    if (this.#line.size > 0) this.#serveLater();
+    if (this.#queue.size > 0) this.#serveLater();
   }
 
   #mayServe(): boolean {

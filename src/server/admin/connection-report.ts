@@ -14,18 +14,18 @@ function interestOps({ socket, frames }: ClientConnection): number {
   return reading | (socket.writableLength > 0 ? WAITS_TO_WRITE : 0);
 }
 
-function isCut({ askedTimeoutMs, timeoutMs }: ClientConnection): boolean {
+function isTimeoutCapped({ askedTimeoutMs, timeoutMs }: ClientConnection): boolean {
   return askedTimeoutMs > timeoutMs;
 }
 
 /** Adds the lines of `cons more`: the sessions whose timeout was cut. */
-export function* withCutTimeouts(
+export function* withCappedTimeouts(
   lines: Iterable<string>,
   connections: Iterable<ClientConnection>,
 ): Generator<string> {
   yield* lines;
   for (const one of connections) {
-    if (isCut(one)) yield `Asked: ${formatHex(one.sessionId)} ${one.askedTimeoutMs}\n`;
+    if (isTimeoutCapped(one)) yield `Asked: ${formatHex(one.sessionId)} ${one.askedTimeoutMs}\n`;
   }
 }
 
@@ -78,7 +78,7 @@ export function describeConnection(
     last_operation: shortOpName(activity.lastType),
     established: facts.wallTimeOf(connection.connectedAtMs),
     session_timeout: connection.timeoutMs,
-    ...(isCut(connection) && { asked_timeout: connection.askedTimeoutMs }),
+    ...(isTimeoutCapped(connection) && { asked_timeout: connection.askedTimeoutMs }),
     last_cxid: activity.lastXid,
     last_zxid: activity.lastZxid,
     last_zxid_hex: formatHex(activity.lastZxid),

@@ -10,7 +10,7 @@ import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
-import { withCutTimeouts } from "./connection-report.ts";
+import { withCappedTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
 import { asksForDetails, formatDetails } from "./server-details.ts";
@@ -22,7 +22,7 @@ const TELNET_CLOSE = "\xff\xf4\xff\xfd";
 const TRACE_MASK_BYTES = 8;
 
 /** Characters of a long answer that are collected before they are sent. */
-const PIECE_LENGTH = 64 * 1024;
+const CHUNK_LENGTH = 64 * 1024;
 /** Limits of one long answer: a longer text is truncated, a client that takes longer is cut off. */
 const ANSWER_LENGTH_MAX = 16 * 1024 * 1024;
 const ANSWER_TIME_MAX_MS = 10_000;
@@ -76,7 +76,7 @@ export class FourLetterWordService {
     const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
     const hasMore = word === "cons" && asksForDetails(rest) && this.#facts.mode !== null;
     if (!hasMore || answer instanceof Promise) return answer;
-    return withCutTimeouts(answer, this.#facts.connectionsAt(caller));
+    return withCappedTimeouts(answer, this.#facts.connectionsAt(caller));
   }
 
   async #askForDetails(caller: ClientConnection): Promise<string> {
@@ -97,7 +97,7 @@ export class FourLetterWordService {
     } else {
       this.#longAnswers += 1;
       try {
-        await sendInPieces(socket, answer);
+        await sendInChunks(socket, answer);
       } finally {
         this.#longAnswers -= 1;
       }
@@ -111,13 +111,13 @@ export class FourLetterWordService {
 /**
  * Sends `text` in pieces, with a turn of the event loop between them, and closes the connection.
  */
-async function sendInPieces(socket: ClientSocket, text: Iterable<string>): Promise<void> {
-  const giveUp = setTimeout(() => socket.destroy(), ANSWER_TIME_MAX_MS);
+async function sendInChunks(socket: ClientSocket, text: Iterable<string>): Promise<void> {
+  const timeout = setTimeout(() => socket.destroy(), ANSWER_TIME_MAX_MS);
   try {
     let [piece, length] = ["", 0];
     for (const part of text) {
       piece += part;
-      if (piece.length < PIECE_LENGTH) continue;
+      if (piece.length < CHUNK_LENGTH) continue;
       length += piece.length;
       if (length > ANSWER_LENGTH_MAX) {
         piece += "\nOutput truncated\n";
@@ -129,17 +129,17 @@ async function sendInPieces(socket: ClientSocket, text: Iterable<string>): Promi
     }
     socket.end(piece);
   } finally {
-    clearTimeout(giveUp);
+    clearTimeout(timeout);
   }
 }
 
 async function write(socket: ClientSocket, piece: string): Promise<void> {
   if (socket.write(piece)) return nextTurn();
   await new Promise<void>((resolve) => {
-    const goOn = (): void => {
-      socket.off("drain", goOn).off("close", goOn);
+    const resume = (): void => {
+      socket.off("drain", resume).off("close", resume);
       resolve();
     };
-    socket.once("drain", goOn).once("close", goOn);
+    socket.once("drain", resume).once("close", resume);
   });
 }

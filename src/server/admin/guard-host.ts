@@ -9,7 +9,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
 import { isLoopback } from "../../base/index.ts";
 
-export interface Arrival {
+export interface RequestInfo {
   readonly headers: IncomingHttpHeaders;
   /** The server's end of the connection. */
   readonly localAddress: string;
@@ -24,8 +24,8 @@ export interface HostNames {
 }
 
 /** Returns why a request is refused, or null. */
-export function hostProblem(arrival: Arrival, { own, listed }: HostNames): string | null {
-  const { host } = arrival.headers;
+export function hostProblem(request: RequestInfo, { own, listed }: HostNames): string | null {
+  const { host } = request.headers;
   if (host === undefined || listed?.includes("*") === true) return null;
   const url = URL.parse(`http://${host}`);
   const name = (url?.hostname ?? "").replace(/^\[|[\].]$/gu, "");
@@ -33,9 +33,9 @@ export function hostProblem(arrival: Arrival, { own, listed }: HostNames): strin
     (one) => one.toLowerCase() === name,
   );
   if (isKnown || isIP(name) !== 0 || name.endsWith(".localhost")) return null;
-  const isStraight =
-    isLoopback(arrival.localAddress) && Number(url?.port || 80) === arrival.localPort;
-  if (listed === null && !(isStraight && isBrowser(arrival.headers))) return null;
+  const isDirect =
+    isLoopback(request.localAddress) && Number(url?.port || 80) === request.localPort;
+  if (listed === null && !(isDirect && isBrowser(request.headers))) return null;
   return `Host '${name}' is not allowed on the admin port: add it to ensemble.admin.hostNames`;
 }
 

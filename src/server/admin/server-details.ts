@@ -48,7 +48,7 @@ export function formatDetails(
       .filter(({ stage }) => stage === "synced")
       .map(({ sid, reachedZxid }) => `Learner: ${sid} ${formatHex(reachedZxid)}`),
     ...formatRoom(facts, caller),
-    ...formatConcerns(facts, caller),
+    ...formatAlerts(facts, caller),
     ...members.map((line) => `Member: ${line}`),
   ];
   return `${lines.join("\n")}\n`;
@@ -81,8 +81,8 @@ function formatRoom(facts: ServerFacts, caller: ClientConnection): string[] {
   ];
 }
 
-function formatConcerns(facts: ServerFacts, caller: ClientConnection): string[] {
-  const concerns = facts.health?.concerns((path) =>
+function formatAlerts(facts: ServerFacts, caller: ClientConnection): string[] {
+  const concerns = facts.health?.activeAlerts((path) =>
     mayFind(facts, path, caller) ? path.replaceAll(/\s/gu, " ") : "a znode",
   );
   if (concerns === undefined) return [];

@@ -15,21 +15,21 @@ import type { Learner } from "../../zab/index.ts";
 import type { Accounts } from "../accounts/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
-import type { GentleClose } from "../clients/gentle-close.ts";
+import type { GracefulClose } from "../clients/graceful-close.ts";
 import type { HealthWatch } from "../health/index.ts";
 import type { MemoryGuard } from "../memory/index.ts";
 import type { MetricsService, ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
-import { EventRing, SampleRing } from "../past/index.ts";
+import { EventRing, SampleRing } from "../history/index.ts";
 import type { PeerGate } from "../peers/peer-gate.ts";
-import type { PeerReach } from "../peers/peer-reach.ts";
+import type { PeerReachability } from "../peers/peer-reachability.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Leadership } from "../requests/leadership.ts";
 import { FileWatch, type Inheritance } from "../safety/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import type { SessionService } from "../sessions/session-service.ts";
-import type { SettingsInForce } from "../settings-in-force.ts";
+import type { ActiveSettings } from "../active-settings.ts";
 import type { ServerTls } from "../tls/index.ts";
 import type { Traffic } from "../traffic/index.ts";
 import type { Double } from "./java-text.ts";
@@ -52,7 +52,7 @@ export interface ClientSide {
   readonly accounts: Accounts;
   readonly traffic: Traffic;
   readonly leadership: Leadership;
-  readonly closer: GentleClose;
+  readonly closer: GracefulClose;
   readonly feeds: { readonly count: number };
   readonly inheritance: Inheritance;
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
@@ -78,7 +78,7 @@ export type MonitorValue = readonly [name: string, value: number | bigint | stri
 /** The parts of a server that has read its disk. */
 export interface ServerParts {
   readonly replica: Replica;
-  readonly reach: Pick<PeerReach, "failures">;
+  readonly reach: Pick<PeerReachability, "failures">;
   /** The members of the ensemble. */
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;
@@ -96,7 +96,7 @@ export class ServerFacts {
   readonly tls: ServerTls;
   readonly gate: PeerGate;
   readonly config: ServerConfig;
-  readonly settings: SettingsInForce;
+  readonly settings: ActiveSettings;
   readonly sid: bigint;
   readonly clock: Clock;
   readonly samples = new SampleRing();
@@ -149,21 +149,21 @@ export class ServerFacts {
 
   /** The replica; throws while the server reads its disk. */
   get replica(): Replica {
-    return this.#whole().replica;
+    return this.#requireParts().replica;
   }
 
   /** The active membership. */
   get members(): QuorumConfig {
-    return this.#whole().ensemble.active;
+    return this.#requireParts().ensemble.active;
   }
 
   /** This server's own server line, even after its removal; undefined on a standalone server. */
   get ownLine(): ServerSpec | undefined {
-    return this.#whole().ensemble.own;
+    return this.#requireParts().ensemble.own;
   }
 
   get clients(): ClientSide {
-    return this.#whole().clients;
+    return this.#requireParts().clients;
   }
 
   /** Returns the connections of `secureClientPort`, or those of the plain port. */
@@ -176,7 +176,7 @@ export class ServerFacts {
   }
 
   get metrics(): ServerParts["metrics"] {
-    return this.#whole().metrics;
+    return this.#requireParts().metrics;
   }
 
   /** The mode in which the server serves clients; null while it does not. */
@@ -218,7 +218,7 @@ export class ServerFacts {
 
   /** Log fsyncs that took longer than `fsync.warningthresholdms`. */
   get slowSyncCount(): number {
-    return this.#whole().storage.stats.slowSyncCount;
+    return this.#requireParts().storage.stats.slowSyncCount;
   }
 
   /** Time since the server has opened its ports. */
@@ -241,7 +241,7 @@ export class ServerFacts {
     return Math.round(monotonicMs + this.clock.wallMs() - this.clock.monotonicMs());
   }
 
-  #whole(): ServerParts {
+  #requireParts(): ServerParts {
     if (this.#parts === undefined) throw new Error("The server is still loading its data");
     return this.#parts;
   }

@@ -71,8 +71,14 @@ export class AccessAudit {
   }
 
   adminChanged({ remoteAddress: ip, authInfo = [] }: Caller, change: AdminChange): void {
-    const texts = { target: cut(change.target), claimedUser: cut(change.claimedUser) };
-    const record = { ...change, ...texts, user: cut(formatUsers(authInfo)), ip, port: "admin" };
+    const texts = { target: truncate(change.target), claimedUser: truncate(change.claimedUser) };
+    const record = {
+      ...change,
+      ...texts,
+      user: truncate(formatUsers(authInfo)),
+      ip,
+      port: "admin",
+    };
     // A flood of refusals must not hide a change that was made.
     if (change.reason === undefined) this.#write?.({ ...record, result: "success" });
     else this.#offer({ ...record, result: "failure" });
@@ -80,7 +86,7 @@ export class AccessAudit {
 
   /** Records the start of a feed or, with a `reason`, its refusal or termination. */
   feed({ remoteAddress: ip, sessionId = 0n, authInfo = [] }: Caller, reason?: string): void {
-    const user = cut(formatUsers(authInfo));
+    const user = truncate(formatUsers(authInfo));
     const record = { session: formatHex(sessionId), user, ip, operation: "feed", port: "client" };
     if (reason === undefined) this.#write?.({ ...record, result: "success" });
     else this.#offer({ ...record, reason, result: "failure" });
@@ -112,11 +118,14 @@ export class AccessAudit {
 
   #offer(record: AuditRecord, source = record.ip ?? ""): void {
     if (this.#write === null) return;
-    this.#budget.offer({ ...record, user: cut(record.user), reason: cut(record.reason) }, source);
+    this.#budget.offer(
+      { ...record, user: truncate(record.user), reason: truncate(record.reason) },
+      source,
+    );
   }
 }
 
-function cut(text: string | undefined): string | undefined {
+function truncate(text: string | undefined): string | undefined {
   if (text === undefined || text.length <= TEXT_LENGTH_MAX) return text;
   return `${text.slice(0, TEXT_LENGTH_MAX)}...`;
 }

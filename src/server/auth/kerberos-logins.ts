@@ -26,7 +26,7 @@ export class KerberosLogins {
   readonly warnings: string[] = [];
   readonly #settings: KerberosSettings;
   readonly #clock: Clock;
-  readonly #complaints: RateLimitedLog;
+  readonly #limitedLog: RateLimitedLog;
   readonly #keytab: Keytab;
   readonly #replays = new ReplayCache();
   /** The first parts of the names that tickets may be for. A keytab can hold other services too. */
@@ -42,12 +42,12 @@ export class KerberosLogins {
   constructor(
     settings: KerberosSettings,
     clock: Clock,
-    complaints: RateLimitedLog,
+    limitedLog: RateLimitedLog,
     service = SERVICE,
   ) {
     this.#settings = settings;
     this.#clock = clock;
-    this.#complaints = complaints;
+    this.#limitedLog = limitedLog;
     this.#keytab = new Keytab(settings.keytab);
     try {
       const { principal, defaultRealm } = settings;
@@ -60,9 +60,9 @@ export class KerberosLogins {
       this.#rules = conf.serviceRules();
       this.warnings.push(...conf.ignoredLines("service"));
     } catch (cause) {
-      throw explainFiles(settings, cause);
+      throw toConfigError(settings, cause);
     }
-    logIgnored(this.warnings, complaints);
+    logIgnored(this.warnings, limitedLog);
   }
 
   /** Starts the login of one connection. `userOf` throws a SaslError to refuse a principal. */
@@ -82,7 +82,7 @@ export class KerberosLogins {
 
   get #service(): Service {
     return {
-      keys: () => this.#presentKeys(),
+      keys: () => this.#currentKeys(),
       replays: this.#replays,
       rules: this.#rules,
       wallMs: () => this.#clock.wallMs(),
@@ -111,13 +111,13 @@ export class KerberosLogins {
     throw new KerberosError(`the keytab '${keytab}' has no AES key for ${name}`);
   }
 
-  #presentKeys(): readonly KeytabEntry[] {
+  #currentKeys(): readonly KeytabEntry[] {
     try {
       this.#keys = this.#readKeys();
     } catch (error) {
       if (!(error instanceof KerberosError)) throw error;
       const fields = { reason: error.message };
-      this.#complaints.warn("Cannot reload the keytab; keeping the previous keys", fields);
+      this.#limitedLog.warn("Cannot reload the keytab; keeping the previous keys", fields);
     }
     return this.#keys;
   }
@@ -148,7 +148,7 @@ export function logIgnored(lines: readonly string[], log: RateLimitedLog): void 
 }
 
 /** Turns a KerberosError about the files of a login module into a ConfigError. */
-export function explainFiles({ place }: KerberosSettings, cause: unknown): unknown {
+export function toConfigError({ place }: KerberosSettings, cause: unknown): unknown {
   if (!(cause instanceof KerberosError)) return cause;
   const expected = `files that Kerberos can use, but ${cause.message}`;
   return new ConfigError({ ...place, key: "Krb5LoginModule", expected }, { cause });

@@ -8,9 +8,9 @@ import type { KerberosLogins } from "./kerberos-logins.ts";
 export async function openKerberos(
   { kerberos }: AuthSettings,
   clock: Clock,
-  complaints: RateLimitedLog,
+  limitedLog: RateLimitedLog,
 ): Promise<KerberosLogins | undefined> {
   if (kerberos === null) return undefined;
   const loaded = await import("./kerberos-logins.ts");
-  return new loaded.KerberosLogins(kerberos, clock, complaints);
+  return new loaded.KerberosLogins(kerberos, clock, limitedLog);
 }

@@ -16,11 +16,11 @@ const SERVICE: DigestService = {
 export async function openPeerMechanism(
   { mechanism }: QuorumSaslSettings,
   clock: Clock,
-  complaints: RateLimitedLog,
+  limitedLog: RateLimitedLog,
 ): Promise<PeerMechanism> {
   if (mechanism.kind === "digest-md5") return digestMechanism(mechanism);
   const { PeerKerberos } = await import("./peer-kerberos.ts");
-  return new PeerKerberos(mechanism, clock, complaints);
+  return new PeerKerberos(mechanism, clock, limitedLog);
 }
 
 function digestMechanism({ user, password, passwords }: QuorumDigest): PeerMechanism {

@@ -16,7 +16,7 @@ import {
 import { isWildcard, type Clock } from "../../base/index.ts";
 import type { KerberosSettings, QuorumKerberos } from "../../config/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
-import { KerberosLogins, explainFiles, logIgnored } from "./kerberos-logins.ts";
+import { KerberosLogins, toConfigError, logIgnored } from "./kerberos-logins.ts";
 import type { PeerMechanism } from "./peer-mechanism.ts";
 
 export class PeerKerberos implements PeerMechanism {
@@ -80,7 +80,7 @@ export class PeerKerberos implements PeerMechanism {
       await findKdcs(this.#conf, this.#own.realm, { signal: this.#stopping.signal });
     } catch (error) {
       if (error instanceof KerberosError && error.isTemporary) warnings.push(error.message);
-      else throw explainFiles(this.#learner, error);
+      else throw toConfigError(this.#learner, error);
     }
     return warnings;
   }
@@ -118,6 +118,6 @@ function checkLearner(settings: KerberosSettings): { own: Principal; conf: Krb5C
     const reason = `'${conf.name}' names no KDC for the realm ${principal.realm}`;
     throw new KerberosError([reason, ...conf.ignoredLines("client")].join("; "));
   } catch (error) {
-    throw explainFiles(settings, error);
+    throw toConfigError(settings, error);
   }
 }

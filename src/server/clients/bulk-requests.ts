@@ -14,12 +14,12 @@ interface Requester {
 /** The bytes of setWatches requests after which the others wait for the next turn. */
 const RESTORED_BYTES_MAX = 128 * 1024;
 /** Requests that cost less than this fraction of their limit never wait. */
-const FREE_PART = 1 / 200;
+const FREE_FRACTION = 1 / 200;
 
 export class BulkRequests {
   readonly closingCost: (sessionId: bigint) => number;
-  readonly #closes = new Line(CLOSING_COST_MAX, ({ isOpen }) => isOpen);
-  readonly #restores = new Line(RESTORED_BYTES_MAX, () => false);
+  readonly #closes = new CostQueue(CLOSING_COST_MAX, ({ isOpen }) => isOpen);
+  readonly #restores = new CostQueue(RESTORED_BYTES_MAX, () => false);
 
   constructor(closingCost: (sessionId: bigint) => number) {
     this.closingCost = closingCost;
@@ -36,27 +36,27 @@ export class BulkRequests {
   }
 
   /** Starts the requests that have room now. Call at each turn. */
-  keep(): void {
-    this.#closes.keep();
-    this.#restores.keep();
+  tick(): void {
+    this.#closes.tick();
+    this.#restores.tick();
   }
 }
 
-class Line {
+class CostQueue {
   readonly #costMax: number;
-  readonly #isUnderWay: (connection: Requester) => boolean;
+  readonly #isInFlight: (connection: Requester) => boolean;
   readonly #waiting = new Set<Requester>();
   readonly #started = new Map<Requester, number>();
   #cost = 0;
 
-  /** @param isUnderWay whether a connection's request still counts after its turn. */
-  constructor(costMax: number, isUnderWay: (connection: Requester) => boolean) {
+  /** @param isInFlight whether a connection's request still counts after its turn. */
+  constructor(costMax: number, isInFlight: (connection: Requester) => boolean) {
     this.#costMax = costMax;
-    this.#isUnderWay = isUnderWay;
+    this.#isInFlight = isInFlight;
   }
 
   admit(connection: Requester, cost: number): boolean {
-    if (cost <= this.#costMax * FREE_PART) return true;
+    if (cost <= this.#costMax * FREE_FRACTION) return true;
     if (this.#cost >= this.#costMax) {
       this.#waiting.add(connection);
       return false;
@@ -66,10 +66,10 @@ class Line {
     return true;
   }
 
-  keep(): void {
+  tick(): void {
     if (this.#cost === 0) return;
     for (const [connection, cost] of this.#started) {
-      if (this.#isUnderWay(connection)) continue;
+      if (this.#isInFlight(connection)) continue;
       this.#started.delete(connection);
       this.#cost -= cost;
     }

@@ -13,7 +13,7 @@ export interface ClientAdmissionOptions {
   readonly config: ServerConfig;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
 }
 
 /** The server's current ability to serve clients. */
@@ -43,13 +43,13 @@ export class ClientAdmission {
 
   /** Returns whether the client may connect here; if not, it must try another server. */
   admits(connection: ClientConnection, request: ConnectRequest, state: ServiceState): boolean {
-    const { metrics, complaints, config, clock } = this.#options;
+    const { metrics, limitedLog, config, clock } = this.#options;
     metrics.connectionRequests += 1;
     if (request.sessionId !== 0n) metrics.connectionRevalidations += 1;
     const mayServe = state.isReadOnly ? request.readOnly === true : state.isServing;
     if (!mayServe || request.lastZxidSeen > state.lastZxid) {
       metrics.connectionsNotServed += 1;
-      complaints.warn(explainRefusal(request, state), {
+      limitedLog.warn(explainRefusal(request, state), {
         remote: connection.remoteAddress,
         serving: state.isServing,
         readOnly: state.isReadOnly,
@@ -67,7 +67,7 @@ export class ClientAdmission {
       return true;
     }
     this.#statistics.throttledConnections += 1;
-    complaints.warn("Refusing client: connection_throttle_tokens exhausted", {
+    limitedLog.warn("Refusing client: connection_throttle_tokens exhausted", {
       remote: connection.remoteAddress,
     });
     return false;

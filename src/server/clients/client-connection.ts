@@ -34,7 +34,7 @@ import { RequestCount } from "./request-count.ts";
  * - `round`: a linearizable read, which this server answers after a sync.
  * - `local`: this server answers it alone.
  */
-type RequestWay = "write" | "sync" | "round" | "local";
+type RequestRoute = "write" | "sync" | "round" | "local";
 
 const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client expects a different ensemble" };
 const noBody = Buffer.alloc(0);
@@ -155,7 +155,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   /** Answers the ConnectRequest; a timeout of 0 means that the session is gone. */
-  welcome(sessionId: bigint, timeoutMs: number): void {
+  sendConnectResponse(sessionId: bigint, timeoutMs: number): void {
     if (this.#stage !== "connecting") return;
     this.sessionId = sessionId;
     this.timeoutMs = timeoutMs;
@@ -174,7 +174,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.count.answered(0, OpCode.createSession, this.#gate.nowMs() - this.#helloAtMs);
     }
     this.#stage = "open";
-    this.frames.allowSilence();
+    this.frames.suspendIdleTimeout();
     this.markDirty();
     if (timeoutMs === 0) this.end();
     else this.frames.release(PauseReason.connecting);
@@ -322,7 +322,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
       this.#gate.audit?.loginRefused("client", this, NO_LOGIN);
-    } else if (!this.meter.seat(this.#isNewSession && !this.isMovedAway)) {
+    } else if (!this.meter.countConnection(this.#isNewSession && !this.isMovedAway)) {
       // The session owns nothing yet. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
@@ -351,7 +351,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (answer.isLast) this.end();
   }
 
-  #wayOf(type: number): RequestWay {
+  #routeOf(type: number): RequestRoute {
     const gate = this.#gate;
     if (this.isLocal && type === OpCode.closeSession) return "local";
     if (isWriteOp(type, gate.takesKeeperWrites)) return "write";
@@ -360,24 +360,24 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   #route(xid: number, type: number, reader: JuteReader, bytes: number): void {
-    const way = this.#wayOf(type);
-    if (way === "local" && this.#pending.length === 0) {
+    const route = this.#routeOf(type);
+    if (route === "local" && this.#pending.length === 0) {
       this.#timer.start();
       this.#answer(xid, type, reader);
       this.count.answered(xid, type, this.#timer.stop());
-    } else if (way !== "local" && this.isReadOnly) {
+    } else if (route !== "local" && this.isReadOnly) {
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.notReadOnly);
-    } else if (way === "write") {
+    } else if (route === "write") {
       const body = reader.readRest();
       const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
       const hasCreate2 = added.plainCreates !== null;
       added.counted = this.#gate.submit(this, { xid, type, body, hasCreate2 });
-    } else if (way === "sync") {
+    } else if (route === "sync") {
       this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
       this.#gate.sync(this, readPathRequest(reader));
     } else {
       const added = this.#pending.add({ xid, type, body: reader.readRest(), bytes, err: 0 });
-      if (way === "round") added.round = this.#gate.readRounds?.join(this) ?? null;
+      if (route === "round") added.round = this.#gate.readRounds?.join(this) ?? null;
     }
   }
 
@@ -454,9 +454,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       frames.out.shrink();
       frames.rest();
       const limit = this.replyBytesMax;
-      const isForNow = limit < gate.limits.output.replyBytesMax;
-      gate.outputTooLong(this, isForNow ? "backlog" : "reply");
-      return isForNow ? ErrorCode.throttledOp : ErrorCode.badArguments;
+      const isTransient = limit < gate.limits.output.replyBytesMax;
+      gate.outputTooLong(this, isTransient ? "backlog" : "reply");
+      return isTransient ? ErrorCode.throttledOp : ErrorCode.badArguments;
     }
   }
 

@@ -23,7 +23,7 @@ import { DescriptorReserve } from "./descriptor-reserve.ts";
 
 export interface ClientPortsOptions {
   readonly config: ServerConfig;
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   readonly gate: ClientGate;
   /** Called with each new connection. */
   readonly added: (connection: ClientConnection) => void;
@@ -39,7 +39,7 @@ const refusals = {
 
 export class ClientPorts {
   readonly #config: ServerConfig;
-  readonly #complaints: RateLimitedLog;
+  readonly #limitedLog: RateLimitedLog;
   readonly #gate: ClientGate;
   readonly #added: (connection: ClientConnection) => void;
   readonly #reserve: DescriptorReserve;
@@ -49,18 +49,18 @@ export class ClientPorts {
   readonly #secure: ClientPort | null;
   #isClosed = false;
 
-  constructor({ config, complaints, gate, added, credentials }: ClientPortsOptions) {
+  constructor({ config, limitedLog, gate, added, credentials }: ClientPortsOptions) {
     this.#config = config;
-    this.#complaints = complaints;
+    this.#limitedLog = limitedLog;
     this.#gate = gate;
     this.#added = added;
-    this.#reserve = new DescriptorReserve(readFileDescriptors()?.max ?? null, complaints);
+    this.#reserve = new DescriptorReserve(readFileDescriptors()?.max ?? null, limitedLog);
     const plain = (socket: ClientSocket): void => {
       this.#countPlain(socket);
       this.#add(socket, { subject: null, isSecure: false });
     };
     const handlers = this.#tlsHandlers();
-    const acceptor = new TlsAcceptor(complaints, { ...handlers });
+    const acceptor = new TlsAcceptor(limitedLog, { ...handlers });
     const { sessionlessTimeoutMs: silenceTimeoutMs } = config;
     this.#routes = {
       silenceTimeoutMs,
@@ -70,7 +70,7 @@ export class ClientPorts {
         acceptor.accept(socket, credentials);
       },
     };
-    const forWorkers = { ...handlers, plain, silenceTimeoutMs, credentials, complaints };
+    const forWorkers = { ...handlers, plain, silenceTimeoutMs, credentials, limitedLog };
     this.#workers = new WorkerPool(config.clientWorkers, forWorkers);
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
     this.#plain = this.#port(clientPort, clientPortAddress, kindOfClientPort(config));
@@ -136,11 +136,11 @@ export class ClientPorts {
       else socket.destroy();
     };
     const failed = ({ message: reason }: Error): void =>
-      this.#complaints.warn("Cannot accept a client connection", { reason });
+      this.#limitedLog.warn("Cannot accept a client connection", { reason });
     return new ClientPort({ endpoint, backlog, tcpKeepAlive, pauseOnConnect, failed }, (socket) => {
       // A client that closes and connects again may be here before its worker's report.
       if (count.exceededBy(peerAddress(socket)) === null) take(socket);
-      else this.#workers.afterDepartures(() => take(socket));
+      else this.#workers.afterDisconnects(() => take(socket));
     });
   }
 
@@ -148,7 +148,7 @@ export class ClientPorts {
     const exceeded = count.admit(socket);
     if (exceeded === null) return true;
     const limit = this.#config.live[exceeded];
-    this.#complaints.warn(refusals[exceeded], { remote: peerAddress(socket), [exceeded]: limit });
+    this.#limitedLog.warn(refusals[exceeded], { remote: peerAddress(socket), [exceeded]: limit });
     return false;
   }
 
@@ -182,7 +182,7 @@ export class ClientPorts {
       return;
     }
     const connection = new ClientConnection(socket, this.#gate, juteMaxBufferBytes, client);
-    connection.frames.limitSilence(sessionlessTimeoutMs, () => {
+    connection.frames.setIdleTimeout(sessionlessTimeoutMs, () => {
       if (connection.isOpen) return;
       this.#gate.metrics.sessionlessExpired += 1;
       socket.destroy();

@@ -15,14 +15,14 @@ const RESERVED_COUNT = 128;
 
 export class DescriptorReserve {
   readonly #clientsMax: number;
-  readonly #complaints: RateLimitedLog;
+  readonly #limitedLog: RateLimitedLog;
   #count = 0;
 
   /** @param descriptorsMax most descriptors that the process may open; null when unknown. */
-  constructor(descriptorsMax: number | null, complaints: RateLimitedLog) {
+  constructor(descriptorsMax: number | null, limitedLog: RateLimitedLog) {
     const max = descriptorsMax === null || descriptorsMax < 0 ? Infinity : descriptorsMax;
     this.#clientsMax = Math.max(max - RESERVED_COUNT, Math.floor(max / 2));
-    this.#complaints = complaints;
+    this.#limitedLog = limitedLog;
   }
 
   /**
@@ -30,7 +30,7 @@ export class DescriptorReserve {
    */
   admit(socket: ClientSocket): boolean {
     if (this.#count >= this.#clientsMax) {
-      this.#complaints.warn("Refusing clients: too few file descriptors left; raise ulimit -n", {
+      this.#limitedLog.warn("Refusing clients: too few file descriptors left; raise ulimit -n", {
         remote: peerAddress(socket),
         clients: this.#count,
       });

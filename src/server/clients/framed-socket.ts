@@ -84,12 +84,12 @@ export class FramedSocket {
   #long: LongReplies | undefined;
   /** The estimated size of the responses to pending requests. */
   expectedBytes = 0;
-  #isResting = false;
+  #isYielding = false;
   /** At most once per turn, so that the backlog limit still bounds a client's share of it. */
   #hasFlushedEarly = false;
   #isClosed = false;
-  #silence: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
-  #isSilenceAllowed = false;
+  #idleTimeout: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
+  #isIdleAllowed = false;
   readonly #limits: OutputLimits;
   /** This socket's parts of the sums in `#limits`. */
   readonly #counted = { heldBytes: 0, owedBytes: 0 };
@@ -121,16 +121,16 @@ export class FramedSocket {
   }
 
   /** Sets an idle timeout, which calls `expired`. */
-  limitSilence(timeoutMs: number, expired: () => void): void {
-    this.#silence = { timeoutMs, expired };
-    this.#isSilenceAllowed = false;
+  setIdleTimeout(timeoutMs: number, expired: () => void): void {
+    this.#idleTimeout = { timeoutMs, expired };
+    this.#isIdleAllowed = false;
     this.socket.setTimeout(timeoutMs, expired);
   }
 
   /** Suspends the idle timeout until `end`, to avoid resetting its timer on all I/O. */
-  allowSilence(): void {
-    this.#isSilenceAllowed = true;
-    if (this.#silence !== undefined) this.socket.setTimeout(0, this.#silence.expired);
+  suspendIdleTimeout(): void {
+    this.#isIdleAllowed = true;
+    if (this.#idleTimeout !== undefined) this.socket.setTimeout(0, this.#idleTimeout.expired);
   }
 
   /** Delivers no more frames until `release`; the rest of the current chunk is kept. */
@@ -170,7 +170,7 @@ export class FramedSocket {
 
   /** Delivers no more frames before the next flush, so that other clients have their turn. */
   rest(): void {
-    this.#isResting = true;
+    this.#isYielding = true;
   }
 
   /** Whether the client has left so much unread that no read or event may add to it. */
@@ -192,7 +192,7 @@ export class FramedSocket {
 
   /** Sends what is in `out`. */
   flush(): void {
-    this.#isResting = this.#hasFlushedEarly = false;
+    this.#isYielding = this.#hasFlushedEarly = false;
     if (this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
@@ -208,8 +208,8 @@ export class FramedSocket {
     this.flush();
     this.#isEnded = true;
     // The client may never close its side.
-    if (this.#isSilenceAllowed && this.#silence !== undefined) {
-      this.limitSilence(this.#silence.timeoutMs, this.#silence.expired);
+    if (this.#isIdleAllowed && this.#idleTimeout !== undefined) {
+      this.setIdleTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
     }
     if (this.#long?.isSending !== true) this.socket.end();
   }
@@ -289,7 +289,7 @@ export class FramedSocket {
   #isBlocked(): boolean {
     this.#count();
     const isBehind = this.#counted.owedBytes > this.#limits.backlogBytesMax;
-    return this.#holds !== 0 || this.#isResting || isBehind;
+    return this.#holds !== 0 || this.#isYielding || isBehind;
   }
 
   /** Brings the server's sums up to date. Returns the bytes of output that are in memory. */

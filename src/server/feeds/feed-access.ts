@@ -14,7 +14,7 @@ import {
   type Txn,
 } from "../../wire/index.ts";
 
-const WAY = "log in as a superuser, with --auth-file, a certificate or SASL";
+const ADVICE = "log in as a superuser, with --auth-file, a certificate or SASL";
 
 export class FeedAccess {
   readonly #ids: readonly Id[];
@@ -35,7 +35,7 @@ export class FeedAccess {
     for (const node of tree.table.walk("/")) {
       if (closed.has(node.aclIndex)) return this.#problem(node.path || "/", tree.aclOf(node));
     }
-    return `the client may not read all nodes: ${WAY}`;
+    return `the client may not read all nodes: ${ADVICE}`;
   }
 
   /** Returns why the client may not have the next transaction; undefined if it may. */
@@ -58,7 +58,7 @@ export class FeedAccess {
   }
 
   /** Whether the tree still knows enough for `shown`, at and below `top`, from `zxid` on. */
-  canTellFrom(zxid: bigint, top: string, tree: DataTree): boolean {
+  knowsAclsFrom(zxid: bigint, top: string, tree: DataTree): boolean {
     if (this.#readsAll) return true;
     const mayRead = (acl: readonly Acl[] | null): boolean => acl !== null && this.mayRead(acl);
     if (tree.formerAcls.missedFrom(top, zxid).every(mayRead)) return true;
@@ -91,7 +91,7 @@ export class FeedAccess {
     const lacking = this.#lacks(acl);
     if (lacking === undefined) return undefined;
     const what = lacking === "READ" ? `'${path}'` : `the password hashes in the ACL of '${path}'`;
-    return `the client lacks ${lacking} for ${what}: ${WAY}`;
+    return `the client lacks ${lacking} for ${what}: ${ADVICE}`;
   }
 
   #lacks(acl: readonly Acl[]): "READ" | "ADMIN" | undefined {

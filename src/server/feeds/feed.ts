@@ -47,7 +47,7 @@ export interface FeedHost {
   readonly replica: Replica;
   readonly logger: Logger;
   /** Returns why there may be no more feeds now; undefined if there may. */
-  roomProblem(): string | undefined;
+  capacityProblem(): string | undefined;
   mustWait(method: FeedMethod): boolean;
   /** Calls `done` when this server has all that was committed before. */
   catchUp(done: () => void): void;
@@ -199,7 +199,7 @@ export class Feed {
 
   #admit(): void {
     const { peer, tree } = this.#host.replica;
-    const problem = this.#host.roomProblem() ?? this.#access.treeProblem(tree);
+    const problem = this.#host.capacityProblem() ?? this.#access.treeProblem(tree);
     if (problem !== undefined) {
       this.end(problem);
       return;

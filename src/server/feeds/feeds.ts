@@ -16,7 +16,7 @@ import { ChangeReaders } from "./changes/change-readers.ts";
 import { Feed, type FeedClient, type FeedHost, type FeedMethod } from "./feed.ts";
 
 export interface FeedsOptions extends Pick<FeedHost, "config" | "replica" | "logger" | "catchUp"> {
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   readonly audit: AccessAudit | undefined;
 }
 
@@ -96,7 +96,7 @@ export class Feeds implements FeedHost {
 
   // FeedHost
 
-  roomProblem(): string | undefined {
+  capacityProblem(): string | undefined {
     const { feedsMax } = this.config.live;
     if (feedsMax === 0) return OFF;
     if (!this.replica.isServing) return "it has no quorum";
@@ -119,10 +119,10 @@ export class Feeds implements FeedHost {
   }
 
   record(client: FeedClient, reason?: string): void {
-    const { audit, complaints } = this.#options;
+    const { audit, limitedLog } = this.#options;
     audit?.feed(client, reason);
     if (reason === undefined) return;
-    complaints.warn("Archiver feed refused or closed", { remote: client.remoteAddress, reason });
+    limitedLog.warn("Archiver feed refused or closed", { remote: client.remoteAddress, reason });
   }
 }
 

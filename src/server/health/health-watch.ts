@@ -1,6 +1,6 @@
 /** Keeps a history of a server's metrics in memory, and evaluates the alerts on it. */
 import type { Clock } from "../../base/index.ts";
-import { evaluateHealth, type Concern, type Vitals } from "../../health/index.ts";
+import { evaluateHealth, type ActiveAlert, type Vitals } from "../../health/index.ts";
 
 export interface VitalsSource {
   /** Samples transient conditions. Called once a second, so it must be cheap. */
@@ -20,16 +20,16 @@ const WARNING_MS = 5 * MINUTE_MS;
 const FAULT_MS = MINUTE_MS;
 
 /** Unauthenticated callers may poll often, so cache a reading for a multiple of its cost. */
-const REST_FACTOR = 20;
-const REST_MS_MAX = 2000;
+const CACHE_FACTOR = 20;
+const CACHE_MS_MAX = 2000;
 
-type Lasting = Omit<Concern, "message">;
+type SustainedAlert = Omit<ActiveAlert, "message">;
 
 export class HealthWatch {
   readonly #source: VitalsSource;
   readonly #clock: Clock;
-  readonly #past = { hour: [] as Vitals[], day: [] as Vitals[] };
-  readonly #seen = new Map<string, Lasting & { firstMs: number; lastMs: number }>();
+  readonly #history = { hour: [] as Vitals[], day: [] as Vitals[] };
+  readonly #seen = new Map<string, SustainedAlert & { firstMs: number; lastMs: number }>();
   readonly #dueMs: { hour: number; day: number };
   #reading: { readonly vitals: Vitals; readonly untilMs: number } | undefined;
 
@@ -44,12 +44,12 @@ export class HealthWatch {
   async tick(): Promise<void> {
     this.#source.note();
     if (this.#isDue("hour", HOUR.stepMs)) {
-      this.#keep("hour", HOUR.length);
-      this.concerns();
+      this.#record("hour", HOUR.length);
+      this.activeAlerts();
     }
     if (!this.#isDue("day", DAY.stepMs)) return;
     await this.measure();
-    this.#keep("day", DAY.length);
+    this.#record("day", DAY.length);
   }
 
   measure(): Promise<void> {
@@ -57,23 +57,23 @@ export class HealthWatch {
   }
 
   /** Returns the conditions that hold now. */
-  concerns(nameOf?: (path: string) => string): Concern[] {
-    const concerns = evaluateHealth(this.#read(), this.#past, nameOf);
+  activeAlerts(nameOf?: (path: string) => string): ActiveAlert[] {
+    const activeAlerts = evaluateHealth(this.#read(), this.#history, nameOf);
     const nowMs = this.#clock.monotonicMs();
     for (const [key, { isFault, lastMs }] of this.#seen) {
       if (nowMs - lastMs >= (isFault ? FAULT_MS : WARNING_MS)) this.#seen.delete(key);
     }
-    for (const { alert, isFault } of concerns) {
+    for (const { alert, isFault } of activeAlerts) {
       const key = `${alert} ${isFault}`;
       const firstMs = this.#seen.get(key)?.firstMs ?? nowMs;
       this.#seen.set(key, { alert, isFault, firstMs, lastMs: nowMs });
     }
-    return concerns;
+    return activeAlerts;
   }
 
   /** Returns the sustained alerts, which do not flap while a metric hovers at its threshold. */
-  lasting(): Lasting[] {
-    this.concerns();
+  sustained(): SustainedAlert[] {
+    this.activeAlerts();
     return [...this.#seen.values()]
       .filter(({ isFault, firstMs, lastMs }) => isFault || lastMs - firstMs >= WARNING_MS)
       .map(({ alert, isFault }) => ({ alert, isFault }));
@@ -86,16 +86,16 @@ export class HealthWatch {
     return true;
   }
 
-  #keep(list: "hour" | "day", length: number): void {
-    if (this.#past[list].push(this.#read()) > length) this.#past[list].shift();
+  #record(list: "hour" | "day", length: number): void {
+    if (this.#history[list].push(this.#read()) > length) this.#history[list].shift();
   }
 
   #read(): Vitals {
     const startMs = this.#clock.monotonicMs();
     if (this.#reading !== undefined && startMs < this.#reading.untilMs) return this.#reading.vitals;
     const vitals = this.#source.read();
-    const restMs = Math.min(REST_MS_MAX, (this.#clock.monotonicMs() - startMs) * REST_FACTOR);
-    this.#reading = { vitals, untilMs: startMs + restMs };
+    const cacheMs = Math.min(CACHE_MS_MAX, (this.#clock.monotonicMs() - startMs) * CACHE_FACTOR);
+    this.#reading = { vitals, untilMs: startMs + cacheMs };
     return vitals;
   }
 }

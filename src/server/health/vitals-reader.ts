@@ -11,14 +11,14 @@ import type { VitalsSource } from "./health-watch.ts";
 export interface VitalsReaderOptions {
   readonly clock: Clock;
   readonly sources: MetricSources;
-  readonly hasOtherData: () => boolean;
+  readonly hasDiverged: () => boolean;
   readonly isDiskStalled: () => boolean;
   readonly leaderCount: () => number;
 }
 
 const MEASURE_EVERY_MS = 1000;
 /** A disk may hang, and callers take a server for frozen if it answers late. */
-const PATIENCE_MS = 200;
+const TIMEOUT_MS = 200;
 /** The metrics history stores these paths for a day, so keep few. */
 const PATHS_MAX = 10;
 
@@ -45,7 +45,7 @@ export class VitalsReader implements VitalsSource {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#measuredAtMs >= MEASURE_EVERY_MS) {
       this.#measuredAtMs = nowMs;
-      this.#measuring = this.#machine.refresh(PATIENCE_MS);
+      this.#measuring = this.#machine.refresh(TIMEOUT_MS);
     }
     return this.#measuring;
   }
@@ -61,7 +61,7 @@ export class VitalsReader implements VitalsSource {
       atMs: clock.monotonicMs(),
       counts: this.#count(gauges),
       // The count returns to 0 when a quorum confirms the tree, even without a transaction.
-      hasOtherData: sources.counters.digestMismatches > 0 && this.#options.hasOtherData(),
+      hasDiverged: sources.counters.digestMismatches > 0 && this.#options.hasDiverged(),
       ...(machine && {
         disks: machine.disks,
         memoryShare: residentBytes() / machine.memoryLimitBytes,

@@ -37,7 +37,7 @@ export class RequestLimits {
   largeRefusedCount = 0;
   /** Connections held back, in order. */
   readonly #held = new Set<LimitedConnection>();
-  #underWay = 0;
+  #inFlight = 0;
   #largeBytes = 0;
   #bytes = 0;
   readonly #bytesMax: number;
@@ -60,8 +60,8 @@ export class RequestLimits {
   }
 
   /** Outstanding requests of all connections. */
-  get underWay(): number {
-    return this.#underWay;
+  get inFlight(): number {
+    return this.#inFlight;
   }
 
   /**
@@ -84,7 +84,7 @@ export class RequestLimits {
    * Counts a request of so many bytes as outstanding; `connection` must have counted it already.
    */
   began(connection: LimitedConnection, bytes: number): void {
-    this.#underWay += 1;
+    this.#inFlight += 1;
     this.#bytes += bytes;
     if (this.#isLarge(bytes)) this.#largeBytes += bytes;
     if (!this.#mustHold(connection)) return;
@@ -100,7 +100,7 @@ export class RequestLimits {
    * longer count it.
    */
   finished(connection: LimitedConnection, bytes: number): void {
-    this.#underWay -= 1;
+    this.#inFlight -= 1;
     this.#bytes -= bytes;
     if (this.#isLarge(bytes)) this.#largeBytes -= bytes;
     if (this.#held.size === 0) return;
@@ -120,14 +120,14 @@ export class RequestLimits {
 
   #isFull(): boolean {
     const { requestThrottleMax } = this.settings;
-    return requestThrottleMax > 0 && this.#underWay >= requestThrottleMax;
+    return requestThrottleMax > 0 && this.#inFlight >= requestThrottleMax;
   }
 
   #mustHold(connection: LimitedConnection): boolean {
     if (this.#isFull()) return true;
     if (connection.pendingCount === 0) return false;
     if (this.#bytes > this.#bytesMax) return true;
-    return this.#underWay > Math.floor(this.#live.globalOutstandingLimit / this.#shareCount());
+    return this.#inFlight > Math.floor(this.#live.globalOutstandingLimit / this.#shareCount());
   }
 
   #release(connection: LimitedConnection): void {

@@ -3,7 +3,7 @@
  * so a learner reports its estimate to the leader with each PING.
  */
 import type { WatchTable } from "../../tree/index.ts";
-import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts";
+import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values.ts";
 
 const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
@@ -34,12 +34,12 @@ export class ClientMemory {
 
   /** Prepends this server's estimate to a list of active sessions. */
   addTo(report: Buffer): Buffer {
-    return withFigure(PingFigure.clientMemory, Math.floor(this.ownBytes / UNIT_BYTES), report);
+    return withPingValue(PingValue.clientMemory, Math.floor(this.ownBytes / UNIT_BYTES), report);
   }
 
   /** Records the estimate in a learner's list of active sessions, and returns the rest. */
   takeFrom(sid: bigint, report: Buffer): Buffer {
-    const [units, rest] = takeFigure(PingFigure.clientMemory, report);
+    const [units, rest] = takePingValue(PingValue.clientMemory, report);
     if (units > 0) this.#reported.set(sid, units * UNIT_BYTES);
     else this.#reported.delete(sid);
     return rest;

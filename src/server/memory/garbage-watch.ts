@@ -12,7 +12,7 @@ const CHECK_EVERY_MS = 20;
 /** V8 is left alone while so many MiB are free, and an eighth of the limit. */
 const AMPLE_MIB = 112;
 /** The pause after a collection, as a multiple of its duration. */
-const REST_FACTOR = 3;
+const COOLDOWN_FACTOR = 3;
 /** With fewer free MiB there is no pause: slow writes are better than a kill. */
 const SCARCE_MIB = 16;
 
@@ -22,19 +22,19 @@ let collector: (() => void) | undefined;
 export function watchGarbage(limitMiB: number, clock: Clock): () => void {
   const stepBytes = Math.max(8, limitMiB / 64) * MIB;
   let leastBytes = Infinity;
-  let restsUntilMs = 0;
+  let cooldownUntilMs = 0;
   const timer = setInterval(() => {
     const bytes = getHeapStatistics().external_memory;
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes - leastBytes < stepBytes) return;
     const startMs = clock.monotonicMs();
     const freeMiB = limitMiB - residentBytes() / MIB;
-    if (startMs < restsUntilMs && freeMiB > SCARCE_MIB) return;
+    if (startMs < cooldownUntilMs && freeMiB > SCARCE_MIB) return;
     leastBytes = bytes;
     if (freeMiB > Math.max(AMPLE_MIB, limitMiB / 8)) return;
     collect();
     const endMs = clock.monotonicMs();
-    restsUntilMs = endMs + (endMs - startMs) * REST_FACTOR;
+    cooldownUntilMs = endMs + (endMs - startMs) * COOLDOWN_FACTOR;
   }, CHECK_EVERY_MS).unref();
   return () => clearInterval(timer);
 }

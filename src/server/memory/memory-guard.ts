@@ -7,7 +7,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
 import { LIMITS } from "../../health/index.ts";
 import { findLargestSubtrees } from "../../tree/index.ts";
-import type { DataTree, MemoryRoomOptions, Subtree } from "../../tree/index.ts";
+import type { DataTree, FootprintLimitOptions, Subtree } from "../../tree/index.ts";
 import type { MemoryLimit } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { UNIT_BYTES } from "./client-memory.ts";
@@ -15,7 +15,7 @@ import { collectIfWorth } from "./garbage-watch.ts";
 import { MIB, footprintBytesMax } from "./memory-budget.ts";
 
 /** Data memory usage against its limit, as the leader sees it. */
-export interface DataRoom {
+export interface DataCapacity {
   /** `full` while a write like the last refused one would fail again. */
   readonly state: "ample" | "low" | "full";
   readonly usedBytes: number;
@@ -35,16 +35,16 @@ export interface MemoryGuardOptions {
   readonly tree: () => DataTree;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
 }
 
 /** A session without its connection: its entries in the tree and in the leader's tracker. */
 const SESSION_BYTES = 256;
 const CHECK_EVERY_MS = 1000;
 /** The pause after a search, as a multiple of its duration. */
-const REST_FACTOR = 100;
+const COOLDOWN_FACTOR = 100;
 
-export class MemoryGuard implements MemoryRoomOptions {
+export class MemoryGuard implements FootprintLimitOptions {
   /** Requests that were refused since the start. */
   refusedCount = 0;
   /** The memory of sessions and watches at the last check. */
@@ -55,7 +55,7 @@ export class MemoryGuard implements MemoryRoomOptions {
   #largest: Subtree[] = [];
   #wasLow = false;
   #searchedAtBytes = 0;
-  #restsUntilMs = 0;
+  #cooldownUntilMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: MemoryGuardOptions) {
@@ -72,7 +72,7 @@ export class MemoryGuard implements MemoryRoomOptions {
   }
 
   /** Undefined unless this server leads and guards. */
-  get room(): DataRoom | undefined {
+  get room(): DataCapacity | undefined {
     const limit = this.#options.limit();
     if (limit === undefined) return undefined;
     const { usedBytes } = this;
@@ -89,7 +89,7 @@ export class MemoryGuard implements MemoryRoomOptions {
     this.refusedCount += 1;
     this.#refusedBytes = growthBytes;
     const message = "Write refused: the data would exceed a voter's memory limit";
-    this.#options.complaints.warn(message, { path, growthBytes, ...this.room });
+    this.#options.limitedLog.warn(message, { path, growthBytes, ...this.room });
   }
 
   start(): void {
@@ -119,11 +119,11 @@ export class MemoryGuard implements MemoryRoomOptions {
       return;
     }
     const startMs = clock.monotonicMs();
-    if (startMs < this.#restsUntilMs || room.usedBytes === this.#searchedAtBytes) return;
-    this.#restsUntilMs = Infinity;
+    if (startMs < this.#cooldownUntilMs || room.usedBytes === this.#searchedAtBytes) return;
+    this.#cooldownUntilMs = Infinity;
     this.#searchedAtBytes = room.usedBytes;
     const busyMs = await this.#search();
-    this.#restsUntilMs = clock.monotonicMs() + busyMs * REST_FACTOR;
+    this.#cooldownUntilMs = clock.monotonicMs() + busyMs * COOLDOWN_FACTOR;
     if (!this.#wasLow) logger.warn("The data nears a voter's memory limit", { ...this.room });
     this.#wasLow = true;
   }

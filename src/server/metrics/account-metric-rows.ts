@@ -2,9 +2,9 @@
 import type { Usage } from "../accounts/index.ts";
 import type { LabelledRow, MetricRow } from "./metric-row.ts";
 
-function byRule(name: string, figure: keyof Usage, help: string): LabelledRow {
+function byRule(name: string, metric: keyof Usage, help: string): LabelledRow {
   const readAll: LabelledRow["readAll"] = ({ gauges }) =>
-    Array.from(gauges.usageByRule, ([rule, usage]) => [rule, usage[figure]] as const);
+    Array.from(gauges.usageByRule, ([rule, usage]) => [rule, usage[metric]] as const);
   const type = name.endsWith("_total") ? "counter" : "gauge";
   return { type, name: `ensemble_rule_${name}`, help, label: "rule", readAll };
 }

@@ -1,9 +1,9 @@
 /** Metrics of the server's disks and memory. They have values only with the Prometheus provider. */
 import { gauge, type LabelledRow, type MetricRow } from "./metric-row.ts";
 
-function byFolder(name: string, help: string, figure: "freeBytes" | "sizeBytes"): LabelledRow {
+function byFolder(name: string, help: string, metric: "freeBytes" | "sizeBytes"): LabelledRow {
   const readAll: LabelledRow["readAll"] = ({ machine }) =>
-    (machine?.disks ?? []).map((disk) => [disk.folder, disk[figure]] as const);
+    (machine?.disks ?? []).map((disk) => [disk.folder, disk[metric]] as const);
   return { type: "gauge", name, help, label: "folder", readAll };
 }
 

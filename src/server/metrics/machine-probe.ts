@@ -9,7 +9,7 @@ import { readMemory } from "../host/read-memory.ts";
 import type { DiskSources, MachineGauges } from "./server-gauges.ts";
 
 /** After this timeout, a scrape uses the previous reading. */
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 export class MachineProbe {
   readonly #sources: DiskSources;
@@ -28,11 +28,11 @@ export class MachineProbe {
   }
 
   /** Reads again. At most one reading is under way, because each can occupy a thread. */
-  async refresh(patienceMs = PATIENCE_MS): Promise<void> {
+  async refresh(timeoutMs = TIMEOUT_MS): Promise<void> {
     this.#running ??= this.#read().finally(() => {
       this.#running = null;
     });
-    await Promise.race([this.#running, sleep(patienceMs, undefined, { ref: false })]);
+    await Promise.race([this.#running, sleep(timeoutMs, undefined, { ref: false })]);
   }
 
   async #read(): Promise<void> {

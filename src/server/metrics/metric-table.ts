@@ -50,7 +50,7 @@ const stateRows: readonly MetricRow[] = [
   counter(
     "snapshot_rate_limited_count",
     "Snapshot requests rejected by the rate limit",
-    (at) => at.counters.snapshotsTooSoon,
+    (at) => at.counters.snapshotsRateLimited,
   ),
   summary("dbinittime", "Time to load data at startup, in ms", (at) => at.counters.loadMs),
   summary(
@@ -213,12 +213,12 @@ const requestErrors: LabelledRow = {
   readAll: (at) => Array.from(at.counters.errors, ([code, count]) => [errorCodeName(code), count]),
 };
 
-const peerOddities: LabelledRow = {
+const peerAnomalies: LabelledRow = {
   type: "counter",
   name: "ensemble_peer_oddities_total",
   help: "Anomalous peers and votes on the quorum and election ports, by kind",
   label: "oddity",
-  readAll: (at) => at.counters.peerOddities,
+  readAll: (at) => at.counters.peerAnomalies,
 };
 
 const requestDurations: HistogramRow = {
@@ -240,7 +240,7 @@ const syncDurations: HistogramRow = {
 const ownRows: readonly MetricRow[] = [
   requestDurations,
   requestErrors,
-  peerOddities,
+  peerAnomalies,
   syncDurations,
   gauge("ensemble_standalone", "1 for a standalone server, which needs no leader", (at) =>
     Number(at.gauges.isStandalone),

@@ -92,13 +92,13 @@ export class ServerMetrics {
   /** Time to turn a request into a transaction, on the leader. */
   readonly prepareMs = new Summary();
 
-  /** Unusual servers and votes that reached the ports between servers, by `PeerOddity`. */
-  readonly peerOddities = new Map<string, number>();
+  /** Unusual servers and votes that reached the ports between servers, by `PeerAnomaly`. */
+  readonly peerAnomalies = new Map<string, number>();
 
   // Disk
   snapshotErrors = 0;
   /** Snapshot requests refused because they came too soon after the last one. */
-  snapshotsTooSoon = 0;
+  snapshotsRateLimited = 0;
   /** Time to load the state when the process starts, and the number of transactions replayed. */
   readonly loadMs = new Summary();
   readonly loadedTxns = new Summary();

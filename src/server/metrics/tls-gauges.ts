@@ -1,6 +1,6 @@
 /** Reads the state of a server's TLS for its metrics. */
 import type { PeerGate } from "../peers/peer-gate.ts";
-import { chainEndMs, type ServerTls } from "../tls/index.ts";
+import { chainExpiryMs, type ServerTls } from "../tls/index.ts";
 
 export interface CredentialGauges {
   readonly use: string;
@@ -23,7 +23,7 @@ export function readTlsGauges(tls: ServerTls, gate: PeerGate, nowMs: number): Tl
   return {
     credentials: tls.all.map(({ use, files, refusal }) => ({
       use,
-      chainLeftSeconds: secondsUntil(chainEndMs(files)),
+      chainLeftSeconds: secondsUntil(chainExpiryMs(files)),
       listsLeftSeconds: secondsUntil(Math.min(...files.lists.map(({ endsAtMs }) => endsAtMs))),
       isRefused: refusal !== null,
     })),

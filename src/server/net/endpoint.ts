@@ -50,13 +50,13 @@ async function listenAtName(server: Server, { host, port }: Endpoint, limit: obj
       await listenOnce(server, { host: address, port, ...limit });
       return;
     } catch (error) {
-      if (errnoOf(error) !== NOT_HERE || index === addresses.length - 1) throw error;
+      if (errnoOf(error) !== ADDRESS_NOT_AVAILABLE || index === addresses.length - 1) throw error;
     }
   }
 }
 
 /** The system's code for an address that no interface of this machine has. */
-const NOT_HERE = "EADDRNOTAVAIL";
+const ADDRESS_NOT_AVAILABLE = "EADDRNOTAVAIL";
 
 async function listenOnce(server: Server, options: Partial<Endpoint>): Promise<void> {
   await new Promise<void>((resolve, reject) => {

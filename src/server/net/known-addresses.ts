@@ -9,7 +9,7 @@ import type { LookupFunction } from "node:net";
 import { toError } from "../../base/index.ts";
 
 /** Longest wait for the DNS when a name has a known address, in ms. */
-const PATIENCE_MS = 500;
+const DNS_TIMEOUT_MS = 500;
 /**
  * Most names that are remembered, more than an ensemble has. The name resolved longest ago goes
  * first.
@@ -17,13 +17,13 @@ const PATIENCE_MS = 500;
 const NAMES_MAX = 256;
 
 export class KnownAddresses {
-  readonly #ask: LookupFunction;
+  readonly #resolve: LookupFunction;
   readonly #known = new Map<string, readonly LookupAddress[]>();
-  readonly #asked = new Map<string, Promise<readonly LookupAddress[]>>();
+  readonly #pending = new Map<string, Promise<readonly LookupAddress[]>>();
 
   /** @param ask - resolves a name to all its addresses, as the system does. */
   constructor(ask: LookupFunction = systemLookup) {
-    this.#ask = ask;
+    this.#resolve = ask;
   }
 
   /** The lookup function for `createConnection`. */
@@ -41,11 +41,11 @@ export class KnownAddresses {
   };
 
   async #find(name: string): Promise<readonly LookupAddress[]> {
-    const answer = this.#askOnce(name);
+    const answer = this.#resolveOnce(name);
     const known = this.#known.get(name);
     if (known === undefined) return answer;
     const { promise: late, resolve } = Promise.withResolvers<typeof known>();
-    const timer = setTimeout(resolve, PATIENCE_MS, known);
+    const timer = setTimeout(resolve, DNS_TIMEOUT_MS, known);
     try {
       return await Promise.race([answer, late]);
     } catch {
@@ -56,17 +56,17 @@ export class KnownAddresses {
   }
 
   /** Sends one query at a time for each name, because an unreachable DNS takes long to fail. */
-  #askOnce(name: string): Promise<readonly LookupAddress[]> {
-    const before = this.#asked.get(name);
+  #resolveOnce(name: string): Promise<readonly LookupAddress[]> {
+    const before = this.#pending.get(name);
     if (before !== undefined) return before;
-    const answer = this.#askSystem(name).finally(() => this.#asked.delete(name));
-    this.#asked.set(name, answer);
+    const answer = this.#resolveAndCache(name).finally(() => this.#pending.delete(name));
+    this.#pending.set(name, answer);
     return answer;
   }
 
-  async #askSystem(name: string): Promise<readonly LookupAddress[]> {
+  async #resolveAndCache(name: string): Promise<readonly LookupAddress[]> {
     const addresses = await new Promise<readonly LookupAddress[]>((resolve, reject) => {
-      this.#ask(name, { all: true }, (error, found, family = 4) => {
+      this.#resolve(name, { all: true }, (error, found, family = 4) => {
         if (error !== null) reject(error);
         else resolve(typeof found === "string" ? [{ address: found, family }] : found);
       });

@@ -14,7 +14,7 @@ const GROUP_COUNT = 8;
  */
 export function peerAddress({ remoteAddress = "" }: Pick<Socket, "remoteAddress">): string {
   const address = remoteAddress.replace(/^::ffff:(?=[\d.]+$)/u, "");
-  return address.includes("::") ? writeOut(address) : address;
+  return address.includes("::") ? expandIpv6(address) : address;
 }
 
 /** Returns the peer's address and port: `127.0.0.1:2181` or `[0:0:0:0:0:0:0:1]:2181`. */
@@ -23,7 +23,7 @@ export function formatSocketAddress(socket: Pick<Socket, "remoteAddress" | "remo
 }
 
 /** Replaces `::` by the zeros that it stands for. */
-function writeOut(address: string): string {
+function expandIpv6(address: string): string {
   const [before = [], after = []] = address
     .split("::")
     .map((half) => half.split(":").filter((group) => group !== ""));

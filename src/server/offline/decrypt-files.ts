@@ -60,9 +60,9 @@ export async function decryptOneFile(
   if ((await readFileContent(source)) === null) {
     throw new EnsembleError("usage", `Cannot decrypt '${source}': expected a log or a snapshot`);
   }
-  await writeAside(target, async (aside) => {
-    await decryptFile(source, aside, keys);
-    await chmod(aside, PRIVATE_FILE_MODE);
+  await writeThenRename(target, async (temporary) => {
+    await decryptFile(source, temporary, keys);
+    await chmod(temporary, PRIVATE_FILE_MODE);
   });
 }
 
@@ -89,17 +89,21 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
       (isRead ? files : leftOut).push(folder.fileOf(name));
     }
   }
-  await writeAside(target, async (aside) => {
-    await mkdir(aside, { mode: PRIVATE_FOLDER_MODE });
-    for (const file of files) await decryptFile(file, path.join(aside, path.basename(file)), keys);
-    await new Folder(nodeFiles, aside).sync();
+  await writeThenRename(target, async (temporary) => {
+    await mkdir(temporary, { mode: PRIVATE_FOLDER_MODE });
+    for (const file of files)
+      await decryptFile(file, path.join(temporary, path.basename(file)), keys);
+    await new Folder(nodeFiles, temporary).sync();
   });
   const hasLog = files.some((file) => path.basename(file).startsWith("log."));
   return { target, fileCount: files.length, lastZxid, hasLog, leftOut };
 }
 
 /** Lets `write` create a private temporary file or directory, then renames it to `target`. */
-async function writeAside(target: string, write: (aside: string) => Promise<void>): Promise<void> {
+async function writeThenRename(
+  target: string,
+  write: (temporary: string) => Promise<void>,
+): Promise<void> {
   if (existsSync(target)) {
     throw new EnsembleError(
       "refused",
@@ -110,9 +114,9 @@ async function writeAside(target: string, write: (aside: string) => Promise<void
   createFolder(parent);
   const hidden = await mkdtemp(path.join(parent, ".decrypting-"));
   try {
-    const aside = path.join(hidden, "plain");
-    await write(aside);
-    await rename(aside, target);
+    const temporary = path.join(hidden, "plain");
+    await write(temporary);
+    await rename(temporary, target);
     await new Folder(nodeFiles, parent).sync();
   } catch (error) {
     throw StorageError.from(error, "write", target);

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { EnsembleError, type Logger } from "../../base/index.ts";
-import { loadMeantConfig, loadServerConfig, type ServerConfig } from "../../config/index.ts";
+import { loadConfigWithHint, loadServerConfig, type ServerConfig } from "../../config/index.ts";
 import { Storage, readServerKeys, volumeFileOf, type DiskKeys } from "../../storage/index.ts";
 import { writeAtomically } from "../../system/files/index.ts";
 import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
@@ -27,15 +27,19 @@ export async function withStoppedMember<T>(
   logger: Logger,
   use: (member: StoppedMember) => Promise<T>,
 ): Promise<T> {
-  const config = loadMeantConfig(file, loadServerConfig);
+  const config = loadConfigWithHint(file, loadServerConfig);
   const { dataDir, dataLogDir, myId: sid } = config;
   if (!config.replicated || sid === null) {
     const why = verb === "recover" ? "it is a standalone server" : "it has no server.N lines";
     throw new EnsembleError("refused", `Cannot ${verb} ${file}: ${why}`);
   }
   if (!existsSync(dirname(volumeFileOf(dataDir)))) {
-    const way = verb === "recover" ? "Use a server that still has its data" : "Start it normally";
-    throw new EnsembleError("refused", `Cannot ${verb} ${file}: '${dataDir}' has no data. ${way}`);
+    const advice =
+      verb === "recover" ? "Use a server that still has its data" : "Start it normally";
+    throw new EnsembleError(
+      "refused",
+      `Cannot ${verb} ${file}: '${dataDir}' has no data. ${advice}`,
+    );
   }
   const keys = readServerKeys(config.diskEncryption);
   const unused = { preAllocBytes: 0, snapRetainCount: 1, trustEmpty: false, forceSync: true };

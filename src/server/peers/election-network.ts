@@ -23,7 +23,7 @@ import { isSameEndpoint, type Endpoint } from "../net/endpoint.ts";
 import { HeldPort } from "../net/held-port.ts";
 import type { ListenError } from "../net/listen-error.ts";
 import { peerAddress } from "../net/socket-address.ts";
-import type { PeerOddities } from "./peer-oddities.ts";
+import type { PeerAnomalies } from "./peer-anomalies.ts";
 import { plainTransport, type PeerTransport } from "./peer-transport.ts";
 
 export interface ElectionNetworkOptions {
@@ -42,7 +42,7 @@ export interface ElectionNetworkOptions {
   /** @default plain TCP */
   readonly transport?: PeerTransport;
   readonly logger: Logger;
-  readonly oddities: PeerOddities;
+  readonly anomalies: PeerAnomalies;
   readonly received: (from: bigint, notification: Notification) => void;
   /** Attempts to listen when the server starts, a second apart; may be Infinity. */
   readonly listenTriesMax: number;
@@ -53,7 +53,7 @@ export interface ElectionNetworkOptions {
 const GREETING_BYTES_MAX = 4096;
 
 /** A peer that is silent for so many ms after a vote, while the round lasts, is dialled again. */
-const ANSWER_MS_MAX = 500;
+const RESPONSE_TIMEOUT_MS = 500;
 
 /** The first vote that a peer has not answered. */
 interface Unanswered {
@@ -156,7 +156,7 @@ export class ElectionNetwork {
   #isSilent(peer: bigint, { electionEpoch: round }: Notification): boolean {
     const nowMs = performance.now();
     const before = this.#unanswered.get(peer);
-    if (before?.round === round) return nowMs - before.sinceMs >= ANSWER_MS_MAX;
+    if (before?.round === round) return nowMs - before.sinceMs >= RESPONSE_TIMEOUT_MS;
     this.#unanswered.set(peer, { round, sinceMs: nowMs });
     return false;
   }
@@ -221,12 +221,12 @@ export class ElectionNetwork {
     const { sid } = this.#options;
     const { sid: from } = greeting;
     if (!this.#transport.confirm(socket, from)) return;
-    const oddity = this.#oddityOf(from);
-    if (oddity !== undefined) {
+    const anomaly = this.#anomalyOf(from);
+    if (anomaly !== undefined) {
       const member = { ip: peerAddress(socket), server: from, port: "election" };
-      this.#options.oddities.note(oddity, { sid: from, remote: member.ip }, member);
+      this.#options.anomalies.note(anomaly, { sid: from, remote: member.ip }, member);
     }
-    if (oddity !== undefined && !(oddity === "joiner" && this.#noteJoiner(greeting))) {
+    if (anomaly !== undefined && !(anomaly === "joiner" && this.#noteJoiner(greeting))) {
       socket.destroy();
       return;
     }
@@ -242,7 +242,7 @@ export class ElectionNetwork {
     }
   }
 
-  #oddityOf(from: bigint): "duplicate" | "stranger" | "joiner" | undefined {
+  #anomalyOf(from: bigint): "duplicate" | "stranger" | "joiner" | undefined {
     const { sid, peers, takesJoiners } = this.#options;
     if (from === sid) return "duplicate";
     if (peers.has(from)) return undefined;

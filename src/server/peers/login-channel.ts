@@ -5,7 +5,7 @@
 import type { Socket } from "node:net";
 import { SaslError } from "../../auth/index.ts";
 
-export const LoginStatus = { underWay: 0, accepted: 1, refused: -1 } as const;
+export const LoginStatus = { inProgress: 0, accepted: 1, refused: -1 } as const;
 
 export interface LoginPacket {
   readonly status: number;

@@ -5,7 +5,7 @@ import { LoginStatus, type LoginChannel } from "./login-channel.ts";
 
 /** DIGEST-MD5 needs two rounds, and Kerberos up to three. */
 const ROUNDS_MAX = 5;
-const ENDLESS = `expected the login to end within ${ROUNDS_MAX} rounds`;
+const TOO_MANY_ROUNDS = `expected the login to end within ${ROUNDS_MAX} rounds`;
 
 /** Logs in to `host`, which must prove its identity too. @throws SaslError */
 export async function presentLogin(
@@ -16,20 +16,20 @@ export async function presentLogin(
   const initiator = await channel.during(mechanism.initiate(host));
   let message: Buffer | null = initiator.start();
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    await channel.send(LoginStatus.underWay, message);
+    await channel.send(LoginStatus.inProgress, message);
     const { status, token } = await channel.receive();
     if (status === LoginStatus.accepted) {
       if (!initiator.isComplete && token.length > 0) initiator.step(token);
       if (initiator.isComplete) return;
       throw new SaslError("it accepted the login without a proof of its own identity");
     }
-    if (status !== LoginStatus.underWay) {
+    if (status !== LoginStatus.inProgress) {
       mechanism.refused?.(host);
       throw new SaslError("it refused the login; its log has the reason");
     }
     message = initiator.step(token);
   }
-  throw new SaslError(ENDLESS);
+  throw new SaslError(TOO_MANY_ROUNDS);
 }
 
 /**
@@ -48,7 +48,7 @@ export async function verifyLogin(channel: LoginChannel, acceptor: SaslAcceptor)
       await channel.send(LoginStatus.refused, Buffer.alloc(0));
       throw new SaslError(step.reason);
     }
-    await channel.send(LoginStatus.underWay, step.token);
+    await channel.send(LoginStatus.inProgress, step.token);
   }
-  throw new SaslError(ENDLESS);
+  throw new SaslError(TOO_MANY_ROUNDS);
 }

@@ -44,7 +44,7 @@ export class ConfigFiles {
   #wanted: Known | undefined;
   #work: Promise<void> | undefined;
   #isBackedUp = false;
-  #hasComplained = false;
+  #hasWarned = false;
 
   constructor(options: ConfigFilesOptions) {
     this.#options = options;
@@ -68,7 +68,7 @@ export class ConfigFiles {
       try {
         await this.#write(known);
       } catch (error) {
-        this.#complain(error);
+        this.#warnOnce(error);
       }
     }
     this.#work = undefined;
@@ -112,9 +112,9 @@ export class ConfigFiles {
     await replaceSecret(folder, name, { bytes: edited, mode });
   }
 
-  #complain(error: unknown): void {
-    if (this.#hasComplained) return;
-    this.#hasComplained = true;
+  #warnOnce(error: unknown): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
     const reason = messageOf(error);
     this.#options.logger.warn(
       "Cannot write the configuration file: membership is saved only in the data directory",

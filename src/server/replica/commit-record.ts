@@ -14,7 +14,7 @@ export class CommitRecord {
   readonly #disk: DiskQueue;
   readonly #storage: Storage;
   #saved: bigint | undefined;
-  #wrongSince: bigint | null | undefined;
+  #mismatchSince: bigint | null | undefined;
   #dueAtMs = 0;
   #epoch: number | undefined;
 
@@ -33,11 +33,11 @@ export class CommitRecord {
     void this.save();
   }
 
-  /** Saves since when the digests are wrong; see `ReplicatedTree.wrongSince`. */
-  noteDigests(wrongSince: bigint | null | undefined): void {
-    if (wrongSince === this.#wrongSince) return;
-    this.#wrongSince = wrongSince;
-    const wrongDigestZxid = wrongSince ?? undefined;
+  /** Saves since when the digests are wrong; see `ReplicatedTree.mismatchSince`. */
+  noteDigests(mismatchSince: bigint | null | undefined): void {
+    if (mismatchSince === this.#mismatchSince) return;
+    this.#mismatchSince = mismatchSince;
+    const wrongDigestZxid = mismatchSince ?? undefined;
     void this.#storage.amendVolume({ wrongDigestZxid }).catch(() => undefined);
   }
 
@@ -47,8 +47,8 @@ export class CommitRecord {
    */
   merge(record: VolumeRecord): VolumeRecord {
     this.#saved = undefined;
-    if (this.#wrongSince === undefined) return record;
-    return { ...record, wrongDigestZxid: this.#wrongSince ?? undefined };
+    if (this.#mismatchSince === undefined) return record;
+    return { ...record, wrongDigestZxid: this.#mismatchSince ?? undefined };
   }
 
   /** Never rejects: the next log write will surface any disk error. */

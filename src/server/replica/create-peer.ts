@@ -67,7 +67,7 @@ export function createPeer(options: CreatePeerOptions): Peer {
     historyLimits: { entriesMax: config.commitLogCount, bytesMax: historyBytesMax(config, budget) },
     memoryLimitMiB: budget.limitMiB,
     comparesTrees: true,
-    leavesGently: true,
+    leavesGracefully: true,
     observers: {
       hasMasters: config.observerMasterPort !== null,
       reconnectDelayMs: config.observerReconnectDelayMs,

@@ -106,7 +106,7 @@ export class DiskQueue {
     try {
       for (let op = this.#ops.shift(); op !== undefined; op = this.#ops.shift()) {
         if (op.kind === "append") await this.#append(op);
-        else await this.#carryOut(op);
+        else await this.#execute(op);
       }
     } catch (error) {
       // If there is no space, the queue ends only when it is drained. Nothing left in it was
@@ -143,7 +143,7 @@ export class DiskQueue {
     this.#syncingSinceMs = undefined;
   }
 
-  async #carryOut(op: Exclude<DiskOp, { kind: "append" }>): Promise<void> {
+  async #execute(op: Exclude<DiskOp, { kind: "append" }>): Promise<void> {
     switch (op.kind) {
       case "accepted-epoch":
         await this.#sync(() => this.#storage.saveAcceptedEpoch(op.epoch));

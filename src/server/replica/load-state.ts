@@ -6,7 +6,12 @@
 import { randomBytes } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Logger } from "../../base/index.ts";
-import { StorageError, isDamage, type RecoveredState, type Storage } from "../../storage/index.ts";
+import {
+  StorageError,
+  isCorruption,
+  type RecoveredState,
+  type Storage,
+} from "../../storage/index.ts";
 import {
   CONFIG_PATH,
   TreeRecovery,
@@ -77,15 +82,15 @@ export async function loadStateOrQuarantine(
             "servers, or restore the directory 'version-2/given-up-<n>' with 'ensemble restore'",
     );
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
     if (!options.othersHaveIt) throw storage.isQuarantined ? error : withInstructions(error);
-    if (await mayHaveOwnWrites(storage)) throw withInstructions(error, GIVE_UP);
+    if (await mayHaveOwnWrites(storage)) throw withInstructions(error, REJOIN_ADVICE);
     await storage.quarantine(error);
     return loadState(storage, options);
   }
 }
 
-const GIVE_UP =
+const REJOIN_ADVICE =
   "This server may have run alone. To discard its writes since then, run " +
   "'ensemble rejoin zoo.cfg --accept-data-loss' instead, and start it again.";
 

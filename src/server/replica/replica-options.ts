@@ -6,7 +6,7 @@ import type { TreeListener } from "../../tree/index.ts";
 import type { FrameLimits, Membership, Peer, PeerEvent } from "../../zab/index.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import type { LearnerEndpoints } from "../peers/learner-ports.ts";
-import type { PeerOddities } from "../peers/peer-oddities.ts";
+import type { PeerAnomalies } from "../peers/peer-anomalies.ts";
 import type { PeerTransport } from "../peers/peer-transport.ts";
 import type { LoadOptions } from "./load-state.ts";
 import type { AppliedTxn, ReplicatedTreeOptions, WaitingClients } from "./replicated-tree.ts";
@@ -38,7 +38,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup: LookupFunction | undefined;
   readonly transport: PeerTransport;
-  readonly oddities: PeerOddities;
+  readonly anomalies: PeerAnomalies;
   readonly packetBytesMax: number;
   /** Bytes that may wait for a learner's own disk before it reads no more from its leader. */
   readonly unsyncedBytesMax: number;
@@ -51,7 +51,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   /** A leader steps down when a single fsync takes this long. */
   readonly diskStallLimitMs: number;
   /** Whether a disk lacks space for new files. Log preallocation can hide that for long. */
-  readonly lacksRoom: () => boolean;
+  readonly lacksSpace: () => boolean;
   /** Whether a tree that differs from a quorum's is set aside and fetched again. */
   readonly resyncs: boolean;
   /** Whether snapshots and logs that are no longer needed are removed. */

@@ -103,13 +103,13 @@ export class Replica {
   }
 
   /** Whether the tree differs from the leader's or from a quorum's, as far as is known. */
-  get hasOtherData(): boolean {
-    return !this.#state.isRight || this.#repair.differs;
+  get hasDiverged(): boolean {
+    return !this.#state.digestMatches || this.#repair.differs;
   }
 
   /** Why this server's disk or tree makes it ineligible for leadership. */
   #findIneligibility(): Ineligibility | undefined {
-    if (this.#disk.condition.isFull || this.#options.lacksRoom()) return "disk-full";
+    if (this.#disk.condition.isFull || this.#options.lacksSpace()) return "disk-full";
     return this.#repair.differs ? "other-data" : undefined;
   }
 
@@ -219,9 +219,9 @@ export class Replica {
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
     this.#commits.tick(nowMs);
-    this.#commits.noteDigests(this.#state.wrongSince);
+    this.#commits.noteDigests(this.#state.mismatchSince);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
-      this.#carryOut(ready);
+      this.#processReady(ready);
     }
   }
 
@@ -248,7 +248,7 @@ export class Replica {
     else if (waitingBytes < unsyncedBytesMax / 2) this.links.release(leaderLink, "disk");
   }
 
-  #carryOut(ready: Ready): void {
+  #processReady(ready: Ready): void {
     this.#disk.push(ready.disk);
     // Transactions delivered at the end of a role may still be truncated. So they go into no
     // snapshot, and clients do not hear of them.
@@ -285,11 +285,11 @@ export class Replica {
     } else if (event.kind === "odd-learner") {
       const { remoteAddress: remote, ip } = this.links.report(event.link) ?? {};
       const member = { ip, server: event.sid, port: "quorum" };
-      this.#options.oddities.note(event.oddity, { sid: event.sid, remote }, member);
+      this.#options.anomalies.note(event.oddity, { sid: event.sid, remote }, member);
     } else if (event.kind === "odd-vote") {
-      this.#options.oddities.note(event.kind, { from: event.from });
+      this.#options.anomalies.note(event.kind, { from: event.from });
     } else if (event.kind === "foreign-vote") {
-      this.#options.oddities.note(
+      this.#options.anomalies.note(
         "foreign",
         { sid: event.from },
         { server: event.from, port: "election" },

@@ -18,7 +18,7 @@ import type { ServerMetrics } from "../metrics/index.ts";
 import { DigestHistory } from "./digest-history.ts";
 
 /** The initial tree. Not part of the options, which would retain it after a replacement. */
-export interface FirstTree {
+export interface InitialTree {
   readonly tree: DataTree;
   /** Whether `tree` has parts of transactions that are still to be applied. */
   readonly isSettling: boolean;
@@ -56,7 +56,7 @@ export class ReplicatedTree {
   /** Recent digests of the tree, for comparing servers. */
   readonly digests = new DigestHistory();
   /** The zxid at which the current streak of digest mismatches began; null after a match. */
-  wrongSince: bigint | null | undefined;
+  mismatchSince: bigint | null | undefined;
   readonly #options: ReplicatedTreeOptions;
   readonly #txn = new TxnView();
   readonly #reply = new TxnReply();
@@ -71,9 +71,9 @@ export class ReplicatedTree {
    */
   #isSettling: boolean;
   /** Whether the last digest matched. Only the first mismatch of a streak is logged. */
-  #wasRight = true;
+  #lastDigestMatched = true;
 
-  constructor({ tree, isSettling }: FirstTree, options: ReplicatedTreeOptions) {
+  constructor({ tree, isSettling }: InitialTree, options: ReplicatedTreeOptions) {
     this.#options = options;
     this.#tree = tree;
     this.#isSettling = isSettling;
@@ -86,8 +86,8 @@ export class ReplicatedTree {
   }
 
   /** Whether the last checked transaction's digest matched. */
-  get isRight(): boolean {
-    return this.#wasRight;
+  get digestMatches(): boolean {
+    return this.#lastDigestMatched;
   }
 
   /**
@@ -113,10 +113,10 @@ export class ReplicatedTree {
     const isOwn = this.#firstOwnZxid !== undefined && txn.zxid >= this.#firstOwnZxid;
     if (isOwn) this.#preparer.applied(txn.zxid);
     if (!this.#isSettling) {
-      const isRight = this.#check.accepts(txn);
-      if (!isRight) this.#reportMismatch(txn);
-      this.wrongSince = isRight ? null : (this.wrongSince ?? txn.zxid);
-      this.#wasRight = isRight;
+      const digestMatches = this.#check.accepts(txn);
+      if (!digestMatches) this.#reportMismatch(txn);
+      this.mismatchSince = digestMatches ? null : (this.mismatchSince ?? txn.zxid);
+      this.#lastDigestMatched = digestMatches;
       this.digests.applied(txn.zxid, tree);
     }
     return { txn, err, reply, timeMs: txn.timeMs, isOwn };
@@ -128,7 +128,7 @@ export class ReplicatedTree {
     this.#tree = tree;
     this.#isSettling ||= isSettling;
     this.#check = checkFrom(tree);
-    this.#wasRight = true;
+    this.#lastDigestMatched = true;
     this.digests.clear();
     this.forgetProposals();
   }
@@ -151,7 +151,7 @@ export class ReplicatedTree {
   #reportMismatch(txn: TxnView): void {
     const { logger, metrics } = this.#options;
     metrics.digestMismatches += 1;
-    if (!this.#wasRight) return;
+    if (!this.#lastDigestMatched) return;
     const { header, digest } = txn.decode();
     logger.error("Digest mismatch: the tree's digest is not the proposed one", {
       zxid: formatHex(header.zxid),

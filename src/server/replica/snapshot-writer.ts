@@ -10,7 +10,7 @@ import type { SnapshotDigest, Storage } from "../../storage/index.ts";
 import { DIGEST_VERSION, type DataTree } from "../../tree/index.ts";
 import { formatHex, lendSnapshotBody } from "../../wire/index.ts";
 import type { SnapshotInterval } from "./snapshot-interval.ts";
-import type { SnapshotReceipt } from "./snapshot-receipt.ts";
+import type { IncomingSnapshot } from "./incoming-snapshot.ts";
 
 export interface SnapshotWriterOptions {
   readonly storage: Storage;
@@ -72,7 +72,7 @@ export class SnapshotWriter {
     if (this.#running !== undefined) return;
     this.#beginInterval(tree.nodeCount);
     const zxid = formatHex(tree.lastProcessedZxid);
-    this.#running = this.#writeDown(tree)
+    this.#running = this.#write(tree)
       .catch((error: unknown) => this.#report(error, zxid))
       .finally(() => {
         this.#running = undefined;
@@ -86,10 +86,10 @@ export class SnapshotWriter {
   async take(tree: DataTree): Promise<bigint> {
     const generation = this.#generation;
     while (this.#running !== undefined) await this.#running;
-    this.#checkWanted(generation);
+    this.#throwIfCancelled(generation);
     this.#beginInterval(tree.nodeCount);
     const zxid = tree.lastProcessedZxid;
-    const writing = this.#writeDown(tree);
+    const writing = this.#write(tree);
     // The caller gets the error of a failed snapshot; others only wait for the end.
     this.#running = writing
       .catch(() => undefined)
@@ -108,7 +108,7 @@ export class SnapshotWriter {
   }
 
   /** Installs a snapshot from the leader as the state on disk, while it arrives. */
-  async install(receipt: SnapshotReceipt): Promise<void> {
+  async install(receipt: IncomingSnapshot): Promise<void> {
     await this.#options.storage.installSnapshot(receipt.pieces(), {
       lastProcessedZxid: receipt.zxid,
       digest: () => (receipt.tree === undefined ? null : treeDigestRecord(receipt.tree)),
@@ -142,7 +142,7 @@ export class SnapshotWriter {
     logger.error("Snapshot failed", { zxid, error });
   }
 
-  async #writeDown(tree: DataTree): Promise<void> {
+  async #write(tree: DataTree): Promise<void> {
     const { storage, rollLog } = this.#options;
     rollLog();
     this.#owedBytes = 0;
@@ -182,11 +182,11 @@ export class SnapshotWriter {
     for (const chunk of chunks) {
       this.#owedBytes -= chunk.length;
       yield chunk;
-      this.#checkWanted(generation);
+      this.#throwIfCancelled(generation);
     }
   }
 
-  #checkWanted(generation: number): void {
+  #throwIfCancelled(generation: number): void {
     if (generation === this.#generation) return;
     throw new StorageError("cancelled", "Snapshot cancelled: the leadership has ended");
   }

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { StorageError, isDamage, type Storage } from "../../storage/index.ts";
+import { StorageError, isCorruption, type Storage } from "../../storage/index.ts";
 import { MARK_PATH, UNRECORDED_KEY, newOrigin, zxidEpoch } from "../../wire/index.ts";
 import { OpCode, decodeTxn, effectiveParts, formatHex, hasVoterBesides } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
@@ -46,7 +46,7 @@ export function settleRestore(volume: VolumeRecord, loaded: LoadedState): Volume
  * Returns a replacement for a deleted volume record. The server may have run alone, so its history
  * id matches only other disks that have lost their record.
  */
-export async function nameLostRecord(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
+export async function replaceLostRecord(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
   const { storage, loaded, logger } = start;
   if (loaded.isEmpty || volume.branch !== undefined || !(await storage.hasLogNote())) return volume;
   logger.error("The file volume.json was deleted, so this disk's history is unknown", {
@@ -82,7 +82,7 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
  * Rolls back what a server has logged alone, unless a client has written. Returns the former
  * history if it did; the caller must save its record, and load the state again.
  */
-export async function takeBackAlone(
+export async function rollBackBranch(
   { branch }: VolumeRecord,
   { storage, loaded, logger }: Start,
 ): Promise<Standing | undefined> {
@@ -94,7 +94,7 @@ export async function takeBackAlone(
     await storage.truncate(before.lastZxid);
   } catch (error) {
     const isPurged = error instanceof StorageError && error.code === "missing-snapshot";
-    if (isPurged || isDamage(error)) return undefined;
+    if (isPurged || isCorruption(error)) return undefined;
     throw error;
   }
   await storage.saveCurrentEpoch(before.currentEpoch);

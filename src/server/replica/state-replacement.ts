@@ -8,7 +8,7 @@ import { StorageError, type Storage } from "../../storage/index.ts";
 import { DataTree } from "../../tree/index.ts";
 import type { LinkId, Replacement } from "../../zab/index.ts";
 import { loadState, writeConfigNode, type LoadOptions } from "./load-state.ts";
-import { SnapshotReceipt, type ReceiptLink } from "./snapshot-receipt.ts";
+import { IncomingSnapshot, type ReceiptLink } from "./incoming-snapshot.ts";
 import type { SnapshotWriter } from "./snapshot-writer.ts";
 
 export interface StateReplacementOptions {
@@ -27,15 +27,15 @@ export interface StateReplacementOptions {
 export class StateReplacement {
   readonly #options: StateReplacementOptions;
   /** Snapshots that are arriving, or have arrived and are not installed yet. */
-  readonly #receipts = new Map<LinkId, SnapshotReceipt>();
+  readonly #receipts = new Map<LinkId, IncomingSnapshot>();
 
   constructor(options: StateReplacementOptions) {
     this.#options = options;
   }
 
   /** Begins to receive a snapshot on `link`. */
-  receive(link: LinkId, zxid: bigint, receiptLink: ReceiptLink): SnapshotReceipt {
-    const receipt = new SnapshotReceipt(zxid, receiptLink, this.#options.load.reads353);
+  receive(link: LinkId, zxid: bigint, receiptLink: ReceiptLink): IncomingSnapshot {
+    const receipt = new IncomingSnapshot(zxid, receiptLink, this.#options.load.reads353);
     this.#receipts.set(link, receipt);
     return receipt;
   }

@@ -10,7 +10,7 @@ import { StorageError, type Storage } from "../../storage/index.ts";
 import { formatHex, formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
-import { beginAlone, nameLostRecord, settleRestore, takeBackAlone } from "./start-branch.ts";
+import { beginAlone, replaceLostRecord, settleRestore, rollBackBranch } from "./start-branch.ts";
 import type { Start } from "./start-branch.ts";
 
 /** The result of the recovery. */
@@ -23,7 +23,7 @@ export interface FoundDisk {
 }
 
 /**
- * Reads the disk's record, or creates it, and makes it durable. With `isCut`, the log has changed
+ * Reads or creates the disk's record, and makes it durable. With `isTruncated`, the log has changed
  * and must be loaded again.
  *
  * @throws StorageError `wrong-ensemble` when the disk belongs to another ensemble than the
@@ -34,7 +34,7 @@ export async function settleVolume(
   config: ServerConfig,
   found: FoundDisk,
   logger: Logger,
-): Promise<{ readonly volume: VolumeRecord; readonly isCut: boolean }> {
+): Promise<{ readonly volume: VolumeRecord; readonly isTruncated: boolean }> {
   const { loaded, mayBeginEmpty } = found;
   const before = await storage.readVolume();
   let volume = before ?? plainVolume;
@@ -43,8 +43,8 @@ export async function settleVolume(
   if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
   volume = settleRestore(volume, loaded);
   const start = { storage, config, loaded, logger };
-  if (before === null && hasOtherVoters(config)) volume = await nameLostRecord(volume, start);
-  const former = hasOtherVoters(config) ? await takeBackAlone(volume, start) : undefined;
+  if (before === null && hasOtherVoters(config)) volume = await replaceLostRecord(volume, start);
+  const former = hasOtherVoters(config) ? await rollBackBranch(volume, start) : undefined;
   if (former !== undefined) {
     const { historyId, branch, committedZxid } = former;
     volume = { ...volume, historyId, branch, committedZxid };
@@ -72,7 +72,7 @@ export async function settleVolume(
   }
   const isChanged = before === null || formatVolumeRecord(volume) !== formatVolumeRecord(before);
   if (isChanged) await storage.saveVolume(volume);
-  return { volume, isCut: former !== undefined };
+  return { volume, isTruncated: former !== undefined };
 }
 
 /** Takes the vote from a disk that has lost committed transactions, as when logs were deleted. */

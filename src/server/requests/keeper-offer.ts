@@ -2,13 +2,13 @@
 import type { ServerConfig } from "../../config/index.ts";
 import type { KeeperOptions, ReadService } from "../../tree/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
-import type { GentleClose } from "../clients/gentle-close.ts";
+import type { GracefulClose } from "../clients/graceful-close.ts";
 import type { Replica } from "../replica/replica.ts";
 
 interface Clients {
   readonly reads: ReadService;
   readonly connections: ReadonlySet<ClientConnection>;
-  readonly closer: GentleClose;
+  readonly closer: GracefulClose;
 }
 
 /** Whether ClickHouse's writes may go to the leader. ZooKeeper would never answer them. */

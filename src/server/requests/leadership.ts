@@ -41,7 +41,7 @@ export interface LeadershipOptions {
 const OUTCOME_MS_MAX = 5000;
 
 /** The counter that triggers a transfer. Leaves time for retries at the maximum write rate. */
-const LATE_COUNTER = 2 ** 32 - 2 ** 22;
+const ROLLOVER_THRESHOLD = 2 ** 32 - 2 ** 22;
 const RETRY_MS = 5000;
 
 export class Leadership {
@@ -101,11 +101,11 @@ export class Leadership {
   }
 
   /** Starts a new epoch by a transfer if the zxid counter nears overflow. Call at each turn. */
-  keep(nowMs: number): void {
+  tick(nowMs: number): void {
     const { peer } = this.#options.replica;
     const { leader } = peer;
     if (leader === undefined || nowMs < this.#nextTryAtMs) return;
-    const isLate = zxidCounter(leader.newestZxid) >= LATE_COUNTER;
+    const isLate = zxidCounter(leader.newestZxid) >= ROLLOVER_THRESHOLD;
     this.#nextTryAtMs = nowMs + (isLate ? RETRY_MS : 1000);
     const isAlone = peer.membership.voters.length === 1;
     if (isLate) void this.handOver(isAlone ? peer.leaderSid : undefined, isAlone);

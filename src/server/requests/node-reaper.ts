@@ -33,7 +33,7 @@ export class NodeReaper {
   readonly #options: NodeReaperOptions;
   readonly #writer = new JuteWriter(256);
   /** The scan in progress. */
-  #look: { readonly tree: DataTree; readonly paths: Iterator<string> } | undefined;
+  #scan: { readonly tree: DataTree; readonly paths: Iterator<string> } | undefined;
   /** Number of nodes that may be removed now; a fraction is carried over. */
   #allowance = 1;
   /** The removals since all were last seen to be applied, and the zxid of the newest. */
@@ -56,19 +56,19 @@ export class NodeReaper {
   readonly #step = (): void => {
     const { tree, isServing, peer } = this.#replica;
     const isLeading = isServing && peer.leader !== undefined;
-    if (!isLeading || (this.#look !== undefined && this.#look.tree !== tree)) {
-      this.#look = undefined;
+    if (!isLeading || (this.#scan !== undefined && this.#scan.tree !== tree)) {
+      this.#scan = undefined;
       this.#pending.count = 0;
     } else {
-      this.#look ??= { tree, paths: tree.reapablePaths.values() };
-      if (this.#goOn(tree, this.#look.paths)) this.#look = undefined;
+      this.#scan ??= { tree, paths: tree.reapablePaths.values() };
+      if (this.#scanStep(tree, this.#scan.paths)) this.#scan = undefined;
     }
-    const pauseMs = this.#look === undefined ? this.#options.checkIntervalMs : STEP_MS;
+    const pauseMs = this.#scan === undefined ? this.#options.checkIntervalMs : STEP_MS;
     this.#timer = setTimeout(this.#step, pauseMs);
   };
 
   /** Does one step of a scan; returns true when it was the last one. */
-  #goOn(tree: DataTree, paths: Iterator<string>): boolean {
+  #scanStep(tree: DataTree, paths: Iterator<string>): boolean {
     const { clock, perMinuteMax, unusedMsMax } = this.#options;
     const perStep = (perMinuteMax * STEP_MS) / 60_000;
     this.#allowance = Math.min(this.#allowance + perStep, Math.max(1, perStep));

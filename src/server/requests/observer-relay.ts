@@ -115,7 +115,7 @@ export class ObserverRelay {
     const link = this.#owners.get(sessionId);
     if (link === undefined) return false;
     this.#owners.delete(sessionId);
-    this.#tellMoved(link, sessionId);
+    this.#notifyMoved(link, sessionId);
     return true;
   }
 
@@ -140,7 +140,7 @@ export class ObserverRelay {
     else if (knowsHandOver && !isServersOwn && !this.#isOwner(link, sessionId)) {
       // The session has moved, but the leader cannot see that and would carry out the request.
       // ZooKeeper's observers are exempt, because they would wait for the answer permanently.
-      this.#tellMoved(link, sessionId);
+      this.#notifyMoved(link, sessionId);
       return;
     }
     forward(request, authInfo);
@@ -158,10 +158,10 @@ export class ObserverRelay {
     if (owner === HERE) this.#owners.delete(sessionId);
     else this.#owners.set(sessionId, owner);
     if (before === undefined && owner !== HERE) this.#options.sessions.movedAway(sessionId);
-    else if (before !== undefined && before !== owner) this.#tellMoved(before, sessionId);
+    else if (before !== undefined && before !== owner) this.#notifyMoved(before, sessionId);
   }
 
-  #tellMoved(link: LinkId, sessionId: bigint): void {
+  #notifyMoved(link: LinkId, sessionId: bigint): void {
     const { replica } = this.#options;
     if (replica.peer.observerMaster?.learnerOf(link)?.knowsHandOver !== true) return;
     const data = new JuteWriter(8);

@@ -22,14 +22,14 @@ import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts"
 import type { ClientRequest, LongOutput } from "../clients/connection-gate.ts";
 import { DueOutput } from "../clients/due-output.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
-import { GentleClose } from "../clients/gentle-close.ts";
+import { GracefulClose } from "../clients/graceful-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
 import { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
-import type { EventRing } from "../past/index.ts";
+import type { EventRing } from "../history/index.ts";
 import type { ReplicaListener } from "../replica/replica-options.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AppliedTxn } from "../replica/replicated-tree.ts";
@@ -38,7 +38,7 @@ import { closingCost } from "../sessions/closing-cost.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import { SessionService } from "../sessions/session-service.ts";
 import { Traffic, type Counted } from "../traffic/index.ts";
-import { Departure } from "./departure.ts";
+import { Drain } from "./drain.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { renewKeeperOffer, takesKeeperWrites } from "./keeper-offer.ts";
 import { Leadership } from "./leadership.ts";
@@ -55,7 +55,7 @@ export interface RequestProcessorOptions extends Logins {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   readonly metrics: ServerMetrics;
   readonly events: EventRing;
   /** The most bytes of requests without an answer. @default no limit */
@@ -79,7 +79,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly inheritance: Inheritance;
   /** Hands the leadership over. */
   readonly leadership: Leadership;
-  readonly departure: Departure;
+  readonly drain: Drain;
   readonly feeds: Feeds;
   readonly replica: Replica;
   readonly #router: RequestRouter;
@@ -87,14 +87,14 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
-  readonly closer = new GentleClose();
+  readonly closer = new GracefulClose();
   readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
   readonly #output = new DueOutput(() => this.replica.schedule());
   readonly bulk = new BulkRequests((id) => closingCost(id, this.replica.tree, this.#watches));
   #watches = new WatchTable();
   /** The connection of the session whose transaction is being applied. */
-  #asker: ClientConnection | undefined;
+  #requester: ClientConnection | undefined;
   #reads: ReadService;
   /** The core may be serving for up to a turn before its role event sets up the sessions. */
   #isRoleReady = false;
@@ -116,7 +116,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     createReplica: (listener: ReplicaListener) => Replica,
   ) {
     this.#options = options;
-    const { config, sid, clock, logger, complaints, metrics } = options;
+    const { config, sid, clock, logger, limitedLog, metrics } = options;
     this.metrics = metrics;
     this.audit = options.audit?.access;
     this.limits = new RequestLimits(
@@ -125,7 +125,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       () => shareOfRequests(this.replica.peer),
       options.requestBytesMax,
     );
-    this.accounts = new Accounts(config.live, clock, complaints);
+    this.accounts = new Accounts(config.live, clock, limitedLog);
     this.traffic = new Traffic(clock);
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
@@ -140,8 +140,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#router = router;
     this.#rounds = new ReadRounds({ catchUp, schedule: () => replica.schedule() });
     this.leadership = new Leadership({ replica, router, hold: this.#hold, clock, logger });
-    this.departure = new Departure({ replica, router, closer, connections });
-    this.feeds = new Feeds({ config, replica, logger, complaints, audit, catchUp });
+    this.drain = new Drain({ replica, router, closer, connections });
+    this.feeds = new Feeds({ config, replica, logger, limitedLog, audit, catchUp });
   }
 
   get reads(): ReadService {
@@ -201,7 +201,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
     const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
-    if (this.departure.hasBegun || !this.#admission.admits(connection, request, state)) {
+    if (this.drain.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
     }
@@ -250,13 +250,13 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   refused(connection: ClientConnection, error: WireError): void {
     // Without a session, the bytes are more likely those of another protocol.
     if (error.code === "bad-length" && connection.sessionId !== 0n) this.statistics.longRequests++;
-    warnOfBadFrame(this.#options.complaints, connection, error);
+    warnOfBadFrame(this.#options.limitedLog, connection, error);
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {
-    const { complaints, config } = this.#options;
+    const { limitedLog, config } = this.#options;
     if (output !== "backlog" && output !== "events") this.statistics.longReplies += 1;
-    warnOfLongOutput(complaints, connection, output, config.juteMaxBufferBytes);
+    warnOfLongOutput(limitedLog, connection, output, config.juteMaxBufferBytes);
   }
 
   hasOutput(connection: ClientConnection, isEvent = false): void {
@@ -274,24 +274,24 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   // The replicated state
 
   waitingFor(header: TxnHeader): WaitingRequest | undefined {
-    this.#asker = this.sessions.connectionOf(header.clientId);
-    return this.#asker?.waitingFor(header);
+    this.#requester = this.sessions.connectionOf(header.clientId);
+    return this.#requester?.waitingFor(header);
   }
 
   applied({ txn, err, reply, isOwn }: AppliedTxn): void {
-    const asker = this.#asker;
-    this.#asker = undefined;
+    const requester = this.#requester;
+    this.#requester = undefined;
     this.feeds.applied(txn);
     this.#options.audit?.applied(txn.decode(), err);
     this.metrics.namespaces.applied(txn);
     if (isOwn) this.#router.appliedOwn(txn);
     if (txn.type === OpCode.createSession) this.sessions.created(txn.clientId);
-    else if (reply !== undefined) asker?.applied(txn, reply, err);
+    else if (reply !== undefined) requester?.applied(txn, reply, err);
     if (txn.type !== OpCode.closeSession) return;
     // A session that is ended on request may have answers from the same turn.
-    if (asker?.isOpen === true && asker.isDirty) this.closer.closeNow(asker);
+    if (requester?.isOpen === true && requester.isDirty) this.closer.closeNow(requester);
     // Its client may keep the socket open for a while.
-    if (asker !== undefined) this.#watches.removeWatcher(asker);
+    if (requester !== undefined) this.#watches.removeWatcher(requester);
     this.sessions.ended(txn.clientId);
     this.#router.relay.ended(txn.clientId);
   }
@@ -303,7 +303,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   event(event: PeerEvent): void {
     this.leadership.event(event);
     this.#router.event(event);
-    this.departure.event(event);
+    this.drain.event(event);
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner disconnected", { learner: event.sid });
@@ -321,16 +321,16 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#options.logger.warn("Serving reads without a quorum");
       this.sessions.begin(true);
     }
-    if (this.isReadOnly || this.replica.isServing) this.sessions.keep(this.bulk.closingCost);
-    this.accounts.keep();
+    if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.bulk.closingCost);
+    this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
-    this.bulk.keep();
+    this.bulk.tick();
     if (this.#watches.sweep()) this.replica.schedule();
     if (!this.#hold.isKeeping) {
       this.#output.flush();
-      this.closer.keep();
+      this.closer.tick();
     }
-    this.leadership.keep(this.turnMs());
+    this.leadership.tick(this.turnMs());
     this.feeds.flush(this.turnMs());
     this.#rounds.send();
   }

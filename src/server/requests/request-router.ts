@@ -36,7 +36,7 @@ export interface RequestRouterOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   readonly metrics: ServerMetrics;
 }
 
@@ -52,11 +52,11 @@ export interface Submission {
 /** Bytes of xid and type. */
 const REQUEST_HEADER_BYTES = 8;
 
-type SyncAsker = Pick<ClientConnection, "sessionId" | "authInfo" | "synced">;
+type SyncRequester = Pick<ClientConnection, "sessionId" | "authInfo" | "synced">;
 
 /** A client's sync that waits for the leader. */
 interface PendingSync {
-  readonly connection: SyncAsker;
+  readonly connection: SyncRequester;
   readonly path: string;
 }
 
@@ -100,7 +100,7 @@ export class RequestRouter {
   }
 
   /** Submits a sync. It is answered after everything that was proposed before it. */
-  sync(connection: SyncAsker, path: string): void {
+  sync(connection: SyncRequester, path: string): void {
     const { replica } = this.#options;
     const { leader } = replica.peer;
     const sync: PendingSync = { connection, path };
@@ -153,7 +153,7 @@ export class RequestRouter {
       const isConcerned = before === undefined ? link !== owner : link === before;
       if (isConcerned && knowsHandOver && stage === "synced") links.push(link);
     }
-    this.#tellMoved(links, sessionId);
+    this.#notifyMoved(links, sessionId);
   }
 
   /** Handles an event of the core; must be called for all events. */
@@ -171,7 +171,7 @@ export class RequestRouter {
       const bytesMax = Math.max(RUN_BYTES_MAX, 2 * this.#options.replica.requestBytesMax);
       const data = clientMemory.addTo(inheritance.addTo(sessions.report(bytesMax)));
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
-    } else if (event.kind === "client-holder-synced") this.#tellWhatLeft(event);
+    } else if (event.kind === "client-holder-synced") this.#notifyMovedSessions(event);
     else if (event.kind === "role" && !event.serving) {
       this.relay.reset();
       this.isClosedToLearners = false;
@@ -223,15 +223,18 @@ export class RequestRouter {
    * Notifies a learner that may have kept clients through the last hand-over. It learns which of
    * their sessions moved to other servers before it connected.
    */
-  #tellWhatLeft({ link, fromEpoch }: Extract<PeerEvent, { kind: "client-holder-synced" }>): void {
+  #notifyMovedSessions({
+    link,
+    fromEpoch,
+  }: Extract<PeerEvent, { kind: "client-holder-synced" }>): void {
     const { replica, sessions } = this.#options;
     const { leading } = sessions;
     const { leader } = replica.peer;
     if (leading === undefined || leader === undefined || fromEpoch !== leader.epoch - 1) return;
-    for (const sessionId of leading.ownedElsewhere(link)) this.#tellMoved([link], sessionId);
+    for (const sessionId of leading.ownedElsewhere(link)) this.#notifyMoved([link], sessionId);
   }
 
-  #tellMoved(links: readonly LinkId[], sessionId: bigint): void {
+  #notifyMoved(links: readonly LinkId[], sessionId: bigint): void {
     if (links.length === 0) return;
     const { replica } = this.#options;
     const data = new JuteWriter(8);
@@ -243,11 +246,11 @@ export class RequestRouter {
 
   /** Whether the request is too long for a server that would get it, or its transaction. */
   #isTooLong({ sessionId, body }: Submission): boolean {
-    const { replica, complaints } = this.#options;
+    const { replica, limitedLog } = this.#options;
     const bytes = body.length + REQUEST_HEADER_BYTES;
     const limit = replica.requestBytesMax;
     if (bytes <= limit) return false;
-    complaints.warn("Closing client connection: request exceeds a member's jute.maxbuffer", {
+    limitedLog.warn("Closing client connection: request exceeds a member's jute.maxbuffer", {
       session: formatHex(sessionId),
       bytes,
       limit,

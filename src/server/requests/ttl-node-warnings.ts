@@ -28,7 +28,7 @@ export function warnOfKeptTtlNodes(tree: DataTree, logger: Logger): void {
 /** Logs a leader's warnings, once for each member that is a ZooKeeper server. */
 export class TtlNodeWarnings {
   readonly #logger: Logger;
-  readonly #told = new Set<bigint>();
+  readonly #warned = new Set<bigint>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -38,8 +38,8 @@ export class TtlNodeWarnings {
   applied(txn: TxnView, leader: { learners(): Iterable<Learner> }): void {
     if (!makesTtlNode(txn)) return;
     for (const { sid, knowsHandOver } of leader.learners()) {
-      if (knowsHandOver || this.#told.has(sid)) continue;
-      this.#told.add(sid);
+      if (knowsHandOver || this.#warned.has(sid)) continue;
+      this.#warned.add(sid);
       const message = "TTL node created: a ZooKeeper member needs extendedTypesEnabled to keep it";
       this.#logger.warn(message, { member: sid });
     }

@@ -7,7 +7,7 @@ import type { SnapshotSink } from "../../wire/index.ts";
 import { ServerTls } from "../tls/index.ts";
 import { FileWatch } from "./file-watch.ts";
 import { findRisks } from "./find-risks.ts";
-import { OpenHeirs } from "./inheritance.ts";
+import { OpenInheritingNodes } from "./inheritance.ts";
 import type { Finding } from "./safety-rule.ts";
 
 const ignore = (): void => undefined;
@@ -22,7 +22,7 @@ export interface SafetyReport {
 /** @throws ConfigError when a key store or trust store cannot be used. */
 export async function checkSafety(config: ServerConfig, clock: Clock): Promise<SafetyReport> {
   let unread: string | null = null;
-  const openHeirs = new OpenHeirs(config.live.inheritingPaths);
+  const openHeirs = new OpenInheritingNodes(config.live.inheritingPaths);
   const openNodes = await readOpenNodes(config, openHeirs).catch((error: unknown) => {
     unread = `znode ACLs were not checked: ${messageOf(error)}`;
     return null;
@@ -42,7 +42,7 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
   return { findings, unread };
 }
 
-async function readOpenNodes(config: ServerConfig, heirs: OpenHeirs): Promise<OpenNodes> {
+async function readOpenNodes(config: ServerConfig, heirs: OpenInheritingNodes): Promise<OpenNodes> {
   if ((await peekFolders(config)).isUnused) return new DataTree().openNodes;
   const { dataDir, dataLogDir } = config;
   const keys = readServerKeys(config.diskEncryption);

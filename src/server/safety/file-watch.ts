@@ -3,13 +3,13 @@ import type { Clock } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { findPlainFiles } from "../../storage/index.ts";
 import { findKeyBesideData, findReadableFiles } from "./exposed-files.ts";
-import { RepeatedSearch } from "./repeated-search.ts";
+import { CachedSearch } from "./cached-search.ts";
 import type { FileFacts } from "./safety-rule.ts";
 
 /** People move and remove such files at any time. */
 const FRESH_MS = 10_000;
 
-export class FileWatch extends RepeatedSearch<FileFacts> {
+export class FileWatch extends CachedSearch<FileFacts> {
   constructor(config: ServerConfig, clock: Clock) {
     const none = { plainFiles: null, readableFiles: [], keyBesideData: null };
     super(none, () => readFacts(config), clock, FRESH_MS);

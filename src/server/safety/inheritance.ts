@@ -10,32 +10,32 @@ import type { LiveSettings } from "../../config/index.ts";
 import { publicPerms, type DataTree } from "../../tree/index.ts";
 import { Perms, isInSubtree, isZooKeeperPath } from "../../wire/index.ts";
 import type { Peer } from "../../zab/index.ts";
-import { PingFigure, takeFigure, withFigure } from "../sessions/ping-figures.ts";
-import { RepeatedSearch } from "./repeated-search.ts";
+import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values.ts";
+import { CachedSearch } from "./cached-search.ts";
 
 const FRESH_MS = 60_000;
 const NODES_PER_TURN = 5000;
 const NAMED_MAX = 5;
 
 /** The open nodes at and below the paths of the setting. */
-export class OpenHeirs {
+export class OpenInheritingNodes {
   count = 0;
   /** The first few. */
   readonly paths: string[] = [];
   /** The paths of the setting that have no node. */
   readonly missing: Set<string>;
-  readonly #tops: readonly string[];
+  readonly #roots: readonly string[];
 
-  constructor(tops: readonly string[]) {
-    this.#tops = tops;
-    this.missing = new Set(tops);
+  constructor(roots: readonly string[]) {
+    this.#roots = roots;
+    this.missing = new Set(roots);
   }
 
   /** Takes any node, with the permissions that everybody has on it. */
   note(path: string, perms: number): void {
     this.missing.delete(path);
     if (perms !== Perms.all || isZooKeeperPath(path)) return;
-    if (!this.#tops.some((top) => isInSubtree(path, top))) return;
+    if (!this.#roots.some((top) => isInSubtree(path, top))) return;
     if (this.count++ < NAMED_MAX) this.paths.push(path);
   }
 }
@@ -46,7 +46,7 @@ interface Replica {
 }
 
 export class Inheritance {
-  readonly openHeirs: RepeatedSearch<OpenHeirs>;
+  readonly openHeirs: CachedSearch<OpenInheritingNodes>;
   readonly #replica: Replica;
   readonly #sid: bigint;
   readonly #live: LiveSettings;
@@ -55,13 +55,18 @@ export class Inheritance {
     this.#replica = replica;
     this.#sid = sid;
     this.#live = live;
-    this.openHeirs = new RepeatedSearch(new OpenHeirs([]), () => this.#walk(), clock, FRESH_MS);
+    this.openHeirs = new CachedSearch(
+      new OpenInheritingNodes([]),
+      () => this.#walk(),
+      clock,
+      FRESH_MS,
+    );
   }
 
   /** The other voters that are not known to have this server's paths; none if it has no paths. */
   get votersWithout(): bigint[] {
     const { peer } = this.#replica;
-    const [own, told] = [this.#checksum, new Map(peer.told.inheritance)];
+    const [own, told] = [this.#checksum, new Map(peer.advertised.inheritance)];
     if (own === 0 || !peer.isServing) return [];
     return peer.membership.voters.filter((sid) => sid !== this.#sid && told.get(sid) !== own);
   }
@@ -70,17 +75,19 @@ export class Inheritance {
   addTo(report: Buffer): Buffer {
     // Observers send none: a follower that relays it would appear to have the setting itself.
     const checksum = this.#replica.peer.role === "following" ? this.#checksum : 0;
-    return withFigure(PingFigure.inheritance, checksum, report);
+    return withPingValue(PingValue.inheritance, checksum, report);
   }
 
   /** Notes the checksum in a learner's list, and returns the list without it. */
   takeFrom(sid: bigint, report: Buffer): Buffer {
     const { peer } = this.#replica;
-    const [checksum, rest] = takeFigure(PingFigure.inheritance, report);
+    const [checksum, rest] = takePingValue(PingValue.inheritance, report);
     if (peer.role !== "leading") return rest;
-    const all = new Map(peer.told.inheritance).set(sid, checksum).set(this.#sid, this.#checksum);
-    const told = [...all].filter(([, figure]) => figure !== 0);
-    peer.told.inheritance = told.length === 0 ? undefined : told;
+    const all = new Map(peer.advertised.inheritance)
+      .set(sid, checksum)
+      .set(this.#sid, this.#checksum);
+    const told = [...all].filter(([, value]) => value !== 0);
+    peer.advertised.inheritance = told.length === 0 ? undefined : told;
     return rest;
   }
 
@@ -90,11 +97,11 @@ export class Inheritance {
     return paths.length === 0 ? 0 : crc32(paths.join()) | 1;
   }
 
-  async #walk(): Promise<OpenHeirs> {
-    const [{ tree }, tops] = [this.#replica, this.#live.inheritingPaths];
-    const found = new OpenHeirs(tops);
+  async #walk(): Promise<OpenInheritingNodes> {
+    const [{ tree }, roots] = [this.#replica, this.#live.inheritingPaths];
+    const found = new OpenInheritingNodes(roots);
     let visited = 0;
-    for (const top of tops) {
+    for (const top of roots) {
       if (tree.getNode(top) !== undefined) found.missing.delete(top);
       for (const node of tree.table.walk(top)) {
         const perms = publicPerms(tree.aclOf(node));

@@ -28,8 +28,8 @@ export const PORT_RULES: readonly SafetyRule[] = [
   {
     code: "anonymous_clients",
     find: (facts) =>
-      admitsStrangers(facts) &&
-      !requiresProof(facts) &&
+      admitsWithoutCertificate(facts) &&
+      !requiresAuthentication(facts) &&
       "Clients can connect without authentication",
     advice: "Require certificates, or set enforce.auth.schemes without ip and digest",
   },
@@ -37,7 +37,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
     code: "revealing_words",
     find: (facts) => {
       const words = REVEALING_WORDS.filter((word) => facts.config.live.fourLetterWords.has(word));
-      const isOpen = words.length > 0 && admitsStrangers(facts);
+      const isOpen = words.length > 0 && admitsWithoutCertificate(facts);
       return isOpen && `Anyone can list sessions with ${words.join(", ")}`;
     },
     advice:
@@ -106,14 +106,14 @@ function hasOpenClientPort({ config, own }: SafetyFacts): boolean {
 }
 
 /** True if another machine can connect to a client port without a certificate. */
-function admitsStrangers(facts: SafetyFacts): boolean {
+function admitsWithoutCertificate(facts: SafetyFacts): boolean {
   const { secureClientPort, secureClientPortAddress, tls } = facts.config;
   const isSecureOpen = secureClientPort !== null && isReachable(secureClientPortAddress);
   const isAnyOpen = isSecureOpen || hasOpenClientPort(facts);
   return hasPlainClients(facts) || (isAnyOpen && tls?.clientAuth !== "need");
 }
 
-function requiresProof({ config }: SafetyFacts): boolean {
+function requiresAuthentication({ config }: SafetyFacts): boolean {
   const required = config.auth.requiredSchemes;
   return required !== null && provesIdentity(required);
 }

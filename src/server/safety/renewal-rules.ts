@@ -1,5 +1,5 @@
 /** The safety rules about certificates, revocation lists and keys whose renewal is overdue. */
-import { chainEndMs, type Credentials } from "../tls/index.ts";
+import { chainExpiryMs, type Credentials } from "../tls/index.ts";
 import type { SafetyFacts, SafetyRule } from "./safety-rule.ts";
 
 const NOTICE_MS_MAX = 14 * 24 * 3_600_000;
@@ -14,12 +14,12 @@ interface Validity {
 export const RENEWAL_RULES: readonly SafetyRule[] = [
   {
     code: "certificate_ends_soon",
-    find: (facts) => describeEnds(facts, "The certificate or its issuer", chainValidities),
+    find: (facts) => describeExpiry(facts, "The certificate or its issuer", chainValidities),
     advice: "Rotate the certificate files; no restart is needed",
   },
   {
     code: "crl_ends_soon",
-    find: (facts) => describeEnds(facts, "A revocation list", ({ files }) => files.lists),
+    find: (facts) => describeExpiry(facts, "A revocation list", ({ files }) => files.lists),
     advice: "Replace the CRL: TLS handshakes fail once it expires",
   },
   {
@@ -31,7 +31,7 @@ export const RENEWAL_RULES: readonly SafetyRule[] = [
 
 /** Returns the validity periods of the certificates in use, and of a CA that expires earlier. */
 function chainValidities({ files }: Credentials): Validity[] {
-  const endMs = chainEndMs(files);
+  const endMs = chainExpiryMs(files);
   const earlier = files.trusted.filter(({ validToDate }) => validToDate.getTime() === endMs);
   return [...earlier, ...files.inUse.flatMap(({ chain }) => chain)].map(
     ({ validFromDate, validToDate }) => ({
@@ -41,7 +41,7 @@ function chainValidities({ files }: Credentials): Validity[] {
   );
 }
 
-function describeEnds(
+function describeExpiry(
   { tls, nowMs }: SafetyFacts,
   what: string,
   validitiesOf: (credentials: Credentials) => readonly Validity[],

@@ -54,7 +54,7 @@ export interface SessionServiceOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   readonly audit: AccessAudit | undefined;
   readonly metrics: ServerMetrics;
 }
@@ -209,7 +209,7 @@ export class SessionService {
     if (connection === undefined) return;
     this.#opening.delete(sessionId);
     this.#serving.set(sessionId, connection);
-    connection.welcome(sessionId, connection.timeoutMs);
+    connection.sendConnectResponse(sessionId, connection.timeoutMs);
   }
 
   /** Handles a closeSession transaction that was applied. */
@@ -251,7 +251,7 @@ export class SessionService {
   }
 
   /** Ends the sessions whose time is up. Call at each turn in which clients are served. */
-  keep(closingCost: (sessionId: bigint) => number): void {
+  tick(closingCost: (sessionId: bigint) => number): void {
     if (!this.#clock.isDue() && !this.#hasLocalOverdue && this.#leading?.hasOverdue !== true)
       return;
     for (const { sessionId, timeoutMs } of this.#touches.takeLocal()) {
@@ -313,7 +313,7 @@ export class SessionService {
     if (connection === undefined) return;
     connection.isMovedAway = true;
     if (connection.pendingCount > 0) connection.destroy();
-    else connection.frames.limitSilence(connection.timeoutMs, () => connection.destroy());
+    else connection.frames.setIdleTimeout(connection.timeoutMs, () => connection.destroy());
   }
 
   /** On a learner: handles the leader's answer to a revalidation. */
@@ -327,13 +327,13 @@ export class SessionService {
 
   #reopen(connection: ClientConnection, { sessionId, password }: ConnectRequest): void {
     if (password?.equals(sessionPassword(sessionId)) !== true) {
-      this.#options.complaints.warn("Refusing session: wrong password", {
+      this.#options.limitedLog.warn("Refusing session: wrong password", {
         session: formatHex(sessionId),
         remote: connection.remoteAddress,
       });
       const reason = `wrong password for session ${formatHex(sessionId)}`;
       this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
-      connection.welcome(0n, 0);
+      connection.sendConnectResponse(0n, 0);
       return;
     }
     connection.sessionId = sessionId;
@@ -372,7 +372,7 @@ export class SessionService {
   #finishReopen(connection: ClientConnection, isValid: boolean): void {
     const { sessionId } = connection;
     if (!isValid) {
-      connection.welcome(0n, 0);
+      connection.sendConnectResponse(0n, 0);
       return;
     }
     // The leader sends its consent after everything that it proposed for the session before.
@@ -382,7 +382,7 @@ export class SessionService {
       this.#serveLocal(connection);
     } else {
       this.#serving.set(sessionId, connection);
-      connection.welcome(sessionId, connection.timeoutMs);
+      connection.sendConnectResponse(sessionId, connection.timeoutMs);
     }
     if (earlier !== connection) earlier?.destroy();
   }
@@ -392,7 +392,7 @@ export class SessionService {
     this.#serving.set(sessionId, connection);
     connection.isLocal = true;
     connection.isReadOnly = this.#isReadOnly;
-    connection.welcome(sessionId, timeoutMs);
+    connection.sendConnectResponse(sessionId, timeoutMs);
   }
 
   #submitCreation({ sessionId, timeoutMs }: ClientConnection): void {

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 
 /** Maximum chain depth. */
-export const LINKS_MAX = 10;
+export const CHAIN_DEPTH_MAX = 10;
 
 export function isValidAt({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
   return validFromDate.getTime() <= nowMs && nowMs <= validToDate.getTime();
@@ -27,7 +27,7 @@ export function chainFrom(
   ends: readonly X509Certificate[] = [],
 ): X509Certificate[] {
   const chain = [own];
-  for (let last = own; chain.length < LINKS_MAX && !isAmong(last, ends);) {
+  for (let last = own; chain.length < CHAIN_DEPTH_MAX && !isAmong(last, ends);) {
     const issuer = others.find((other) => isIssuedBy(last, other) && !isAmong(other, chain));
     if (issuer === undefined) break;
     chain.push(issuer);

@@ -1,7 +1,13 @@
 /** The checks of the other end's certificates that follow those of OpenSSL. */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate } from "node:tls";
-import { LINKS_MAX, chainFrom, isAmong, isIssuedBy, isValidAt } from "./certificate-chains.ts";
+import {
+  CHAIN_DEPTH_MAX,
+  chainFrom,
+  isAmong,
+  isIssuedBy,
+  isValidAt,
+} from "./certificate-chains.ts";
 import { REVOKED, listProblem, revokes, type RevocationList } from "./revocation-lists.ts";
 
 export interface Trust {
@@ -27,7 +33,7 @@ export function revocationProblem(
   if (peer === null) return UNKNOWN_CHAIN;
   const sent: X509Certificate[] = [];
   // A root is its own issuer. Despite its type, an unknown issuer is undefined.
-  for (let link = peer; link !== undefined && sent.length < LINKS_MAX;) {
+  for (let link = peer; link !== undefined && sent.length < CHAIN_DEPTH_MAX;) {
     sent.push(new X509Certificate(link.raw));
     if (link.issuerCertificate === link) break;
     link = link.issuerCertificate;
@@ -61,7 +67,7 @@ export function chainProblem(
   const { trusted, lists } = files;
   let link = certificate;
   let problem: string | null = null;
-  for (let count = 0; count < LINKS_MAX; count++) {
+  for (let count = 0; count < CHAIN_DEPTH_MAX; count++) {
     const own = link;
     if (!isValidAt(own, nowMs)) return "a certificate is not valid at this time";
     if (lists.some((list) => revokes(list, own))) return REVOKED;
@@ -77,7 +83,7 @@ export function chainProblem(
 }
 
 /** True if two CAs share a subject. Without key identifiers, OpenSSL tries only the first. */
-export function hasNamesakes(trusted: readonly X509Certificate[]): boolean {
+export function hasDuplicateSubjects(trusted: readonly X509Certificate[]): boolean {
   return new Set(trusted.map(({ subject }) => subject)).size < trusted.length;
 }
 
@@ -86,14 +92,14 @@ export function hasNamesakes(trusted: readonly X509Certificate[]): boolean {
  * reports only its last error, so this repeats the checks that it may have hidden. A CA with name
  * constraints is left to OpenSSL.
  */
-export function isOfNamesake(
+export function isIssuedByDuplicateCa(
   own: X509Certificate,
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): boolean {
-  const namesakes = trusted.filter(({ subject }) => subject === own.issuer);
-  const issuer = namesakes.find((one) => one.ca && isValidAt(one, nowMs) && isIssuedBy(own, one));
-  if (namesakes.length < 2 || issuer === undefined || issuer.raw.includes(NAME_CONSTRAINTS))
+  const sameSubject = trusted.filter(({ subject }) => subject === own.issuer);
+  const issuer = sameSubject.find((one) => one.ca && isValidAt(one, nowMs) && isIssuedBy(own, one));
+  if (sameSubject.length < 2 || issuer === undefined || issuer.raw.includes(NAME_CONSTRAINTS))
     return false;
   // Despite its type, `keyUsage` is undefined without the extension.
   const isForClients = ({ keyUsage = [CLIENT_AUTH] }: Partial<X509Certificate>): boolean =>
@@ -104,7 +110,7 @@ export function isOfNamesake(
 /** Whether `other` accepts all that `one` does. */
 function isAsStrict(one: Trust, other: Trust): boolean {
   return (
-    one.trusted.every((authority) => isAmong(authority, other.trusted)) &&
+    one.trusted.every((ca) => isAmong(ca, other.trusted)) &&
     other.lists.every((list) =>
       one.lists.some(({ fingerprint }) => fingerprint === list.fingerprint),
     )

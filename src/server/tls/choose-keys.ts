@@ -16,10 +16,10 @@ export interface KeyPair {
 }
 
 /** The end of a connection that shows the key, by the name of its extended key usage. */
-export type End = "serverAuth" | "clientAuth";
+export type TlsRole = "serverAuth" | "clientAuth";
 
 /** What the other end is likely to demand. */
-export interface Demands {
+export interface KeyRequirements {
   readonly nowMs: number;
   /** Java learns these in the handshake, where Node does not tell them. */
   readonly trusted?: readonly X509Certificate[];
@@ -32,8 +32,8 @@ const RSA_BITS_MIN = 2048;
 /** Returns the keys that fit best, in the order of the store. `keys` must not be empty. */
 export function bestKeys(
   keys: readonly KeyPair[],
-  end: End,
-  { nowMs, trusted = [], hosts = [] }: Demands,
+  end: TlsRole,
+  { nowMs, trusted = [], hosts = [] }: KeyRequirements,
 ): readonly KeyPair[] {
   const preferences: ((pair: KeyPair) => boolean)[] = [
     ({ own }) => isMeantFor(own, end),
@@ -49,7 +49,7 @@ export function bestKeys(
 }
 
 /** Whether the key usage and the extended key usage of a certificate allow this end. */
-export function isMeantFor(certificate: X509Certificate, end: End): boolean {
+export function isMeantFor(certificate: X509Certificate, end: TlsRole): boolean {
   // Despite its name and type, this is the extended usage, and undefined if there is none.
   const usages = certificate.keyUsage as readonly string[] | undefined;
   if (usages !== undefined && !usages.includes(EXTENDED_USAGES[end])) return false;

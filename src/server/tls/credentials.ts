@@ -9,7 +9,7 @@ import { FileError } from "../../system/files/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
 import { isValidAt } from "./certificate-chains.ts";
 import { FileChanges } from "./file-changes.ts";
-import { findFlaws, type Flaw } from "./flaws.ts";
+import { findTlsProblems, type TlsProblem } from "./tls-problems.ts";
 import { chooseKeys, loadTlsFiles, type CheckContext, type TlsFiles } from "./tls-files.ts";
 
 /** The ports that share a set of files. */
@@ -23,7 +23,7 @@ export interface CredentialsOptions {
   /** Returns the hosts that a key should be for. */
   readonly hosts?: () => readonly string[];
   /** Finds problems specific to this use. */
-  readonly moreFlaws?: (files: TlsFiles) => readonly Flaw[];
+  readonly moreProblems?: (files: TlsFiles) => readonly TlsProblem[];
 }
 
 export class Credentials<Settings extends TlsSettings = TlsSettings> {
@@ -32,7 +32,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   readonly #options: CredentialsOptions;
   readonly #changes: FileChanges;
   /** The facts from which the keys of each set of files were chosen. */
-  readonly #grounds = new WeakMap<TlsFiles, string>();
+  readonly #selectionInputs = new WeakMap<TlsFiles, string>();
   #files: TlsFiles;
   /** Newer files with a problem that may be transient, such as a not yet valid certificate. */
   #waiting: TlsFiles | null = null;
@@ -56,8 +56,8 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     return this.#refusal;
   }
 
-  get flaws(): readonly Flaw[] {
-    return this.#flawsOf(this.#files);
+  get problems(): readonly TlsProblem[] {
+    return this.#problemsOf(this.#files);
   }
 
   /** Looks for changed files, and returns those in force afterwards. */
@@ -66,14 +66,14 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     this.#chooseAgain();
     const files = this.#waiting;
     if (files === null) return this.#files;
-    const flaw = findNewFlaw(this.#flawsOf(files), this.flaws);
-    if (flaw === undefined) this.#adopt(files);
-    else this.#refuse(flaw.message);
+    const problem = findNewProblem(this.#problemsOf(files), this.problems);
+    if (problem === undefined) this.#adopt(files);
+    else this.#refuse(problem.message);
     return this.#files;
   }
 
   #readChanges(): void {
-    if (!this.#changes.look(this.#options.clock.wallMs())) return;
+    if (!this.#changes.poll(this.#options.clock.wallMs())) return;
     this.#waiting = null;
     try {
       this.#waiting = this.#load();
@@ -87,7 +87,7 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   #load(): TlsFiles {
     const checkContext = this.#checkContext();
     const files = loadTlsFiles(this.settings, checkContext);
-    this.#grounds.set(files, groundsOf(files, checkContext));
+    this.#selectionInputs.set(files, selectionInputsOf(files, checkContext));
     return files;
   }
 
@@ -102,12 +102,12 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
   #withBestKeys(files: TlsFiles): TlsFiles {
     if (files.keys.length === 1) return files;
     const checkContext = this.#checkContext();
-    const grounds = groundsOf(files, checkContext);
-    if (this.#grounds.get(files) === grounds) return files;
-    this.#grounds.set(files, grounds);
+    const inputs = selectionInputsOf(files, checkContext);
+    if (this.#selectionInputs.get(files) === inputs) return files;
+    this.#selectionInputs.set(files, inputs);
     try {
       const next = chooseKeys(this.settings, files, checkContext);
-      this.#grounds.set(next, grounds);
+      this.#selectionInputs.set(next, inputs);
       return choiceOf(next) === choiceOf(files) ? files : next;
     } catch (error) {
       this.#refuse(messageOf(error));
@@ -141,13 +141,13 @@ export class Credentials<Settings extends TlsSettings = TlsSettings> {
     this.#options.audit?.certificatesRefused(this.use, reason);
   }
 
-  #flawsOf(files: TlsFiles): Flaw[] {
-    const { clock, moreFlaws } = this.#options;
-    return [...findFlaws(files, clock.wallMs()), ...(moreFlaws?.(files) ?? [])];
+  #problemsOf(files: TlsFiles): TlsProblem[] {
+    const { clock, moreProblems } = this.#options;
+    return [...findTlsProblems(files, clock.wallMs()), ...(moreProblems?.(files) ?? [])];
   }
 }
 
-function groundsOf({ keys }: TlsFiles, { nowMs, hosts = [] }: CheckContext): string {
+function selectionInputsOf({ keys }: TlsFiles, { nowMs, hosts = [] }: CheckContext): string {
   return [...keys.map(({ own }) => isValidAt(own, nowMs)), ...hosts].join();
 }
 
@@ -157,6 +157,9 @@ function choiceOf({ keys, accepting, dialling }: TlsFiles): string {
 }
 
 /** Returns the first of `flaws` whose kind is not among those `before`. */
-export function findNewFlaw(flaws: readonly Flaw[], before: readonly Flaw[]): Flaw | undefined {
-  return flaws.find((flaw) => !before.some(({ kind }) => kind === flaw.kind));
+export function findNewProblem(
+  problems: readonly TlsProblem[],
+  before: readonly TlsProblem[],
+): TlsProblem | undefined {
+  return problems.find((problem) => !before.some(({ kind }) => kind === problem.kind));
 }

@@ -13,7 +13,7 @@ const SETTLE_MS = 2000;
 
 export class FileChanges {
   readonly #paths: readonly string[];
-  #outside = "";
+  #metadata = "";
   #content = "";
   /** The time of the last new `stat`, until the content has been compared once more. */
   #unsettledMs: number | null = null;
@@ -21,18 +21,18 @@ export class FileChanges {
   constructor({ keyStore, trustStore, crlFile }: TlsSettings, nowMs: number) {
     const paths = [keyStore, trustStore].flatMap((store) => [store?.location, store?.passwordPath]);
     this.#paths = [...paths, crlFile?.location].filter((path) => typeof path === "string");
-    this.look(nowMs);
+    this.poll(nowMs);
   }
 
   /** Returns whether the content has changed since the last poll. Read the files afterwards. */
-  look(nowMs: number): boolean {
-    const outside = this.#describe((path) => {
+  poll(nowMs: number): boolean {
+    const metadata = this.#describe((path) => {
       const { dev, ino, size, mtimeMs, ctimeMs } = statSync(path);
       return [dev, ino, size, mtimeMs, ctimeMs].join();
     });
-    const isNew = outside !== this.#outside;
+    const isNew = metadata !== this.#metadata;
     if (!isNew && Math.abs(nowMs - (this.#unsettledMs ?? nowMs)) < SETTLE_MS) return false;
-    this.#outside = outside;
+    this.#metadata = metadata;
     this.#unsettledMs = isNew ? nowMs : null;
     const before = this.#content;
     this.#content = this.#describe((path) =>

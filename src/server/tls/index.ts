@@ -3,7 +3,7 @@ export { describeNames, namesHost } from "./certificate-names.ts";
 export { chainProblem } from "./check-chain.ts";
 export { Credentials } from "./credentials.ts";
 export { dialTls, explainDialError, type DialOptions } from "./dial-tls.ts";
-export { chainEndMs } from "./flaws.ts";
+export { chainExpiryMs } from "./tls-problems.ts";
 export { probeMembers, type MemberProbe } from "./probe-members.ts";
 export { revokes } from "./revocation-lists.ts";
 export { certificateOf, serveHttps, type VerifiedCertificate } from "./serve-https.ts";

@@ -12,7 +12,7 @@ const PBMAC1 = "1.2.840.113549.1.5.14";
 const PBKDF2 = "1.2.840.113549.1.5.12";
 const SEQUENCE = 0x30;
 
-/** Ciphers with the lengths of their keys. The last three get their keys by `deriveOlder`. */
+/** Ciphers with the lengths of their keys. The last three get their keys by `derivePkcs12`. */
 const CIPHERS: ReadonlyMap<string, readonly [name: string, keyBytes: number]> = new Map([
   ["2.16.840.1.101.3.4.1.2", ["aes-128-cbc", 16]],
   ["2.16.840.1.101.3.4.1.22", ["aes-192-cbc", 24]],
@@ -33,24 +33,28 @@ const HMACS: ReadonlyMap<string, string> = new Map(
 const Purpose = { key: 1, vector: 2, seal: 3 } as const;
 
 /** @throws Error when the password is wrong, or the algorithm is unknown. */
-export function decrypt(algorithm: DerField | undefined, sealed: Buffer, password: string): Buffer {
+export function decrypt(
+  algorithm: DerField | undefined,
+  ciphertext: Buffer,
+  password: string,
+): Buffer {
   const [id, parameters] = itemsOf(algorithm);
   if (oidOf(id) === PBES2) {
     const [derivation, scheme] = itemsOf(parameters);
-    const [cipher, vector] = itemsOf(scheme);
+    const [cipher, iv] = itemsOf(scheme);
     const [name, keyBytes] = known(CIPHERS, cipher);
-    return decipher(name, deriveNewer(derivation, password, keyBytes), bytesOf(vector), sealed);
+    return decipher(name, derivePbkdf2(derivation, password, keyBytes), bytesOf(iv), ciphertext);
   }
   const [name, keyBytes] = known(CIPHERS, id);
   const [salt, rounds] = itemsOf(parameters);
   const source = { digest: "sha1", password, salt: bytesOf(salt), rounds: roundsOf(rounds) };
-  const key = deriveOlder(source, Purpose.key, keyBytes);
-  return decipher(name, key, deriveOlder(source, Purpose.vector, 8), sealed);
+  const key = derivePkcs12(source, Purpose.key, keyBytes);
+  return decipher(name, key, derivePkcs12(source, Purpose.vector, 8), ciphertext);
 }
 
 /** @throws Error when `content` was changed, or the password is wrong. */
-export function checkSeal(seal: DerField, content: Buffer, password: string): void {
-  const [info, salt, rounds] = itemsOf(seal);
+export function checkMac(mac: DerField, content: Buffer, password: string): void {
+  const [info, salt, rounds] = itemsOf(mac);
   const [algorithm, expected] = itemsOf(info);
   const [id, parameters] = itemsOf(algorithm);
   const [derivation, scheme] = oidOf(id) === PBMAC1 ? itemsOf(parameters) : [];
@@ -59,29 +63,29 @@ export function checkSeal(seal: DerField, content: Buffer, password: string): vo
   const source = { digest, password, salt: bytesOf(salt), rounds: roundsOf(rounds) };
   const key =
     scheme === undefined
-      ? deriveOlder(source, Purpose.seal, size)
-      : deriveNewer(derivation, password, size);
+      ? derivePkcs12(source, Purpose.seal, size)
+      : derivePbkdf2(derivation, password, size);
   if (!createHmac(digest, key).update(content).digest().equals(bytesOf(expected))) {
     throw new Error("the password is wrong, or the store is corrupt");
   }
 }
 
-function decipher(name: string, key: Buffer, vector: Buffer, sealed: Buffer): Buffer {
+function decipher(name: string, key: Buffer, iv: Buffer, ciphertext: Buffer): Buffer {
   if (name !== "rc2") {
-    const cipher = createDecipheriv(name, key, vector);
-    return Buffer.concat([cipher.update(sealed), cipher.final()]);
+    const cipher = createDecipheriv(name, key, iv);
+    return Buffer.concat([cipher.update(ciphertext), cipher.final()]);
   }
   // Node's OpenSSL lacks this cipher, which was the default of keytool and openssl until 2021.
   const { rc2, util } = loadForge();
   const cipher = rc2.createDecryptionCipher(key.toString("latin1"), key.length * 8);
-  cipher.start(vector.toString("latin1"));
-  cipher.update(util.createBuffer(sealed.toString("latin1")));
+  cipher.start(iv.toString("latin1"));
+  cipher.update(util.createBuffer(ciphertext.toString("latin1")));
   if (!cipher.finish()) throw new Error("the password is wrong");
   return Buffer.from(cipher.output.getBytes(), "latin1");
 }
 
 /** PBKDF2 of RFC 8018. It takes the password in UTF-8. */
-function deriveNewer(derivation: DerField | undefined, password: string, size: number): Buffer {
+function derivePbkdf2(derivation: DerField | undefined, password: string, size: number): Buffer {
   const [id, parameters] = itemsOf(derivation);
   if (oidOf(id) !== PBKDF2) throw unknown(id);
   const [salt, rounds, ...optional] = itemsOf(parameters);
@@ -91,7 +95,7 @@ function deriveNewer(derivation: DerField | undefined, password: string, size: n
 }
 
 /** The derivation of RFC 7292, appendix B. It takes the password in UTF-16, with a final zero. */
-function deriveOlder(
+function derivePkcs12(
   source: { digest: string; password: string; salt: Buffer; rounds: number },
   purpose: number,
   size: number,

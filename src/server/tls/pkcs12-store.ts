@@ -5,7 +5,7 @@
 import { X509Certificate, createPrivateKey, type KeyObject } from "node:crypto";
 import type { DerField } from "../../base/index.ts";
 import { bytesOf, itemsOf, readBer } from "./ber-values.ts";
-import { checkSeal, decrypt } from "./pkcs12-ciphers.ts";
+import { checkMac, decrypt } from "./pkcs12-ciphers.ts";
 import { oidOf } from "./signed-fields.ts";
 import type { StoreContent } from "./store-content.ts";
 
@@ -32,9 +32,9 @@ interface Bag {
 
 /** @throws Error when the store is corrupt, or `password` does not open it. */
 export function readPkcs12Store(bytes: Buffer, password: string): StoreContent {
-  const [, whole, seal] = itemsOf(readBer(bytes));
+  const [, whole, mac] = itemsOf(readBer(bytes));
   const content = bytesOf(itemsOf(whole)[1]);
-  if (seal !== undefined) checkSeal(seal, content, password);
+  if (mac !== undefined) checkMac(mac, content, password);
   const parts = itemsOf(readBer(content)).map((part) => openPart(part, password));
   const bags = parts.flatMap((part) => itemsOf(readBer(part))).map(readBag);
   const keys = bags.filter(({ type }) => type === Id.plainKey || type === Id.encryptedKey);
@@ -60,8 +60,8 @@ function openPart(part: DerField, password: string): Buffer {
   const [type, content] = itemsOf(part);
   if (oidOf(type) === Id.plainPart) return bytesOf(content);
   const [, info] = itemsOf(itemsOf(content)[0]);
-  const [, algorithm, sealed] = itemsOf(info);
-  return decrypt(algorithm, bytesOf(sealed), password);
+  const [, algorithm, ciphertext] = itemsOf(info);
+  return decrypt(algorithm, bytesOf(ciphertext), password);
 }
 
 function readBag(bag: DerField): Bag {
@@ -80,7 +80,8 @@ function readBag(bag: DerField): Bag {
 }
 
 function openKey({ type, value }: Bag, password: string): KeyObject {
-  const [algorithm, sealed] = itemsOf(value);
-  const key = type === Id.plainKey ? value?.encoded : decrypt(algorithm, bytesOf(sealed), password);
+  const [algorithm, ciphertext] = itemsOf(value);
+  const key =
+    type === Id.plainKey ? value?.encoded : decrypt(algorithm, bytesOf(ciphertext), password);
   return createPrivateKey({ key: key ?? "", format: "der", type: "pkcs8" });
 }

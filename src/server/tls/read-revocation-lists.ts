@@ -24,7 +24,7 @@ const FIELD_0 = 0xa0;
 
 const RSA_PSS = "1.2.840.113549.1.1.10";
 const SCOPE = "2.5.29.28";
-const Scope = { points: 0xa0, onlyOwners: 0x81, onlyAuthorities: 0x82 } as const;
+const Scope = { points: 0xa0, onlyUserCerts: 0x81, onlyCaCerts: 0x82 } as const;
 
 /** The digests of the signatures with RSA, ECDSA and DSA. EdDSA and ML-DSA have their own. */
 const SIGNATURES: ReadonlyMap<string, string | null> = new Map([
@@ -49,7 +49,7 @@ const SIGNATURES: ReadonlyMap<string, string | null> = new Map([
 const BEGIN = "-----BEGIN ";
 const FIRST_LINE = "-----BEGIN X509 CRL-----";
 const LAST_LINE = "-----END X509 CRL-----";
-const NOT_WHOLE = "it must consist of complete 'X509 CRL' sections, in one encoding";
+const INCOMPLETE = "it must consist of complete 'X509 CRL' sections, in one encoding";
 
 /** @throws ConfigError when the file cannot be read, or holds anything but whole lists. */
 export function readRevocationLists({ location, ...place }: FileSetting): RevocationList[] {
@@ -57,7 +57,7 @@ export function readRevocationLists({ location, ...place }: FileSetting): Revoca
     const bytes = readUserBytes(location, CRL_FILE_BYTES_MAX);
     const text = toUtf8(bytes);
     const sections = sectionsOf(text);
-    if (hasUnreadSections(bytes, sections.length)) throw new Error(NOT_WHOLE);
+    if (hasUnreadSections(bytes, sections.length)) throw new Error(INCOMPLETE);
     if (hasBinary(text)) throw new Error(`it has ${BINARY_PART}`);
     return sections.map(parseList);
   } catch (error) {
@@ -75,7 +75,7 @@ function sectionsOf(pem: Buffer): Buffer[] {
     const end = pem.indexOf("-", start);
     const isAt = (line: string, from: number): boolean =>
       from >= 0 && pem.toString("latin1", from, from + line.length) === line;
-    if (!isAt(FIRST_LINE, at) || !isAt(LAST_LINE, end)) throw new Error(NOT_WHOLE);
+    if (!isAt(FIRST_LINE, at) || !isAt(LAST_LINE, end)) throw new Error(INCOMPLETE);
     sections.push(Buffer.from(pem.toString("latin1", start, end), "base64"));
     at = pem.indexOf(BEGIN, end + LAST_LINE.length);
   }
@@ -127,8 +127,8 @@ function scopeOf(der: Buffer): RevocationList["scope"] {
   const names = points === undefined ? [] : childrenOf(childrenOf(points)[0]);
   return {
     points: names.map(({ encoded }) => encoded.toString("latin1")),
-    hasOwners: field(Scope.onlyAuthorities) === undefined,
-    hasAuthorities: field(Scope.onlyOwners) === undefined,
+    hasUserCerts: field(Scope.onlyCaCerts) === undefined,
+    hasCaCerts: field(Scope.onlyUserCerts) === undefined,
   };
 }
 

@@ -20,8 +20,8 @@ export interface RevocationList {
   readonly scope: {
     /** The encoded names of distribution points, of which a certificate must have one, if any. */
     readonly points: readonly string[];
-    readonly hasOwners: boolean;
-    readonly hasAuthorities: boolean;
+    readonly hasUserCerts: boolean;
+    readonly hasCaCerts: boolean;
   } | null;
   readonly signed: Uint8Array;
   readonly signature: {
@@ -38,11 +38,11 @@ const DISTRIBUTION_POINTS = "2.5.29.31";
 const signers = new WeakMap<RevocationList, Map<string, boolean>>();
 
 /** Whether the CA has signed the CRL. The result is cached. */
-export function isListOf(list: RevocationList, authority: X509Certificate): boolean {
-  if (list.issuer !== identify(authority)?.subject) return false;
+export function isListOf(list: RevocationList, ca: X509Certificate): boolean {
+  if (list.issuer !== identify(ca)?.subject) return false;
   const known = signers.get(list) ?? new Map<string, boolean>();
-  const isSigner = known.get(authority.fingerprint256) ?? isSignedBy(list, authority);
-  signers.set(list, known.set(authority.fingerprint256, isSigner));
+  const isSigner = known.get(ca.fingerprint256) ?? isSignedBy(list, ca);
+  signers.set(list, known.set(ca.fingerprint256, isSigner));
   return isSigner;
 }
 
@@ -68,18 +68,18 @@ export function listProblem(
 }
 
 function covers({ scope }: RevocationList, certificate: X509Certificate): boolean {
-  if (scope === null || !(certificate.ca ? scope.hasAuthorities : scope.hasOwners)) return false;
+  if (scope === null || !(certificate.ca ? scope.hasCaCerts : scope.hasUserCerts)) return false;
   if (scope.points.length === 0) return true;
   const extensions = extensionsOf(certificate.raw, "certificate");
   const points = extensions.find(({ id }) => id === DISTRIBUTION_POINTS)?.value;
   return scope.points.some((name) => points?.includes(name, 0, "latin1") === true);
 }
 
-function isSignedBy({ signed, signature }: RevocationList, authority: X509Certificate): boolean {
+function isSignedBy({ signed, signature }: RevocationList, ca: X509Certificate): boolean {
   const { digest, bytes, ...padding } = signature;
-  if ((keyUsageOf(authority) & KeyUsage.signsLists) === 0) return false;
+  if ((keyUsageOf(ca) & KeyUsage.signsLists) === 0) return false;
   try {
-    return verify(digest, signed, { key: authority.publicKey, ...padding }, bytes);
+    return verify(digest, signed, { key: ca.publicKey, ...padding }, bytes);
   } catch {
     // The key is of another kind than the signature.
     return false;

@@ -12,12 +12,12 @@ import type {
 import type { ServerSpec } from "../../wire/index.ts";
 import { AccessAudit } from "../audit/index.ts";
 import { RateLimitedLog } from "../limits/index.ts";
-import { Credentials, findNewFlaw, type TlsUse } from "./credentials.ts";
-import { findMemberFlaws } from "./flaws.ts";
+import { Credentials, findNewProblem, type TlsUse } from "./credentials.ts";
+import { findMemberProblems } from "./tls-problems.ts";
 import { filesError } from "./tls-files.ts";
 
 /** The polling interval for the files. Each handshake also polls them. */
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 
 export class ServerTls {
   /** For warnings about handshakes, which anybody can cause. */
@@ -32,7 +32,7 @@ export class ServerTls {
   #admin: Credentials<HttpsSettings> | null;
   #quorum: Credentials<QuorumTlsSettings> | null;
   #members: () => readonly ServerSpec[];
-  #looked: (() => void) | undefined;
+  #onPoll: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   /** @throws ConfigError when a file cannot be used. */
@@ -71,17 +71,17 @@ export class ServerTls {
    * Starts to follow the files and the members.
    *
    * @param members - returns the members in force, and those that are proposed.
-   * @param looked - called after each poll of the files, and after a change of settings.
+   * @param onPoll - called after each poll of the files, and after a change of settings.
    */
-  start(members: () => readonly ServerSpec[], looked: () => void): void {
+  start(members: () => readonly ServerSpec[], onPoll: () => void): void {
     this.#members = members;
-    this.#looked = looked;
-    for (const { use, flaws } of this.all) {
-      for (const { message: reason } of flaws) {
+    this.#onPoll = onPoll;
+    for (const { use, problems } of this.all) {
+      for (const { message: reason } of problems) {
         this.#logger.warn("TLS handshakes may fail with these files", { use, reason });
       }
     }
-    this.#look();
+    this.#poll();
   }
 
   stop(): void {
@@ -109,20 +109,20 @@ export class ServerTls {
   #replace(next: ServerConfig): void {
     const quorum = this.#openQuorum(next.live.quorumTls);
     const admin = this.#reopenAdmin(next.admin.https);
-    refuseNewFlaw(quorum, this.#quorum);
-    refuseNewFlaw(admin, this.#admin);
+    refuseNewProblem(quorum, this.#quorum);
+    refuseNewProblem(admin, this.#admin);
     this.#quorum = quorum;
     this.#admin = admin;
-    this.#look();
+    this.#poll();
   }
 
-  #look(): void {
+  #poll(): void {
     clearTimeout(this.#timer);
     const { all } = this;
     if (all.length === 0) return;
     for (const credentials of all) credentials.refresh();
-    this.#looked?.();
-    this.#timer = setTimeout(() => this.#look(), LOOK_MS).unref();
+    this.#onPoll?.();
+    this.#timer = setTimeout(() => this.#poll(), POLL_MS).unref();
   }
 
   #open<Settings extends TlsSettings>(
@@ -142,7 +142,7 @@ export class ServerTls {
       logger: this.#logger,
       audit: this.audit,
       hosts: () => this.hostsOf(this.#sid),
-      moreFlaws: (files) => findMemberFlaws(files, hosts(), settings.checksAccepted),
+      moreProblems: (files) => findMemberProblems(files, hosts(), settings.checksAccepted),
     });
   }
 
@@ -156,8 +156,9 @@ export class ServerTls {
   }
 }
 
-function refuseNewFlaw(next: Credentials | null, before: Credentials | null): void {
+function refuseNewProblem(next: Credentials | null, before: Credentials | null): void {
   if (next === null) return;
-  const flaw = findNewFlaw(next.flaws, before?.flaws ?? []);
-  if (flaw !== undefined) throw filesError(next.settings, `valid TLS files (${flaw.message})`);
+  const problem = findNewProblem(next.problems, before?.problems ?? []);
+  if (problem !== undefined)
+    throw filesError(next.settings, `valid TLS files (${problem.message})`);
 }

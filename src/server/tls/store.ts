@@ -5,7 +5,7 @@
 import { X509Certificate } from "node:crypto";
 import { TextError, decodeText, messageOf } from "../../base/index.ts";
 import { ConfigError, type StoreSettings } from "../../config/index.ts";
-import { readUserBytes, whyUnread } from "../../system/files/user-files.ts";
+import { readUserBytes, readFailureReason } from "../../system/files/user-files.ts";
 import { chainFrom } from "./certificate-chains.ts";
 import { bestKeys, pemOfKey, type KeyPair } from "./choose-keys.ts";
 import { readJksStore } from "./jks-store.ts";
@@ -168,7 +168,7 @@ function readBytes(settings: StoreSettings, path: string, expected: string): Buf
   try {
     return readUserBytes(path);
   } catch (error) {
-    throw storeError({ ...settings, location: path }, `${expected} (${whyUnread(error)})`, {
+    throw storeError({ ...settings, location: path }, `${expected} (${readFailureReason(error)})`, {
       cause: error,
     });
   }

@@ -14,7 +14,12 @@ import type { TlsSettings } from "../../config/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { peerAddress } from "../net/socket-address.ts";
-import { hasNamesakes, isOfNamesake, revocationProblem, type Trust } from "./check-chain.ts";
+import {
+  hasDuplicateSubjects,
+  isIssuedByDuplicateCa,
+  revocationProblem,
+  type Trust,
+} from "./check-chain.ts";
 import type { TlsUse } from "./credentials.ts";
 import type { Accepting } from "./handshakes.ts";
 import { KeyUsage, keyUsageOf } from "./signed-fields.ts";
@@ -78,7 +83,7 @@ export class TlsAcceptor {
       requestCert: clientAuth !== "none",
       // Under `want`, clients without a certificate are accepted; `problemOf` checks the
       // certificates.
-      rejectUnauthorized: clientAuth === "need" && !hasNamesakes(plan.trusted),
+      rejectUnauthorized: clientAuth === "need" && !hasDuplicateSubjects(plan.trusted),
       handshakeTimeout: handshakeTimeoutMs,
       ...(contextFor && { SNICallback: (host, done) => done(null, contextFor(host)) }),
     };
@@ -160,7 +165,7 @@ async function problemOf(
 ): Promise<string | null> {
   const error = socket.authorized ? null : String(socket.authorizationError);
   const isMistaken =
-    error === "CERT_SIGNATURE_FAILURE" && isOfNamesake(certificate, trusted, Date.now());
+    error === "CERT_SIGNATURE_FAILURE" && isIssuedByDuplicateCa(certificate, trusted, Date.now());
   if (error !== null && !isMistaken) return error;
   // OpenSSL also takes a key that may only agree on keys. Java does not.
   if ((keyUsageOf(certificate) & KeyUsage.signs) === 0) return "its key usage forbids signatures";

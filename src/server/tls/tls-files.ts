@@ -6,7 +6,7 @@ import { constants, type X509Certificate } from "node:crypto";
 import type { SecureContext } from "node:tls";
 import { ConfigError, type TlsSettings } from "../../config/index.ts";
 import type { Trust } from "./check-chain.ts";
-import { bestKeys, type Demands, type KeyPair } from "./choose-keys.ts";
+import { bestKeys, type KeyRequirements, type KeyPair } from "./choose-keys.ts";
 import { contextOf, prepareAccepting, type Accepting } from "./handshakes.ts";
 import { readRevocationLists } from "./read-revocation-lists.ts";
 import { keysIn, storeOf, trustedIn } from "./store.ts";
@@ -28,7 +28,7 @@ export interface TlsFiles extends TlsContent {
 }
 
 /** The time, and the hosts of this server, if its certificates must name one. */
-export type CheckContext = Omit<Demands, "trusted">;
+export type CheckContext = Omit<KeyRequirements, "trusted">;
 
 /** @throws ConfigError when a file cannot be used. */
 export function loadTlsFiles(settings: TlsSettings, checkContext: CheckContext): TlsFiles {

@@ -18,7 +18,7 @@ export interface ClientWorkerOptions extends TlsHandlers<ClientSocket> {
   readonly silenceTimeoutMs: number;
   /** Null without TLS. */
   readonly credentials: Credentials | null;
-  readonly complaints: RateLimitedLog;
+  readonly limitedLog: RateLimitedLog;
   /** Takes a client without TLS. */
   plain(socket: ClientSocket): void;
 }
@@ -99,7 +99,7 @@ export class ClientWorker {
       const message: ToWorker = { type: "adopt", id, socket, kind };
       this.#thread.postMessage(message, asTransferList(socket));
     } catch (error) {
-      this.#options.complaints.warn("Failed to pass a client connection to a worker", { error });
+      this.#options.limitedLog.warn("Failed to pass a client connection to a worker", { error });
       socket.destroy();
       remote.receiveSignal(Signal.close, 0);
     }
@@ -150,7 +150,7 @@ export class ClientWorker {
     else if (message.type === "plain") this.#options.plain(this.#socketOf(message.id));
     else if (message.type === "secured") this.#secured(message.id, message.certificate);
     else if (message.type === "refused") this.#options.refused(message.address, message.refusal);
-    else if (message.type === "warning") this.#options.complaints.warn(...message.line);
+    else if (message.type === "warning") this.#options.limitedLog.warn(...message.line);
     else if (message.type === "ready") this.#ready.resolve(undefined);
     else this.#waiters.shift()?.();
   }
@@ -169,7 +169,7 @@ export class ClientWorker {
       // The certificate's subject cannot be read.
       const reason = messageOf(error);
       const failure = { use: "client", remote: peerAddress(socket), reason } as const;
-      reportFailedHandshake(failure, this.#options, this.#options.complaints);
+      reportFailedHandshake(failure, this.#options, this.#options.limitedLog);
       socket.destroy();
     }
   }

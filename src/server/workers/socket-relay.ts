@@ -52,7 +52,7 @@ export class SocketRelay implements BatchReceiver {
       this.#sentBytes -= value;
       if (this.#sentBytes <= WINDOW_BYTES) socket.resume();
     } else if (signal === Signal.timeout) {
-      socket.setTimeout(value, this.#reportSilence);
+      socket.setTimeout(value, this.#reportTimeout);
     } else if (signal === Signal.end) {
       socket.end();
     } else {
@@ -60,7 +60,7 @@ export class SocketRelay implements BatchReceiver {
     }
   }
 
-  readonly #reportSilence = (): void => {
+  readonly #reportTimeout = (): void => {
     this.#batch.signal(this.#id, Signal.timeout);
   };
 }

@@ -45,7 +45,7 @@ export class WorkerPool {
    * Calls `decide` when the clients that have left by now are known on this thread. Calls it at
    * once if many wait already.
    */
-  afterDepartures(decide: () => void): void {
+  afterDisconnects(decide: () => void): void {
     if (this.#workers.size === 0 || this.#waitingCount >= WAITING_MAX) {
       decide();
       return;
@@ -66,7 +66,7 @@ export class WorkerPool {
 
   #replace(error: unknown): void {
     if (this.#isStopped) return;
-    this.#options.complaints.warn("Client worker thread failed: restarting it", { error });
+    this.#options.limitedLog.warn("Client worker thread failed: restarting it", { error });
     setTimeout(() => {
       this.#replacing = this.#replacing
         .then(() => this.start())

@@ -12,7 +12,7 @@ import { VERSION_FOLDER } from "./file-names.ts";
 import { Folder } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
-import { refuseHalfSwitched } from "./switch-guard.ts";
+import { rejectInterruptedRestore } from "./switch-guard.ts";
 
 type Folders = Pick<StorageOptions, "dataDir" | "dataLogDir" | "createFolders" | "keys">;
 
@@ -26,7 +26,7 @@ export async function checkDataFolders(options: Folders): Promise<void> {
       await refuseDataBelow(nodeFiles, folder, given);
       if (options.createFolders === false) await refuseMissing(nodeFiles, versioned);
     }
-    await refuseHalfSwitched(new Folder(nodeFiles, versioned));
+    await rejectInterruptedRestore(new Folder(nodeFiles, versioned));
     let nearest = versioned;
     while (!(await nodeFiles.exists(nearest))) nearest = path.dirname(nearest);
     try {

@@ -13,10 +13,10 @@ import { refuseDataBelow } from "./data-elsewhere.ts";
 import { isLeftover, parseLogNames, parseSnapshotNames, VERSION_FOLDER } from "./file-names.ts";
 import type { FileOps, HeldLock } from "./file-ops.ts";
 import { Folder } from "./folder.ts";
-import { settleLostLog } from "./lost-log.ts";
+import { handleLostLog } from "./lost-log.ts";
 import { nodeFiles } from "./node-files.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
-import { refuseHalfSwitched } from "./switch-guard.ts";
+import { rejectInterruptedRestore } from "./switch-guard.ts";
 
 /** The directories of one server, locked. */
 export interface DataFolders {
@@ -53,19 +53,19 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
         await refuseDataBelow(files, folder, given);
       }
       if (options.createFolders === false) await refuseMissing(files, versioned);
-      const finish = folder === dataDir ? null : await settleLostLog(options);
+      const finish = folder === dataDir ? null : await handleLostLog(options);
       await new Folder(files, versioned).create();
       locks.push(await files.lock(folder));
       await finish?.();
     }
-    if (given.size === 1) await (await settleLostLog(options))();
+    if (given.size === 1) await (await handleLostLog(options))();
     const { keys = noKeys } = options;
     const keyRing = keys.keyFile === null ? null : new KeyRing(keys, options.logger);
     const folderIn = (parent: string): Folder =>
       new Folder(files, path.join(parent, VERSION_FOLDER), keyRing ?? keys);
     const snapshots = folderIn(dataDir);
     const logs = dataDir === dataLogDir ? snapshots : folderIn(dataLogDir);
-    await refuseHalfSwitched(logs);
+    await rejectInterruptedRestore(logs);
     await keyRing?.attach([snapshots, logs]);
     await checkFolders(snapshots, logs);
     await warnOfUnsynced(new Set([logs, snapshots]), options.logger);

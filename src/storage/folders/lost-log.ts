@@ -78,7 +78,7 @@ export async function hasLostLog(options: Folders): Promise<boolean> {
  * the log's directory not created yet. Returns what remains to do once that is created and locked.
  * @throws StorageError `missing-log` for the only voter.
  */
-export async function settleLostLog(options: StorageOptions): Promise<() => Promise<void>> {
+export async function handleLostLog(options: StorageOptions): Promise<() => Promise<void>> {
   const { snapshots, logs } = foldersOf(options);
   const nothing = (): Promise<void> => Promise.resolve();
   if (options.lostLog === undefined || !(await snapshots.files.exists(snapshots.path))) {

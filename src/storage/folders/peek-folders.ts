@@ -12,7 +12,7 @@ import { Folder } from "./folder.ts";
 import { nodeFiles } from "./node-files.ts";
 
 /** The state of a server's directories before it starts. */
-export interface FoldersAtRest {
+export interface OfflineState {
   /** Whether no server has ever used these directories. */
   readonly isUnused: boolean;
   /** The configuration that the server last knew to be in force, as text; null if it knew none. */
@@ -22,7 +22,7 @@ export interface FoldersAtRest {
 /** @throws StorageError when the directories cannot be read. */
 export async function peekFolders(
   options: Pick<StorageOptions, "dataDir" | "dataLogDir">,
-): Promise<FoldersAtRest> {
+): Promise<OfflineState> {
   const { dataDir, dataLogDir } = options;
   let isUnused = true;
   let activeConfig: string | null = null;

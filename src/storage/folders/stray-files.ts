@@ -69,7 +69,7 @@ export class StrayFiles {
   /** Returns the error to report for a failed recovery: stray files may be what it lacked. */
   explain(error: unknown): unknown {
     if (!(error instanceof StorageError)) return error;
-    const missing = this.#strays.filter((stray) => !hasTwin(stray) && isMissed(stray, error));
+    const missing = this.#strays.filter((stray) => !isDuplicate(stray) && isMissed(stray, error));
     return missing.length > 0 ? strayError(missing) : error;
   }
 }
@@ -165,7 +165,7 @@ async function identify(
 
 async function isNewer(stray: StrayFile, { lastZxid, snapshotZxid }: Recovered): Promise<boolean> {
   const { folder, name, kind, isCompressed, zxid, read } = stray;
-  if (hasTwin(stray)) return false;
+  if (isDuplicate(stray)) return false;
   // A log ends before the next one begins. If servers read a later log, this one is not newer.
   if (kind === "log" && zxid !== null && read.some((next) => next.zxid > zxid)) return false;
   if (kind === "log" && !isCompressed) {
@@ -183,7 +183,7 @@ async function isNewer(stray: StrayFile, { lastZxid, snapshotZxid }: Recovered):
 }
 
 /** Whether servers read a file with the same zxid. The stray file is then a copy. */
-function hasTwin({ zxid, read }: StrayFile): boolean {
+function isDuplicate({ zxid, read }: StrayFile): boolean {
   return read.some((file) => file.zxid === zxid);
 }
 

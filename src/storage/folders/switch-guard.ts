@@ -9,7 +9,7 @@ import type { Folder } from "./folder.ts";
 export const SWITCH_GUARD_NAME = logFileName(2n ** 63n - 1n);
 
 /** @throws StorageError `misplaced-files` when the log's `version-2` directory has the guard. */
-export async function refuseHalfSwitched(logFolder: Folder): Promise<void> {
+export async function rejectInterruptedRestore(logFolder: Folder): Promise<void> {
   const file = logFolder.fileOf(SWITCH_GUARD_NAME);
   if (!(await logFolder.files.exists(file))) return;
   throw new StorageError(

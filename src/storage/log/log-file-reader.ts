@@ -14,7 +14,7 @@ import { layoutOf, plainLayout } from "../encryption/log-cipher.ts";
 import type { FileOps, OpenedFile } from "../folders/file-ops.ts";
 import { readFile } from "../folders/folder.ts";
 import { StorageError } from "../storage-error.ts";
-import { isOnlyLengthWrong, isTornTail, UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
+import { isOnlyLengthWrong, isTornTail, UNSYNCED_BYTES_MAX } from "./torn-tail-format.ts";
 import { checkLogHeader, decodeRecord, encodeLogHeader, LOG_HEADER_BYTES } from "./log-format.ts";
 
 /** The result of reading a log file. */
@@ -111,12 +111,12 @@ async function scanRecords(file: string, view: FileWindow, visit: RecordVisitor)
     if (await view.isZeroFrom(offset)) return scan(null);
     const reason = reasonOf(verdict);
     if (await view.isTornAt(offset)) return scan(reason);
-    throw damagedLog(file, offset, reason);
+    throw corruptLogError(file, offset, reason);
   }
 }
 
 /** Returns the error for bytes at `offset` that are no record, no padding and no torn tail. */
-export function damagedLog(file: string, offset: number, reason: string): StorageError {
+export function corruptLogError(file: string, offset: number, reason: string): StorageError {
   return new StorageError(
     "corrupt-log",
     `Cannot read transaction log '${file}': corrupt record at offset ${offset} (${reason}), ` +
@@ -173,9 +173,9 @@ export class FileWindow {
    */
   payloadOf(file: string, stored: Buffer, offset: number): Buffer {
     if (this.layout.open === null) return stored;
-    const { content, isProven } = this.layout.open(stored, offset);
-    if (isProven) return content;
-    throw damagedLog(file, offset, "modified or moved after encryption");
+    const { content, isAuthentic } = this.layout.open(stored, offset);
+    if (isAuthentic) return content;
+    throw corruptLogError(file, offset, "modified or moved after encryption");
   }
 
   /**

@@ -7,7 +7,7 @@
 import { logFileName } from "../folders/file-names.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
 import { writeFully, type Folder } from "../folders/folder.ts";
-import { END_BYTES, type FileEnd, type HeldFile } from "../keeping/kept-file.ts";
+import { END_BYTES, type FileEnd, type HeldFile } from "../protection/protected-file.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import { paddedSize } from "./log-format.ts";
 

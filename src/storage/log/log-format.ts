@@ -17,7 +17,7 @@
  *
  * The checksum covers only the payload. The format does not mark where a group of records was
  * fsynced, so a reader must decide from the bytes whether a bad record is a torn tail:
- * `log-damage-format.ts`.
+ * `torn-tail-format.ts`.
  */
 import {
   END_OF_RECORD,

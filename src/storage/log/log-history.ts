@@ -11,7 +11,7 @@ import type { OpenedFile } from "../folders/file-ops.ts";
 import { readFile, type Folder } from "../folders/folder.ts";
 import type { LoggedTxn } from "../recovery/recovery.ts";
 import { StorageError } from "../storage-error.ts";
-import { FileWindow, damagedLog, reasonOf, WINDOW_BYTES } from "./log-file-reader.ts";
+import { FileWindow, corruptLogError, reasonOf, WINDOW_BYTES } from "./log-file-reader.ts";
 import { indexOfFileWith, isNextZxid } from "./log-folder.ts";
 import { decodeRecord, LOG_HEADER_BYTES } from "./log-format.ts";
 import type { LogRetention } from "./log-retention.ts";
@@ -105,7 +105,7 @@ export class LogHistory {
     return this.#run(async () => {
       let found: LoggedTxn[] | null = this.#ahead;
       this.#ahead = [];
-      while (found?.length === 0) found = await this.#readOn(this.#position);
+      while (found?.length === 0) found = await this.#readNext(this.#position);
       this.#position = found?.at(-1)?.zxid ?? this.#position;
       return found ?? [];
     });
@@ -125,12 +125,12 @@ export class LogHistory {
       .catch((error: unknown) => {
         throw StorageError.from(error, "read", this.#source.folder.fileOf(this.#log?.name ?? ""));
       })
-      .finally(() => this.#checkWanted());
+      .finally(() => this.#throwIfCancelled());
     if (!this.#isClosed) this.#running = result;
     return result;
   }
 
-  #checkWanted(): void {
+  #throwIfCancelled(): void {
     if (this.#isClosed) throw new StorageError("closed", "Log reader is closed");
     if (this.#source.isReplaced()) {
       throw new StorageError("cancelled", "Log read cancelled: the history is being replaced");
@@ -146,7 +146,7 @@ export class LogHistory {
     if (!needed.every(({ name }) => present.has(name))) return false;
     await this.#enter(needed[0]);
     for (;;) {
-      const found = await this.#readOn(zxid);
+      const found = await this.#readNext(zxid);
       if (found === null) return true;
       const [first] = found;
       if (first === undefined) continue;
@@ -160,8 +160,8 @@ export class LogHistory {
    * transactions above `zxid` and skips the others. Returns null when nothing more has been written
    * yet.
    */
-  async #readOn(zxid: bigint): Promise<LoggedTxn[] | null> {
-    this.#checkWanted();
+  async #readNext(zxid: bigint): Promise<LoggedTxn[] | null> {
+    this.#throwIfCancelled();
     const log = this.#log;
     if (log === undefined) return (await this.#enter(this.#source.retention.files[0])) ? [] : null;
     const { window } = log;
@@ -172,7 +172,7 @@ export class LogHistory {
       if (verdict.kind !== "record") {
         if (found.length > 0) return found;
         const wanted = verdict.kind === "incomplete" ? verdict.bytes : 0;
-        return (await this.#moveOn(log, wanted)) ? [] : null;
+        return (await this.#advance(log, wanted)) ? [] : null;
       }
       const payload = window.payloadOf(file, verdict.payload, this.#offset);
       this.#offset = window.start + verdict.end;
@@ -196,7 +196,7 @@ export class LogHistory {
   }
 
   /** Loads more of the file, or opens the next one. Returns false when there is no more yet. */
-  async #moveOn(log: OpenLog, wantedBytes: number): Promise<boolean> {
+  async #advance(log: OpenLog, wantedBytes: number): Promise<boolean> {
     const { window, opened } = log;
     const bytes = Math.max(WINDOW_BYTES, wantedBytes);
     if (wantedBytes > 0 && this.#offset + wantedBytes <= window.fileBytes) {
@@ -215,7 +215,7 @@ export class LogHistory {
     if (verdict.kind === "incomplete" && this.#offset + verdict.bytes <= window.fileBytes)
       return true;
     if (end !== null) {
-      if (this.#offset < end) throw damagedLog(file, this.#offset, reasonOf(verdict));
+      if (this.#offset < end) throw corruptLogError(file, this.#offset, reasonOf(verdict));
       return false;
     }
     // Padding is checked only once, when the file is left, because there may be a lot of it.
@@ -223,7 +223,7 @@ export class LogHistory {
       (later === undefined && verdict.kind === "end") ||
       (await window.isZeroFrom(this.#offset)) ||
       (await window.isTornAt(this.#offset));
-    if (!isEnd) throw damagedLog(file, this.#offset, reasonOf(verdict));
+    if (!isEnd) throw corruptLogError(file, this.#offset, reasonOf(verdict));
     return this.#enter(later);
   }
 

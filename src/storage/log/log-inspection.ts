@@ -74,7 +74,7 @@ async function inspectRecords(
     const found = verdict.kind === "bad" ? verdict.unproven : verdict;
     if (found !== undefined && "payload" in found) {
       const opened = view.layout.open?.(found.payload, offset);
-      const isProven = verdict.kind === "record" && opened?.isProven !== false;
+      const isProven = verdict.kind === "record" && opened?.isAuthentic !== false;
       const end = view.start + found.end;
       await visit({ payload: opened?.content ?? found.payload, offset, isProven });
       recordCount += 1;

@@ -22,9 +22,9 @@ import {
 } from "../../wire/index.ts";
 import { beginLog } from "../encryption/log-cipher.ts";
 import type { Folder } from "../folders/folder.ts";
-import { isMissing } from "../keeping/kept-file.ts";
+import { isMissing } from "../protection/protected-file.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
-import { UNSYNCED_BYTES_MAX } from "./log-damage-format.ts";
+import { UNSYNCED_BYTES_MAX } from "./torn-tail-format.ts";
 import { LogFileWriter } from "./log-file-writer.ts";
 import { PAYLOAD_BYTES_MAX } from "./log-format.ts";
 
@@ -92,8 +92,8 @@ export class TxnLog {
   };
   readonly #options: TxnLogOptions;
   #current: LogFileWriter | null = null;
-  #gathering: Buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-  #gatheredBytes = 0;
+  #buffer: Buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  #bufferedBytes = 0;
   #fileStarts: FileStart[] = [];
   #spare: Buffer | null = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   /** The file of the last appended record. */
@@ -113,7 +113,7 @@ export class TxnLog {
   /** Bytes that are not durable. */
   get pendingBytes(): number {
     const batch = this.#unwritten;
-    return this.#gatheredBytes + (batch === null ? 0 : batch.end - batch.from);
+    return this.#bufferedBytes + (batch === null ? 0 : batch.end - batch.from);
   }
 
   /** Returns the offset after the last record in `file` while it is being written, else null. */
@@ -131,11 +131,11 @@ export class TxnLog {
     if (this.#failure !== null) throw this.#failure;
     const { bytes } = run;
     this.#beginFileIfDue(run.first);
-    const isAsItIs = this.#lastFile.seal === null && bytes.length <= PAYLOAD_BYTES_MAX;
-    if (isAsItIs && !this.#isFullAfter(bytes.length)) {
+    const isVerbatim = this.#lastFile.seal === null && bytes.length <= PAYLOAD_BYTES_MAX;
+    if (isVerbatim && !this.#isFullAfter(bytes.length)) {
       this.#reserve(bytes.length);
-      this.#gathering.set(bytes, this.#gatheredBytes);
-      this.#gatheredBytes += bytes.length;
+      this.#buffer.set(bytes, this.#bufferedBytes);
+      this.#bufferedBytes += bytes.length;
       this.#lastFileBytes += bytes.length;
     } else for (const payload of payloadsOf(run)) this.#appendRecord(payload);
   }
@@ -147,7 +147,7 @@ export class TxnLog {
     assert(stored.length <= PAYLOAD_BYTES_MAX, "A payload fits in a log record");
     const recordBytes = stored.length + RECORD_OVERHEAD_BYTES;
     this.#reserve(recordBytes);
-    this.#gatheredBytes = encodeRecord(this.#gathering, this.#gatheredBytes, stored);
+    this.#bufferedBytes = encodeRecord(this.#buffer, this.#bufferedBytes, stored);
     this.#startsNewFile = this.#isFullAfter(recordBytes);
     this.#lastFileBytes += recordBytes;
   }
@@ -156,7 +156,7 @@ export class TxnLog {
     if (!this.#startsNewFile) return;
     this.#lastFile = beginLog(this.#options.folder.keys.writing);
     const { header } = this.#lastFile;
-    this.#fileStarts.push({ at: this.#gatheredBytes, zxid, header });
+    this.#fileStarts.push({ at: this.#bufferedBytes, zxid, header });
     this.#lastFileBytes = header.length;
     this.#startsNewFile = false;
   }
@@ -180,17 +180,17 @@ export class TxnLog {
     if (this.#syncing !== null) return this.#syncing.then(() => this.sync());
     // A batch that the full disk did not take comes first.
     if (this.#unwritten !== null) return this.#write(this.#unwritten).then(() => this.sync());
-    if (this.#gatheredBytes === 0) return Promise.resolve();
+    if (this.#bufferedBytes === 0) return Promise.resolve();
     return this.#write(this.#takeBatch());
   }
 
   #takeBatch(): Batch {
-    const bytes = this.#gathering;
+    const bytes = this.#buffer;
     const fileStarts = this.#fileStarts;
-    const batch = { bytes, from: 0, end: this.#gatheredBytes, fileStarts };
-    this.#gathering = this.#spare ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    const batch = { bytes, from: 0, end: this.#bufferedBytes, fileStarts };
+    this.#buffer = this.#spare ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
     this.#spare = null;
-    this.#gatheredBytes = 0;
+    this.#bufferedBytes = 0;
     if (fileStarts.length > 0) this.#fileStarts = [];
     return batch;
   }
@@ -237,11 +237,11 @@ export class TxnLog {
   }
 
   #reserve(bytes: number): void {
-    const needed = this.#gatheredBytes + bytes;
-    if (needed <= this.#gathering.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#gathering.length * 2));
-    this.#gathering.copy(larger, 0, 0, this.#gatheredBytes);
-    this.#gathering = larger;
+    const needed = this.#bufferedBytes + bytes;
+    if (needed <= this.#buffer.length) return;
+    const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
+    this.#buffer.copy(larger, 0, 0, this.#bufferedBytes);
+    this.#buffer = larger;
   }
 
   async #writeFiles(batch: Batch): Promise<void> {

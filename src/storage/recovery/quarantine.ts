@@ -28,7 +28,7 @@ const GIVEN_UP = "given-up-";
 const MARK_BYTES_MAX = 64;
 
 /** Whether an error means that files contradict their format or each other. */
-export function isDamage(error: unknown): error is StorageError {
+export function isCorruption(error: unknown): error is StorageError {
   if (!(error instanceof StorageError)) return false;
   return (
     error.code === "corrupt-log" ||
@@ -38,7 +38,7 @@ export function isDamage(error: unknown): error is StorageError {
 }
 
 /** Why a history is set aside. */
-export interface Damage extends Partial<Pick<StorageError, "file" | "offset">> {
+export interface QuarantineReason extends Partial<Pick<StorageError, "file" | "offset">> {
   readonly message: string;
   /** Whether the history is intact, but superseded by another. @default false */
   readonly isGivenUp?: boolean | undefined;
@@ -93,7 +93,12 @@ export class Quarantine {
   }
 
   /** Moves the whole history aside. Nothing may be written meanwhile. */
-  async begin({ message: reason, file, offset, isGivenUp = false }: Damage): Promise<void> {
+  async begin({
+    message: reason,
+    file,
+    offset,
+    isGivenUp = false,
+  }: QuarantineReason): Promise<void> {
     // Resume a move that a full disk interrupted, or the history would be split in two.
     const [state, ...begun] = (await this.#readMark()) ?? [];
     const names = state === "moving" ? begun : [await this.#freeName(DAMAGED)];
@@ -145,7 +150,7 @@ export class Quarantine {
       await readEpochs(this.#home);
       return false;
     } catch (error) {
-      if (isDamage(error)) return error.file === this.#home.fileOf("acceptedEpoch");
+      if (isCorruption(error)) return error.file === this.#home.fileOf("acceptedEpoch");
       throw error;
     }
   }

@@ -3,7 +3,7 @@
  * transactions after it from the log. Every transaction from the snapshot to the end of the log
  * must be there, and in order. Recovery rejects a directory rather than skip a part of its history.
  *
- * A torn tail (`log-damage-format.ts`) was never acknowledged. In the newest file, recovery cuts it
+ * A torn tail (`torn-tail-format.ts`) was never acknowledged. In the newest file, recovery cuts it
  * off. In an older file, where ZooKeeper leaves it, recovery continues with the next file, which
  * must follow without a gap.
  *
@@ -25,7 +25,7 @@ import { StorageError } from "../storage-error.ts";
 import { keepStrandedRecords, type TornTail } from "./stranded-records.ts";
 
 /** Receives the recovered state. */
-export interface RecoveryTarget {
+export interface RecoverySink {
   /**
    * Begins with an empty tree. Called again with an older snapshot if a snapshot turns out to be
    * corrupt; the target must then discard everything that the previous sink received. `finish` is
@@ -92,7 +92,7 @@ interface RecentLimits {
  */
 export async function recoverHistory(
   source: RecoverySource,
-  target: RecoveryTarget,
+  target: RecoverySink,
   recent: RecentLimits,
 ): Promise<RecoveredHistory> {
   const strays = await StrayFiles.find(source.searched ?? []);
@@ -105,12 +105,13 @@ export async function recoverHistory(
 
 async function recover(
   source: RecoverySource,
-  target: RecoveryTarget,
+  target: RecoverySink,
   { recent, strays }: { readonly recent: RecentLimits; readonly strays: StrayFiles },
 ): Promise<RecoveredHistory> {
   const start = await loadSnapshot(source, target);
   const files = await listLogs(source.logFolder);
-  if (start.zxid < 0n && files.length > 0 && !source.trustEmpty) await refuseDamaged(source);
+  if (start.zxid < 0n && files.length > 0 && !source.trustEmpty)
+    await rejectCorruptSnapshot(source);
   const replay = new Replay(source, target, { start, recent });
   const from = indexOfFileWith(files, start.zxid + 1n);
   let tail: { name: string; scan: LogScan } | null = null;
@@ -133,7 +134,7 @@ async function recover(
     empty.length = 0;
     tail = { name: named.name, scan };
   }
-  checkDamaged(source, start, replay);
+  checkCorruptSnapshots(source, start, replay);
   const history = {
     lastZxid: replay.lastZxid,
     recent: replay.recent(),
@@ -159,8 +160,8 @@ async function recover(
 }
 
 /** A running server renames a modified snapshot, and may exit before writing a new one. */
-async function refuseDamaged({ snapshots }: RecoverySource): Promise<void> {
-  const file = await snapshots.findDamaged();
+async function rejectCorruptSnapshot({ snapshots }: RecoverySource): Promise<void> {
+  const file = await snapshots.findCorrupt();
   if (file === undefined) return;
   const message = `Cannot recover: the only snapshot, '${file}', is corrupt`;
   throw new StorageError("corrupt-snapshot", message, { file });
@@ -174,7 +175,7 @@ interface Start {
   readonly damaged: readonly SnapshotFile[];
 }
 
-async function loadSnapshot(source: RecoverySource, target: RecoveryTarget): Promise<Start> {
+async function loadSnapshot(source: RecoverySource, target: RecoverySink): Promise<Start> {
   const { snapshots, logger, snapshotZxidMax } = source;
   const damaged: SnapshotFile[] = [];
   let lastReason = "";
@@ -207,7 +208,7 @@ async function loadSnapshot(source: RecoverySource, target: RecoveryTarget): Pro
 async function tryLoad(
   snapshots: SnapshotStore,
   snapshot: SnapshotFile,
-  target: RecoveryTarget,
+  target: RecoverySink,
 ): Promise<string | null> {
   // A snapshot without its ending is not worth reading. Compressed ones must be read to find out.
   if (snapshot.compression === null && (await snapshots.isUnfinished(snapshot))) {
@@ -225,8 +226,8 @@ async function tryLoad(
 }
 
 /** Checks that the log leads from the snapshot that was used to the corrupt ones. */
-function checkDamaged({ snapshots }: RecoverySource, start: Start, replay: Replay): void {
-  const missing = start.damaged.find((snapshot) => !replay.sawDamaged(snapshot.zxid));
+function checkCorruptSnapshots({ snapshots }: RecoverySource, start: Start, replay: Replay): void {
+  const missing = start.damaged.find((snapshot) => !replay.sawCorrupt(snapshot.zxid));
   if (missing !== undefined) {
     const file = snapshots.fileOf(missing);
     throw new StorageError(
@@ -257,17 +258,17 @@ class Replay {
   /** See `RecoveredHistory.logFloor`. A gap raises it to the first transaction after the gap. */
   floor: bigint;
   readonly #source: RecoverySource;
-  readonly #target: RecoveryTarget;
+  readonly #target: RecoverySink;
   readonly #start: Start;
   readonly #recentLimits: RecentLimits;
   readonly #recent = new Fifo<LoggedTxn>();
   #recentBytes = 0;
   #replayedCount = 0;
-  readonly #seenDamaged = new Set<bigint>();
+  readonly #seenCorrupt = new Set<bigint>();
 
   constructor(
     source: RecoverySource,
-    target: RecoveryTarget,
+    target: RecoverySink,
     { start, recent }: { start: Start; recent: RecentLimits },
   ) {
     this.#source = source;
@@ -296,8 +297,8 @@ class Replay {
   }
 
   /** Whether the last transaction of a corrupt snapshot was replayed. */
-  sawDamaged(zxid: bigint): boolean {
-    return this.#seenDamaged.has(zxid);
+  sawCorrupt(zxid: bigint): boolean {
+    return this.#seenCorrupt.has(zxid);
   }
 
   /** Returns the newest transactions, oldest first, as copies that hold no window of a file. */
@@ -323,7 +324,7 @@ class Replay {
     assert(zxid > this.lastZxid, "Transactions are replayed in order");
     this.lastZxid = zxid;
     for (const snapshot of this.#start.damaged) {
-      if (snapshot.zxid === zxid) this.#seenDamaged.add(zxid);
+      if (snapshot.zxid === zxid) this.#seenCorrupt.add(zxid);
     }
     try {
       this.#target.replay(payload);

@@ -100,7 +100,7 @@ export function isQuarantineName(name: string): boolean {
  * Returns the directory that has the logs and snapshots of a `dataDir`, of a `dataLogDir`, or of
  * data that was set aside.
  */
-export async function homeOf(folder: string): Promise<string> {
+export async function versionDirOf(folder: string): Promise<string> {
   const given = path.resolve(folder);
   const versioned = path.join(given, VERSION_FOLDER);
   const names = await nodeFiles.list(given).catch((error: unknown) => {

@@ -7,7 +7,7 @@ import { messageOf, type Logger } from "../../base/index.ts";
 import { formatHex, payloadZxid } from "../../wire/index.ts";
 import { damagedLogName } from "../folders/file-names.ts";
 import type { Folder } from "../folders/folder.ts";
-import { UNSYNCED_BYTES_MAX } from "../log/log-damage-format.ts";
+import { UNSYNCED_BYTES_MAX } from "../log/torn-tail-format.ts";
 import { readLogFile, type FileWindow } from "../log/log-file-reader.ts";
 import { decodeRecord } from "../log/log-format.ts";
 import { beginLogCopy } from "../log/log-inspection.ts";
@@ -62,7 +62,7 @@ async function findPayloads(view: FileWindow, offset: number): Promise<Buffer[]>
       continue;
     }
     const opened = layout.open?.(verdict.payload, offset + at);
-    if (opened?.isProven !== false) payloads.push(opened?.content ?? verdict.payload);
+    if (opened?.isAuthentic !== false) payloads.push(opened?.content ?? verdict.payload);
     at = verdict.end;
   }
   return payloads;

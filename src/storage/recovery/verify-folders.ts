@@ -11,11 +11,11 @@ import { VERSION_FOLDER } from "../folders/file-names.ts";
 import { Folder } from "../folders/folder.ts";
 import { nodeFiles } from "../folders/node-files.ts";
 import { refuseStrayFilesBeside } from "../folders/stray-files.ts";
-import { refuseHalfSwitched } from "../folders/switch-guard.ts";
+import { rejectInterruptedRestore } from "../folders/switch-guard.ts";
 import { SnapshotStore } from "../snapshots/snapshot-store.ts";
 import { StorageError } from "../storage-error.ts";
 import type { StorageOptions } from "../storage-options.ts";
-import { recoverHistory, type RecoveryTarget } from "./recovery.ts";
+import { recoverHistory, type RecoverySink } from "./recovery.ts";
 
 /** The directories to verify, and settings. */
 export interface VerifiedFolders extends Pick<
@@ -44,14 +44,14 @@ export interface VerifiedState {
  */
 export async function verifyFolders(
   folders: VerifiedFolders,
-  target: RecoveryTarget,
+  target: RecoverySink,
 ): Promise<VerifiedState> {
   const { logger, keys = noKeys } = folders;
   const snapFolder = new Folder(nodeFiles, path.resolve(folders.dataDir, VERSION_FOLDER), keys);
   const logFolder = new Folder(nodeFiles, path.resolve(folders.dataLogDir, VERSION_FOLDER), keys);
   const snapshots = new SnapshotStore(snapFolder, null, logger);
   for (const folder of new Set([snapFolder.path, logFolder.path])) await refuseMissing(folder);
-  await refuseHalfSwitched(logFolder);
+  await rejectInterruptedRestore(logFolder);
   if (keys.keyFile !== null) refuseMissingKeys(await findNeededKeys([snapFolder, logFolder]), keys);
   const source = {
     snapshots,

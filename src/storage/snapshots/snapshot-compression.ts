@@ -50,7 +50,7 @@ export function decompressor(method: SnapshotCompression | null): Stage {
 }
 
 /** Returns the corruption that a decompressor's error shows, or null for other errors. */
-export function compressionDamage(error: unknown): WireError | null {
+export function asCorruptionError(error: unknown): WireError | null {
   const code = errnoOf(error);
   if (code === "Z_BUF_ERROR") return new WireError("truncated", "Cannot read gzip: truncated");
   if (code?.startsWith("Z_") !== true) return null;

@@ -10,7 +10,7 @@ import type { FileOps, OpenedFile } from "../folders/file-ops.ts";
 import { readFile } from "../folders/folder.ts";
 import { nodeFiles } from "../folders/node-files.ts";
 import { StorageError } from "../storage-error.ts";
-import { compressionDamage, decompressor } from "./snapshot-compression.ts";
+import { asCorruptionError, decompressor } from "./snapshot-compression.ts";
 import type { SnapshotCompression } from "./snapshot-compression.ts";
 import { SnapshotFileDecoder, snapshotEnding, type SnapshotTrailer } from "./snapshot-format.ts";
 
@@ -71,7 +71,7 @@ async function forEachChunk(
     });
   } catch (error) {
     const cause = error instanceof StorageError ? error.cause : error;
-    throw compressionDamage(cause) ?? error;
+    throw asCorruptionError(cause) ?? error;
   }
 }
 

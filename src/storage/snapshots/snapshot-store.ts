@@ -75,7 +75,7 @@ export class SnapshotStore {
   readonly #compression: SnapshotCompression | null;
   readonly #logger: Logger;
   /** Names of snapshots known to be whole, because all but plain ones must be read to check it. */
-  readonly #knownWhole = new Set<string>();
+  readonly #knownComplete = new Set<string>();
 
   /** @param compression compression of new snapshots. */
   constructor(folder: Folder, compression: SnapshotCompression | null, logger: Logger) {
@@ -90,7 +90,7 @@ export class SnapshotStore {
   }
 
   /** Returns the path of a snapshot that was renamed because it is corrupt. */
-  async findDamaged(): Promise<string | undefined> {
+  async findCorrupt(): Promise<string | undefined> {
     const name = (await this.#folder.names()).find((one) => one.startsWith("damaged-snapshot."));
     return name === undefined ? undefined : this.#folder.fileOf(name);
   }
@@ -101,10 +101,10 @@ export class SnapshotStore {
 
   /** Whether a snapshot has its ending, which proves that its writer was not interrupted. */
   async isWhole(snapshot: SnapshotFile): Promise<boolean> {
-    if (snapshot.compression !== null && this.#knownWhole.has(snapshot.name)) return true;
+    if (snapshot.compression !== null && this.#knownComplete.has(snapshot.name)) return true;
     const ending = await this.#peekEnding(snapshot);
     if (typeof ending === "boolean") return ending;
-    if (ending === "encrypted" && this.#knownWhole.has(snapshot.name)) return true;
+    if (ending === "encrypted" && this.#knownComplete.has(snapshot.name)) return true;
     return this.#readEnding(snapshot);
   }
 
@@ -131,7 +131,7 @@ export class SnapshotStore {
   async #readEnding(snapshot: SnapshotFile): Promise<boolean> {
     const { files, keys } = this.#folder;
     const isWhole = await hasEnding(files, this.fileOf(snapshot), keys);
-    if (isWhole) this.#knownWhole.add(snapshot.name);
+    if (isWhole) this.#knownComplete.add(snapshot.name);
     return isWhole;
   }
 
@@ -142,7 +142,7 @@ export class SnapshotStore {
   async read(snapshot: SnapshotFile, sink: SnapshotSink): Promise<SnapshotTrailer> {
     const { files, keys } = this.#folder;
     const trailer = await readSnapshotFile(this.fileOf(snapshot), sink, keys, files);
-    this.#knownWhole.add(snapshot.name);
+    this.#knownComplete.add(snapshot.name);
     return trailer;
   }
 
@@ -151,7 +151,7 @@ export class SnapshotStore {
    * `chunks` are its body; each may be overwritten by the next one.
    * Throws `cancelled` as soon as `isCancelled` returns true.
    */
-  async writeAside(
+  async writeTemporary(
     chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
     info: SnapshotInfo,
     isCancelled: () => boolean,
@@ -176,13 +176,13 @@ export class SnapshotStore {
     this.stats.snapshotMs.add(this.stats.lastSnapshotMs);
   }
 
-  /** Durably gives the snapshot from `writeAside` its final name. */
+  /** Durably gives the snapshot from `writeTemporary` its final name. */
   publish(zxid: bigint): Promise<void> {
     const file = { name: unfinishedSnapshotName(zxid), zxid, compression: this.#compression };
     return this.#publishAs(file);
   }
 
-  /** Durably marks the snapshot from `writeAside` as the replacement for the existing history. */
+  /** Durably marks the snapshot from `writeTemporary` as replacing the existing history. */
   async decideInstall(zxid: bigint): Promise<void> {
     const name = installedSnapshotName(zxid, this.#compression);
     await this.#folder.rename(unfinishedSnapshotName(zxid), name);
@@ -203,7 +203,7 @@ export class SnapshotStore {
   async #publishAs({ name: present, zxid, compression }: SnapshotFile): Promise<void> {
     const name = snapshotFileName(zxid, compression);
     await this.#folder.rename(present, name);
-    this.#knownWhole.add(name);
+    this.#knownComplete.add(name);
     // The same snapshot in another compression would count as one more snapshot to keep.
     const same = (await this.list()).filter((file) => file.zxid === zxid && file.name !== name);
     for (const file of same) await this.#folder.remove(file.name);
@@ -252,7 +252,7 @@ export class SnapshotStore {
     const old = [...damaged, ...snapshots].filter((file) => file.zxid < oldestKept);
     for (const { name } of old) {
       await this.#folder.remove(name);
-      this.#knownWhole.delete(name);
+      this.#knownComplete.delete(name);
     }
     if (old.length > 0) await this.#folder.sync();
     return { oldestKept, removedCount: old.length };

@@ -6,7 +6,7 @@
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
 import { isSameAcl, openAcl } from "../../wire/index.ts";
-import { pathAt, parentPlace } from "../subtree-format.ts";
+import { pathAt, parentSubpath } from "../subtree-format.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -46,12 +46,12 @@ export class Copier {
   awaitReplay: (() => Promise<void>) | undefined;
   readonly #visits = new Map<string, Visit>();
   /** Paths whose copy may have a stale ACL, each with a token for the latest invalidation. */
-  readonly #doubted = new Map<string, object>();
+  readonly #stale = new Map<string, object>();
   readonly #parts: CopierParts;
-  readonly #backlog = this.#backlogOf((place) => {
+  readonly #backlog = this.#backlogOf((subpath) => {
     const visit: Visit = { replay: "none" };
-    this.#visits.set(place, visit);
-    return this.#visit(place, visit).finally(() => this.#visits.delete(place));
+    this.#visits.set(subpath, visit);
+    return this.#visit(subpath, visit).finally(() => this.#visits.delete(subpath));
   });
   /** Paths whose next visit is recursive. */
   readonly #deep = new Set([""]);
@@ -61,32 +61,32 @@ export class Copier {
   /** Begins to visit all paths. */
   constructor(parts: CopierParts) {
     this.#parts = parts;
-    for (const place of ["", ...parts.status.troubledPlaces()]) this.add(place);
+    for (const subpath of ["", ...parts.status.problemPaths()]) this.add(subpath);
   }
 
-  /** @param isDoubted whether the replay must leave the relative path alone until it is visited. */
-  add(place: string, isDoubted = false): void {
-    if (!this.#parts.reader.covers(place)) return;
-    if (isDoubted) this.#doubted.set(place, {});
-    this.#backlog.add(place, false);
+  /** @param markStale whether the replay must leave the relative path alone until it is visited. */
+  add(subpath: string, markStale = false): void {
+    if (!this.#parts.reader.covers(subpath)) return;
+    if (markStale) this.#stale.set(subpath, {});
+    this.#backlog.add(subpath, false);
   }
 
   /** Makes the next visit to a path recursive. */
-  deepen(place: string): void {
-    this.#deep.add(place);
+  markRecursive(subpath: string): void {
+    this.#deep.add(subpath);
   }
 
-  doubts(place: string): boolean {
-    return this.#doubted.has(place);
+  isStale(subpath: string): boolean {
+    return this.#stale.has(subpath);
   }
 
-  replaying(place: string): void {
-    const visit = this.#visits.get(place);
+  replaying(subpath: string): void {
+    const visit = this.#visits.get(subpath);
     if (visit?.replay === "none") visit.replay = "begun";
   }
 
-  replayed(place: string): void {
-    const visit = this.#visits.get(place);
+  replayed(subpath: string): void {
+    const visit = this.#visits.get(subpath);
     if (visit !== undefined) visit.replay = "done";
   }
 
@@ -99,26 +99,26 @@ export class Copier {
   /** Finds changes that have no events. It has its own backlog, so that events do not wait. */
   async rescan(): Promise<void> {
     const { reader, status } = this.#parts;
-    for (const place of status.troubledPlaces()) this.add(place);
-    const scan = this.#backlogOf(async (place) => {
-      const pair = await reader.read(place);
+    for (const subpath of status.problemPaths()) this.add(subpath);
+    const scan = this.#backlogOf(async (subpath) => {
+      const pair = await reader.read(subpath);
       if (typeof pair === "string") {
-        this.add(place);
+        this.add(subpath);
         return [];
       }
-      const { step, conflict } = this.plan(place, pair);
-      if (step !== undefined || conflict !== undefined) this.add(place);
-      return pair.copy === null ? [] : reader.children(place, pair);
+      const { step, conflict } = this.plan(subpath, pair);
+      if (step !== undefined || conflict !== undefined) this.add(subpath);
+      return pair.copy === null ? [] : reader.children(subpath, pair);
     });
     scan.add("", false);
     await scan.settled();
   }
 
-  #backlogOf(visit: (place: string) => Promise<string[]>): ReadBacklog {
-    return new ReadBacklog(async (place) => {
+  #backlogOf(visit: (subpath: string) => Promise<string[]>): ReadBacklog {
+    return new ReadBacklog(async (subpath) => {
       const { ending } = this.#parts;
       try {
-        return ending.signal.aborted ? [] : await visit(place);
+        return ending.signal.aborted ? [] : await visit(subpath);
       } catch (error) {
         ending.abort(error);
         return [];
@@ -126,94 +126,94 @@ export class Copier {
     });
   }
 
-  async #visit(place: string, visit: Visit): Promise<string[]> {
+  async #visit(subpath: string, visit: Visit): Promise<string[]> {
     const { reader } = this.#parts;
-    const isDeep = this.#deep.delete(place);
-    const orphans = this.#orphans.get(place) ?? [];
-    this.#orphans.delete(place);
-    const doubt = this.#doubted.get(place);
-    const pair = await reader.read(place);
+    const isDeep = this.#deep.delete(subpath);
+    const orphans = this.#orphans.get(subpath) ?? [];
+    this.#orphans.delete(subpath);
+    const staleToken = this.#stale.get(subpath);
+    const pair = await reader.read(subpath);
     if (typeof pair === "string") {
-      this.#report(place, "unreadable", pair);
+      this.#report(subpath, "unreadable", pair);
       return [];
     }
-    const { step, conflict } = this.plan(place, pair);
+    const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined || conflict !== undefined) await this.awaitReplay?.();
     const { next, hasCopy } =
       visit.replay === "done"
         ? { next: [], hasCopy: true }
-        : await this.#follow(place, pair, visit);
-    const isSettled = !next.includes(place) && this.#doubted.get(place) === doubt;
-    if (isSettled) this.#doubted.delete(place);
+        : await this.#follow(subpath, pair, visit);
+    const isSettled = !next.includes(subpath) && this.#stale.get(subpath) === staleToken;
+    if (isSettled) this.#stale.delete(subpath);
     if (!hasCopy) return next;
-    const children = isDeep || pair.copy === null ? await reader.children(place, pair) : [];
+    const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
     for (const child of children) this.#deep.add(child);
     return [...next, ...orphans, ...children];
   }
 
-  plan(place: string, pair: Pair): Plan {
+  plan(subpath: string, pair: Pair): Plan {
     const { target, onConflict } = this.#parts.options;
-    if (place === "" && pair.original === null) throw new Interruption("The source was deleted");
-    return pathAt(target.root, place) === "/" ? {} : planStep(pair, onConflict);
+    if (subpath === "" && pair.original === null) throw new Interruption("The source was deleted");
+    return pathAt(target.root, subpath) === "/" ? {} : planStep(pair, onConflict);
   }
 
   /** Follows the plan for a relative path. Returns the paths to visit because of it. */
   async #follow(
-    place: string,
+    subpath: string,
     pair: Pair,
     visit: Visit,
   ): Promise<{ next: string[]; hasCopy: boolean }> {
     const { reader, writer, status, options } = this.#parts;
     const { original, copy, receipt } = pair;
-    const { step, conflict } = this.plan(place, pair);
+    const { step, conflict } = this.plan(subpath, pair);
     if (step !== undefined) {
       try {
-        await writer.carryOut(place, step, receipt !== null);
+        await writer.execute(subpath, step, receipt !== null);
       } catch (error) {
-        return { next: this.#afterFailure(place, step, error), hasCopy: copy !== null };
+        return { next: this.#afterFailure(subpath, step, error), hasCopy: copy !== null };
       }
-      status.wrote(step.type, pathAt(options.target.root, place), conflict);
+      status.wrote(step.type, pathAt(options.target.root, subpath), conflict);
       // The replay may have looked at the target before this write.
-      if (visit.replay !== "none") this.add(place);
+      if (visit.replay !== "none") this.add(subpath);
     } else if (conflict !== undefined) {
-      this.#report(place, "conflict", conflict);
+      this.#report(subpath, "conflict", conflict);
       return { next: [], hasCopy: true };
     }
-    status.solved(place);
+    status.solved(subpath);
     if (original === null) {
       const hasCopy = copy !== null && step === undefined;
-      return { next: hasCopy ? [] : [parentPlace(place)], hasCopy };
+      return { next: hasCopy ? [] : [parentSubpath(subpath)], hasCopy };
     }
     // A new copy may have inherited an ACL.
     const mayInherit = reader.allowsOpen && isSameAcl(original.acl, openAcl);
     const needsMore =
       step !== undefined && (copy ? !isSameAcl(original.acl, copy.acl) : mayInherit);
-    return { next: needsMore ? [place] : [], hasCopy: true };
+    return { next: needsMore ? [subpath] : [], hasCopy: true };
   }
 
-  #afterFailure(place: string, step: Step, error: unknown): string[] {
+  #afterFailure(subpath: string, step: Step, error: unknown): string[] {
     if (step.type === "create" && hasCode(error, "noNode")) {
-      if (place === "") throw new Interruption("The parent of the target was deleted");
-      const parent = parentPlace(place);
-      this.#orphans.set(parent, (this.#orphans.get(parent) ?? new Set<string>()).add(place));
+      if (subpath === "") throw new Interruption("The parent of the target was deleted");
+      const parent = parentSubpath(subpath);
+      this.#orphans.set(parent, (this.#orphans.get(parent) ?? new Set<string>()).add(subpath));
       return [parent];
     }
     if (hasCode(error, "noNode", "nodeExists", "badVersion", "notEmpty")) {
-      this.#deep.add(place);
-      return [place];
+      this.#deep.add(subpath);
+      return [subpath];
     }
     if (!(error instanceof ZkError) || !hasCode(error, ...refusals)) throw error;
-    this.#report(place, "refused", error.message);
+    this.#report(subpath, "refused", error.message);
     return [];
   }
 
-  #report(place: string, kind: Problem["kind"], reason: string): void {
+  #report(subpath: string, kind: Problem["kind"], reason: string): void {
     const { status, options, ending } = this.#parts;
     // After the end of the run, a late read may see the writes of another process.
     ending.signal.throwIfAborted();
-    const path = pathAt(options.target.root, place);
-    this.#doubted.set(place, {});
-    status.found(place, { kind, path, reason });
+    const path = pathAt(options.target.root, subpath);
+    this.#stale.set(subpath, {});
+    status.found(subpath, { kind, path, reason });
     if (kind === "conflict" && options.onConflict === "fail") {
       throw new MirrorError("conflict", `Conflict at '${path}' of the target: ${reason}`);
     }

@@ -4,7 +4,7 @@ export { createMirrorRegistry } from "./mirror-metrics.ts";
 export type { ConflictPolicy, MirrorOptions } from "./mirror-options.ts";
 export { MirrorStatus, type MirrorEvent } from "./mirror-status.ts";
 export { Mirror } from "./mirror.ts";
-export { PlaceFilter } from "./place-filter.ts";
+export { PathFilter } from "./path-filter.ts";
 export { readReport, type StoredReport } from "./read-report.ts";
 export { isReserved, type Problem } from "./state-format.ts";
 export { StoredState } from "./stored-state.ts";

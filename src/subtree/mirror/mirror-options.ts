@@ -4,7 +4,7 @@
  */
 import type { EnsembleClient } from "../../client/index.ts";
 import type { Acl } from "../../wire/index.ts";
-import type { PlaceFilter } from "./place-filter.ts";
+import type { PathFilter } from "./path-filter.ts";
 
 /** What happens to a node at the target that another writer has written. */
 export type ConflictPolicy = "keep" | "overwrite" | "fail";
@@ -31,7 +31,7 @@ export interface Sides {
 export interface MirrorOptions {
   readonly source: MirrorEnd;
   readonly target: MirrorEnd;
-  readonly filter: PlaceFilter;
+  readonly filter: PathFilter;
   readonly onConflict: ConflictPolicy;
   /** The ACL of all copies; null copies the ACL of each node. */
   readonly acl: readonly Acl[] | null;

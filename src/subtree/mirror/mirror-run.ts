@@ -7,7 +7,7 @@ import { messageOf } from "../../base/index.ts";
 import { hasCode, type ChangeSet, type Watcher } from "../../client/index.ts";
 import { Lock, pauseBeforeRetry, unlessAborted, type Hold } from "../../recipes/index.ts";
 import { parentPath } from "../../wire/index.ts";
-import { placeIn } from "../subtree-format.ts";
+import { subpathIn } from "../subtree-format.ts";
 import { Copier } from "./copier.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions, Sides } from "./mirror-options.ts";
@@ -56,7 +56,7 @@ export class MirrorRun {
     const [options, status, ending] = [this.#options, this.#status, this.#ending];
     const state = await prepareTarget(this.#sides, await readOrigin(source));
     await this.#checkSource(state);
-    const switchVersion = await this.#passSwitch(state);
+    const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target.root, fence);
@@ -67,11 +67,11 @@ export class MirrorRun {
     const [progress] = await Promise.all([
       state.read("progress"),
       ensurePath(target.client, parentPath(target.root), reader),
-      this.#watch("source", (place) => {
-        if (changes === null) copier?.add(place);
+      this.#watch("source", (subpath) => {
+        if (changes === null) copier?.add(subpath);
       }),
-      this.#watch("target", (place) => {
-        if (!writer.takeEcho(place)) copier?.add(place);
+      this.#watch("target", (subpath) => {
+        if (!writer.takeEcho(subpath)) copier?.add(subpath);
       }),
     ]);
     await this.#recordSource(state, writer);
@@ -81,7 +81,7 @@ export class MirrorRun {
     copier = new Copier(parts);
     const replay = changes === null ? null : new Replay(parts, copier);
     if (changes !== null) replay?.follow(changes).catch((error: unknown) => this.#fail(error));
-    await this.#keepUp(copier, replay, state, writer);
+    await this.#replicate(copier, replay, state, writer);
   }
 
   /** Returns the source's transactions from now on; null if it does not send them. */
@@ -110,7 +110,7 @@ export class MirrorRun {
     } else this.#ending.abort(error);
   }
 
-  async #keepUp(
+  async #replicate(
     copier: Copier,
     replay: Replay | null,
     state: StoredState,
@@ -160,7 +160,7 @@ export class MirrorRun {
   }
 
   /** Returns the version of the switch. A stopped mirror waits here for the end of the run. */
-  async #passSwitch(state: StoredState): Promise<number> {
+  async #checkStopSwitch(state: StoredState): Promise<number> {
     const watch = (): void => this.#interrupt("The mirror was stopped or resumed");
     const { value, stat } = await state.read("switch", { watch });
     this.#atEnd(() => state.client.removeWatcher(state.pathOf("switch"), watch));
@@ -188,15 +188,15 @@ export class MirrorRun {
     return hold;
   }
 
-  async #watch(name: keyof Sides, onChange: (place: string) => void): Promise<void> {
+  async #watch(name: keyof Sides, onChange: (subpath: string) => void): Promise<void> {
     const { client, root } = this.#sides[name];
     const watcher: Watcher = ({ type, path }) => {
       // This event comes before any answer that shows a recreated source.
       if (name === "source" && type === "nodeDeleted" && this.#landmarks.includes(path)) {
         this.#interrupt(`'${path}' was deleted at the source`);
       }
-      const place = placeIn(root, path);
-      if (place !== null) onChange(place);
+      const subpath = subpathIn(root, path);
+      if (subpath !== null) onChange(subpath);
     };
     try {
       await client.addWatch(root, watcher, { recursive: true });

@@ -2,7 +2,7 @@
 import {
   describeStreak,
   extendStreak,
-  hasLasted,
+  hasTimedOut,
   isWorthLogging,
   type Clock,
   type Streak,
@@ -74,7 +74,7 @@ export class MirrorStatus {
     this.enter("waiting", reason);
     if (isWorthLogging(failures))
       this.#onEvent({ event: "phase", phase: "waiting", reason: this.findProblems()[0] });
-    return this.#hasWorked || !hasLasted(failures);
+    return this.#hasWorked || !hasTimedOut(failures);
   }
 
   enter(phase: Phase, reason?: string): void {
@@ -117,19 +117,19 @@ export class MirrorStatus {
     this.#warned.add(event);
   }
 
-  found(place: string, problem: Problem): void {
-    if (this.#problems.get(place)?.reason === problem.reason) return;
-    this.#problems.set(place, problem);
+  found(subpath: string, problem: Problem): void {
+    if (this.#problems.get(subpath)?.reason === problem.reason) return;
+    this.#problems.set(subpath, problem);
     this.#onEvent({ event: "problem", ...problem });
   }
 
-  solved(place: string): void {
-    const problem = this.#problems.get(place);
-    this.#problems.delete(place);
+  solved(subpath: string): void {
+    const problem = this.#problems.get(subpath);
+    this.#problems.delete(subpath);
     if (problem !== undefined) this.#onEvent({ event: "solved", path: problem.path });
   }
 
-  troubledPlaces(): string[] {
+  problemPaths(): string[] {
     return [...this.#problems.keys()];
   }
 

@@ -36,14 +36,14 @@ export class Mirror {
   async #tryRun(stop: AbortSignal): Promise<boolean> {
     let mayRetry = !this.#options.isOnce;
     try {
-      const source = await this.#reach("source", stop);
-      const target = await this.#reach("target", stop);
+      const source = await this.#connect("source", stop);
+      const target = await this.#connect("target", stop);
       mayRetry = true;
       await new MirrorRun({ source, target }, this.#options, this.#status).run(stop);
       return true;
     } catch (error) {
       if (stop.aborted) return true;
-      if (!mayRetry || !isPassing(error) || !this.#status.failed(error.message)) throw error;
+      if (!mayRetry || !isTransient(error) || !this.#status.failed(error.message)) throw error;
       return false;
     }
   }
@@ -52,7 +52,7 @@ export class Mirror {
    * Keeps a session while it may be alive, because only it can release its lock early. Then creates
    * a new client, because the old one would reject servers that have lost data.
    */
-  async #reach(name: keyof Sides, stop: AbortSignal): Promise<Side> {
+  async #connect(name: keyof Sides, stop: AbortSignal): Promise<Side> {
     const { root, connect } = this.#options[name];
     const former = this.#clients.get(name);
     while (former !== undefined && !former.sessionSignal.aborted) {
@@ -70,7 +70,7 @@ export class Mirror {
   }
 }
 
-function isPassing(error: unknown): error is Error {
+function isTransient(error: unknown): error is Error {
   if (error instanceof Interruption || hasCode(error, "sessionExpired")) return true;
   return error instanceof ZkError && error.retriable;
 }

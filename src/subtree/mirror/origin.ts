@@ -29,7 +29,7 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
     .flatMap((stat, at) => (stat?.ephemeralOwner === 0n ? { path: candidates[at]!, stat } : []))
     .sort((left, right) => Number(left.stat.czxid - right.stat.czxid))
     .slice(0, LANDMARKS_MAX)
-    .map(({ path, stat }) => ({ path, birth: birthOf(stat) }));
+    .map(({ path, stat }) => ({ path, birth: creationIdOf(stat) }));
   if (landmarks.length === 0) throw refusal(root, "it has no readable persistent znode");
   return { root, landmarks };
 }
@@ -37,7 +37,9 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
 /** @throws MirrorError `source` unless the source still has one of the known landmarks. */
 export async function checkOrigin({ client, root }: Side, known: Origin): Promise<void> {
   const stats = await Promise.all(known.landmarks.map(({ path }) => statOf(client, path)));
-  const isKnown = stats.some((stat, at) => stat && birthOf(stat) === known.landmarks[at]!.birth);
+  const isKnown = stats.some(
+    (stat, at) => stat && creationIdOf(stat) === known.landmarks[at]!.birth,
+  );
   if (isKnown && root === known.root) return;
   const reason =
     root === known.root
@@ -51,7 +53,7 @@ function statOf(client: EnsembleClient, path: string): Promise<Stat | null> {
   return orNull(client.exists(path), "noAuth");
 }
 
-function birthOf({ czxid, ctimeMs }: Stat): string {
+function creationIdOf({ czxid, ctimeMs }: Stat): string {
   return `${czxid}@${ctimeMs}`;
 }
 

@@ -12,7 +12,7 @@ import { isReserved } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 
 /** Why a node cannot be read. Such a node never counts as missing. */
-type Obstacle = string;
+type ReadFailure = string;
 
 type SeenPair = Pair & { readonly original: SeenNode | null };
 
@@ -33,22 +33,22 @@ export class PairReader {
   }
 
   /** Whether the mirror deals with this relative path. */
-  covers(place: string): boolean {
+  covers(subpath: string): boolean {
     const { source, target, filter } = this.#options;
     return (
-      filter.has(place) && ![source, target].some(({ root }) => isReserved(pathAt(root, place)))
+      filter.has(subpath) && ![source, target].some(({ root }) => isReserved(pathAt(root, subpath)))
     );
   }
 
-  async read(place: string): Promise<SeenPair | Obstacle> {
+  async read(subpath: string): Promise<SeenPair | ReadFailure> {
     const [node, found] = await Promise.all([
-      readNode(this.#sides.source, place, this.#options.acl),
-      this.readCopy(place),
+      readNode(this.#sides.source, subpath, this.#options.acl),
+      this.readCopy(subpath),
     ]);
     if (typeof node === "string") return `at the source, ${node}`;
     if (typeof found === "string") return found;
     if (node?.stat.ephemeralOwner !== 0n) return { original: null, ...found };
-    const path = pathAt(this.#sides.target.root, place);
+    const path = pathAt(this.#sides.target.root, subpath);
     // The mirror never writes to "/".
     const kept = await this.protect(
       path === "/" ? [] : [{ path, acl: node.acl, old: found.copy?.acl }],
@@ -65,37 +65,37 @@ export class PairReader {
     return kept;
   }
 
-  async readCopy(place: string): Promise<Omit<Pair, "original"> | Obstacle> {
+  async readCopy(subpath: string): Promise<Omit<Pair, "original"> | ReadFailure> {
     const [copy, receipt] = await Promise.all([
-      readNode(this.#sides.target, place, null),
-      this.#state.readReceipt(place),
+      readNode(this.#sides.target, subpath, null),
+      this.#state.readReceipt(subpath),
     ]);
     return typeof copy === "string" ? `at the target, ${copy}` : { copy, receipt };
   }
 
   /** Returns the covered paths of the children on either side. */
-  async children(place: string, { original, copy }: SeenPair): Promise<string[]> {
+  async children(subpath: string, { original, copy }: SeenPair): Promise<string[]> {
     const list = async (
       { client, root }: Side,
       node: SeenNode | null,
     ): Promise<readonly string[]> => {
       if (node === null || node.stat.numChildren === 0) return [];
       // The next rescan reports a node that has just become unreadable.
-      return (await orNull(childrenOf(client, pathAt(root, place), {}), "noAuth")) ?? [];
+      return (await orNull(childrenOf(client, pathAt(root, subpath), {}), "noAuth")) ?? [];
     };
     const { source, target } = this.#sides;
     const names = await Promise.all([list(source, original), list(target, copy)]);
-    const places = [...new Set(names.flat())].map((name) => `${place}/${name}`);
-    return places.filter((child) => this.covers(child));
+    const subpaths = [...new Set(names.flat())].map((name) => `${subpath}/${name}`);
+    return subpaths.filter((child) => this.covers(child));
   }
 }
 
 async function readNode(
   { client, root }: Side,
-  place: string,
+  subpath: string,
   fixedAcl: readonly Acl[] | null,
-): Promise<SeenNode | Obstacle | null> {
-  const path = pathAt(root, place);
+): Promise<SeenNode | ReadFailure | null> {
+  const path = pathAt(root, subpath);
   try {
     if (fixedAcl !== null) return { ...(await client.getData(path)), acl: fixedAcl };
     for (;;) {

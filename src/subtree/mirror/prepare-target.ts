@@ -4,7 +4,7 @@ import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { childrenOf, orNull } from "../../recipes/index.ts";
 import { openAcl, parentPath } from "../../wire/index.ts";
 import { hasNode } from "../read-subtree.ts";
-import { placeIn } from "../subtree-format.ts";
+import { subpathIn } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
 import type { PairReader } from "./pair-reader.ts";
@@ -64,5 +64,5 @@ async function refuseOtherMirrors({ client, root }: Side): Promise<void> {
 }
 
 function overlap(left: string, right: string): boolean {
-  return placeIn(left, right) !== null || placeIn(right, left) !== null;
+  return subpathIn(left, right) !== null || subpathIn(right, left) !== null;
 }

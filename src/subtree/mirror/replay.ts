@@ -7,13 +7,13 @@ import { MultiError, hasCode, type ChangeSet } from "../../client/index.ts";
 import { unlessAborted } from "../../recipes/index.ts";
 import { isSameAcl, type Change } from "../../wire/index.ts";
 import { isHidden } from "../read-subtree.ts";
-import { parentPlace, pathAt, placeIn } from "../subtree-format.ts";
+import { parentSubpath, pathAt, subpathIn } from "../subtree-format.ts";
 import type { Copier, CopierParts } from "./copier.ts";
 import type { Pair } from "./plan-step.ts";
-import type { PlacedStep } from "./target-writer.ts";
+import type { PathStep } from "./target-writer.ts";
 
 /** Size limits of a batch. */
-const GROUP_PLACES = 200;
+const GROUP_PATHS = 200;
 const GROUP_BYTES = 256 * 1024;
 /** Leaves room below the usual limit of a request. */
 const MULTI_BYTES_MAX = 1_000_000;
@@ -72,7 +72,7 @@ export class Replay {
   /** Looks for the nodes whose changes the source has left out, unless problems are reported. */
   async findHidden(): Promise<void> {
     const startMs = performance.now();
-    const isKnown = this.#parts.status.troubledPlaces().length > 0;
+    const isKnown = this.#parts.status.problemPaths().length > 0;
     if (!this.#hasHidden || isKnown || startMs < this.#searchAtMs) return;
     this.#hasHidden = false;
     await this.#copier.rescan();
@@ -99,7 +99,7 @@ export class Replay {
     let [zxid, bytes] = [this.#doneZxid, 0];
     for (let set = this.#waiting[0]; set !== undefined; set = this.#waiting[0]) {
       const ownBytes = set.changes.reduce((sum, change) => sum + bytesOf(change), 0);
-      if (bytes > 0 && (outcomes.size >= GROUP_PLACES || bytes + ownBytes > GROUP_BYTES)) break;
+      if (bytes > 0 && (outcomes.size >= GROUP_PATHS || bytes + ownBytes > GROUP_BYTES)) break;
       this.#waiting.shift();
       [zxid, bytes] = [set.zxid, bytes + ownBytes];
       const isOwn = zxid > (this.#fromZxid ?? zxid) && ownBytes <= MULTI_BYTES_MAX;
@@ -109,69 +109,70 @@ export class Replay {
   }
 
   #note(change: Change, isOwn: boolean, outcomes: Map<string, Outcome>): void {
-    const place = placeIn(this.#parts.options.source.root, change.path);
-    if (place === null || !this.#parts.reader.covers(place)) return;
+    const subpath = subpathIn(this.#parts.options.source.root, change.path);
+    if (subpath === null || !this.#parts.reader.covers(subpath)) return;
     if (!isOwn || change.type === "setAcl") {
       // The previous ACL may have hidden changes below this znode.
-      if (change.type === "setAcl") this.#copier.deepen(place);
-      this.#copier.add(place, change.type !== "setData");
+      if (change.type === "setAcl") this.#copier.markRecursive(subpath);
+      this.#copier.add(subpath, change.type !== "setData");
       return;
     }
-    const { last: before, wasDeleted = false } = outcomes.get(place) ?? {};
-    if (change.type === "delete") outcomes.set(place, { last: null, wasDeleted: true });
+    const { last: before, wasDeleted = false } = outcomes.get(subpath) ?? {};
+    if (change.type === "delete") outcomes.set(subpath, { last: null, wasDeleted: true });
     else if (change.type === "create") {
-      outcomes.set(place, { last: change.ephemeralOwner === 0n ? change : null, wasDeleted });
+      outcomes.set(subpath, { last: change.ephemeralOwner === 0n ? change : null, wasDeleted });
     } else if (before !== null) {
       const last = before?.type === "create" ? { ...before, data: change.data } : change;
-      outcomes.set(place, { last, wasDeleted });
+      outcomes.set(subpath, { last, wasDeleted });
     }
   }
 
   async #repeat(outcomes: ReadonlyMap<string, Outcome>): Promise<void> {
     const { reader, writer, status, options } = this.#parts;
-    const places = [...outcomes].sort(([one], [other]) => (one < other ? -1 : 1));
-    for (const [place] of places) this.#copier.replaying(place);
-    const copies = await Promise.all(places.map(([place]) => reader.readCopy(place)));
-    const plans = new Map<string, PlacedStep[]>();
+    const subpaths = [...outcomes].sort(([one], [other]) => (one < other ? -1 : 1));
+    for (const [subpath] of subpaths) this.#copier.replaying(subpath);
+    const copies = await Promise.all(subpaths.map(([subpath]) => reader.readCopy(subpath)));
+    const plans = new Map<string, PathStep[]>();
     const deletedChildren = new Map<string, number>();
     // Children come first, because their parent can be deleted only after them.
-    for (const [at, [place, outcome]] of [...places.entries()].reverse()) {
-      const steps = this.#plan(place, outcome, copies[at]!, deletedChildren);
-      if (steps === null) this.#copier.add(place, outcome.last?.type !== "setData");
-      else plans.set(place, steps);
+    for (const [at, [subpath, outcome]] of [...subpaths.entries()].reverse()) {
+      const steps = this.#plan(subpath, outcome, copies[at]!, deletedChildren);
+      if (steps === null) this.#copier.add(subpath, outcome.last?.type !== "setData");
+      else plans.set(subpath, steps);
     }
     for (;;) {
       const all = [...plans.values()].flat();
-      const isDeletion = ({ step }: PlacedStep): boolean => step.type === "delete";
+      const isDeletion = ({ step }: PathStep): boolean => step.type === "delete";
       const steps = [...all.filter(isDeletion), ...all.filter((one) => !isDeletion(one)).reverse()];
       try {
-        if (steps.length > 0) await writer.carryOutAll(await this.#protect(steps));
-        for (const { place, step, conflict } of steps) {
-          status.wrote(step.type, pathAt(options.target.root, place), conflict);
+        if (steps.length > 0) await writer.executeAll(await this.#protect(steps));
+        for (const { subpath, step, conflict } of steps) {
+          status.wrote(step.type, pathAt(options.target.root, subpath), conflict);
         }
         break;
       } catch (error) {
         // The target's request limit may be lower than the usual one.
         if (!(error instanceof MultiError) && hasCode(error, "badArguments")) {
-          for (const place of plans.keys()) this.#copier.add(place, true);
+          for (const subpath of plans.keys()) this.#copier.add(subpath, true);
           return;
         }
-        const place = error instanceof MultiError && placeIn(options.target.root, error.path ?? "");
-        if (typeof place !== "string" || !plans.delete(place)) throw error;
-        this.#copier.add(place, true);
+        const subpath =
+          error instanceof MultiError && subpathIn(options.target.root, error.path ?? "");
+        if (typeof subpath !== "string" || !plans.delete(subpath)) throw error;
+        this.#copier.add(subpath, true);
       }
     }
-    for (const place of plans.keys()) this.#copier.replayed(place);
+    for (const subpath of plans.keys()) this.#copier.replayed(subpath);
   }
 
-  async #protect(steps: readonly PlacedStep[]): Promise<PlacedStep[]> {
+  async #protect(steps: readonly PathStep[]): Promise<PathStep[]> {
     const { root } = this.#parts.options.target;
-    const creates = steps.flatMap(({ place, step }) =>
-      step.type === "create" ? { path: pathAt(root, place), acl: step.original.acl } : [],
+    const creates = steps.flatMap(({ subpath, step }) =>
+      step.type === "create" ? { path: pathAt(root, subpath), acl: step.original.acl } : [],
     );
     const kept = await this.#parts.reader.protect(creates);
     return steps.map(({ step, ...rest }) => {
-      const acl = kept.get(pathAt(root, rest.place));
+      const acl = kept.get(pathAt(root, rest.subpath));
       if (step.type !== "create" || acl === undefined) return { ...rest, step };
       return { ...rest, step: { ...step, original: { ...step.original, acl } } };
     });
@@ -179,25 +180,28 @@ export class Replay {
 
   /** Returns null if the copier must look at the relative path. */
   #plan(
-    place: string,
+    subpath: string,
     { last, wasDeleted }: Outcome,
     found: Omit<Pair, "original"> | string,
     deletedChildren: Map<string, number>,
-  ): PlacedStep[] | null {
-    if (typeof found === "string" || this.#copier.doubts(place)) return null;
-    const steps: PlacedStep[] = [];
+  ): PathStep[] | null {
+    if (typeof found === "string" || this.#copier.isStale(subpath)) return null;
+    const steps: PathStep[] = [];
     let { copy, receipt } = found;
     if (copy !== null && (wasDeleted || last === null)) {
-      const numChildren = copy.stat.numChildren - (deletedChildren.get(place) ?? 0);
+      const numChildren = copy.stat.numChildren - (deletedChildren.get(subpath) ?? 0);
       const emptied = { ...copy, stat: { ...copy.stat, numChildren } };
-      const { step, conflict } = this.#copier.plan(place, {
+      const { step, conflict } = this.#copier.plan(subpath, {
         original: null,
         copy: emptied,
         receipt,
       });
       if (step === undefined) return null;
-      steps.push({ place, step, conflict, hasReceipt: receipt !== null });
-      deletedChildren.set(parentPlace(place), (deletedChildren.get(parentPlace(place)) ?? 0) + 1);
+      steps.push({ subpath, step, conflict, hasReceipt: receipt !== null });
+      deletedChildren.set(
+        parentSubpath(subpath),
+        (deletedChildren.get(parentSubpath(subpath)) ?? 0) + 1,
+      );
       [copy, receipt] = [null, null];
     }
     const acl = this.#parts.options.acl ?? (last?.type === "create" ? last.acl : copy?.acl);
@@ -205,9 +209,9 @@ export class Replay {
     if (acl === undefined || acl.some(isHidden)) return null;
     if (copy === null ? last.type !== "create" : !isSameAcl(acl, copy.acl)) return null;
     const original = { data: last.data, acl };
-    const { step, conflict } = this.#copier.plan(place, { original, copy, receipt });
+    const { step, conflict } = this.#copier.plan(subpath, { original, copy, receipt });
     if (step === undefined) return conflict === undefined ? steps : null;
-    return [...steps, { place, step, conflict, hasReceipt: receipt !== null }];
+    return [...steps, { subpath, step, conflict, hasReceipt: receipt !== null }];
   }
 }
 

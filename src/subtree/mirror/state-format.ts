@@ -1,7 +1,7 @@
 /** What a mirror stores at its target: JSON objects with a format number. */
 import { parseRecord } from "../../base/index.ts";
 import { isZooKeeperPath } from "../../wire/index.ts";
-import { placeIn } from "../subtree-format.ts";
+import { subpathIn } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
 
 const FORMAT = 1;
@@ -11,7 +11,7 @@ export const STATES_PATH = "/ensemble-mirror";
 
 /** Whether a path belongs to the servers or to the mirrors. Such nodes are never copied. */
 export function isReserved(path: string): boolean {
-  return isZooKeeperPath(path) || placeIn(STATES_PATH, path) !== null;
+  return isZooKeeperPath(path) || subpathIn(STATES_PATH, path) !== null;
 }
 
 /** A node by which a source is recognised. */

@@ -107,7 +107,7 @@ export class StoredState {
     const progress = { process: "", caughtUpMs: null, problemCount: 0, problems: [] };
     const folders = Array.from({ length: FOLDER_COUNT }, (_, index) => `/receipts/${index}`);
     const nodes = [
-      ...["", "/lock", "/receipts", ...folders].map((place) => ({ path: path + place })),
+      ...["", "/lock", "/receipts", ...folders].map((subpath) => ({ path: path + subpath })),
       { path: `${path}/switch`, data: encodeStored({ isStopped: false }) },
       { path: `${path}/origin`, data: encodeStored(origin) },
       { path: `${path}/progress`, data: encodeStored(progress) },
@@ -121,8 +121,8 @@ export class StoredState {
     return `${this.#path}/${name}`;
   }
 
-  receiptPath(place: string): string {
-    const hash = createHash("sha256").update(place).digest();
+  receiptPath(subpath: string): string {
+    const hash = createHash("sha256").update(subpath).digest();
     const folder = hash.readUInt8(0) % FOLDER_COUNT;
     return `${this.#path}/receipts/${folder}/${hash.toString("base64url", 1, 19)}`;
   }
@@ -133,8 +133,8 @@ export class StoredState {
     return { value: decodeStored(name, path, data), stat };
   }
 
-  async readReceipt(place: string): Promise<Found<Stored["receipt"]> | null> {
-    const path = this.receiptPath(place);
+  async readReceipt(subpath: string): Promise<Found<Stored["receipt"]> | null> {
+    const path = this.receiptPath(subpath);
     const found = await orNull(this.client.getData(path), "noNode");
     return found && { value: decodeStored("receipt", path, found.data), stat: found.stat };
   }

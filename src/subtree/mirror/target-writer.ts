@@ -17,8 +17,8 @@ export interface Fence {
   readonly signal: AbortSignal;
 }
 
-export interface PlacedStep {
-  readonly place: string;
+export interface PathStep {
+  readonly subpath: string;
   readonly step: Step;
   readonly hasReceipt: boolean;
   /** What the step overwrites. */
@@ -44,8 +44,8 @@ export class TargetWriter {
   }
 
   /** Whether this writer caused an event. Returns true at most once per write. */
-  takeEcho(place: string): boolean {
-    return this.#echoes.delete(place);
+  takeEcho(subpath: string): boolean {
+    return this.#echoes.delete(subpath);
   }
 
   /** @throws Interruption when the fence refuses; MirrorError when the state cannot be written. */
@@ -64,29 +64,29 @@ export class TargetWriter {
   }
 
   /** @throws ZkError when the target rejects the step, or the copy has changed meanwhile. */
-  async carryOut(place: string, step: Step, hasReceipt: boolean): Promise<void> {
-    await this.carryOutAll([{ place, step, hasReceipt }]);
+  async execute(subpath: string, step: Step, hasReceipt: boolean): Promise<void> {
+    await this.executeAll([{ subpath, step, hasReceipt }]);
     if (step.type !== "setAcl") return;
     // A transaction cannot set an ACL. This request is bound to the session that has the lock.
     this.#signal.throwIfAborted();
-    await this.#state.client.setAcl(pathAt(this.#root, place), step.acl, step.stat.aversion);
+    await this.#state.client.setAcl(pathAt(this.#root, subpath), step.acl, step.stat.aversion);
   }
 
-  /** Executes steps in one transaction, which sets no ACL. @throws as `carryOut` does. */
-  async carryOutAll(steps: readonly PlacedStep[]): Promise<void> {
-    for (const { place, step } of steps) {
-      if (["create", "setData", "delete"].includes(step.type)) this.#echoes.add(place);
+  /** Executes steps in one transaction, which sets no ACL. @throws as `execute` does. */
+  async executeAll(steps: readonly PathStep[]): Promise<void> {
+    for (const { subpath, step } of steps) {
+      if (["create", "setData", "delete"].includes(step.type)) this.#echoes.add(subpath);
     }
     try {
       await this.commit(...steps.flatMap((step) => this.#opsOf(step)));
     } finally {
-      for (const { place } of steps) this.#echoes.delete(place);
+      for (const { subpath } of steps) this.#echoes.delete(subpath);
     }
   }
 
-  #opsOf({ place, step, hasReceipt }: PlacedStep): TransactionOp[] {
-    const path = pathAt(this.#root, place);
-    const receiptPath = this.#state.receiptPath(place);
+  #opsOf({ subpath, step, hasReceipt }: PathStep): TransactionOp[] {
+    const path = pathAt(this.#root, subpath);
+    const receiptPath = this.#state.receiptPath(subpath);
     const forget: TransactionOp[] = hasReceipt ? [{ type: "delete", path: receiptPath }] : [];
     const receipt = (mzxid: string | null, aversion: number): TransactionOp => {
       const node = { path: receiptPath, data: encodeStored({ mzxid, aversion }) };

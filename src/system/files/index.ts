@@ -20,8 +20,8 @@ export {
   readUserPassword,
   readUserPem,
   readUserText,
-  whyUnread,
+  readFailureReason,
 } from "./user-files.ts";
-export { giveOwnerOf } from "./give-owner.ts";
+export { copyOwnership } from "./copy-ownership.ts";
 export { pathExists } from "./path-exists.ts";
 export { RotatingFile } from "./rotating-file.ts";

@@ -18,7 +18,7 @@ export interface KernelLock {
 const SQLITE_BUSY = 5;
 
 /** Milliseconds to wait for the lock, in case another process only tries it at the same moment. */
-const PATIENCE_MS = 100;
+const LOCK_TIMEOUT_MS = 100;
 
 /**
  * Locks `file`, which is created if necessary and never removed.
@@ -46,7 +46,9 @@ function tryLock(file: string): KernelLock | "taken" | "unsupported" {
     if (sqlite === undefined) return "unsupported";
     const opened = new sqlite.DatabaseSync(file);
     database = opened;
-    opened.exec(`PRAGMA busy_timeout=${PATIENCE_MS}; PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE`);
+    opened.exec(
+      `PRAGMA busy_timeout=${LOCK_TIMEOUT_MS}; PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE`,
+    );
     return { release: () => opened.close() };
   } catch (error) {
     database?.close();

@@ -124,14 +124,14 @@ function readHolder(file: string): string | null {
 
 /** Writes the holder's file in one step, so that no process sees it without its text. */
 function writeHolder(file: string): void {
-  const aside = `${file}.tmp`;
+  const tempFile = `${file}.tmp`;
   // Removed first, because a full disk may have room for only one file.
   rmSync(file, { force: true });
   try {
-    writeFileSync(aside, `${markOf(process.pid)}\n`);
-    renameSync(aside, file);
+    writeFileSync(tempFile, `${markOf(process.pid)}\n`);
+    renameSync(tempFile, file);
   } catch (error) {
-    rmSync(aside, { force: true });
+    rmSync(tempFile, { force: true });
     throw error;
   }
 }

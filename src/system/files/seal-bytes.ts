@@ -11,7 +11,7 @@ export type SealKey = KeyObject | Buffer;
 export interface OpenedBytes {
   readonly content: Buffer;
   /** Whether the tag matches. If not, any part of the content may be wrong. */
-  readonly isProven: boolean;
+  readonly isAuthentic: boolean;
 }
 
 /** @param nonce must never encrypt other content with the same key. */
@@ -21,14 +21,14 @@ export function sealBytes(key: SealKey, nonce: Buffer, content: Buffer): Buffer 
 }
 
 export function openBytes(key: SealKey, nonce: Buffer, sealed: Buffer): OpenedBytes {
-  if (sealed.length < TAG_BYTES) return { content: Buffer.alloc(0), isProven: false };
+  if (sealed.length < TAG_BYTES) return { content: Buffer.alloc(0), isAuthentic: false };
   const decipher = createDecipheriv("aes-256-gcm", key, nonce);
   decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
   const content = decipher.update(sealed.subarray(0, -TAG_BYTES));
   try {
     decipher.final();
-    return { content, isProven: true };
+    return { content, isAuthentic: true };
   } catch {
-    return { content, isProven: false };
+    return { content, isAuthentic: false };
   }
 }

@@ -28,12 +28,12 @@ export async function* openFrames(
   frameBytes = FRAME_BYTES,
 ): AsyncGenerator<Buffer> {
   for await (const { frame, number, isLast } of cut(sealed, frameBytes + TAG_BYTES)) {
-    const { content, isProven } = openBytes(key, nonceOf(number, isLast), frame);
-    if (isProven) {
+    const { content, isAuthentic } = openBytes(key, nonceOf(number, isLast), frame);
+    if (isAuthentic) {
       yield content;
       continue;
     }
-    const isCut = isLast && openBytes(key, nonceOf(number, false), frame).isProven;
+    const isCut = isLast && openBytes(key, nonceOf(number, false), frame).isAuthentic;
     throw new SealError(
       isCut
         ? `it is truncated after frame ${number}`

@@ -64,20 +64,20 @@ export function writeAtomically(
   content: string | Uint8Array,
   access?: FileAccess,
 ): void {
-  const aside = `${file}.tmp`;
+  const tempFile = `${file}.tmp`;
   try {
-    const descriptor = openSync(aside, "w", access?.mode);
+    const descriptor = openSync(tempFile, "w", access?.mode);
     try {
       if (access !== undefined) setAccess(descriptor, access);
       writeFileSync(descriptor, content);
       fsyncSync(descriptor);
     } catch (error) {
-      rmSync(aside, { force: true });
+      rmSync(tempFile, { force: true });
       throw error;
     } finally {
       closeSync(descriptor);
     }
-    renameSync(aside, file);
+    renameSync(tempFile, file);
     syncPath(dirname(file));
   } catch (error) {
     throw FileError.from(error, "write", file);
@@ -127,14 +127,14 @@ export function createFolder(folder: string, mode = 0o777): string | null {
 export function isDiskFull(folder: string): boolean {
   try {
     const { bavail, blocks, bsize } = statfsSync(folder);
-    return blocks > 0 && bavail * bsize < ROOM_MIN_BYTES;
+    return blocks > 0 && bavail * bsize < FREE_BYTES_MIN;
   } catch {
     return false;
   }
 }
 
 /** Logging stops before the last block is in use. */
-const ROOM_MIN_BYTES = 64 * 1024;
+const FREE_BYTES_MIN = 64 * 1024;
 
 function syncPath(path: string): void {
   const descriptor = openSync(path, "r");

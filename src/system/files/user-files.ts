@@ -53,7 +53,7 @@ export function readUserBytes(file: string, bytesMax = USER_FILE_BYTES_MAX): Buf
 }
 
 /** Returns why one of these functions has failed: a code such as "ENOENT", or a few words. */
-export function whyUnread(error: unknown): string {
+export function readFailureReason(error: unknown): string {
   if (!(error instanceof FileError)) return messageOf(error);
   return errnoOf(error.cause) ?? messageOf(error.cause);
 }

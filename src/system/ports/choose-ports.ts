@@ -6,8 +6,8 @@
  */
 import { PORT_MAX } from "../../base/index.ts";
 import { LOCAL_HOST } from "./hosts.ts";
-import { anyPort, outgoingPorts, type PortRange } from "./outgoing-ports.ts";
-import { PortError, type PortClaims, type PortTrouble } from "./port-claims.ts";
+import { anyPort, ephemeralPorts, type PortRange } from "./ephemeral-ports.ts";
+import { PortError, type PortClaims, type PortProblem } from "./port-claims.ts";
 
 export interface MemberPorts {
   readonly id: number;
@@ -54,29 +54,29 @@ const PORT_SEARCH = 1000;
 type WantedKind = "client" | "admin";
 
 /** Thrown when such ports are not available. */
-export class WantedPortsTaken extends PortError {
+export class PortsUnavailableError extends PortError {
   /** Whether all of them become free by themselves. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
   readonly ports: readonly number[];
 
-  constructor(host: string, troubles: readonly PortTrouble[], kind: WantedKind) {
-    const problems = troubles.map(({ port, reason, isPassing }) => {
-      const first = isPassing ? "wait for it to close" : "stop that program";
+  constructor(host: string, conflicts: readonly PortProblem[], kind: WantedKind) {
+    const problems = conflicts.map(({ port, reason, isTransient }) => {
+      const first = isTransient ? "wait for it to close" : "stop that program";
       return (
         `Port ${port} on ${host} is ${reason}: ${first}, ` +
         `or choose other ports with --${kind}-port-base`
       );
     });
     super("PORT_TAKEN", problems.join("\n"));
-    this.isPassing = troubles.every((trouble) => trouble.isPassing);
-    this.ports = troubles.map(({ port }) => port);
+    this.isTransient = conflicts.every((conflict) => conflict.isTransient);
+    this.ports = conflicts.map(({ port }) => port);
   }
 }
 
 /**
  * Chooses the ports of members, and claims them.
  *
- * @throws WantedPortsTaken when the wanted ports are not available; PortError
+ * @throws PortsUnavailableError when the wanted ports are not available; PortError
  *     when there are no free ports. Nothing is claimed then.
  */
 export async function choosePorts(choice: PortChoice, claims: PortClaims): Promise<MemberPorts[]> {
@@ -114,7 +114,7 @@ class PortChooser {
   readonly claimed: number[] = [];
   readonly #choice: PortChoice;
   readonly #claims: PortClaims;
-  readonly #outgoing: PortRange = outgoingPorts();
+  readonly #outgoing: PortRange = ephemeralPorts();
   readonly #recorded: ReadonlyMap<number, RecordedPorts>;
   /** The ports of all members, whether they run now or not. */
   readonly #reserved: ReadonlySet<number>;
@@ -164,12 +164,12 @@ class PortChooser {
    */
   async #usualClientPorts(count: number): Promise<number[]> {
     const base = BASES.client;
-    const trouble = await this.#claims.claim(base);
-    if (trouble === null) this.#claims.release([base]);
+    const conflict = await this.#claims.claim(base);
+    if (conflict === null) this.#claims.release([base]);
     const ports = await this.#findRun(base, count);
-    if (trouble !== null) {
+    if (conflict !== null) {
       const { onNote } = this.#choice;
-      onNote?.(`Port ${base} is ${trouble.reason}: clients connect at ${ports.join(", ")}`);
+      onNote?.(`Port ${base} is ${conflict.reason}: clients connect at ${ports.join(", ")}`);
     }
     return ports;
   }
@@ -225,14 +225,14 @@ class PortChooser {
     );
   }
 
-  /** Claims every port of the list. @throws WantedPortsTaken if any of them is not available. */
+  /** Claims every port of the list. @throws PortsUnavailableError if one is unavailable. */
   async #takeAll(ports: readonly number[], kind: WantedKind): Promise<number[]> {
-    const troubles: PortTrouble[] = [];
+    const conflicts: PortProblem[] = [];
     for (const port of ports) {
-      const trouble = await this.#take(port);
-      if (trouble !== null) troubles.push(trouble);
+      const conflict = await this.#take(port);
+      if (conflict !== null) conflicts.push(conflict);
     }
-    if (troubles.length > 0) throw new WantedPortsTaken(this.#claims.host, troubles, kind);
+    if (conflicts.length > 0) throw new PortsUnavailableError(this.#claims.host, conflicts, kind);
     return [...ports];
   }
 
@@ -263,10 +263,10 @@ class PortChooser {
     throw noneFree(base);
   }
 
-  async #take(port: number, host?: string): Promise<PortTrouble | null> {
-    const trouble = await this.#claims.claim(port, host);
-    if (trouble === null) this.claimed.push(port);
-    return trouble;
+  async #take(port: number, host?: string): Promise<PortProblem | null> {
+    const conflict = await this.#claims.claim(port, host);
+    if (conflict === null) this.claimed.push(port);
+    return conflict;
   }
 
   #isOutgoing(port: number): boolean {

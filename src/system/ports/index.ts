@@ -1,6 +1,6 @@
 /** Public API of `system/ports/`: chooses and claims ports for servers on this machine. */
 export {
-  WantedPortsTaken,
+  PortsUnavailableError,
   choosePorts,
   renewPorts,
   type MemberPorts,

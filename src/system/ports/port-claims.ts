@@ -15,12 +15,12 @@ export class PortError extends CodedError<"PORT_TAKEN"> {
 }
 
 /** Why a port cannot be claimed. */
-export interface PortTrouble {
+export interface PortProblem {
   readonly port: number;
   /** Such as "in use by java (process 12)". */
   readonly reason: string;
   /** Whether the port becomes free by itself, because nobody listens there. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
 }
 
 const ASK_TIMEOUT_MS = 1_000;
@@ -48,14 +48,14 @@ export class PortClaims {
    * Claims a port. Returns null on success, else why the port cannot be claimed. A port that is
    * already claimed counts as in use.
    */
-  async claim(port: number, host = this.host): Promise<PortTrouble | null> {
-    if (this.#claims.has(port)) return this.#trouble(port, "in use by another member");
+  async claim(port: number, host = this.host): Promise<PortProblem | null> {
+    if (this.#claims.has(port)) return this.#problem(port, "in use by another member");
     const isUsual = dialledHost(host) === LOCAL_HOST;
     const name = `\0ensemble-up-port-${port}${isUsual ? "" : `-${host}`}`;
     const claim = await this.#announce(name);
     if (claim === "taken") {
       const holder = await askHolder(name);
-      return this.#trouble(port, `in use by ${holder}`);
+      return this.#problem(port, `in use by ${holder}`);
     }
     const failure = await tryToListen({ host, port, exclusive: true });
     if (failure === null) {
@@ -63,13 +63,13 @@ export class PortClaims {
       return null;
     }
     claim?.close();
-    if (failure !== "EADDRINUSE") return this.#trouble(port, `unavailable (${failure})`);
+    if (failure !== "EADDRINUSE") return this.#problem(port, `unavailable (${failure})`);
     const user = isUsual ? findPortUser(port) : null;
-    const isPassing = user?.isPassing === true;
-    const what = isPassing ? "held by a connection" : "in use";
+    const isTransient = user?.isTransient === true;
+    const what = isTransient ? "held by a connection" : "in use";
     const program = user?.program ?? null;
-    const by = program === null ? "" : ` ${isPassing ? "of" : "by"} ${program}`;
-    return { port, reason: `${what}${by}`, isPassing };
+    const by = program === null ? "" : ` ${isTransient ? "of" : "by"} ${program}`;
+    return { port, reason: `${what}${by}`, isTransient };
   }
 
   release(ports: Iterable<number>): void {
@@ -84,8 +84,8 @@ export class PortClaims {
     this.release([...this.#claims.keys()]);
   }
 
-  #trouble(port: number, reason: string): PortTrouble {
-    return { port, reason, isPassing: false };
+  #problem(port: number, reason: string): PortProblem {
+    return { port, reason, isTransient: false };
   }
 
   /** Opens the socket of a claim. Returns null where there are no such sockets. */

@@ -9,14 +9,14 @@ import { readTextIfExists } from "../files/index.ts";
 
 export interface PortUser {
   /** Whether nobody listens there, so that the port becomes free when a connection is gone. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
   /** The program and its process id; null if that is not known. */
   readonly program: string | null;
 }
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
 /** Addresses whose sockets block a port on 127.0.0.1, in the format of the tables. */
-const IN_THE_WAY = /^(?:0100007F|0{8}|0{32}|0{16}FFFF00000100007F)$/u;
+const CONFLICTING_ADDRESS = /^(?:0100007F|0{8}|0{32}|0{16}FFFF00000100007F)$/u;
 const LISTENING = "0A";
 
 interface Row {
@@ -30,7 +30,7 @@ export function findPortUser(port: number): PortUser | null {
   const listener = rows.find(({ isListening }) => isListening);
   const [row] = listener === undefined ? rows : [listener];
   if (row === undefined) return null;
-  return { isPassing: listener === undefined, program: findProgram(row.inode) };
+  return { isTransient: listener === undefined, program: findProgram(row.inode) };
 }
 
 /**
@@ -42,7 +42,7 @@ function readRows(table: string, port: number): Row[] {
   return lines.flatMap((line) => {
     const columns = line.trim().split(/\s+/u);
     const [address = "", localPort = ""] = (columns[1] ?? "").split(":");
-    if (Number.parseInt(localPort, 16) !== port || !IN_THE_WAY.test(address)) return [];
+    if (Number.parseInt(localPort, 16) !== port || !CONFLICTING_ADDRESS.test(address)) return [];
     return [{ isListening: columns[3] === LISTENING, inode: columns[9] ?? "0" }];
   });
 }

@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineMs } from "./messages.ts";
 import type { Lease, Order, Outcome, Report, Variables } from "./messages.ts";
-import { LOOK_EVERY_MS, ProcessGroup } from "./process-group.ts";
+import { POLL_INTERVAL_MS, ProcessGroup } from "./process-group.ts";
 
 /** Part of the session timeout between two renewals. */
 const RENEW_PART = 1 / 100;
@@ -61,7 +61,7 @@ export class GuardedCommand {
     hold.signal.removeEventListener("abort", renew);
     if (this.#reported !== null) return this.#reported;
     this.#group?.signal("SIGKILL");
-    while (this.#group?.hasEnded() === false) await sleep(LOOK_EVERY_MS);
+    while (this.#group?.hasEnded() === false) await sleep(POLL_INTERVAL_MS);
     return { kind: "unguarded" };
   }
 

@@ -4,10 +4,10 @@ import { constants } from "node:os";
 import { errnoOf } from "../../base/index.ts";
 
 /** The poll interval for a group that is being stopped. */
-export const LOOK_EVERY_MS = 20;
+export const POLL_INTERVAL_MS = 20;
 
 /** Sent only to the group leader: they would terminate a script's other processes. */
-const FOR_THE_LEADER: ReadonlySet<unknown> = new Set(["SIGUSR1", "SIGUSR2"]);
+const LEADER_ONLY_SIGNALS: ReadonlySet<unknown> = new Set(["SIGUSR1", "SIGUSR2"]);
 
 export class ProcessGroup {
   readonly #id: number;
@@ -20,7 +20,7 @@ export class ProcessGroup {
   /** Sends a signal. "denied" means that all processes belong to other users. */
   signal(signal: NodeJS.Signals | 0): "sent" | "empty" | "denied" {
     try {
-      process.kill(FOR_THE_LEADER.has(signal) ? this.#id : -this.#id, signal);
+      process.kill(LEADER_ONLY_SIGNALS.has(signal) ? this.#id : -this.#id, signal);
       return "sent";
     } catch (error) {
       return errnoOf(error) === "ESRCH" ? "empty" : "denied";

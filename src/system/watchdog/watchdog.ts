@@ -6,7 +6,7 @@
 import { spawn } from "node:child_process";
 import { errnoOf } from "../../base/index.ts";
 import { machineMs, type Order, type Outcome, type Report } from "./messages.ts";
-import { LOOK_EVERY_MS, ProcessGroup, exitCodeOfSignal } from "./process-group.ts";
+import { POLL_INTERVAL_MS, ProcessGroup, exitCodeOfSignal } from "./process-group.ts";
 import { StopSchedule } from "./stop-schedule.ts";
 
 export class Watchdog {
@@ -22,18 +22,18 @@ export class Watchdog {
     this.#report = report;
   }
 
-  obey(order: Order): void {
+  handle(order: Order): void {
     if (order.type === "start") this.#start(order);
     else if (order.type === "renew") this.#running?.schedule.renew(order.lease);
     else if (order.type === "revoke") this.#running?.schedule.revoke();
     else this.#running?.group.signal(order.signal);
-    this.#look();
+    this.#poll();
   }
 
   /** Stops the command now, because nobody will renew the lease. */
   holderIsGone(): void {
     this.#running?.schedule.stop(machineMs());
-    this.#look();
+    this.#poll();
   }
 
   #start({ command: [file = "", ...args], env, lease }: Order & { type: "start" }): void {
@@ -64,11 +64,11 @@ export class Watchdog {
     this.#outcome = this.#lastSignal === null ? { kind: "exited", exitCode } : { kind: "stopped" };
     // It may have left processes behind.
     this.#running?.schedule.stop(machineMs());
-    this.#look();
+    this.#poll();
   }
 
   /** Sends the signal that is due, and schedules the next poll. */
-  #look(): void {
+  #poll(): void {
     clearTimeout(this.#timer);
     if (this.#running === null) return;
     const { group, schedule } = this.#running;
@@ -84,8 +84,8 @@ export class Watchdog {
       return;
     }
     const untilDueMs = due === "SIGKILL" ? Infinity : schedule.nextMs - machineMs();
-    const pauseMs = due === null ? untilDueMs : Math.min(untilDueMs, LOOK_EVERY_MS);
-    this.#timer = setTimeout(() => this.#look(), Math.max(1, pauseMs));
+    const pauseMs = due === null ? untilDueMs : Math.min(untilDueMs, POLL_INTERVAL_MS);
+    this.#timer = setTimeout(() => this.#poll(), Math.max(1, pauseMs));
   }
 
   #end(outcome: Outcome): void {

@@ -36,13 +36,13 @@ export class Relay {
   }
 
   #accept(client: Socket): void {
-    this.#keep(client);
+    this.#track(client);
     if (this.#isCut) {
       client.resume();
       return;
     }
     const server = connect({ host: LOCAL_HOST, port: this.#serverPort, noDelay: true });
-    this.#keep(server);
+    this.#track(server);
     for (const [from, to] of [[client, server] as const, [server, client] as const]) {
       from.pipe(to);
       from.on("close", () => {
@@ -51,7 +51,7 @@ export class Relay {
     }
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket);
     // An error is followed by "close".
     socket.on("error", () => undefined).on("close", () => this.#sockets.delete(socket));

@@ -3,7 +3,7 @@ import { askServer, type ServerReport } from "../../admin/index.ts";
 import { messageOf } from "../../base/index.ts";
 import { commandOf } from "../../system/installation.ts";
 import { LOCAL_HOST } from "../../system/ports/index.ts";
-import { CalledProcess } from "../called-process.ts";
+import { RpcProcess } from "../rpc-process.ts";
 import type { ServerCalls, ServerFiles } from "../calls.ts";
 import { Relay } from "./relay.ts";
 
@@ -12,7 +12,7 @@ export class SupervisedServer {
   readonly port: number;
   readonly #files: ServerFiles;
   readonly #relays: Relay[] = [];
-  #process: CalledProcess<ServerCalls> | null = null;
+  #process: RpcProcess<ServerCalls> | null = null;
   #state: "down" | "starting" | "up" = "down";
   #failure: string | null = null;
 
@@ -43,7 +43,7 @@ export class SupervisedServer {
   start(): void {
     if (this.isRunning) return;
     const command = commandOf("testing-server", ["--max-semi-space-size=8"]);
-    const started = new CalledProcess<ServerCalls>(`server ${this.id}`, command);
+    const started = new RpcProcess<ServerCalls>(`server ${this.id}`, command);
     this.#process = started;
     this.#state = "starting";
     this.#failure = null;
@@ -73,7 +73,7 @@ export class SupervisedServer {
     return relay;
   }
 
-  async #follow(started: CalledProcess<ServerCalls>): Promise<void> {
+  async #follow(started: RpcProcess<ServerCalls>): Promise<void> {
     const isWanted = (): boolean => this.#process === started && this.isRunning;
     let failure: string | null;
     try {

@@ -107,7 +107,7 @@ export class Supervisor implements SupervisorCalls {
 
   /** Asks the running servers until `find` finds something. Throws if one has ended by itself. */
   async #await<Found>(
-    complaint: string,
+    timeoutMessage: string,
     find: (reports: Reports) => Found | null | undefined,
   ): Promise<Found> {
     const deadlineMs = performance.now() + this.#timeoutMs;
@@ -123,7 +123,7 @@ export class Supervisor implements SupervisorCalls {
           return `\nServer ${id}: ${report?.mode ?? `does not serve${lastLines}`}`;
         });
         throw new Error(
-          `${complaint} within ${this.#timeoutMs} ms ('timeoutMs')${states.join("")}`,
+          `${timeoutMessage} within ${this.#timeoutMs} ms ('timeoutMs')${states.join("")}`,
         );
       }
       await sleep(POLL_MS);

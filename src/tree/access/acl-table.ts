@@ -98,7 +98,7 @@ export class AclTable {
   }
 
   /** Notes the ACL of a logged operation that has left no trace in the tree. */
-  passOver(acl: readonly Acl[] | null): void {
+  recordSkipped(acl: readonly Acl[] | null): void {
     if (acl !== null && !isOpen(acl)) this.past.add(keyOf(acl), acl);
   }
 

@@ -30,7 +30,7 @@ export function counterOf({ cversion, numChildren }: Stat): number {
   return (cversion + numChildren) >>> 1;
 }
 
-export function hasRunOut(counter: number): boolean {
+export function isCounterExhausted(counter: number): boolean {
   return counter === CHILD_COUNTER_MAX || counter < 0;
 }
 

@@ -8,7 +8,7 @@
 import { copyData, dataLengthOf, type EncodedData, type JuteWriter } from "../../wire/index.ts";
 import { crc32UpdateView } from "../crc32.ts";
 import type { KeyedRows } from "./hash-index.ts";
-import { PageSource, type Page } from "./page-source.ts";
+import { PageAllocator, type Page } from "./page-allocator.ts";
 import type { PathKey } from "./path-key.ts";
 import { Slab, sizeClassOf } from "./slabs.ts";
 import { NO_ROW, StatPages } from "./stat-pages.ts";
@@ -48,7 +48,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   /** See `nodeKind`. */
   readonly reads353: boolean;
   readonly #families = new StatPages(FAMILY_BYTES);
-  readonly #source = new PageSource();
+  readonly #source = new PageAllocator();
   readonly #slabs: Slab[] = [];
   #lastSerial = 0;
   /** Offset of the record in the page that `#locate` returned last. */
@@ -85,10 +85,10 @@ export class NodeMemory implements KeyedRows<PathKey> {
 
   free(row: number): void {
     const family = this.get(row, Field.family);
-    if (family !== NO_ROW) this.#families.giveBack(family);
+    if (family !== NO_ROW) this.#families.free(family);
     this.#freeSlot(this.get(row, Field.sizeClass), this.get(row, Field.slot));
     this.rows.pageOf(row).setFloat64(this.rows.offsetOf(row) + SERIAL_AT, 0, true);
-    this.rows.giveBack(row);
+    this.rows.free(row);
   }
 
   get(row: number, field: Field): number {
@@ -229,7 +229,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
   }
 
   #freeSlot(sizeClass: number, slot: number): void {
-    const moved = this.#slabs[sizeClass]!.giveBack(slot);
+    const moved = this.#slabs[sizeClass]!.free(slot);
     if (moved !== NO_ROW) this.set(moved, Field.slot, slot);
   }
 }

@@ -136,8 +136,8 @@ export class NodeStore {
   /** Replaces a node's ACL; `version` is the new aversion. Returns the node, or `noNode`. */
   setAcl(path: PathKey, acl: readonly Acl[] | null, version: number, zxid = 0n): ZNode | number {
     const node = this.nodes.find(path);
-    const isOfItsTime = node !== undefined && node.czxid <= zxid && node.aversion === version - 1;
-    this.#noteFormerAcl(path, isOfItsTime ? node : undefined, zxid, false);
+    const predatesTxn = node !== undefined && node.czxid <= zxid && node.aversion === version - 1;
+    this.#noteFormerAcl(path, predatesTxn ? node : undefined, zxid, false);
     if (node === undefined) return ErrorCode.noNode;
     const aclIndex = this.acls.acquire(acl);
     this.acls.release(node.aclIndex);
@@ -185,9 +185,9 @@ export class NodeStore {
   }
 
   #noteDeletion(path: PathKey, node: ZNode | undefined, stamp: ChangeStamp): void {
-    const isOfItsTime = node !== undefined && node.czxid <= stamp.zxid;
-    if (isOfItsTime && node.aclIndex === OPEN_ACL_INDEX && node.aversion === 0) return;
-    this.#noteFormerAcl(path, isOfItsTime ? node : undefined, stamp.zxid + 1n, true);
+    const predatesTxn = node !== undefined && node.czxid <= stamp.zxid;
+    if (predatesTxn && node.aclIndex === OPEN_ACL_INDEX && node.aversion === 0) return;
+    this.#noteFormerAcl(path, predatesTxn ? node : undefined, stamp.zxid + 1n, true);
   }
 
   /** @param node undefined if replay finds none, or one from a later transaction. */

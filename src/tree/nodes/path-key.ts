@@ -80,7 +80,7 @@ export class PathKey {
   /** Takes the string field at `at`. Null counts as empty, and bad UTF-8 as in a decoded string. */
   setField(source: DataView, at: number): this {
     const length = Math.max(0, source.getInt32(at));
-    this.#roomFor(length);
+    this.#ensureCapacity(length);
     const view = this.#view;
     let bits = 0;
     for (let done = 0; done < length - 4; done += 4) {
@@ -107,7 +107,7 @@ export class PathKey {
 
   /** Takes the path of another key, or its first `length` bytes. */
   setKey(other: PathKey, length = other.#length): this {
-    this.#roomFor(length);
+    this.#ensureCapacity(length);
     for (let done = 0; done < length; done += 4) {
       this.#view.setInt32(done, other.#view.getInt32(done, true), true);
     }
@@ -155,13 +155,13 @@ export class PathKey {
       }
       if (bits < 0x80) return this.#end(length, true);
     }
-    const written = this.#roomFor(length * 3).utf8Write(path, 0);
+    const written = this.#ensureCapacity(length * 3).utf8Write(path, 0);
     return this.#end(written, written === length);
   }
 
   setBytes(source: Buffer, from: number, to: number): this {
     const length = to - from;
-    const bytes = this.#roomFor(length);
+    const bytes = this.#ensureCapacity(length);
     if (length > SHORT_PATH_MAX) source.copy(bytes, 0, from, to);
     else for (let at = 0; at < length; at++) bytes[at] = source[from + at]!;
     return this.#end(length, false);
@@ -273,7 +273,7 @@ export class PathKey {
     return b ^ d;
   }
 
-  #roomFor(length: number): Buffer {
+  #ensureCapacity(length: number): Buffer {
     if (length + 4 > this.#bytes.length) {
       this.#bytes = Buffer.alloc(length + INITIAL_BYTES);
       this.#view = new DataView(this.#bytes.buffer);

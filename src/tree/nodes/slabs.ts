@@ -6,7 +6,7 @@
  * freed. So memory follows the records that exist, in whatever order they came and went. A slot
  * begins with the number of its owner, who has to learn of such a move.
  */
-import { PageSource, type Page } from "./page-source.ts";
+import { PageAllocator, type Page } from "./page-allocator.ts";
 import { NO_ROW } from "./stat-pages.ts";
 
 const PAGE_BYTES = 128 * 1024;
@@ -32,10 +32,10 @@ export class Slab {
   readonly #slotBytes: number;
   readonly #slotsPerPage: number;
   readonly #pages: Page[] = [];
-  readonly #source: PageSource;
+  readonly #source: PageAllocator;
   #count = 0;
 
-  constructor(sizeClass: number, source = new PageSource()) {
+  constructor(sizeClass: number, source = new PageAllocator()) {
     this.#source = source;
     this.#slotBytes = slotBytesOf(sizeClass);
     this.#slotsPerPage = Math.max(1, Math.floor(PAGE_BYTES / this.#slotBytes));
@@ -57,14 +57,14 @@ export class Slab {
   }
 
   /** Frees a slot. Returns the owner of the record that has moved into it, or `NO_ROW`. */
-  giveBack(slot: number): number {
+  free(slot: number): number {
     const last = --this.#count;
     const owner = slot === last ? NO_ROW : this.#move(last, slot);
     // Half a page of slack keeps a record that comes and goes from costing a page each time.
     const isIdle = last === 0 && this.#slotBytes > KEPT_SLOT_BYTES_MAX;
     const keptSlots = isIdle ? 0 : last + (this.#slotsPerPage >> 1);
     if (keptSlots <= (this.#pages.length - 1) * this.#slotsPerPage) {
-      this.#source.giveBack(this.#pages.splice(-1)[0]!);
+      this.#source.free(this.#pages.splice(-1)[0]!);
     }
     return owner;
   }

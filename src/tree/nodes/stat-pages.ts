@@ -5,7 +5,7 @@
  * are given back are reused, those of the first blocks first, so that later blocks can empty.
  */
 import { SPARE_BYTES } from "../../wire/index.ts";
-import { MAPPED_BYTES, SMALL_BYTES } from "./page-source.ts";
+import { MAPPED_BYTES, SMALL_BYTES } from "./page-allocator.ts";
 
 export const NO_ROW = 0;
 
@@ -54,7 +54,7 @@ export class StatPages {
   }
 
   /** Frees a row, and overwrites its first four bytes. The whole row may be zeroed. */
-  giveBack(row: number): void {
+  free(row: number): void {
     let index = this.#blocks.length - 1;
     while (this.#blocks[index]!.firstRow > row) index -= 1;
     const block = this.#blocks[index]!;

@@ -18,7 +18,7 @@ import { stringBytes } from "../writes/txn-size.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { NodeTable } from "../nodes/node-table.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
-import type { ReplyRoom } from "./reply-room.ts";
+import type { ReplyBudget } from "./reply-budget.ts";
 
 /** ClickHouse's features in the order of their bits, with the option that each needs, if any. */
 const FEATURES = Object.values({
@@ -77,7 +77,7 @@ export function keeperNodes(options: KeeperOptions): NodeTable {
 /** The parts of the server that the reads use. */
 export interface KeeperReading {
   readonly tree: DataTree;
-  readonly room: ReplyRoom;
+  readonly room: ReplyBudget;
   /** Called with the number of nodes scanned. */
   searched(nodeCount: number): void;
   /** Called with the size of each successful listing. */

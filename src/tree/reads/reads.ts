@@ -20,13 +20,13 @@ import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
 import { isAllowed, withoutHashes } from "../access/acl.ts";
 import type { DataTree } from "../data-tree.ts";
 import type { NamespaceLoad } from "../namespace-load.ts";
-import { hasRunOut } from "../nodes/child-counter.ts";
+import { isCounterExhausted } from "../nodes/child-counter.ts";
 import type { NodeTable } from "../nodes/node-table.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
 import { keeperNodes, serveKeeperRead, type KeeperOptions } from "./keeper-reads.ts";
 import type { ReplyRest } from "./listings.ts";
-import { ReplyForecast, ReplyRoom } from "./reply-room.ts";
+import { ReplySizeEstimator, ReplyBudget } from "./reply-budget.ts";
 import { WatchMode, WatcherType, type WatchTable, type Watcher } from "./watches.ts";
 
 /** The client that sent a read. */
@@ -62,7 +62,7 @@ export interface ReadOptions extends KeeperOptions {
 interface Reading extends Omit<ReadContext, "sessionId" | "watcher"> {
   readonly watcher: Watcher | null;
   /** The reply budget of the enclosing multiRead. */
-  readonly room?: ReplyRoom;
+  readonly room?: ReplyBudget;
 }
 
 /** Zxid of events that replace those that a client missed. */
@@ -72,7 +72,7 @@ const noAcl: readonly Acl[] = [];
 
 /** Serves reads from one server's tree and sets watches in its table. */
 export class ReadService {
-  readonly forecast: ReplyForecast;
+  readonly forecast: ReplySizeEstimator;
   /** The features advertised to ClickHouse clients; undefined if disabled. */
   keeperOffer: KeeperOptions | undefined;
   readonly #tree: DataTree;
@@ -88,7 +88,7 @@ export class ReadService {
   readonly #path = new PathKey();
 
   constructor(tree: DataTree, watches: WatchTable, options: ReadOptions) {
-    this.forecast = new ReplyForecast(tree);
+    this.forecast = new ReplySizeEstimator(tree);
     this.#tree = tree;
     this.#watches = watches;
     this.#skipAcl = options.skipAcl;
@@ -152,26 +152,26 @@ export class ReadService {
   setWatches(watches: SetWatches, context: ReadContext): void {
     const { watcher } = context;
     const { relativeZxid } = watches;
-    const tell = (type: EventType, path: string, node?: ZNode): void => {
+    const notify = (type: EventType, path: string, node?: ZNode): void => {
       watcher.process(type, path, MISSED_ZXID, node ? this.#tree.aclOf(node) : noAcl);
     };
     for (const path of watches.dataWatches) {
       const node = this.#tree.getNode(path);
-      if (node === undefined) tell(EventType.nodeDeleted, path);
-      else if (node.mzxid > relativeZxid) tell(EventType.nodeDataChanged, path, node);
+      if (node === undefined) notify(EventType.nodeDeleted, path);
+      else if (node.mzxid > relativeZxid) notify(EventType.nodeDataChanged, path, node);
       else this.#watches.addData(path, watcher);
     }
     for (const path of watches.existWatches) {
       const node = this.#tree.getNode(path);
-      if (node !== undefined) tell(EventType.nodeCreated, path, node);
+      if (node !== undefined) notify(EventType.nodeCreated, path, node);
       else this.#watches.addData(path, watcher);
     }
     for (const path of watches.childWatches) {
       const node = this.#tree.getNode(path);
-      if (node === undefined) tell(EventType.nodeDeleted, path);
+      if (node === undefined) notify(EventType.nodeDeleted, path);
       // A creation does not advance `pzxid` once the counter has run out.
-      else if (node.pzxid > relativeZxid || hasRunOut(node.cversion))
-        tell(EventType.nodeChildrenChanged, path, node);
+      else if (node.pzxid > relativeZxid || isCounterExhausted(node.cversion))
+        notify(EventType.nodeChildrenChanged, path, node);
       else this.#watches.addChild(path, watcher);
     }
     // Persistent watches do not fire for missed changes: their owners know that they reconnected.
@@ -278,7 +278,7 @@ export class ReadService {
    */
   #multiRead(reader: JuteReader, writer: JuteWriter, context: ReadContext): number {
     const start = writer.length;
-    const room = new ReplyRoom(writer, context.replyBytesMax);
+    const room = new ReplyBudget(writer, context.replyBytesMax);
     const searched = (nodeCount: number): void => context.searched?.(nodeCount);
     const unwatched = { authInfo: context.authInfo, watcher: null, room, searched };
     const isKeepers = this.#keeperClients.has(context.watcher);
@@ -329,7 +329,7 @@ export class ReadService {
   }
 
   #keeperRead(type: number, reader: JuteReader, writer: JuteWriter, context: Reading): number {
-    const { room = new ReplyRoom(writer, context.replyBytesMax) } = context;
+    const { room = new ReplyBudget(writer, context.replyBytesMax) } = context;
     return serveKeeperRead(type, reader, writer, {
       tree: this.#tree,
       room,

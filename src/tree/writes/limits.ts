@@ -9,11 +9,11 @@ import type { Acl } from "../../wire/index.ts";
 import type { DataTree } from "../data-tree.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import type { PathKey } from "../nodes/path-key.ts";
-import { QUOTA_BYTES_MAX, figure, type QuotaFigures } from "../quota-figures.ts";
-import { holdsQuotaFigures } from "../quotas.ts";
+import { QUOTA_BYTES_MAX, quotaValue, type QuotaValues } from "../quota-values.ts";
+import { holdsQuotaValues } from "../quotas.ts";
 import type { PendingNode } from "./pending-node.ts";
 import { PendingSums, type Amount } from "./pending-sums.ts";
-import { roomAfter } from "./txn-size.ts";
+import { bytesLeftAfter } from "./txn-size.ts";
 
 /** A request that exceeds a limit of a quota. */
 export interface QuotaExcess {
@@ -66,8 +66,8 @@ export class Limits {
 
   /** Whether an operation is short enough for a transaction, and its data for its node. */
   allowsLength(path: PathKey, dataLength: number, acl: readonly Acl[] | null): boolean {
-    if (roomAfter(this.txnBytesMax - dataLength, path, acl) < 0) return false;
-    return !(dataLength > QUOTA_BYTES_MAX && path.isSystem && holdsQuotaFigures(path.text));
+    if (bytesLeftAfter(this.txnBytesMax - dataLength, path, acl) < 0) return false;
+    return !(dataLength > QUOTA_BYTES_MAX && path.isSystem && holdsQuotaValues(path.text));
   }
 
   /** Whether a new node with `owner` as its `ephemeralOwner` stays within the limits. */
@@ -158,14 +158,14 @@ export class Limits {
  */
 function excessOf(
   unit: "count" | "bytes",
-  limits: QuotaFigures,
-  usage: QuotaFigures,
+  limits: QuotaValues,
+  usage: QuotaValues,
   [pending, more]: readonly [number, number],
 ): Pick<QuotaExcess, "unit" | "isHard" | "used" | "limit"> | null {
   if (more === 0 || usage.size === 0) return null;
-  const hard = figure(limits, unit === "count" ? "countHardLimit" : "byteHardLimit");
+  const hard = quotaValue(limits, unit === "count" ? "countHardLimit" : "byteHardLimit");
   const isHard = hard > -1n;
-  const limit = isHard ? hard : figure(limits, unit);
-  const used = figure(usage, unit) + BigInt(pending + more);
+  const limit = isHard ? hard : quotaValue(limits, unit);
+  const used = quotaValue(usage, unit) + BigInt(pending + more);
   return limit > -1n && used > limit ? { unit, isHard, used, limit } : null;
 }

@@ -14,7 +14,7 @@ import { PathKey } from "../nodes/path-key.ts";
 import { createModeProblem, isEphemeral, isSequential, ownerOf } from "./create-mode.ts";
 import { isDue } from "./due-nodes.ts";
 import { Limits, noLimits } from "./limits.ts";
-import { MemoryRoom } from "./memory-room.ts";
+import { FootprintLimit } from "./footprint-limit.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import type { PendingNode } from "./pending-node.ts";
 import type { PrepareOptions, PrepareRequest } from "./prepare-request.ts";
@@ -25,7 +25,7 @@ import { TxnOutput } from "./txn-output.ts";
 export class NodeWrites {
   readonly changes: PendingChanges;
   readonly limits: Limits;
-  readonly memory: MemoryRoom;
+  readonly memory: FootprintLimit;
   readonly output = new TxnOutput();
   /** The path of the present operation. */
   readonly path = new PathKey();
@@ -40,7 +40,7 @@ export class NodeWrites {
     this.#tree = tree;
     this.changes = new PendingChanges(tree);
     this.limits = new Limits(tree, options.limits ?? noLimits);
-    this.memory = new MemoryRoom(tree, options.memory);
+    this.memory = new FootprintLimit(tree, options.memory);
     this.#clickHouse = options.clickHouse ?? false;
     this.#skipAcl = options.skipAcl;
     this.#extendedTypesEnabled = options.extendedTypesEnabled ?? false;

@@ -1,7 +1,7 @@
 /** Types for the input and the settings of a `Preparer`. */
 import type { Id, QuorumConfig } from "../../wire/index.ts";
 import type { LimitOptions } from "./limits.ts";
-import type { MemoryRoomOptions } from "./memory-room.ts";
+import type { FootprintLimitOptions } from "./footprint-limit.ts";
 
 /** A request that will become a transaction, with everything that the leader decides. */
 export interface PrepareRequest {
@@ -47,7 +47,7 @@ export interface PrepareOptions {
   /** @default no limits */
   readonly limits?: LimitOptions;
   /** @default no limit */
-  readonly memory?: MemoryRoomOptions | undefined;
+  readonly memory?: FootprintLimitOptions | undefined;
   /** Whether ClickHouse Keeper's operations are supported. @default false */
   readonly clickHouse?: boolean;
   /** Whether a closeSession transaction lists the session's nodes. @default true */

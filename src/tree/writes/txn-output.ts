@@ -6,7 +6,7 @@ import { DIGEST_VERSION, type TreeDigest } from "../digest.ts";
 import type { PathKey } from "../nodes/path-key.ts";
 import { isEphemeral } from "./create-mode.ts";
 import type { PrepareRequest } from "./prepare-request.ts";
-import { OPERATION_BYTES, roomAfter } from "./txn-size.ts";
+import { OPERATION_BYTES, bytesLeftAfter } from "./txn-size.ts";
 
 const HEADER_BYTES = 32;
 
@@ -157,7 +157,7 @@ export class TxnOutput {
   #closeNode(path: PathKey, dataLength: number, acl: readonly Acl[] | null): void {
     if (this.#count === -1) return;
     this.#close();
-    this.room = roomAfter(this.room - dataLength, path, acl);
+    this.room = bytesLeftAfter(this.room - dataLength, path, acl);
   }
 
   #writeData(data: EncodedData): void {

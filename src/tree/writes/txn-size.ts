@@ -20,7 +20,7 @@ export function idBytes({ scheme, id }: Id): number {
 }
 
 /** Returns what an operation without its data leaves of `room` bytes; negative if too little. */
-export function roomAfter(room: number, path: PathKey, acl: readonly Acl[] | null): number {
+export function bytesLeftAfter(room: number, path: PathKey, acl: readonly Acl[] | null): number {
   let left = room - OPERATION_BYTES - (4 + path.length);
   if (acl === null) return left;
   if (acl === openAcl) return left - OPEN_ACL_BYTES;

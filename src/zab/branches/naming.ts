@@ -31,7 +31,7 @@ export function standingOf(context: PeerContext): Standing {
 }
 
 /** Returns the field for a vote or a handshake. A peer that cannot name a history sends none. */
-export function toldStanding(context: PeerContext): { readonly standing?: Standing } {
+export function reportedStanding(context: PeerContext): { readonly standing?: Standing } {
   return context.newHistoryId === undefined ? {} : { standing: standingOf(context) };
 }
 
@@ -47,14 +47,14 @@ export function nameHistory(
   voters: ReadonlyMap<bigint, Standing>,
 ): void {
   const { volume, newHistoryId, sid } = context;
-  const told = [...voters.values()];
-  if (told.some((one) => hasEndedConsent(volume, one))) endConsent(context);
+  const reported = [...voters.values()];
+  if (reported.some((one) => hasEndedConsent(volume, one))) endConsent(context);
   if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
   const historyId = volume.historyId ?? newHistoryId;
   const origin = newOrigin(volume);
-  const named = told.find(({ branch }) => branch?.isSettled === true);
+  const named = reported.find(({ branch }) => branch?.isSettled === true);
   if (origin !== undefined) {
-    const others = told.flatMap((one) => newOrigin(one)?.replaces ?? []);
+    const others = reported.flatMap((one) => newOrigin(one)?.replaces ?? []);
     const empty = [...voters].flatMap(([one, { lastZxid }]) => (lastZxid <= 0n ? one : []));
     const restored = empty.reduce((all, one) => all & ~context.voters.bit(one), quorum);
     // Only a restored majority authorises data loss. Empty disks do not count towards it.
@@ -141,7 +141,7 @@ export function joinLate(context: PeerContext, { historyId, branch }: Standing):
 }
 
 /** Sets the history aside to resynchronise from a leader. An administrator accepted the loss. */
-export function giveWay(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
+export function yieldHistory(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
   discardHistory(context, reason);
   // An incomplete disk need not keep its accepted epoch, and a ZooKeeper leader would never exceed
   // the epoch of a restore.

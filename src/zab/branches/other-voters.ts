@@ -14,7 +14,7 @@ import {
   type Standing,
 } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
-import { giveWay, joinLate, standingOf } from "./naming.ts";
+import { yieldHistory, joinLate, standingOf } from "./naming.ts";
 
 interface Heard {
   readonly standing: Standing;
@@ -25,16 +25,16 @@ export class OtherVoters {
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
   /** When this server last stepped down because no quorum joined it in time. */
-  #ledInVainMs = -Infinity;
+  #failedToLeadAtMs = -Infinity;
 
   constructor(context: PeerContext) {
     this.#context = context;
   }
 
   /** Begins again after a role. Call it while `hasServed` is still the role's. */
-  clear(hasLedInVain: boolean): void {
-    if (hasLedInVain) this.#ledInVainMs = this.#context.nowMs;
-    else if (this.#context.hasServed) this.#ledInVainMs = -Infinity;
+  clear(hasFailedToLead: boolean): void {
+    if (hasFailedToLead) this.#failedToLeadAtMs = this.#context.nowMs;
+    else if (this.#context.hasServed) this.#failedToLeadAtMs = -Infinity;
     this.#heard.clear();
   }
 
@@ -44,13 +44,13 @@ export class OtherVoters {
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
     const heard = { standing, state };
     if (this.#context.configs.isMember(from)) this.#heard.set(from, heard);
-    return this.#fits(heard);
+    return this.#isCompatible(heard);
   }
 
   /** A server that leads on another branch. */
   get otherLeader(): { readonly sid: bigint; readonly standing: Standing } | undefined {
     for (const [sid, heard] of this.#heard) {
-      if (heard.state === PeerState.leading && !this.#fits(heard)) return { sid, ...heard };
+      if (heard.state === PeerState.leading && !this.#isCompatible(heard)) return { sid, ...heard };
     }
     return undefined;
   }
@@ -68,10 +68,10 @@ export class OtherVoters {
    */
   get mayStand(): boolean {
     const { volume } = this.#context;
-    if (this.#standsAside()) return false;
+    if (this.#isWithdrawn()) return false;
     if (volume.branch?.isAlone !== true && newOrigin(volume) === undefined) return true;
     const isSupporter = (heard: Heard): boolean =>
-      heard.standing.lastZxid >= 0n && this.#fits(heard);
+      heard.standing.lastZxid >= 0n && this.#isCompatible(heard);
     return !this.isOutranked && this.#isQuorum(isSupporter, true);
   }
 
@@ -80,16 +80,16 @@ export class OtherVoters {
     const { refused, nowMs } = this.#context;
     if (refused?.leader === sid && nowMs < refused.untilMs) return false;
     const heard = this.#heard.get(sid);
-    return heard === undefined || this.#fits(heard);
+    return heard === undefined || this.#isCompatible(heard);
   }
 
   /** Yields to another branch's leader if an administrator authorised it. True if it did. */
-  giveWay(): boolean {
+  yieldIfAuthorised(): boolean {
     const context = this.#context;
     const isAccepted = context.volume.givesWay === true;
     // A restore that has not served has nothing to lose, and could otherwise form a quorum.
     if (isAccepted && newOrigin(context.volume) !== undefined) {
-      giveWay(context);
+      yieldHistory(context);
       return true;
     }
     const leader = this.otherLeader?.standing;
@@ -100,8 +100,11 @@ export class OtherVoters {
     const isServed = leader.branch?.isSettled === true && this.#isQuorum(serves, false);
     if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
     else if (isServed && isReplaced(own, leader)) {
-      giveWay(context, `A quorum replaced it through a ${leader.branch.origin?.cause ?? "branch"}`);
-    } else if (isAccepted) giveWay(context);
+      yieldHistory(
+        context,
+        `A quorum replaced it through a ${leader.branch.origin?.cause ?? "branch"}`,
+      );
+    } else if (isAccepted) yieldHistory(context);
     else return false;
     return true;
   }
@@ -110,16 +113,16 @@ export class OtherVoters {
    * A leader that nobody could join would be re-elected. So it first waits for votes, then
    * withdraws for `initLimit` if the others form a quorum that has all its known commits.
    */
-  #standsAside(): boolean {
+  #isWithdrawn(): boolean {
     const { nowMs, timing, committedZxid = 0n } = this.#context;
-    const sinceMs = nowMs - this.#ledInVainMs;
+    const sinceMs = nowMs - this.#failedToLeadAtMs;
     if (sinceMs >= timing.initLimitTicks * timing.tickMs) return false;
     const isAble = (heard: Heard): boolean =>
-      heard.standing.lastZxid >= committedZxid && this.#fits(heard);
+      heard.standing.lastZxid >= committedZxid && this.#isCompatible(heard);
     return sinceMs < 2 * timing.rebroadcastMinMs || this.#isQuorum(isAble, false);
   }
 
-  #fits({ standing, state }: Heard): boolean {
+  #isCompatible({ standing, state }: Heard): boolean {
     const own = standingOf(this.#context);
     return state === PeerState.looking ? mayVoteTogether(own, standing) : mayFollow(own, standing);
   }

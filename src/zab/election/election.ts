@@ -8,7 +8,7 @@
  * because a leader must win a quorum for its epoch there.
  */
 import { PeerState, formatHex, NO_VOTE, type Notification } from "../../wire/index.ts";
-import { toldStanding } from "../branches/naming.ts";
+import { reportedStanding } from "../branches/naming.ts";
 import type { OtherVoters } from "../branches/other-voters.ts";
 import { EPOCH_MAX } from "../leading/discovery.ts";
 import { canLead, type PeerContext, type Successor } from "../peer-context.ts";
@@ -192,7 +192,7 @@ export class Election {
         config: configs.active.text,
         ...(isIdSettled && ensembleId !== null ? { ensembleId } : {}),
         ...(configs.lastSeen === undefined ? {} : { proposedConfig: configs.lastSeen.text }),
-        ...toldStanding(this.#context),
+        ...reportedStanding(this.#context),
       },
     });
   }

@@ -77,16 +77,16 @@ export class RoleSearch {
     this.#failedJoins = hasServed
       ? undefined
       : { ...extendStreak(this.#failedJoins, reason, nowMs, atMs), leader };
-    const patienceMs = Math.min(
+    const timeoutMs = Math.min(
       timing.initLimitTicks * timing.tickMs,
       timing.epochWaitMs ?? Infinity,
     );
     const isLost = successor === undefined && designated === undefined;
     const pauseMsMax = isLost ? observers.electionDelayMs : 0;
     this.#failedJoinCount = rejection !== undefined || isRepeated ? this.#failedJoinCount + 1 : 0;
-    const outMs = this.#failedJoinCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
-    this.#beginAtMs = nowMs + outMs + observerPauseMs(this.#context, pauseMsMax);
-    this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= patienceMs);
+    const backoffMs = this.#failedJoinCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
+    this.#beginAtMs = nowMs + backoffMs + observerPauseMs(this.#context, pauseMsMax);
+    this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= timeoutMs);
     this.#designated = designated;
     this.#successor = successor;
   }
@@ -120,15 +120,15 @@ export class RoleSearch {
    * Whether a vote of the leader that this server is joining shows that it has given up. One that
    * has not claimed the lead yet may be about to end its election, so it gets a tick for that.
    */
-  isGivenUp({ state }: Notification, joinIdleMs: number): boolean {
+  hasSteppedDown({ state }: Notification, joinIdleMs: number): boolean {
     const { hasServed, timing } = this.#context;
     if (state !== PeerState.looking) return false;
     return joinIdleMs > timing.tickMs || (this.#found.hasClaimed && !hasServed);
   }
 
   /** Yields to another branch if an administrator authorised it. The disk must be idle. */
-  giveWay(): void {
-    if (this.#others.giveWay()) this.#isElecting = false;
+  yieldIfAuthorised(): void {
+    if (this.#others.yieldIfAuthorised()) this.#isElecting = false;
   }
 
   /** Keeps a vote for the next election. */

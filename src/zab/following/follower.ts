@@ -144,7 +144,7 @@ export class Follower implements RoleMachine {
     if (this.#progress.hasStalled) {
       this.#end(`Timed out joining the leader during ${this.#phase}`);
     } else if (this.link !== undefined && this.#getsHistory() && this.#handshake.takesProgress) {
-      this.#progress.tell(this.link);
+      this.#progress.report(this.link);
     }
   }
 

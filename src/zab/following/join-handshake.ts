@@ -20,7 +20,7 @@ import {
   type QuorumPacket,
   type Standing,
 } from "../../wire/index.ts";
-import { forgetOtherName, giveWay, standingOf, toldStanding } from "../branches/naming.ts";
+import { forgetOtherName, yieldHistory, standingOf, reportedStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import { incompleteSid } from "../leading/admit-learner.ts";
@@ -98,8 +98,8 @@ export class JoinHandshake {
       incarnation,
       fenced: volume.fenced,
       comparesTrees: this.#context.comparesTrees,
-      memoryLimits: this.#context.memoryLimits.told(configs.voters),
-      ...toldStanding(this.#context),
+      memoryLimits: this.#context.memoryLimits.advertised(configs.voters),
+      ...reportedStanding(this.#context),
     });
     const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo;
     const known = Math.max(acceptedEpoch, this.#context.shownEpoch);
@@ -167,7 +167,7 @@ export class JoinHandshake {
     // What an incomplete disk has left of an earlier epoch may never have been committed.
     const isLostToo =
       type === PacketType.snap || zxidEpoch(history.last) === zxidEpoch(lostZxid ?? -1n);
-    return this.#refuseCut(zxid, committedZxid ?? (isLostToo ? lostZxid : undefined));
+    return this.#refuseTruncation(zxid, committedZxid ?? (isLostToo ? lostZxid : undefined));
   }
 
   /**
@@ -177,14 +177,14 @@ export class JoinHandshake {
   refuseGap(zxid: bigint, next: bigint): string | undefined {
     const { lostZxid } = this.#context;
     if (lostZxid === undefined || zxidEpoch(next) <= zxidEpoch(lostZxid)) return undefined;
-    return this.#refuseCut(zxid, lostZxid);
+    return this.#refuseTruncation(zxid, lostZxid);
   }
 
   /**
    * Checks the zxid at which the leader wants to truncate or replace the history. Returns the
    * reason if that would lose a committed transaction. This needs nothing from the leader.
    */
-  #refuseCut(zxid: bigint, committedZxid: bigint | undefined): string | undefined {
+  #refuseTruncation(zxid: bigint, committedZxid: bigint | undefined): string | undefined {
     const { nowMs, timing } = this.#context;
     if (committedZxid === undefined || zxid >= committedZxid) return undefined;
     const reason =
@@ -198,7 +198,7 @@ export class JoinHandshake {
 
   /** Rejects the leader, unless an administrator accepted the loss of this server's history. */
   #refuse(rejection: Rejection): void {
-    if (this.#context.volume.givesWay === true) giveWay(this.#context);
+    if (this.#context.volume.givesWay === true) yieldHistory(this.#context);
     else this.#context.rejection = rejection;
   }
 

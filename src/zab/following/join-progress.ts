@@ -12,7 +12,7 @@ export class JoinProgress {
   /** When joining last made progress, or began. */
   #atMs: number;
   /** When the last report was sent. The leader does not know of any later progress. */
-  #toldAtMs = 0;
+  #reportedAtMs = 0;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -32,7 +32,7 @@ export class JoinProgress {
   /** Notes that the leader begins to send its history. The leader knows this without a report. */
   begin(): void {
     this.note();
-    this.#toldAtMs = this.#atMs;
+    this.#reportedAtMs = this.#atMs;
   }
 
   note(): void {
@@ -40,10 +40,10 @@ export class JoinProgress {
   }
 
   /** Reports progress to the leader from time to time, if there is any since the last report. */
-  tell(link: LinkId): void {
+  report(link: LinkId): void {
     const { nowMs, timing, history, outbox } = this.#context;
-    if (this.#atMs <= this.#toldAtMs || nowMs - this.#toldAtMs < timing.tickMs / 2) return;
-    this.#toldAtMs = nowMs;
+    if (this.#atMs <= this.#reportedAtMs || nowMs - this.#reportedAtMs < timing.tickMs / 2) return;
+    this.#reportedAtMs = nowMs;
     outbox.send(link, PacketType.progress, history.last);
   }
 }

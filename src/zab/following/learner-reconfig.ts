@@ -60,16 +60,16 @@ export class LearnerReconfig {
    * A role in service lasts until the driver has answered its clients.
    */
   activate(next: Membership, designated: bigint, isServing = false): string | undefined {
-    const { configs, leavesGently, outbox } = this.#context;
+    const { configs, leavesGracefully, outbox } = this.#context;
     if (!configs.activate(next)) return undefined;
-    const isSamePart = isObserver(this.#context) === this.isObserver;
+    const isSameRole = isObserver(this.#context) === this.isObserver;
     const keepsLeader = designated === this.#leader;
-    if (keepsLeader && isSamePart) return undefined;
+    if (keepsLeader && isSameRole) return undefined;
     if (configs.voters.mayLead(designated)) this.#designated = designated;
-    const reason = isSamePart
+    const reason = isSameRole
       ? "The new configuration names another leader"
       : "This server has a different role in the new configuration";
-    if (!isServing || !leavesGently) return reason;
+    if (!isServing || !leavesGracefully) return reason;
     outbox.pending.events.push({ kind: "leaving", keepsLeader, reason });
     return undefined;
   }

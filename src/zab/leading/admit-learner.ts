@@ -13,11 +13,11 @@ import {
   readLearnerInfo,
 } from "../../wire/index.ts";
 import type { LearnerInfo, QuorumPacket } from "../../wire/index.ts";
-import { standingOf, toldStanding } from "../branches/naming.ts";
+import { standingOf, reportedStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import type { PeerContext } from "../peer-context.ts";
-import type { LearnerOddity, LinkId } from "../ready.ts";
+import type { LearnerAnomaly, LinkId } from "../ready.ts";
 import type { LearnerParts } from "./leader-parts.ts";
 import type { Learner } from "./learner-table.ts";
 
@@ -40,7 +40,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   const isFollower = packet.type === PacketType.followerInfo;
   const isIncomplete = !isFollower && context.configs.isMember(incompleteSid(info.sid));
   const sid = isIncomplete ? incompleteSid(info.sid) : info.sid;
-  const oddity = oddityOf(sid, info, parts);
+  const oddity = anomalyOf(sid, info, parts);
   if (oddity !== "foreign" && context.configs.isMember(sid)) addFences(context, info.fenced);
   const isArchiver = info.wantsLog === true;
   if (oddity === "joiner") report(context, learner.link, sid, isArchiver ? "archiver" : oddity);
@@ -75,7 +75,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
 /** Reports a rejected learner, and closes its link. */
 export function refuseLearner(
   { link, sid }: Learner,
-  oddity: LearnerOddity,
+  oddity: LearnerAnomaly,
   { context, learners }: Parts,
 ): void {
   report(context, link, sid, oddity);
@@ -109,13 +109,13 @@ function readInfo(
  * Sends a foreign or fenced learner this ensemble's identity, branch and fences. The learner sees
  * the reason and closes the link itself.
  */
-function showReason({ link, sid }: Learner, oddity: LearnerOddity, context: PeerContext): void {
+function showReason({ link, sid }: Learner, oddity: LearnerAnomaly, context: PeerContext): void {
   report(context, link, sid, oddity);
   const { outbox, volume } = context;
   const body = encodeLeaderInfo({
     ensembleId: volume.ensembleId ?? undefined,
     fenced: volume.fenced,
-    ...toldStanding(context),
+    ...reportedStanding(context),
   });
   outbox.send(link, PacketType.leaderInfo, 0n, body);
 }
@@ -123,7 +123,7 @@ function showReason({ link, sid }: Learner, oddity: LearnerOddity, context: Peer
 /** Tells an archiver why it is refused, because its user may not have this server's log. */
 function explainRefusal(
   { link, sid }: Learner,
-  oddity: LearnerOddity,
+  oddity: LearnerAnomaly,
   { outbox }: PeerContext,
 ): void {
   const send = (reason: string): void => {
@@ -133,23 +133,23 @@ function explainRefusal(
   else if (oddity === "stranger") send("it has neither reconfigEnabled nor ensemble.joiners");
 }
 
-function report({ outbox }: PeerContext, link: LinkId, sid: bigint, oddity: LearnerOddity): void {
+function report({ outbox }: PeerContext, link: LinkId, sid: bigint, oddity: LearnerAnomaly): void {
   outbox.pending.events.push({ kind: "odd-learner", oddity, sid, link });
 }
 
-function oddityOf(
+function anomalyOf(
   sid: bigint,
   { ensembleId, incarnation, standing }: LearnerInfo,
   { context, learners }: Parts,
-): LearnerOddity | undefined {
+): LearnerAnomaly | undefined {
   const { configs, timing, nowMs } = context;
   if (identityConflict(context, ensembleId) !== undefined) return "foreign";
   if (standing !== undefined && !mayFollow(standing, standingOf(context))) return "foreign";
   if (isFenced(context, incarnation)) return "fenced";
   for (const other of learners.all()) {
     // A learner in service answers a PING every half tick, so it is gone if it is silent.
-    const isWell = other.stage === "synced" && nowMs - other.heardAtMs <= timing.tickMs;
-    if (other.sid === sid && isWell) return "duplicate";
+    const isHealthy = other.stage === "synced" && nowMs - other.heardAtMs <= timing.tickMs;
+    if (other.sid === sid && isHealthy) return "duplicate";
   }
   if (sid === context.sid) return "duplicate";
   if (configs.isMember(sid)) return undefined;

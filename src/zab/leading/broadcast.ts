@@ -143,9 +143,9 @@ export class Broadcast {
   #reconfigure(committed: Proposal, next: Membership): void {
     this.closeRun();
     const designated = activateEverywhere(this.#parts, committed, next);
-    const { sid, leavesGently, outbox } = this.#parts.context;
+    const { sid, leavesGracefully, outbox } = this.#parts.context;
     if (designated === sid) return;
     this.#retirement.begin(designated);
-    if (leavesGently) outbox.pending.events.push({ kind: "leaving", keepsLeader: false });
+    if (leavesGracefully) outbox.pending.events.push({ kind: "leaving", keepsLeader: false });
   }
 }

@@ -5,7 +5,7 @@
  */
 import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { Standing } from "../../wire/index.ts";
-import { nameHistory, toldStanding } from "../branches/naming.ts";
+import { nameHistory, reportedStanding } from "../branches/naming.ts";
 import { acceptEpoch, type PeerContext } from "../peer-context.ts";
 import type { Learner } from "./learner-table.ts";
 
@@ -20,19 +20,19 @@ export const EPOCH_MAX = 0x7fffffff;
 export const EPOCH_JUMP_MAX = 2 ** 20;
 
 /** Sends LEADERINFO, which names the epoch, to a learner. */
-export function tellEpoch(learner: Learner, epoch: number, context: PeerContext): void {
+export function sendEpoch(learner: Learner, epoch: number, context: PeerContext): void {
   const { outbox, volume, frameLimits } = context;
   learner.stage = "informed";
   const body = encodeLeaderInfo({
     takesProgress: true,
     ensembleId: volume.ensembleId ?? undefined,
-    frameBytesMax: frameLimits.told,
-    leastFrameBytes: frameLimits.toldLeast,
+    frameBytesMax: frameLimits.advertised,
+    leastFrameBytes: frameLimits.advertisedMin,
     ...context.features.inForce,
     historyId: volume.historyId,
     fenced: volume.fenced,
-    memoryLimits: context.memoryLimits.told(context.voters),
-    ...toldStanding(context),
+    memoryLimits: context.memoryLimits.advertised(context.voters),
+    ...reportedStanding(context),
   });
   outbox.send(learner.link, PacketType.leaderInfo, makeZxid(epoch, 0), body);
   outbox.pending.events.push({ kind: "learner-admitted", link: learner.link, sid: learner.sid });
@@ -90,7 +90,7 @@ export class Discovery {
   /** Sends the epoch to a learner if this server has accepted it and the learner is identified. */
   inform(learner: Learner): void {
     if (this.#isAccepted && learner.stage === "identified") {
-      tellEpoch(learner, this.#epoch, this.#context);
+      sendEpoch(learner, this.#epoch, this.#context);
     }
   }
 

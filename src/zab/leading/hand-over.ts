@@ -67,7 +67,7 @@ function isCandidate(learner: Learner, configs: Configurations): boolean {
 }
 
 /** Whether a learner is responsive. One that does not support HOLD must answer its PINGs. */
-function isAwake({ knowsHandOver, hold, pingsDue }: Learner): boolean {
+function isResponsive({ knowsHandOver, hold, pingsDue }: Learner): boolean {
   return knowsHandOver ? hold === "holding" : pingsDue <= 1;
 }
 
@@ -173,7 +173,7 @@ export class HandOver {
   #check(committed: bigint | undefined): Pick<Learner, "sid"> | "wait" | "give-up" {
     const { sid } = this.#context;
     const waitedMs = this.#context.nowMs - this.#startedAtMs;
-    if (waitedMs > HAND_OVER_MS_MAX || this.#isCrowded()) return "give-up";
+    if (waitedMs > HAND_OVER_MS_MAX || this.#isBacklogFull()) return "give-up";
     const candidates = [...this.#learners.all()].filter(
       (learner) =>
         isCandidate(learner, this.#context.configs) &&
@@ -187,7 +187,7 @@ export class HandOver {
     if (events.some(({ kind }) => kind === "packet")) return "wait";
     if (this.#target === sid) return this.#canQuorumGoOn() ? { sid } : "wait";
     const best = this.#best(
-      candidates.filter((learner) => isAwake(learner) && learner.reachedZxid >= committed),
+      candidates.filter((learner) => isResponsive(learner) && learner.reachedZxid >= committed),
     );
     const hasQuorum = this.#canQuorumGoOn();
     this.#failure = best === undefined || hasQuorum ? "not-ready" : "no-quorum";
@@ -201,7 +201,7 @@ export class HandOver {
     for (const learner of this.#learners.all()) {
       const { stage, isFollower, ineligibility } = learner;
       if (stage !== "synced" || !isFollower || ineligibility === "disk-full") continue;
-      if (isAwake(learner)) mask |= voters.bit(learner.sid);
+      if (isResponsive(learner)) mask |= voters.bit(learner.sid);
     }
     return voters.isQuorum(mask, "liveness");
   }
@@ -241,7 +241,7 @@ export class HandOver {
     this.#parkedBytes = 0;
   }
 
-  #isCrowded(): boolean {
+  #isBacklogFull(): boolean {
     return this.#parked.length > PARKED_MAX || this.#parkedBytes > PARKED_BYTES_MAX;
   }
 

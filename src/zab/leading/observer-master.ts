@@ -14,7 +14,7 @@ import type { QuorumPacket, Run } from "../../wire/index.ts";
 import { pingBody, type PeerContext } from "../peer-context.ts";
 import type { LearnerHost, LinkId, LogPlace } from "../ready.ts";
 import { admitLearner } from "./admit-learner.ts";
-import { tellEpoch } from "./discovery.ts";
+import { sendEpoch } from "./discovery.ts";
 import { informOfActivation } from "./inform-observers.ts";
 import type { LearnerParts } from "./leader-parts.ts";
 import { LearnerPacing } from "./learner-pacing.ts";
@@ -127,7 +127,7 @@ export class ObserverMaster implements LearnerHost {
     if (!admitLearner(learner, packet, this.#parts)) return;
     // This server may lack what the observer once acknowledged: only the leader can restore it.
     if (learner.isIncomplete) learners.drop(learner, "Its data is incomplete");
-    else tellEpoch(learner, this.#epoch, context);
+    else sendEpoch(learner, this.#epoch, context);
   }
 
   #receiveAck(learner: Learner, zxid: bigint): void {

@@ -7,7 +7,7 @@ import { formatHexDump } from "../../../src/cli/shell/format-hex-dump.ts";
 import { HistoryFile } from "../../../src/cli/shell/history-file.ts";
 import { readLine } from "../../../src/cli/shell/read-line.ts";
 import { Terminal } from "../../../src/cli/shell/terminal.ts";
-import { respellOptions } from "../../../src/cli/shell/zkcli-options.ts";
+import { translateOptions } from "../../../src/cli/shell/zkcli-options.ts";
 import { formatJsonLine } from "../../../src/cli/shared/output/json-line.ts";
 import { Output } from "../../../src/cli/shared/output/output.ts";
 import { escapeForTerminal, escapeLine } from "../../../src/system/terminal-text.ts";
@@ -201,15 +201,15 @@ test("formatHexDump() prints sixteen bytes per line", () => {
   ]);
 });
 
-test("respellOptions() translates zkCli's options, but only before the command", () => {
+test("translateOptions() translates zkCli's options, but only before the command", () => {
   const words = ["-server", "zk1", "-waitforconnection", "-r", "-timeout", "5", "ls", "-server"];
   const timeouts = ["--timeout", "5", "--session-timeout", "5"];
-  expect(respellOptions(words)).toEqual([
+  expect(translateOptions(words)).toEqual([
     ...["--zkcli", "--server", "zk1", "-r"],
     ...timeouts,
     "ls",
     "-server",
   ]);
-  expect(respellOptions(["-s", "-server", "ls"])).toEqual(["-s", "-server", "ls"]);
-  expect(respellOptions(["-client-configuration", "x"])).toEqual(["--client-configuration", "x"]);
+  expect(translateOptions(["-s", "-server", "ls"])).toEqual(["-s", "-server", "ls"]);
+  expect(translateOptions(["-client-configuration", "x"])).toEqual(["--client-configuration", "x"]);
 });

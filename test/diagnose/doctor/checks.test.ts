@@ -76,7 +76,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
       running({ 2: { state: answers({ causes: [{ code: "disk-full", message: "Full" }] }) } }),
       /^error zk2: Not ready: Full/u,
     ],
-    [beforeStart({ damage: "log.1 is bad" }), /^error zoo.cfg: .* is corrupt: log.1 is bad/u],
+    [beforeStart({ corruption: "log.1 is bad" }), /^error zoo.cfg: .* is corrupt: log.1 is bad/u],
     [beforeStart({ refusal: "zoo.cfg:3: bad" }), /^error zoo.cfg: .* not start: zoo.cfg:3: bad/u],
   ],
   voters: [

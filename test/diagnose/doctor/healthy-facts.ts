@@ -176,7 +176,7 @@ export function beforeStart(changes: Partial<FileFacts> = {}): Facts {
     ...subjectOf(1),
     name: "zoo.cfg",
     refusal: null,
-    damage: null,
+    corruption: null,
     idProblem: null,
     takenPorts: [],
     javaHeapBytes: 1e9,

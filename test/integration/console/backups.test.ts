@@ -15,7 +15,7 @@ import {
   type ArchiverEvent,
 } from "../../../src/backup/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
-import type { ImportOrder } from "../../../src/console/api/imports.ts";
+import type { ImportRequest } from "../../../src/console/api/imports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -69,7 +69,7 @@ describeInBrowser("backups", () => {
     onTestFinished(() => other.stop());
     return other;
   };
-  const latest = (path: string): ImportOrder => {
+  const latest = (path: string): ImportRequest => {
     return {
       from: { kind: "backup", when: { kind: "latest" } },
       path,

@@ -1,12 +1,7 @@
 /** One side of a mirror as tests see it, and a mirror that runs in the test's own process. */
 import { expect, onTestFinished } from "vitest";
 import { connect, type ClientOptions, type EnsembleClient } from "../../../src/client/index.ts";
-import {
-  Mirror,
-  MirrorStatus,
-  PlaceFilter,
-  isReserved,
-} from "../../../src/subtree/mirror/index.ts";
+import { Mirror, MirrorStatus, PathFilter, isReserved } from "../../../src/subtree/mirror/index.ts";
 import type { MirrorEvent, MirrorOptions } from "../../../src/subtree/mirror/index.ts";
 import { systemTimers } from "../../../src/system/timers.ts";
 import { Perms, joinPath } from "../../../src/wire/index.ts";
@@ -82,7 +77,7 @@ export function startMirror(source: Site, target: Site, options: Partial<MirrorO
   const defaults: MirrorOptions = {
     source: source.end(),
     target: target.end(),
-    filter: new PlaceFilter([], []),
+    filter: new PathFilter([], []),
     onConflict: "keep",
     acl: null,
     rescanMs: 3_600_000,

@@ -6,7 +6,7 @@ import type { ClusterState } from "../../../src/operator/inspect/cluster-state.t
 import { readMemberPod } from "../../../src/operator/inspect/member-pods.ts";
 import { joinMembers, evaluateByProbes } from "../../../src/operator/inspect/member-rows.ts";
 import { chooseNextStep } from "../../../src/operator/inspect/next-step.ts";
-import { withConditions } from "../../../src/operator/inspect/weigh-conditions.ts";
+import { withConditions } from "../../../src/operator/inspect/condition-severity.ts";
 
 const ensemble = readEnsemble(
   { apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata: { name: "zk" } },

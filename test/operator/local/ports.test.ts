@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { anyPort, outgoingPorts } from "../../../src/system/ports/outgoing-ports.ts";
+import { anyPort, ephemeralPorts } from "../../../src/system/ports/ephemeral-ports.ts";
 import { PortClaims } from "../../../src/system/ports/port-claims.ts";
 import { choosePorts, renewPorts } from "../../../src/system/ports/choose-ports.ts";
 import type { MemberPorts, PortBases } from "../../../src/system/ports/choose-ports.ts";
@@ -41,7 +41,7 @@ describe("choosePorts()", () => {
     const ports = await recordPorts();
     expect(ports.map(({ id }) => id)).toEqual([1, 2, 3]);
     expect(new Set(numbersOf(ports)).size).toBe(15);
-    const { from, to } = outgoingPorts();
+    const { from, to } = ephemeralPorts();
     expect(numbersOf(ports).filter((port) => port >= from && port < to)).toEqual([]);
     const [first] = ports;
     expect(ports.map(({ clientPort }) => clientPort - first!.clientPort)).toEqual([0, 1, 2]);
@@ -149,7 +149,7 @@ describe("outgoingPorts()", () => {
     // If connections may use all ports, there is nothing to avoid.
     ["1024 65535", { from: 0, to: 0 }],
   ])("reads %j", (text, range) => {
-    expect(outgoingPorts(text)).toEqual(range);
+    expect(ephemeralPorts(text)).toEqual(range);
     expect(anyPort(range)).toBeGreaterThanOrEqual(10_000);
     expect(anyPort(range)).toBeLessThan(range.from === 0 ? 49_152 : range.from);
   });

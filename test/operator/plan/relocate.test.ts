@@ -53,7 +53,7 @@ test.each([
   ["aaa", {}, ["far", "node-1", "node-2"], []],
   ["aba", {}, ["far", "node-1", "node-2"], ["b"]],
   ["abc", { ignoresZones: true }, ["far", "node-1", "node-2"], []],
-  ["abc", { allowsCrowding: true }, ["far"], []],
+  ["abc", { allowsMajorityInOnePlace: true }, ["far"], []],
   ["abcab", {}, ["far"], ["a"]],
 ])("with the zones %s and %j, a probe avoids %j and %j", (letters, more, nodes, zones) => {
   const replicas = letters.length;

@@ -6,7 +6,7 @@ import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig, readJvmFlags } from "../../../src/config/index.ts";
 import { formatProperty } from "../../../src/config/keys/index.ts";
 import { KerberosLogins } from "../../../src/server/auth/kerberos-logins.ts";
-import { checkSurroundings } from "../../../src/server/index.ts";
+import { checkEnvironment } from "../../../src/server/index.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import {
   NOW_MS,
@@ -39,11 +39,11 @@ function server(settings: Record<string, string> = {}, { options = "", krb5 = ""
       commandLine: ["java.security.auth.login.config=jaas", `java.security.krb5.conf=${conf}`],
     }),
   );
-  const complaints = new RateLimitedLog(nullLogger, clock);
-  const logins = new KerberosLogins(config.auth.kerberos!, clock, complaints);
+  const limitedLog = new RateLimitedLog(nullLogger, clock);
+  const logins = new KerberosLogins(config.auth.kerberos!, clock, limitedLog);
   const logIn = (client = named("alice"), service = own): string =>
     runLogin(new GssapiInitiator(issue(service, { client }), NOW_MS), logins.begin());
-  return { config, keytab, logins, logIn, warn: vi.spyOn(complaints, "warn") };
+  return { config, keytab, logins, logIn, warn: vi.spyOn(limitedLog, "warn") };
 }
 
 const withRules = (rules: string) => server({ "security.auth_to_local": rules });
@@ -118,7 +118,7 @@ describe("the keytab", () => {
   test("is part of the check of a configuration", async () => {
     const { config, keytab } = server();
     rmSync(keytab);
-    await expect(checkSurroundings(config, clock)).rejects.toThrow(`'${keytab}' cannot be read`);
+    await expect(checkEnvironment(config, clock)).rejects.toThrow(`'${keytab}' cannot be read`);
   });
 });
 
@@ -200,7 +200,7 @@ describe("krb5.conf", () => {
   test("a list without AES stops the server, and the check names other lines", async () => {
     expect(() => withLine("permitted_enctypes = rc4-hmac")).toThrow("lists no AES encryption");
     const { config } = withLine("clockskew = soon\nrdns = true\nclokskew = 5");
-    expect(await checkSurroundings(config, clock)).toEqual([
+    expect(await checkEnvironment(config, clock)).toEqual([
       expect.stringMatching(/conf:2: \[libdefaults\] clockskew has no effect: expected a time/u),
       expect.stringMatching(/conf:4: \[libdefaults\] clokskew has no effect: unknown setting/u),
     ]);

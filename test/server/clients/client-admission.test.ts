@@ -15,7 +15,7 @@ test.each([
     config: { live: { connectionThrottle: { tokens: 0 } } },
     clock: { wallMs: () => 0, monotonicMs: () => 0 },
     metrics: new ServerMetrics(0),
-    complaints: { warn: (...warning) => warnings.push(warning) },
+    limitedLog: { warn: (...warning) => warnings.push(warning) },
   };
   const connection = Object.create(null) as ClientConnection;
   const request = { sessionId: 0n, lastZxidSeen: 9n };

@@ -108,7 +108,7 @@ test("a change reader needs READ on the whole path, then and now", async () => {
   );
   expect(await pull(3, "/top/closed")).toMatchObject({ code: "noAuth" });
 
-  const forgotten = vi.spyOn(FeedAccess.prototype, "canTellFrom").mockReturnValue(false);
+  const forgotten = vi.spyOn(FeedAccess.prototype, "knowsAclsFrom").mockReturnValue(false);
   onTestFinished(() => forgotten.mockRestore());
   expect(await pull(2)).toMatchObject({ code: "tooOld" });
 });
@@ -117,7 +117,7 @@ test("changes with forgotten ACLs are only for a client that could read everythi
   const rig = new LeaderRig();
   const from = rig.zxid;
   rig.tree.formerAcls.knownFromZxid = from + 1n;
-  const canTell = () => new FeedAccess([], false).canTellFrom(from, "/", rig.tree);
+  const canTell = () => new FeedAccess([], false).knowsAclsFrom(from, "/", rig.tree);
   expect(canTell()).toBe(true);
   rig.run(OpCode.create, createBody("/a", { acl: unreadable }));
   expect(canTell()).toBe(false);

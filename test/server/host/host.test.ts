@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, realpathSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
-import { HiccupWatch } from "../../../src/server/host/index.ts";
+import { PauseMonitor } from "../../../src/server/host/index.ts";
 import { readFolders } from "../../../src/server/host/read-folders.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
@@ -37,16 +37,16 @@ test("readFolders() follows links, and describes a folder that does not exist ye
   });
 });
 
-test("HiccupWatch tells pauses from jumps, and forgets both after an hour", () => {
+test("PauseMonitor tells pauses from jumps, and forgets both after an hour", () => {
   let [monotonicMs, wallMs] = [0, NOW_MS];
-  const watch = new HiccupWatch(
+  const watch = new PauseMonitor(
     { monotonicMs: () => monotonicMs, wallMs: () => wallMs },
     () => true,
   );
   const pass = (ms: number, jumpMs = 0): number[] => {
     monotonicMs += ms;
     wallMs += ms + jumpMs;
-    watch.look();
+    watch.poll();
     return [watch.pauseMs, watch.clockJumpMs];
   };
   // The server did not serve before the first look.

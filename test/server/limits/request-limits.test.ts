@@ -108,7 +108,7 @@ describe("RequestLimits with request_throttle_max_requests", () => {
     gone.begin();
     gone.finish();
     limits.forget(gone);
-    expect(limits.underWay).toBe(0);
+    expect(limits.inFlight).toBe(0);
   });
 });
 

@@ -4,7 +4,7 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nullLogger as logger } from "../../../src/base/index.ts";
 import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
-import { PeerReach } from "../../../src/server/peers/peer-reach.ts";
+import { PeerReachability } from "../../../src/server/peers/peer-reachability.ts";
 import { plainTransport } from "../../../src/server/peers/peer-transport.ts";
 import { QuorumLinks } from "../../../src/server/peers/quorum-links.ts";
 import { systemTimers as clock } from "../../../src/system/index.ts";
@@ -21,7 +21,10 @@ function transportOf(isConfirmed: boolean) {
     admitted: vi.fn(),
   };
   const view = { onChange: vi.fn() } as never;
-  return { inner, transport: new PeerReach(inner, { sid: 1n, view, clock, logger }).transport };
+  return {
+    inner,
+    transport: new PeerReachability(inner, { sid: 1n, view, clock, logger }).transport,
+  };
 }
 
 function socketWith(bytes: Buffer): Socket {
@@ -72,7 +75,7 @@ test.for([
         logger,
       },
       ...{ takesJoiners: false, connectTimeoutMs: 5000, tcpKeepAlive: false, listenTriesMax: 1 },
-      ...{ oddities: { note: vi.fn() } as never, received: vi.fn(), failed: vi.fn() },
+      ...{ anomalies: { note: vi.fn() } as never, received: vi.fn(), failed: vi.fn() },
     });
     onTestFinished(() => network.close());
     await network.listen();

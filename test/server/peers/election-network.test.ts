@@ -9,7 +9,7 @@ import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
 import type { ElectionNetworkOptions } from "../../../src/server/peers/election-network.ts";
-import { PeerOddities } from "../../../src/server/peers/peer-oddities.ts";
+import { PeerAnomalies } from "../../../src/server/peers/peer-anomalies.ts";
 import { PeerState } from "../../../src/wire/index.ts";
 
 const open: { close(): void }[] = [];
@@ -36,7 +36,7 @@ function makeNetwork(peerPort: number, more: Partial<ElectionNetworkOptions>): E
     connectTimeoutMs: 5000,
     tcpKeepAlive: false,
     logger: nullLogger,
-    oddities: new PeerOddities(new RateLimitedLog(nullLogger, clock), new ServerMetrics(0)),
+    anomalies: new PeerAnomalies(new RateLimitedLog(nullLogger, clock), new ServerMetrics(0)),
     received: () => undefined,
     listenTriesMax: 3,
     failed: () => undefined,

@@ -10,7 +10,7 @@ import { nullLogger } from "../../../src/base/index.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
-import { PeerOddities } from "../../../src/server/peers/peer-oddities.ts";
+import { PeerAnomalies } from "../../../src/server/peers/peer-anomalies.ts";
 import { QuorumLinks } from "../../../src/server/peers/quorum-links.ts";
 import { PeerState } from "../../../src/wire/index.ts";
 import { SECOND_LOOPBACK } from "../../support/network/second-loopback.ts";
@@ -87,7 +87,7 @@ test("QuorumLinks dials a leader at the address that its name resolves to now", 
 
 test("ElectionNetwork dials a peer at the address that its name resolves to now", async () => {
   const before = await listenAt("127.0.0.1");
-  const oddities = new PeerOddities(
+  const anomalies = new PeerAnomalies(
     new RateLimitedLog(nullLogger, { monotonicMs: () => 0, wallMs: () => 0 }),
     new ServerMetrics(0),
   );
@@ -101,7 +101,7 @@ test("ElectionNetwork dials a peer at the address that its name resolves to now"
     tcpKeepAlive: false,
     lookup,
     logger: nullLogger,
-    oddities,
+    anomalies,
     received: () => undefined,
     listenTriesMax: 3,
     failed: () => undefined,

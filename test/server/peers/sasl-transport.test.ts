@@ -6,12 +6,12 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { GssapiInitiator } from "../../../src/auth/kerberos/index.ts";
 import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
-import { checkSurroundings } from "../../../src/server/index.ts";
+import { checkEnvironment } from "../../../src/server/index.ts";
 import { LoginChannel, LoginStatus } from "../../../src/server/peers/login-channel.ts";
 import { presentLogin, verifyLogin } from "../../../src/server/peers/login-exchange.ts";
 import { plainTransport } from "../../../src/server/peers/peer-transport.ts";
 import { SaslTransport } from "../../../src/server/peers/sasl-transport.ts";
-import { SettingsInForce } from "../../../src/server/settings-in-force.ts";
+import { ActiveSettings } from "../../../src/server/active-settings.ts";
 import { ServerTls } from "../../../src/server/tls/index.ts";
 import { NOW_MS, issue, keytabOf, named, newEntry } from "../../auth/kerberos/support/realm.ts";
 import { digestJaas, kerberosJaas, saslSteps } from "../../support/quorum-jaas.ts";
@@ -175,7 +175,7 @@ test("a guest is admitted after a reload, until its id is proposed for another h
     jaas,
     `${saslSteps(3)}ensemble.quorum.auth.guests=guest\nserver.3=three:2:3`,
   );
-  new SettingsInForce(config, () => next, nullLogger).reload();
+  new ActiveSettings(config, () => next, nullLogger).reload();
   await logInAs("zkquorum/guest");
   const socket = await taken;
   expect(sasl.confirm(socket, 3n)).toBe(true);
@@ -190,13 +190,13 @@ test.each([
   ["zkquorum", "is not service/host@REALM"],
   ["zkquorum/one@B.TEST", "names no KDC for the realm B.TEST"],
 ])("the check of the files refuses the principal %s", async (principal, reason) => {
-  await expect(checkSurroundings(configOf(withKeytab(principal)), clock)).rejects.toThrow(reason);
+  await expect(checkEnvironment(configOf(withKeytab(principal)), clock)).rejects.toThrow(reason);
 });
 
 test("the check warns of a principal for another host than the server's own", async () => {
   const jaas = withKeytab();
-  expect(await checkSurroundings(configOf(jaas), clock)).toEqual([]);
-  expect(await checkSurroundings({ ...configOf(jaas), myId: 2n }, clock)).toEqual([
+  expect(await checkEnvironment(configOf(jaas), clock)).toEqual([]);
+  expect(await checkEnvironment({ ...configOf(jaas), myId: 2n }, clock)).toEqual([
     expect.stringContaining("the login as zkquorum/one@A.TEST: expected a principal for two"),
   ]);
 });

@@ -15,10 +15,10 @@ test("a replica that has missed a transaction notices at the next one", () => {
     { prepare: { skipAcl: false }, treeListener, logger, metrics: new ServerMetrics(0) },
   );
   for (const path of ["/first", "/missed", "/last"]) {
-    expect(replica.wrongSince).toBeFalsy();
+    expect(replica.mismatchSince).toBeFalsy();
     const { header, txn, digest } = leader.run(OpCode.create, createBody(path)).prepared;
     const bytes = bodyOf((out) => writeTxn(out, header, txn, digest));
     if (path !== "/missed") replica.apply(bytes, 0, bytes.length, { waitingFor: () => undefined });
   }
-  expect(replica.wrongSince).toBe(leader.zxid);
+  expect(replica.mismatchSince).toBe(leader.zxid);
 });

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import type { SnapshotInterval } from "../../../src/server/replica/snapshot-interval.ts";
-import { SnapshotReceipt } from "../../../src/server/replica/snapshot-receipt.ts";
+import { IncomingSnapshot } from "../../../src/server/replica/incoming-snapshot.ts";
 import { SnapshotWriter } from "../../../src/server/replica/snapshot-writer.ts";
 import { DataTree } from "../../../src/tree/index.ts";
 import { OpCode, SnapshotBodyDecoder, encodeSnapshotBody } from "../../../src/wire/index.ts";
@@ -86,7 +86,7 @@ describe("SnapshotWriter", () => {
     const { writer, storage, snapshots, tree } = await startWriter({ transactions: 9, bytes: 9 });
     const link = { hold: vi.fn(), release: vi.fn(), progress: vi.fn(), close: vi.fn() };
     for (const zxid of [1n, 2n, 3n, 4n, 5n]) {
-      const receipt = new SnapshotReceipt(zxid, link);
+      const receipt = new IncomingSnapshot(zxid, link);
       const body = Buffer.concat([...encodeSnapshotBody(tree)]);
       new SnapshotBodyDecoder(receipt.sink).push(body);
       receipt.bytes(body);

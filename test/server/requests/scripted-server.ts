@@ -10,7 +10,7 @@ import { parseServerConfig, type LiveSettings } from "../../../src/config/index.
 import { ClientConnection } from "../../../src/server/clients/client-connection.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
-import { EventRing } from "../../../src/server/past/index.ts";
+import { EventRing } from "../../../src/server/history/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
 import { ReplicatedTree } from "../../../src/server/replica/replicated-tree.ts";
 import { RequestProcessor } from "../../../src/server/requests/request-processor.ts";
@@ -72,7 +72,7 @@ export class ScriptedServer {
       sid: 2n,
       clock,
       logger: nullLogger,
-      complaints: new RateLimitedLog(nullLogger, clock),
+      limitedLog: new RateLimitedLog(nullLogger, clock),
       metrics: new ServerMetrics(clock.monotonicMs()),
       audit: undefined,
       fourLetterWord: () => "frame",

@@ -2,8 +2,8 @@ import { X509Certificate } from "node:crypto";
 import fs, { writeFileSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
 import { parseQuorumTls } from "../../../src/config/index.ts";
-import { findMemberFlaws } from "../../../src/server/tls/flaws.ts";
-import { Credentials, chainEndMs, namesHost } from "../../../src/server/tls/index.ts";
+import { findMemberProblems } from "../../../src/server/tls/tls-problems.ts";
+import { Credentials, chainExpiryMs, namesHost } from "../../../src/server/tls/index.ts";
 import { systemTimers } from "../../../src/system/timers.ts";
 import { WarningLogger } from "../../storage/support/storage-world.ts";
 import { TestAuthority } from "../../support/certificates.ts";
@@ -37,7 +37,7 @@ function open(content: SecretContent = good) {
     use: "quorum",
     clock: { ...systemTimers, wallMs: () => time.nowMs },
     logger,
-    moreFlaws: (files) => findMemberFlaws(files, [subject.CN]),
+    moreProblems: (files) => findMemberProblems(files, [subject.CN]),
   });
   return { secret, time, logger, credentials };
 }
@@ -98,14 +98,14 @@ describe("Credentials", () => {
     time.nowMs += 12 * HOUR_MS;
     expect(credentials.refresh().own.fingerprint256).toBe(fingerprintOf(early));
     const { validToDate } = new X509Certificate(authority.credentials.cert);
-    expect(chainEndMs(credentials.files)).toBe(validToDate.getTime());
+    expect(chainExpiryMs(credentials.files)).toBe(validToDate.getTime());
   });
 
   test("go on to the next key of a store when the first one ends", () => {
     const { time, credentials } = open({ ...good, own: together(expired, own, early) });
     const { files } = credentials;
     expect(files.own.fingerprint256).toBe(fingerprintOf(own));
-    expect(credentials.flaws).toEqual([]);
+    expect(credentials.problems).toEqual([]);
     time.nowMs += 12 * HOUR_MS;
     expect(credentials.refresh().own).toBe(files.own);
     time.nowMs += 24 * HOUR_MS;
@@ -118,7 +118,7 @@ describe("Credentials", () => {
     const { secret, credentials } = open({ ...good, own: together(client, server) });
     expect(credentials.files.own.fingerprint256).toBe(fingerprintOf(server));
     expect(credentials.files.dialling?.pair.own.fingerprint256).toBe(fingerprintOf(client));
-    expect(credentials.flaws).toEqual([]);
+    expect(credentials.problems).toEqual([]);
     secret.update({ own: server });
     credentials.refresh();
     expect(credentials.refusal).toBe("no certificate has the key usages for clientAuth");
@@ -138,7 +138,7 @@ describe("Credentials", () => {
     const { secret, credentials } = open({ ...good, own: expired, trusted: [authority, other] });
     secret.update({ own });
     credentials.refresh();
-    expect(credentials.flaws.map(({ kind }) => kind)).toEqual(["list-missing"]);
+    expect(credentials.problems.map(({ kind }) => kind)).toEqual(["list-missing"]);
   });
 });
 

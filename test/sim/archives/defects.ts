@@ -21,7 +21,7 @@ export const defects: readonly Defect[] = [
   {
     name: "clocks-never-go-back",
     rules: ["wrong"],
-    edits: [edit("moments/plan-restore", "  refuseTurn(known, timeMs);\n", "")],
+    edits: [edit("moments/plan-restore", "  rejectAmbiguousTime(known, timeMs);\n", "")],
   },
   {
     name: "latest-is-what-is-left",

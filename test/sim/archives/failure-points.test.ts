@@ -13,7 +13,7 @@ import {
   openArchive,
   prune,
   readForRestore,
-  readMoment,
+  readTreeAt,
   readTransactions,
   runArchiver,
   verifyArchive,
@@ -169,7 +169,7 @@ async function checkPoint(world: World, operation: Operation, checked: Set<strin
   time.nowMs += 1;
   await run(world, new AbortController().signal);
   await world.expectIntact(rangeCount);
-  expect((await readMoment(store, "zk", LATEST)).tree.digest).toBe(source.tree.digest);
+  expect((await readTreeAt(store, "zk", LATEST)).tree.digest).toBe(source.tree.digest);
   if (baseCount !== undefined) expect((await world.open()).bases).toHaveLength(baseCount);
   time.nowMs += 25 * HOUR_MS;
   await world.prune(0, Infinity);

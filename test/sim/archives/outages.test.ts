@@ -8,14 +8,14 @@ import { TailLink } from "../../../src/backup/archiver/tail-link.ts";
 import {
   ArchiverStatus,
   BackupError,
-  Upkeep,
+  Maintenance,
   createBase,
   drill,
   findRanges,
   openArchive,
-  planUpkeep,
+  planMaintenance,
   prune,
-  readMoment,
+  readTreeAt,
   runArchiver,
   verifyArchive,
 } from "../../../src/backup/index.ts";
@@ -52,7 +52,7 @@ function setUp() {
       return read(name);
     };
   };
-  const latest = async () => (await readMoment(store, "zk", { kind: "latest" })).zxid;
+  const latest = async () => (await readTreeAt(store, "zk", { kind: "latest" })).zxid;
   return { time, store, source, failReads, latest, options: { store, source, clock, name: "zk" } };
 }
 
@@ -153,7 +153,7 @@ test("a scheduled base backup obeys the stop signal", async () => {
   const { store, source, options } = setUp();
   const times = { schedule: null, baseAfter: 1, retention: null };
   const keys = { recipient: [], identity: [] };
-  const plan = planUpkeep(options, { ...times, archive: "", keys, source });
+  const plan = planMaintenance(options, { ...times, archive: "", keys, source });
   await expect(plan.createBase(AbortSignal.abort())).rejects.toThrow();
   expect(store.objects.size).toBe(0);
 });
@@ -217,14 +217,18 @@ test("an archiver that starts on a full store prunes it to make room for a base 
   const status = new ArchiverStatus(store, options.clock);
   const retention = { keepMs: null, daily: 0, weekly: 0, monthly: 0 };
   const plan = { ...options, schedule: null, baseAfter: 1000, retention, drill: null };
-  const upkeep = new Upkeep({ ...plan, createBase: () => createBase(options) }, status, ignore);
+  const upkeep = new Maintenance(
+    { ...plan, createBase: () => createBase(options) },
+    status,
+    ignore,
+  );
   const attempt = (stop = new AbortController()) =>
     runArchiver(options, stop.signal, (event) => {
       status.receive(event);
       stop.abort();
     });
   await attempt();
-  await upkeep.look(new AbortController().signal);
+  await upkeep.tick(new AbortController().signal);
   await attempt();
   expect(await latest()).toBe(source.last.zxid);
 });

@@ -5,11 +5,11 @@
 import { inspect } from "node:util";
 import { ArchiveReader } from "../../../src/backup/archive/archive-reader.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
-import { findRanges, holds } from "../../../src/backup/archive/restorable-moments.ts";
-import { readMoment } from "../../../src/backup/moments/read-moment.ts";
-import type { Rebuilt } from "../../../src/backup/moments/rebuild-tree.ts";
-import type { WantedMoment } from "../../../src/backup/names/wanted-moment.ts";
-import { verifyArchive } from "../../../src/backup/upkeep/verify-archive.ts";
+import { findRanges, holds } from "../../../src/backup/archive/recovery-ranges.ts";
+import { readTreeAt } from "../../../src/backup/point-in-time/read-tree.ts";
+import type { Rebuilt } from "../../../src/backup/point-in-time/rebuild-tree.ts";
+import type { RecoveryTarget } from "../../../src/backup/names/recovery-target.ts";
+import { verifyArchive } from "../../../src/backup/maintenance/verify-archive.ts";
 import { formatHex, zxidCounter } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import type { Entry } from "./model-ensemble.ts";
@@ -72,7 +72,7 @@ export class Truth {
   }
 
   /** Returns the transaction that a read must give; undefined if it may refuse. */
-  mustGive(target: WantedMoment): Entry | undefined {
+  mustGive(target: RecoveryTarget): Entry | undefined {
     if (this.isForked) return undefined;
     const { all, reachable, baseMoments } = this;
     const last = all.at(-1);
@@ -101,7 +101,7 @@ export class Truth {
   }
 
   /** Returns what is wrong with an answer; null if nothing is. */
-  evaluate(target: WantedMoment, found: Rebuilt, archived: readonly Entry[]): string | null {
+  evaluate(target: RecoveryTarget, found: Rebuilt, archived: readonly Entry[]): string | null {
     const isStart = zxidCounter(found.zxid) === 0;
     const entry = archived.findLast(({ zxid, digest }) => {
       return (isStart ? zxid <= found.zxid : zxid === found.zxid) && digest === found.tree.digest;
@@ -142,14 +142,14 @@ export class Truth {
 export async function checkRead(
   store: ModelStore,
   name: string,
-  target: WantedMoment,
+  target: RecoveryTarget,
   successors: (entry: Entry) => (Entry | undefined)[],
 ): Promise<Rebuilt | null> {
   const what = `${name}, ${inspect(target, { breakLength: Infinity })}`;
   const before = new Truth(store, name);
   let found: Rebuilt;
   try {
-    found = await readMoment(store.forReader(), name, target);
+    found = await readTreeAt(store.forReader(), name, target);
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
     const must = new Truth(store, name).mustGive(target);

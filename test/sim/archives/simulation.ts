@@ -6,10 +6,10 @@ import { createBase } from "../../../src/backup/archiver/archiver.ts";
 import { LinkRecorder } from "../../../src/backup/archiver/link-recorder.ts";
 import { joinHistory, type Joined } from "../../../src/backup/archiver/join-history.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
-import type { WantedMoment } from "../../../src/backup/names/wanted-moment.ts";
+import type { RecoveryTarget } from "../../../src/backup/names/recovery-target.ts";
 import { readForRestore } from "../../../src/backup/restore/read-for-restore.ts";
-import { drill } from "../../../src/backup/upkeep/drill.ts";
-import { prune } from "../../../src/backup/upkeep/prune.ts";
+import { drill } from "../../../src/backup/maintenance/drill.ts";
+import { prune } from "../../../src/backup/maintenance/prune.ts";
 import { randomInt, seededRandom, type Random } from "../../../src/base/index.ts";
 import type { DataTree } from "../../../src/tree/index.ts";
 import { formatHex } from "../../../src/wire/index.ts";
@@ -306,7 +306,7 @@ class Simulation {
     return pick(this.#random, this.#folders);
   }
 
-  #pickTarget({ all }: Truth): WantedMoment {
+  #pickTarget({ all }: Truth): RecoveryTarget {
     const kind = pick(this.#random, ["latest", "zxid", "before", "time", "time"] as const)!;
     const { zxid, timeMs } = (this.#oneIn(4) ? all.at(-1) : pick(this.#random, all))!;
     if (kind === "latest") return { kind };

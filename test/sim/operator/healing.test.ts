@@ -59,7 +59,7 @@ test.each<[string, string, Planner]>([
   [
     "heals into a majority",
     NO_CROWD,
-    (wanted, observed) => planEnsemble({ ...wanted, allowsCrowding: true }, observed),
+    (wanted, observed) => planEnsemble({ ...wanted, allowsMajorityInOnePlace: true }, observed),
   ],
   [
     "keeps no volume",

@@ -127,5 +127,7 @@ function isCrowded({ kube }: Stage, node: Node | undefined, voters: readonly num
 function hasSafeRoom(stage: Stage, sid: number, voters: readonly number[]): boolean {
   const { nodes } = stage.kube;
   const others = nodes.roomFor(sid).filter((node) => node !== nodes.homeOf(sid));
-  return others.some((node) => nodes.options.allowsCrowding || !isCrowded(stage, node, voters, 1));
+  return others.some(
+    (node) => nodes.options.allowsMajorityInOnePlace || !isCrowded(stage, node, voters, 1),
+  );
 }

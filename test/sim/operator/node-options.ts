@@ -26,7 +26,7 @@ export interface NodeOptions {
   readonly apart: "node" | "zone" | null;
   /** A node has no room for another pod, or has it again. */
   readonly fullChance: number;
-  readonly allowsCrowding: boolean;
+  readonly allowsMajorityInOnePlace: boolean;
   /** True if the operator has the right to change volumes. */
   readonly canKeepVolumes: boolean;
 }
@@ -48,7 +48,7 @@ export function nodeOptionsOf(seed: number): NodeOptions {
     losesNodeLast: random.next() < 0.4,
     apart: ([null, null, "node", "zone"] as const)[Math.floor(upTo(4))] ?? null,
     fullChance: isTroubled && random.next() < 0.5 ? upTo(0.05) : 0,
-    allowsCrowding: random.next() < 0.5,
+    allowsMajorityInOnePlace: random.next() < 0.5,
     canKeepVolumes: random.next() < 0.85,
   };
 }

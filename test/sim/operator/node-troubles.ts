@@ -44,7 +44,7 @@ export function loseNodes(kube: KubeModel, ensemble: EnsembleModel): boolean {
   const voters = ensemble.config?.voters ?? [];
   const left = voters.filter((sid) => lost.every((node) => node !== nodes.nodeOf(pods.get(sid))));
   if (left.length * 2 <= voters.length) return false;
-  kube.spec = { ...spec, wanted: { ...spec.wanted, allowsCrowding: true } };
+  kube.spec = { ...spec, wanted: { ...spec.wanted, allowsMajorityInOnePlace: true } };
   const failure = nodes.random.next() < 0.5 ? "dead" : "cut";
   for (const node of lost) nodes.fail(node, failure);
   if (failure === "cut" || nodes.random.next() < 0.5) return true;

@@ -352,7 +352,7 @@ function firstSpec({ replicas, observers, oldServers, nodes, tls }: SimOptions):
       recovery: null,
       ...(oldServers === 0 && { tls: wantedTls }),
       replaceAfterMs: nodes.replaceAfterTicks,
-      allowsCrowding: nodes.allowsCrowding,
+      allowsMajorityInOnePlace: nodes.allowsMajorityInOnePlace,
       progressDeadlineMs: 40,
       retention: { whenScaled: "Retain", whenDeleted: "Retain" },
     },

@@ -4,7 +4,7 @@
  */
 import { nullLogger } from "../../../src/base/index.ts";
 import type { FileOps } from "../../../src/storage/folders/file-ops.ts";
-import { Storage, type RecoveryTarget, type StorageOptions } from "../../../src/storage/index.ts";
+import { Storage, type RecoverySink, type StorageOptions } from "../../../src/storage/index.ts";
 import {
   JuteWriter,
   OpCode,
@@ -57,10 +57,10 @@ function nodeNamed(path: string, data: Buffer): SnapshotNode {
 }
 
 /** Receives the state that the storage recovers. */
-class ChainTarget implements RecoveryTarget {
+class ChainTarget implements RecoverySink {
   chain = 1;
 
-  beginSnapshot(): ReturnType<RecoveryTarget["beginSnapshot"]> {
+  beginSnapshot(): ReturnType<RecoverySink["beginSnapshot"]> {
     let chain = 0;
     const sink: SnapshotSink = {
       session: () => undefined,

@@ -8,7 +8,7 @@ import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
 import type { Leadership } from "../../../src/server/requests/leadership.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
-import { StorageError, isDamage, parseLogNames } from "../../../src/storage/index.ts";
+import { StorageError, isCorruption, parseLogNames } from "../../../src/storage/index.ts";
 import { Disk } from "../machine/disk.ts";
 import { FileOperations, attachDisk, type OperationKind } from "../machine/file-operations.ts";
 import { attachNetwork } from "../machine/net.ts";
@@ -279,7 +279,7 @@ export class ServerMachine implements Server {
   #giveUp(process: Process, error: unknown): void {
     if (!process.isAlive) return;
     // A running server that finds damage ends. The next start deals with the damage.
-    const isRot = this.#isRotten && this.#replica !== undefined && isDamage(error);
+    const isRot = this.#isRotten && this.#replica !== undefined && isCorruption(error);
     if (!this.#mayGiveUp && !isRot && this.#world.excuses?.(this.sid, error) !== true) {
       if (error instanceof Violation) throw error;
       const message = error instanceof Error ? error.message : String(error);

@@ -2,7 +2,12 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import type { OpenMode, OpenedFile } from "../../../src/storage/folders/file-ops.ts";
-import { isDamage, noKeys, type DiskKeys, type LogHistory } from "../../../src/storage/index.ts";
+import {
+  isCorruption,
+  noKeys,
+  type DiskKeys,
+  type LogHistory,
+} from "../../../src/storage/index.ts";
 import { runOf, encodeSnapshotBody } from "../../../src/wire/index.ts";
 import { idOf, keysOf } from "../../support/disk-keys.ts";
 import { MemoryFiles, systemError } from "../../support/memory-files.ts";
@@ -100,7 +105,7 @@ describe.each([
     const before = files.contents();
     const error = await attempt().catch((failure: unknown) => failure);
     expect(error).toMatchObject({ code: "missing-key", message: expect.stringContaining(idOf(1)) });
-    expect(isDamage(error)).toBe(false);
+    expect(isCorruption(error)).toBe(false);
     expect(files.contents()).toEqual(before);
   }
 

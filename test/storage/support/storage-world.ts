@@ -4,7 +4,7 @@ import path from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
 import { nullLogger, type LogFields, type Logger } from "../../../src/base/index.ts";
 import { Storage, nodeFiles } from "../../../src/storage/index.ts";
-import type { RecoveryTarget, SnapshotDigest, StorageOptions } from "../../../src/storage/index.ts";
+import type { RecoverySink, SnapshotDigest, StorageOptions } from "../../../src/storage/index.ts";
 import {
   runOf,
   JuteWriter,
@@ -102,14 +102,14 @@ export function bodyOf(count: number, chunkBytes = 256): Generator<Buffer> {
 }
 
 /** Remembers what recovery brings. */
-export class RememberingTarget implements RecoveryTarget {
+export class RememberingTarget implements RecoverySink {
   snapshotZxid: bigint | null = null;
   digest: SnapshotDigest | null = null;
   tree = new PlainTree();
   zxids: bigint[] = [];
   payloads: Buffer[] = [];
 
-  beginSnapshot(): ReturnType<RecoveryTarget["beginSnapshot"]> {
+  beginSnapshot(): ReturnType<RecoverySink["beginSnapshot"]> {
     this.tree = new PlainTree();
     return {
       sink: this.tree,

@@ -188,7 +188,7 @@ export class DataTree implements SnapshotSource {
         return { ...this.#setData(header, txn), data: txn.data };
       case OpCode.setACL: {
         const err = this.#store.setAcl(txn.path, txn.acl, txn.version);
-        if (err !== 0) this.#store.acls.passOver(txn.acl);
+        if (err !== 0) this.#store.acls.recordSkipped(txn.acl);
         return err === 0 ? { err, stat: this.#statAt(txn.path) } : { err };
       }
       case OpCode.createSession:
@@ -212,7 +212,7 @@ export class DataTree implements SnapshotSource {
   #create(header: TxnHeader, txn: AnyCreateTxn): { err: number; path: string } {
     const owner = ownerOf(txn, header.clientId);
     const err = this.#store.create(txn, owner, header);
-    if (err !== 0) this.#store.acls.passOver(txn.acl);
+    if (err !== 0) this.#store.acls.recordSkipped(txn.acl);
     return { err, path: txn.path };
   }
 
@@ -244,7 +244,7 @@ export class DataTree implements SnapshotSource {
     }
     // ZooKeeper leaders log the operations before the failing one unchanged; their result is 0.
     const results = txn.txns.map((part, index): MultiResult => {
-      if ("acl" in part) this.#store.acls.passOver(part.acl);
+      if ("acl" in part) this.#store.acls.recordSkipped(part.acl);
       const skipped = index > firstError ? ErrorCode.runtimeInconsistency : ErrorCode.ok;
       return { type: OpCode.error, err: part.type === OpCode.error ? part.err : skipped };
     });

@@ -9,8 +9,8 @@ import type { SingleTxn } from "../../../src/wire/index.ts";
 import type { DataTree } from "./data-tree.ts";
 import { stringBytes } from "./ephemeral-index.ts";
 import { NodeKind } from "../../../src/tree/nodes/node-kind.ts";
-import { QUOTA_BYTES_MAX, figure, type QuotaFigures } from "../../../src/tree/quota-figures.ts";
-import { holdsQuotaFigures } from "../../../src/tree/quotas.ts";
+import { QUOTA_BYTES_MAX, quotaValue, type QuotaValues } from "../../../src/tree/quota-values.ts";
+import { holdsQuotaValues } from "../../../src/tree/quotas.ts";
 import type { PendingNode } from "./pending-node.ts";
 import { PendingSums, type Amount } from "../../../src/tree/writes/pending-sums.ts";
 import { roomAfter } from "./txn-size.ts";
@@ -68,7 +68,7 @@ export class Limits {
   allowsLength(txn: SingleTxn): boolean {
     if (roomAfter(txn, this.txnBytesMax) < 0) return false;
     const isLong = "data" in txn && (txn.data?.length ?? 0) > QUOTA_BYTES_MAX;
-    return !(isLong && holdsQuotaFigures(txn.path));
+    return !(isLong && holdsQuotaValues(txn.path));
   }
 
   /** Whether a new node with `owner` as its `ephemeralOwner` stays within the limits. */
@@ -149,14 +149,14 @@ export class Limits {
  */
 function excessOf(
   unit: "count" | "bytes",
-  limits: QuotaFigures,
-  usage: QuotaFigures,
+  limits: QuotaValues,
+  usage: QuotaValues,
   [pending, more]: readonly [number, number],
 ): Pick<QuotaExcess, "unit" | "isHard" | "used" | "limit"> | null {
   if (more === 0 || usage.size === 0) return null;
-  const hard = figure(limits, unit === "count" ? "countHardLimit" : "byteHardLimit");
+  const hard = quotaValue(limits, unit === "count" ? "countHardLimit" : "byteHardLimit");
   const isHard = hard > -1n;
-  const limit = isHard ? hard : figure(limits, unit);
-  const used = figure(usage, unit) + BigInt(pending + more);
+  const limit = isHard ? hard : quotaValue(limits, unit);
+  const used = quotaValue(usage, unit) + BigInt(pending + more);
   return limit > -1n && used > limit ? { unit, isHard, used, limit } : null;
 }

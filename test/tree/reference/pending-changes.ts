@@ -218,7 +218,7 @@ export class PendingChanges {
 
   #drop({ path, row, isNewest }: PendingNode): void {
     if (isNewest) this.#newest.delete(path);
-    this.#rows.giveBack(row);
+    this.#rows.free(row);
   }
 
   #newestRecords(): PendingNode[] {

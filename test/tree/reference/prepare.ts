@@ -52,7 +52,7 @@ import { isDue } from "../../../src/tree/writes/due-nodes.ts";
 import { failedMulti, failure, firstError } from "./failures.ts";
 import { isKeeperPath, prepareKeeperOp, type PlainPreparer } from "./keeper-prepare.ts";
 import { Limits, noLimits } from "./limits.ts";
-import { MemoryRoom } from "./memory-room.ts";
+import { MemoryRoom } from "./footprint-limit.ts";
 import { nextConfig } from "../../../src/tree/writes/next-config.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import type { PendingNode } from "./pending-node.ts";

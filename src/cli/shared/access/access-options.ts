@@ -131,7 +131,7 @@ export class AccessValues {
   }
 
   /** Names the flag and variable that can supply a password, for messages. */
-  placesOf(name: PasswordOption): string {
+  sourcesOf(name: PasswordOption): string {
     return `${this.flag(name)} or ${variableOf(this.flag(name))}`;
   }
 

@@ -1,6 +1,6 @@
 /** Resolves a command's options to the servers that it queries. */
 import { findMembers } from "../../../admin/index.ts";
-import type { Member, Members, AskedEnsemble } from "../../../admin/index.ts";
+import type { Member, Members, TargetEnsemble } from "../../../admin/index.ts";
 import { wrongValue, EnsembleError, parsePort } from "../../../base/index.ts";
 import { ZkError, parseConnectString } from "../../../client/index.ts";
 import { readMs } from "../option-values.ts";
@@ -13,13 +13,13 @@ export interface MemberFlags extends ServerFlags {
 }
 
 /** Discovery may open a session on each server, so its result is cached. */
-const SEARCH_EVERY_MS = 15_000;
+const DISCOVERY_INTERVAL_MS = 15_000;
 
 /** @throws EnsembleError or ZkError for a wrong option. */
 export function targetByFlags(
   flags: MemberFlags,
   { env, clock }: Pick<CommandDeps, "env" | "clock">,
-): AskedEnsemble {
+): TargetEnsemble {
   checkServers(flags.server);
   const adminPort = flags.adminPort === undefined ? null : readAdminPort(flags.adminPort);
   const options = {
@@ -33,11 +33,15 @@ export function targetByFlags(
     if (known !== undefined && clock.monotonicMs() < nextMs) return known;
     const found = await findMembers(flags.server, options);
     // Discovery may be incomplete during an outage; keep the earlier result then.
-    if (known === undefined || countPlaced(found) >= countPlaced(known) || isNewer(found, known)) {
+    if (
+      known === undefined ||
+      countIdentified(found) >= countIdentified(known) ||
+      isNewer(found, known)
+    ) {
       const members = found.members.map((member) => withAdmin(member, found, adminPort));
       known = { ...found, members };
     }
-    nextMs = clock.monotonicMs() + SEARCH_EVERY_MS;
+    nextMs = clock.monotonicMs() + DISCOVERY_INTERVAL_MS;
     return known;
   };
   return { find, options, doctor: `ensemble doctor -s ${flags.server}` };
@@ -59,7 +63,7 @@ function readAdminPort(text: string): number {
   throw wrongValue("--admin-port", text, "a port from 1 to 65535");
 }
 
-function countPlaced({ members }: Members): number {
+function countIdentified({ members }: Members): number {
   return members.filter(
     ({ id, address, isIdGuessed }) => id !== null && address !== null && isIdGuessed !== true,
   ).length;

@@ -38,7 +38,7 @@ export function readAccess(flags: object, env: Environment, prefix = ""): Access
 /** Skips empty lines and comments. Only a variable keeps the spaces at the end of a line. */
 function readIdentities(values: AccessValues): Credentials[] {
   const file = values.text("auth-file");
-  const source = file === undefined ? values.placesOf("auth-file") : `'${file}'`;
+  const source = file === undefined ? values.sourcesOf("auth-file") : `'${file}'`;
   const lines = values.password("auth-file")?.split(/\r\n|\r|\n/u) ?? [];
   return lines.flatMap((line, index) => {
     const text = file === undefined ? line.trimStart() : line.trim();
@@ -96,7 +96,7 @@ function placeOf(
 ): Pick<StoreSource, "passwordName" | "fail"> {
   const given = `${values.flag(name)} is '${values.text(name) ?? ""}'`;
   return {
-    passwordName: values.placesOf("tls-password-file"),
+    passwordName: values.sourcesOf("tls-password-file"),
     fail: (expected, options) =>
       new EnsembleError("usage", `${given}: expected ${expected}`, options),
   };
@@ -111,7 +111,7 @@ function readDigest(values: AccessValues): SaslOptions {
   if (password === undefined) {
     throw new EnsembleError(
       "usage",
-      `${flag} needs a password in ${values.placesOf("sasl-password-file")}`,
+      `${flag} needs a password in ${values.sourcesOf("sasl-password-file")}`,
     );
   }
   return { mechanism: "digest-md5", user, password };

@@ -28,7 +28,7 @@ export function addFilterOptions(command: Command, clock: Clock): Command {
 
 /** Adds the options that say when and by which session. */
 export function addOriginOptions(command: Command, clock: Clock): Command {
-  const readTime = (text: string): number => parseMoment(text, clock.wallMs());
+  const readTime = (text: string): number => parseTimeArgument(text, clock.wallMs());
   const options = [
     new Option("--since <time>", "start time: 2026-12-18T14:00Z, or 2h for two hours ago"),
     new Option("--until <time>", "end time"),
@@ -44,7 +44,7 @@ export function parsePath(text: string): string {
   throw new InvalidArgumentError(`Expected a znode path, such as /app: ${problem}.`);
 }
 
-function parseMoment(text: string, nowMs: number): number {
+function parseTimeArgument(text: string, nowMs: number): number {
   const time = parseTime(text, nowMs);
   if ("timeMs" in time) return time.timeMs;
   throw new InvalidArgumentError(`Expected ${time.expected}.`);

@@ -69,7 +69,7 @@ export async function readLogs(
         txnCount += 1;
         return visit(decoded);
       });
-      if (isDamaged(found)) damage.push(describeDamage(file, found));
+      if (isCorrupt(found)) damage.push(describeCorruption(file, found));
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (error.cause instanceof WireError) damage.push(error.message);
@@ -82,11 +82,11 @@ export async function readLogs(
   return { fileCount: files.length, txnCount, gaps, damage };
 }
 
-export function isDamaged({ unprovenCount, unreadable }: LogInspection): boolean {
+export function isCorrupt({ unprovenCount, unreadable }: LogInspection): boolean {
   return unprovenCount > 0 || unreadable !== null;
 }
 
-export function describeDamage(file: string, found: LogInspection): string {
+export function describeCorruption(file: string, found: LogInspection): string {
   const { unprovenCount, endOffset, unreadable } = found;
   const parts = [];
   if (unprovenCount > 0) parts.push(`${unprovenCount} records with a wrong checksum`);

@@ -4,12 +4,12 @@ import {
   ArchiveReader,
   findProblems,
   findRanges,
-  isLocked,
+  isKeyMissing,
   isServerFolder,
   readTransactions,
   type StoreKeys,
   type TxnFilter,
-  type WantedMoment,
+  type RecoveryTarget,
 } from "../../../backup/index.ts";
 import { findDataFolders } from "../../../config/index.ts";
 import {
@@ -21,9 +21,9 @@ import {
 } from "../../../storage/index.ts";
 import { decodeTxn, type DecodedTxn } from "../../../wire/index.ts";
 import { chooseEnsemble } from "../../backup/choose-ensemble.ts";
-import { describeMoment, momentOf } from "../../backup/moment-text.ts";
+import { describeRecoveryPoint, toShownPoint } from "../../backup/recovery-point-text.ts";
 import { openArchiveStore } from "../../backup/open-archive-store.ts";
-import { refuseWithoutData } from "../../inspect/verify.ts";
+import { requireServerData } from "../../inspect/verify.ts";
 import type { Output } from "../output/output.ts";
 import { findLogs, readLogs } from "./log-files.ts";
 
@@ -40,7 +40,7 @@ export interface History {
     visit: (decoded: DecodedTxn) => Promise<void> | void,
   ): Promise<{ readonly gaps: readonly string[]; readonly damage: readonly string[] }>;
   /** Whether a base backup or snapshot allows recovery to just before this transaction. */
-  hasMomentBefore(zxid: bigint): boolean;
+  canRecoverBefore(zxid: bigint): boolean;
 }
 
 /** @param source an archive, or the `dataDir` of a server. */
@@ -50,7 +50,7 @@ export async function openHistory(
   output: Output,
 ): Promise<History> {
   if (await isServerFolder(source)) return openServerHistory(source, flags);
-  if (findDataFolders(source).length > 0) refuseWithoutData(source);
+  if (findDataFolders(source).length > 0) requireServerData(source);
   return openArchivedHistory(source, flags, output);
 }
 
@@ -61,7 +61,8 @@ export async function openArchivedHistory(
 ): Promise<History> {
   const store = await openArchiveStore(archive, flags, output);
   const { until: timeMs } = flags;
-  const target: WantedMoment = timeMs === undefined ? { kind: "latest" } : { kind: "time", timeMs };
+  const target: RecoveryTarget =
+    timeMs === undefined ? { kind: "latest" } : { kind: "time", timeMs };
   const reader = await ArchiveReader.open(
     store,
     await chooseEnsemble(store, flags.ensemble, output, { target }),
@@ -70,16 +71,18 @@ export async function openArchivedHistory(
     read: async (visit) => {
       for await (const { payload } of readTransactions(reader)) await visit(decodeTxn(payload));
       const errors = [...reader.archive.damage.values()].map(({ error }) => error);
-      const locked = errors.find(isLocked);
+      const locked = errors.find(isKeyMissing);
       if (locked !== undefined) throw locked;
       const ranges = findRanges(reader.archive);
       const gaps = ranges.slice(1).map(({ from }, index) => {
-        const ends = [ranges[index]!.to, from].map((end) => describeMoment(momentOf(end)));
+        const ends = [ranges[index]!.to, from].map((end) =>
+          describeRecoveryPoint(toShownPoint(end)),
+        );
         return `The archive has a gap between ${ends.join(" and ")}`;
       });
       return { gaps, damage: findProblems(reader.archive) };
     },
-    hasMomentBefore: (zxid) =>
+    canRecoverBefore: (zxid) =>
       findRanges(reader.archive).some(({ from, to }) => from.zxid < zxid && zxid <= to.zxid),
   };
 }
@@ -91,6 +94,6 @@ async function openServerHistory(dataDir: string, flags: HistoryFlags): Promise<
   const [oldest] = parseSnapshotNames(names);
   return {
     read: (visit) => readLogs(logs, keys, visit),
-    hasMomentBefore: (zxid) => oldest !== undefined && oldest.zxid < zxid,
+    canRecoverBefore: (zxid) => oldest !== undefined && oldest.zxid < zxid,
   };
 }

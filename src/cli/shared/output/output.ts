@@ -57,8 +57,8 @@ export class Output {
     this.progress = new Progress(stderr, () => clock.monotonicMs());
     this.#stdout = stdout;
     this.#stderr = stderr;
-    const isWelcome = (env["NO_COLOR"] ?? "") === "" && env["TERM"] !== "dumb";
-    const hasColor = color === "auto" ? stdout.isTTY === true && isWelcome : color === "always";
+    const allowsColor = (env["NO_COLOR"] ?? "") === "" && env["TERM"] !== "dumb";
+    const hasColor = color === "auto" ? stdout.isTTY === true && allowsColor : color === "always";
     this.paint = (tone, text) =>
       hasColor ? styleText(styles[tone], text, { validateStream: false }) : text;
   }

@@ -46,10 +46,10 @@ export class Progress {
   }
 
   /** Writes a line of JSON, if it is time for one; also into a pipe. */
-  report(figures: object): void {
+  report(values: object): void {
     if (this.#nowMs() < this.#nextMs) return;
     this.#nextMs = this.#nowMs() + JSON_PAUSE_MS;
-    this.#stream.write(`${formatJsonLine(figures)}\n`);
+    this.#stream.write(`${formatJsonLine(values)}\n`);
   }
 
   /** Removes the line. */

@@ -1,6 +1,6 @@
 /** `blame`: runs `ensemble blame` for a node of the shell's tree. */
 import { pathProblem } from "../../../wire/index.ts";
-import { wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
+import { wordAt, usageError, type ShellCommand } from "../shell-command.ts";
 
 const DELETIONS_MAX = 3;
 
@@ -12,7 +12,7 @@ export const blame: ShellCommand = {
     const { client, session, deps, isJson, setExitCode } = context;
     const own = session.resolve(wordAt(args, 1), "/");
     const problem = pathProblem(own);
-    if (problem !== undefined) throw wrongUse(blame, `the path is not valid: ${problem}`);
+    if (problem !== undefined) throw usageError(blame, `the path is not valid: ${problem}`);
     // An archive has the paths of the whole ensemble.
     const path = own === "/" ? client.chroot || "/" : client.chroot + own;
     const { runBlame } = await import("../../blame/run.ts");

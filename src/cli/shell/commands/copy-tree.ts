@@ -20,7 +20,7 @@ export async function readOriginal(
     return { ...header, zxid: client.lastZxidSeen, isConsistent: true, ephemeralCount: 0, nodes };
   }
   const { nodes: all, zxid, isConsistent } = await readSource(context, "copy", path);
-  const nodes = all.filter(({ isEphemeral, place }) => !isEphemeral || place === "");
+  const nodes = all.filter(({ isEphemeral, subpath }) => !isEphemeral || subpath === "");
   const ephemeralCount = all.length - nodes.length;
   if (ephemeralCount > 0) remark(`Ephemeral nodes left out: ${formatCount(ephemeralCount)}`);
   if (!isConsistent) remark(`${path} keeps changing, so the copy is not a consistent snapshot`);
@@ -31,7 +31,7 @@ async function readNode({ client, remark }: ShellContext, path: string): Promise
   const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
   if (acl.some(isHidden)) throw cannotRead("copy", path);
   if (stat.numChildren > 0) remark(`The children of ${path} are left out; -r copies them`);
-  return { place: "", data, acl, kind: "persistent", ttlMs: null, counter: 0 };
+  return { subpath: "", data, acl, kind: "persistent", ttlMs: null, counter: 0 };
 }
 
 /** Creates the copy on the servers of `client`. */

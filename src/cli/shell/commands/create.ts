@@ -5,7 +5,7 @@ import type { CreateModeName, CreateNode, EnsembleClient } from "../../../client
 import { isAcl, parseAcl } from "../acl-text.ts";
 import { explainingSize, fromFileFlag, readData } from "../data-file.ts";
 import { missingParents } from "../missing-parents.ts";
-import { parseWholeNumber, wordAt, wrongUse } from "../shell-command.ts";
+import { parseWholeNumber, wordAt, usageError } from "../shell-command.ts";
 import type { ShellArguments, ShellCommand } from "../shell-command.ts";
 import type { ShellContext } from "../shell-context.ts";
 
@@ -46,9 +46,9 @@ async function nodeOf(
   args: ShellArguments,
 ): Promise<CreateNode & { readonly data: Buffer | string | null }> {
   const [file, ttlText] = [args.flags.get("--file"), args.flags.get("-t")];
-  if (file !== undefined && args.words.length > 2) throw wrongUse(create, "use --file or data");
+  if (file !== undefined && args.words.length > 2) throw usageError(create, "use --file or data");
   const aclText = args.words[file === undefined ? 2 : 1];
-  const meetBadAcl = ({ message }: EnsembleError, notice: string): void => {
+  const onInvalidAcl = ({ message }: EnsembleError, notice: string): void => {
     const hint = file === undefined ? "data with spaces needs quotes" : "--file gives the data";
     context.tolerate(new EnsembleError("usage", `${message}; ${hint}`), notice);
   };
@@ -60,7 +60,7 @@ async function nodeOf(
     type: "create",
     path: lostSlash ? `${path}/` : path,
     mode: modeOf(args),
-    ...(aclText === undefined ? {} : { acl: parseAcl(aclText, meetBadAcl) }),
+    ...(aclText === undefined ? {} : { acl: parseAcl(aclText, onInvalidAcl) }),
     ...(ttlText === undefined ? {} : { ttlMs: parseWholeNumber(create, "-t", ttlText) }),
     data: file === undefined ? (args.words[1] ?? null) : await readData(context, file),
   };
@@ -87,7 +87,7 @@ function modeOf({ flags }: ShellArguments): CreateModeName {
   const isSequential = flags.has("-s");
   const others = ["-e", "-c", "-t"].filter((flag) => flags.has(flag));
   if (others.length > 1 || (flags.has("-c") && isSequential)) {
-    throw wrongUse(create, "use only one of -e, -c and -t, and not -s with -c");
+    throw usageError(create, "use only one of -e, -c and -t, and not -s with -c");
   }
   switch (others[0]) {
     case "-e":

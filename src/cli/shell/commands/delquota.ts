@@ -1,10 +1,10 @@
 /** `delquota`: removes a node's quota, or one of its limits. */
 import type { EnsembleClient } from "../../../client/index.ts";
-import { formatQuotaFigures } from "../../../tree/index.ts";
-import { dryRunFlag, wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
-import { childrenOf, LIMITS_NAME, QUOTA_ROOT, readFigures } from "./quota-nodes.ts";
+import { formatQuotaValues } from "../../../tree/index.ts";
+import { dryRunFlag, wordAt, usageError, type ShellCommand } from "../shell-command.ts";
+import { childrenOf, LIMITS_NAME, QUOTA_ROOT, readQuotaValues } from "./quota-nodes.ts";
 
-const figureNames = new Map([
+const limitNames = new Map([
   ["-n", "count"],
   ["-b", "bytes"],
   ["-N", "countHardLimit"],
@@ -23,16 +23,16 @@ export const delquota: ShellCommand = {
   words: ["path"],
   run: async ({ client, session, show }, args) => {
     const path = session.resolve(wordAt(args, 0));
-    const [limit, second] = [...args.flags.keys()].flatMap((flag) => figureNames.get(flag) ?? []);
-    if (second !== undefined) throw wrongUse(delquota, "use only one flag");
+    const [limit, second] = [...args.flags.keys()].flatMap((flag) => limitNames.get(flag) ?? []);
+    if (second !== undefined) throw usageError(delquota, "use only one flag");
     const dryRun = args.flags.has("--dry-run");
     const limitsPath = `${QUOTA_ROOT}${path}/${LIMITS_NAME}`;
-    const figures = await readFigures(client, limitsPath);
-    if (figures !== null && !dryRun) {
+    const values = await readQuotaValues(client, limitsPath);
+    if (values !== null && !dryRun) {
       if (limit === undefined) await removeQuota(client, QUOTA_ROOT + path);
-      else await client.setData(limitsPath, formatQuotaFigures(figures.set(limit, -1n)));
+      else await client.setData(limitsPath, formatQuotaValues(values.set(limit, -1n)));
     }
-    show({ path, existed: figures !== null, limit: limit ?? null, dryRun }, ({ existed }) => {
+    show({ path, existed: values !== null, limit: limit ?? null, dryRun }, ({ existed }) => {
       if (!existed) return [`Quota does not exist for ${path}`];
       const what = limit === undefined ? "the quota" : `the limit '${limit}'`;
       return dryRun ? [`Would remove ${what} of ${path}`] : [];

@@ -11,7 +11,7 @@ import { ExitCode } from "../../exit-code.ts";
 import { describeAcl } from "../acl-text.ts";
 import { toFlag, withTarget } from "../other-servers.ts";
 import { comparePaths, scanTree } from "../scan-tree.ts";
-import { wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
+import { wordAt, usageError, type ShellCommand } from "../shell-command.ts";
 import type { Line, ShellContext } from "../shell-context.ts";
 
 /** The most lines that the text shows of one node's data on each side. */
@@ -37,7 +37,8 @@ export const diff: ShellCommand = {
   isStrict: true,
   run: async (context, args) => {
     const { session, show } = context;
-    if (args.words.length < 2 && !args.flags.has("--to")) throw wrongUse(diff, "target is missing");
+    if (args.words.length < 2 && !args.flags.has("--to"))
+      throw usageError(diff, "target is missing");
     const source = session.resolve(wordAt(args, 0), "/");
     const target = session.resolve(args.words[1] ?? source, "/");
     const left = await readSide(context, context.client, source);

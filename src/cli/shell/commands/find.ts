@@ -36,8 +36,8 @@ export const find: ShellCommand = {
     const timeMs = context.deps.clock.wallMs();
     const fits = readFilter(flags, timeMs);
     const [order = "path", limit] = [flags.get("--sort"), flags.get("--limit")];
-    const figureOf = orders.get(order);
-    if (figureOf === undefined) throw wrongValue("--sort", order, "path, bytes, children or age");
+    const sortKeyOf = orders.get(order);
+    if (sortKeyOf === undefined) throw wrongValue("--sort", order, "path, bytes, children or age");
     const countMax = limit === undefined ? Infinity : readCount("--limit", limit);
     const found: ScannedNode[] = [];
     const scan = { root: path, action: "search", skipsDenied: true };
@@ -45,7 +45,7 @@ export const find: ShellCommand = {
       if (fits(node)) found.push(node);
     });
     found.sort((left, right) => {
-      return figureOf(right.stat) - figureOf(left.stat) || comparePaths(left.path, right.path);
+      return sortKeyOf(right.stat) - sortKeyOf(left.stat) || comparePaths(left.path, right.path);
     });
     const isTable = flags.has("-l") || context.deps.stdout.isTTY === true;
     context.show({ path, timeMs, nodes: found.slice(0, countMax), denied }, ({ nodes }) =>

@@ -2,7 +2,7 @@
 import { writeData } from "../data-file.ts";
 import { formatHexDump } from "../format-hex-dump.ts";
 import { statIfWanted } from "../format-stat.ts";
-import { watchOf, wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
+import { watchOf, wordAt, usageError, type ShellCommand } from "../shell-command.ts";
 
 export const get: ShellCommand = {
   name: "get",
@@ -23,7 +23,7 @@ export const get: ShellCommand = {
     const { client, session, show, printData } = context;
     const file = args.flags.get("--file");
     const isEncoded = args.flags.has("-x") || args.flags.has("-b");
-    if (file !== undefined && isEncoded) throw wrongUse(get, "use --file without -b and -x");
+    if (file !== undefined && isEncoded) throw usageError(get, "use --file without -b and -x");
     const path = session.resolve(wordAt(args, 0));
     const { data, stat } = await client.getData(path, watchOf(context, args));
     const bytes = data ?? Buffer.from("null");

@@ -4,8 +4,8 @@ import {
   LIMITS_NAME,
   QUOTA_ROOT,
   USAGE_NAME,
-  describeFigures,
-  readFigures,
+  describeQuotaValues,
+  readQuotaValues,
 } from "./quota-nodes.ts";
 
 export const listquota: ShellCommand = {
@@ -14,8 +14,8 @@ export const listquota: ShellCommand = {
   run: async ({ client, session, show, remark }, args) => {
     const path = session.resolve(wordAt(args, 0));
     const read = async (name: string): Promise<{ readonly text: string } | null> => {
-      const figures = await readFigures(client, `${QUOTA_ROOT}${path}/${name}`);
-      return figures && describeFigures(figures);
+      const values = await readQuotaValues(client, `${QUOTA_ROOT}${path}/${name}`);
+      return values && describeQuotaValues(values);
     };
     const limits = await read(LIMITS_NAME);
     const usage = limits && (await read(USAGE_NAME));

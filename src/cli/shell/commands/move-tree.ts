@@ -12,7 +12,7 @@ import { randomUUID } from "node:crypto";
 import { EnsembleError } from "../../../base/index.ts";
 import { MultiError, ZkError, deleteForSure } from "../../../client/index.ts";
 import type { EnsembleClient, TransactionOp } from "../../../client/index.ts";
-import { batchSteps, pathAt, placeIn } from "../../../subtree/index.ts";
+import { batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
 import type { ImportStep, LiveNode } from "../../../subtree/index.ts";
 import { parentPath, DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
@@ -25,13 +25,13 @@ const OP_BYTES = 90;
 export async function moveTree(context: ShellContext, transfer: Transfer): Promise<number> {
   const { client } = context;
   const { source, target } = transfer;
-  if (placeIn(source, target) !== null) throw refusal(source, `the target '${target}' is in it`);
+  if (subpathIn(source, target) !== null) throw refusal(source, `the target '${target}' is in it`);
   const { nodes } = await readSource(context, "move", source);
   const ephemeral = nodes.find(({ isEphemeral }) => isEphemeral);
   if (ephemeral !== undefined) {
-    throw refusal(source, `'${pathAt(source, ephemeral.place)}' is an ephemeral znode`);
+    throw refusal(source, `'${pathAt(source, ephemeral.subpath)}' is an ephemeral znode`);
   }
-  const paths = nodes.map(({ place }) => pathAt(source, place));
+  const paths = nodes.map(({ subpath }) => pathAt(source, subpath));
   const parents = new Set(paths.map(parentPath));
   const pinName = `.mv-${randomUUID().slice(0, 8)}`;
   const pins = paths.filter((path) => !parents.has(path)).map((leaf) => `${leaf}/${pinName}`);
@@ -56,10 +56,10 @@ async function readPinned(
   nodes: readonly LiveNode[],
 ): Promise<LiveNode[]> {
   const { nodes: present } = await readSource(context, "move", source);
-  const byPlace = new Map(present.map((node) => [node.place, node]));
-  return nodes.map(({ place, counter }) => {
-    const node = byPlace.get(place);
-    if (node === undefined) throw changedMeanwhile(source, pathAt(source, place));
+  const byPlace = new Map(present.map((node) => [node.subpath, node]));
+  return nodes.map(({ subpath, counter }) => {
+    const node = byPlace.get(subpath);
+    if (node === undefined) throw conflictError(source, pathAt(source, subpath));
     return { ...node, counter };
   });
 }
@@ -74,7 +74,9 @@ async function planMove(
   const { steps } = await planTarget(client, "move", transfer, nodes);
   const deletes = [
     ...pins.map((path) => ({ path, version: -1 })),
-    ...nodes.toReversed().map(({ place, version }) => ({ path: pathAt(source, place), version })),
+    ...nodes
+      .toReversed()
+      .map(({ subpath, version }) => ({ path: pathAt(source, subpath), version })),
   ].map((node): ImportStep => ({ type: "delete", ...node }));
   const ops: TransactionOp[] = [];
   let bytes = 0;
@@ -105,11 +107,11 @@ function explain(error: unknown, { source, target }: Transfer): unknown {
   if (!(error instanceof MultiError)) return error;
   const path = (error.path ?? source).replace(/\/\.mv-\w+$/u, "");
   const conflicts = ["badVersion", "nodeExists", "noChildrenForEphemerals", "noNode", "notEmpty"];
-  if (conflicts.includes(error.code)) return changedMeanwhile(source, path);
+  if (conflicts.includes(error.code)) return conflictError(source, path);
   return ZkError.withCode(error.code, `move '${source}' because of`, { path, cause: error });
 }
 
-function changedMeanwhile(source: string, path: string): ZkError {
+function conflictError(source: string, path: string): ZkError {
   const reason = `'${path}' was modified concurrently; nothing was moved`;
   return ZkError.because("badVersion", "move", { path: source, reason });
 }

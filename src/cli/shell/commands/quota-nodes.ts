@@ -4,7 +4,7 @@
  */
 import type { EnsembleClient } from "../../../client/index.ts";
 import { orNull } from "../../../recipes/index.ts";
-import { formatQuotaFigures, parseQuotaFigures, type QuotaFigures } from "../../../tree/index.ts";
+import { formatQuotaValues, parseQuotaValues, type QuotaValues } from "../../../tree/index.ts";
 
 /** The node below which all quotas are. */
 export const QUOTA_ROOT = "/zookeeper/quota";
@@ -13,18 +13,18 @@ export const LIMITS_NAME = "zookeeper_limits";
 export const USAGE_NAME = "zookeeper_stats";
 
 /** Returns the values in a node of a quota; null when the node does not exist. */
-export async function readFigures(
+export async function readQuotaValues(
   client: EnsembleClient,
   path: string,
-): Promise<QuotaFigures | null> {
+): Promise<QuotaValues | null> {
   const node = await orNull(client.getData(path), "noNode");
-  return node && parseQuotaFigures(node.data);
+  return node && parseQuotaValues(node.data);
 }
 
 /** Returns values for a result: as numbers by name, and as the text of their node. */
-export function describeFigures(figures: QuotaFigures): { readonly text: string } {
-  const numbers = [...figures].map(([name, value]) => [name, Number(value)] as const);
-  return { ...Object.fromEntries(numbers), text: formatQuotaFigures(figures) };
+export function describeQuotaValues(values: QuotaValues): { readonly text: string } {
+  const numbers = [...values].map(([name, value]) => [name, Number(value)] as const);
+  return { ...Object.fromEntries(numbers), text: formatQuotaValues(values) };
 }
 
 /** Returns the names of a node's children; null when the node does not exist. */

@@ -5,7 +5,7 @@ import { messageOf } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../client/index.ts";
 import { readForeignText } from "../../../system/files/index.ts";
 import { statIfWanted } from "../format-stat.ts";
-import { wrongUse, type ShellArguments, type ShellCommand } from "../shell-command.ts";
+import { usageError, type ShellArguments, type ShellCommand } from "../shell-command.ts";
 
 export const reconfig: ShellCommand = {
   name: "reconfig",
@@ -39,7 +39,7 @@ function changeOf({ flags }: ShellArguments): MembershipChange {
   const isWhole = members !== undefined || file !== undefined;
   if (isPartial === isWhole || (members !== undefined && file !== undefined)) {
     const problem = "use -add and -remove, or -members, or -file";
-    throw wrongUse(reconfig, problem);
+    throw usageError(reconfig, problem);
   }
   if (members !== undefined) return { members: members.split(",") };
   if (file !== undefined) return { members: linesOf(file) };
@@ -55,14 +55,14 @@ function linesOf(file: string): string[] {
   try {
     text = readForeignText(file);
   } catch (error) {
-    throw wrongUse(reconfig, `-file cannot be read: ${messageOf(error)}`);
+    throw usageError(reconfig, `-file cannot be read: ${messageOf(error)}`);
   }
   const lines = text.split(/\r\n|\r|\n/u).map((line) => line.trim());
   return lines.filter((line) => line !== "" && !/^(#|!|version\b)/u.test(line));
 }
 
 function parseId(text: string): bigint {
-  if (!/^\d{1,18}$/u.test(text)) throw wrongUse(reconfig, `-remove needs ids, not '${text}'`);
+  if (!/^\d{1,18}$/u.test(text)) throw usageError(reconfig, `-remove needs ids, not '${text}'`);
   return BigInt(text);
 }
 
@@ -70,7 +70,7 @@ function fromVersionOf({ flags }: ShellArguments): bigint {
   const text = flags.get("-v");
   if (text === undefined) return -1n;
   if (!/^[0-9a-f]{1,16}$/iu.test(text)) {
-    throw wrongUse(reconfig, `-v needs a version in hexadecimal, not '${text}'`);
+    throw usageError(reconfig, `-v needs a version in hexadecimal, not '${text}'`);
   }
   return BigInt(`0x${text}`);
 }

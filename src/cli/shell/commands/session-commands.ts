@@ -1,7 +1,7 @@
 /** Commands for the shell itself: its connection, current node, history and events of watches. */
 import { EnsembleError } from "../../../base/index.ts";
 import { ZkError } from "../../../client/index.ts";
-import { wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
+import { wordAt, usageError, type ShellCommand } from "../shell-command.ts";
 
 export const connect: ShellCommand = {
   name: "connect",
@@ -61,7 +61,7 @@ export const redo: ShellCommand = {
     const text = wordAt(args, 0);
     const line = /^\d+$/u.test(text) ? session.history[Number(text)] : undefined;
     if (line === undefined || Number(text) >= session.history.length - 1) {
-      throw wrongUse(redo, `the history has no line '${text}' before this one`);
+      throw usageError(redo, `the history has no line '${text}' before this one`);
     }
     if (/^\s*redo\b/u.test(line)) throw new EnsembleError("usage", `Cannot redo '${line}'`);
     session.history[session.history.length - 1] = line;

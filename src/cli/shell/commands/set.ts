@@ -1,7 +1,7 @@
 /** `set`: replaces the data of a node. */
 import { explainingSize, fromFileFlag, readData } from "../data-file.ts";
 import { statIfWanted } from "../format-stat.ts";
-import { versionOf, wordAt, wrongUse } from "../shell-command.ts";
+import { versionOf, wordAt, usageError } from "../shell-command.ts";
 import type { ShellArguments, ShellCommand } from "../shell-command.ts";
 import type { ShellContext } from "../shell-context.ts";
 
@@ -30,16 +30,16 @@ export const set: ShellCommand = {
 async function dataOf(context: ShellContext, args: ShellArguments): Promise<Buffer | string> {
   const [text, file] = [args.words[1], args.flags.get("--file")];
   if (file === undefined) {
-    if (text === undefined) throw wrongUse(set, "data is missing");
+    if (text === undefined) throw usageError(set, "data is missing");
     return args.flags.has("-b") ? parseBase64(text) : text;
   }
   if (text === undefined && !args.flags.has("-b")) return readData(context, file);
-  throw wrongUse(set, "--file cannot be combined with data or -b");
+  throw usageError(set, "--file cannot be combined with data or -b");
 }
 
 function parseBase64(text: string): Buffer {
   const digits = text.replace(/={0,2}$/u, "");
   if (/^[A-Za-z0-9+/]*$/u.test(digits) && digits.length % 4 !== 1)
     return Buffer.from(text, "base64");
-  throw wrongUse(set, `-b needs data in base64, not '${text}'`);
+  throw usageError(set, `-b needs data in base64, not '${text}'`);
 }

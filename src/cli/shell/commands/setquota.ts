@@ -4,17 +4,17 @@
  */
 import { EnsembleError } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
-import { figure, formatQuotaFigures, type QuotaFigures } from "../../../tree/index.ts";
+import { quotaValue, formatQuotaValues, type QuotaValues } from "../../../tree/index.ts";
 import { parentsOf } from "../missing-parents.ts";
-import { wordAt, wrongUse, type ShellArguments, type ShellCommand } from "../shell-command.ts";
+import { wordAt, usageError, type ShellArguments, type ShellCommand } from "../shell-command.ts";
 import { walkTree } from "../walk-tree.ts";
 import {
   LIMITS_NAME,
   QUOTA_ROOT,
   USAGE_NAME,
   childrenOf,
-  describeFigures,
-  readFigures,
+  describeQuotaValues,
+  readQuotaValues,
 } from "./quota-nodes.ts";
 
 /** Each flag with the name of its value and the range of its values. */
@@ -43,13 +43,13 @@ export const setquota: ShellCommand = {
     }
     await refuseSecondQuota(client, path);
     const folder = QUOTA_ROOT + path;
-    const present = await readFigures(client, `${folder}/${LIMITS_NAME}`);
-    const figures: QuotaFigures = present ?? new Map(limits.map(({ name }) => [name, -1n]));
-    figures.set(limit.name, limit.value);
-    if (present === null) await makeQuota(client, path, formatQuotaFigures(figures));
-    else await client.setData(`${folder}/${LIMITS_NAME}`, formatQuotaFigures(figures));
-    const warnings = await findExcess(client, folder, figures);
-    show({ path, limits: describeFigures(figures), warnings }, () =>
+    const present = await readQuotaValues(client, `${folder}/${LIMITS_NAME}`);
+    const values: QuotaValues = present ?? new Map(limits.map(({ name }) => [name, -1n]));
+    values.set(limit.name, limit.value);
+    if (present === null) await makeQuota(client, path, formatQuotaValues(values));
+    else await client.setData(`${folder}/${LIMITS_NAME}`, formatQuotaValues(values));
+    const warnings = await findExcess(client, folder, values);
+    show({ path, limits: describeQuotaValues(values), warnings }, () =>
       warnings.map((warning) => `[Warning]: ${warning}`),
     );
   },
@@ -58,12 +58,12 @@ export const setquota: ShellCommand = {
 function limitOf({ flags }: ShellArguments): { readonly name: string; readonly value: bigint } {
   const [given, ...others] = limits.filter(({ flag }) => flags.has(flag));
   if (given === undefined || others.length > 0) {
-    throw wrongUse(setquota, "use one of -n, -b, -N and -B");
+    throw usageError(setquota, "use one of -n, -b, -N and -B");
   }
   const text = flags.get(given.flag) ?? "";
   const value = /^\+?\d+$/u.test(text) ? BigInt(text) : -1n;
   if (value < given.min || value > given.max) {
-    throw wrongUse(setquota, `${given.flag} needs a number from ${given.min}, not '${text}'`);
+    throw usageError(setquota, `${given.flag} needs a number from ${given.min}, not '${text}'`);
   }
   return { name: given.name, value };
 }
@@ -98,16 +98,17 @@ async function makeQuota(client: EnsembleClient, path: string, text: string): Pr
 async function findExcess(
   client: EnsembleClient,
   folder: string,
-  figures: QuotaFigures,
+  values: QuotaValues,
 ): Promise<string[]> {
   const warnings: string[] = [];
-  const usage = (await readFigures(client, `${folder}/${USAGE_NAME}`)) ?? new Map<string, bigint>();
+  const usage =
+    (await readQuotaValues(client, `${folder}/${USAGE_NAME}`)) ?? new Map<string, bigint>();
   for (const [name, hardName] of [
     ["count", "countHardLimit"],
     ["bytes", "byteHardLimit"],
   ] as const) {
-    const used = figure(usage, name);
-    const isOver = [figure(figures, name), figure(figures, hardName)].some(
+    const used = quotaValue(usage, name);
+    const isOver = [quotaValue(values, name), quotaValue(values, hardName)].some(
       (limit) => limit > -1n && limit < used,
     );
     const warning = `the ${name} quota you create is less than the existing ${name}:${used}`;

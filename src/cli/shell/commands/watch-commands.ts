@@ -1,6 +1,6 @@
 /** `addWatch` and `removewatches`: set persistent watches, and remove watches of any kind. */
 import type { RemovableWatches } from "../../../client/index.ts";
-import { wordAt, wrongUse, type ShellCommand } from "../shell-command.ts";
+import { wordAt, usageError, type ShellCommand } from "../shell-command.ts";
 
 export const addWatch: ShellCommand = {
   name: "addWatch",
@@ -15,7 +15,7 @@ export const addWatch: ShellCommand = {
   run: async ({ client, session, show, printEvent, remark, isSingle }, args) => {
     const mode = (args.flags.get("-m") ?? "PERSISTENT_RECURSIVE").toUpperCase();
     if (mode !== "PERSISTENT" && mode !== "PERSISTENT_RECURSIVE") {
-      throw wrongUse(addWatch, `'${mode}' is not a mode`);
+      throw usageError(addWatch, `'${mode}' is not a mode`);
     }
     const recursive = mode === "PERSISTENT_RECURSIVE";
     const path = session.resolve(wordAt(args, 0));

@@ -76,7 +76,7 @@ async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal)
     }
     if (event.type === "watchLost" || count === countMax) pending.end();
   };
-  const forget = client.onState((state) => {
+  const unsubscribe = client.onState((state) => {
     if (state !== "connected") remark(`The session is ${state}; changes are not being reported`);
   });
   try {
@@ -85,7 +85,7 @@ async function follow(context: ShellContext, wanted: Watch, signal: AbortSignal)
     remark(`Watching ${path}${isMissing ? ", which does not exist yet" : ""}; Ctrl-C stops`);
     for await (const event of pending.read(signal)) await react(context, program, event, signal);
   } finally {
-    forget();
+    unsubscribe();
     client.removeWatcher(path, watcher);
   }
   if (count === countMax) return;

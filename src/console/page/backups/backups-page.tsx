@@ -2,9 +2,9 @@
 import type { JSX } from "preact";
 import type { BackupsView } from "../../api/backups.ts";
 import { useSession } from "../kit/session.ts";
-import { Grey, Plain, Problem, isUnknown } from "../kit/text.tsx";
+import { UnavailableReason, Plain, Problem, isUnknown } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
-import { Bases, Summary, Warnings } from "./holdings.tsx";
+import { Bases, Summary, Warnings } from "./archive-summary.tsx";
 import { RestoreSteps } from "./restore-steps.tsx";
 
 export function BackupsPage(): JSX.Element {
@@ -51,7 +51,7 @@ function Restore({ view }: { readonly view: BackupsView }): JSX.Element {
           <RestoreSteps view={view} />
         </>
       ) : (
-        <Grey value={{ unknown }} />
+        <UnavailableReason value={{ unknown }} />
       )}
       <details class="backup-full" open={view.cannot.read !== null}>
         <summary>When to use a full restore instead</summary>

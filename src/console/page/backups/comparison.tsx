@@ -94,7 +94,7 @@ function Side({ name, of }: { name: string; of: Excerpt | null }): JSX.Element |
 }
 
 /** Makes the user type the count, as for a deletion, so that they must read it. */
-export function Consent({ job }: { readonly job: Import }): JSX.Element | null {
+export function Confirmation({ job }: { readonly job: Import }): JSX.Element | null {
   if (job.affected === 0 || job.isWriting) return null;
   return (
     <label class="field">

@@ -2,12 +2,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatCount } from "../../../base/index.ts";
-import type { Step, When } from "../../api/backups.ts";
+import type { Step, RecoveryTargetInput } from "../../api/backups.ts";
 import type { Exported } from "../../api/imports.ts";
 import { Button } from "../kit/button.tsx";
 import { Problem, announce, countOf } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
-import { Working, doneOf } from "./job.tsx";
+import { JobProgress, doneOf } from "./job.tsx";
 
 /** The browser must have begun to save the file by then. */
 const KEEP_FILE_MS = 60_000;
@@ -15,7 +15,7 @@ const KEEP_FILE_MS = 60_000;
 interface Props {
   readonly path: string;
   /** A recovery target; null for live data. */
-  readonly when: When | null;
+  readonly when: RecoveryTargetInput | null;
   readonly blockedBy?: string | null;
 }
 
@@ -23,16 +23,16 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
   const { run, isRunning, failure } = useAction("exportNodes");
   const [step, setStep] = useState<Step<Exported>>();
   const download = async (): Promise<void> => {
-    const pieces: string[] = [];
+    const chunks: string[] = [];
     setStep(undefined);
     const last = await run({ path, when }, (line) => {
-      if ("text" in line) pieces.push(line.text);
+      if ("text" in line) chunks.push(line.text);
       else setStep(line);
     });
     if (last === undefined || !("done" in last)) return;
     const name = path.replace(/[^\w.-]+/gu, "-").replace(/^[.-]+|(?<!-)-+$/gu, "");
     save(
-      new Blob(pieces, { type: "application/x-ndjson" }),
+      new Blob(chunks, { type: "application/x-ndjson" }),
       `${name.slice(-100) || "nodes"}.jsonl`,
     );
     announce(describe(last.done));
@@ -47,7 +47,7 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
       >
         {when === null ? "Export" : "Download as a file"}
       </Button>
-      {isRunning && <Working step={step} />}
+      {isRunning && <JobProgress step={step} />}
       {done && <span class={done.isConsistent ? "weak" : "warn"}>{describe(done)}</span>}
       <Problem of={failure} />
     </>
@@ -56,8 +56,8 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
 
 function describe({ nodeCount, ephemeralCount, isConsistent }: Exported): string {
   const left = ephemeralCount === 0 ? "" : `, without ${formatCount(ephemeralCount)} ephemeral`;
-  const doubt = isConsistent ? "" : " Concurrent writes may have made the export inconsistent.";
-  return `Exported ${countOf(nodeCount, "node")}${left}.${doubt}`;
+  const caveat = isConsistent ? "" : " Concurrent writes may have made the export inconsistent.";
+  return `Exported ${countOf(nodeCount, "node")}${left}.${caveat}`;
 }
 
 function save(file: Blob, name: string): void {

@@ -1,20 +1,20 @@
 /** Imports a file that an export has written, after a comparison. */
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { ImportOrder } from "../../api/imports.ts";
+import type { ImportRequest } from "../../api/imports.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
 import { Failure } from "../kit/request.ts";
 import { Plain, Problem } from "../kit/text.tsx";
-import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
-import { Working } from "./job.tsx";
+import { ComparisonView, Confirmation, Outcome } from "./comparison.tsx";
+import { JobProgress } from "./job.tsx";
 import { ImportSettingsFields, Options, type ImportSettings } from "./options.tsx";
 import { useImport } from "./use-import.ts";
 
 /** As Base64, this is nearly the largest input that the console takes. */
 const FILE_MB_MAX = 90;
 
-type Upload = Pick<ImportOrder, "from" | "content">;
+type Upload = Pick<ImportRequest, "from" | "content">;
 
 export function ImportDialog({
   path,
@@ -26,18 +26,18 @@ export function ImportDialog({
   const { upload, failure, choose } = useUpload();
   const [to, setTo] = useState<string | null>(null);
   const [settings, setSettings] = useState<ImportSettings>({ mode: "overwrite", counters: true });
-  const order = useMemo(
+  const request = useMemo(
     () => upload && { ...upload, path: to, ...settings },
     [upload, to, settings],
   );
-  const job = useImport(order);
+  const job = useImport(request);
   const { comparison, outcome } = job;
   const action = comparison ? (
     <Button look={comparison.deleted > 0 ? "danger" : "primary"} blockedBy={job.blockedBy}>
       Import
     </Button>
   ) : (
-    <Button look="primary" blockedBy={order === null ? "Choose a file first" : null}>
+    <Button look="primary" blockedBy={request === null ? "Choose a file first" : null}>
       Compare
     </Button>
   );
@@ -71,8 +71,8 @@ export function ImportDialog({
         <ImportSettingsFields source="file" settings={settings} onChange={setSettings} />
       </fieldset>
       {comparison && <ComparisonView of={comparison} />}
-      <Consent job={job} />
-      {(job.isComparing || job.isWriting) && <Working step={job.step} />}
+      <Confirmation job={job} />
+      {(job.isComparing || job.isWriting) && <JobProgress step={job.step} />}
       {outcome && <Outcome verb="Imported" of={outcome} onLeave={onClose} />}
       <Problem of={failure ?? job.failure} />
     </Dialog>

@@ -10,7 +10,7 @@ export function doneOf<Done>(step: Step<Done> | undefined): Done | undefined {
   return step !== undefined && "done" in step ? step.done : undefined;
 }
 
-export function Working({ step }: { readonly step: Step<unknown> | undefined }): JSX.Element {
+export function JobProgress({ step }: { readonly step: Step<unknown> | undefined }): JSX.Element {
   const { doing, count } = step !== undefined && "progress" in step ? step.progress : BEGINNING;
   return (
     <p class="row backup-working">

@@ -1,8 +1,8 @@
 /** Radio buttons, and the choices that an import and a restore share. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
-import type { ImportOrder } from "../../api/imports.ts";
-import { Choice } from "../kit/choice.tsx";
+import type { ImportRequest } from "../../api/imports.ts";
+import { Checkbox } from "../kit/checkbox.tsx";
 
 interface Props<Value> {
   readonly label: string;
@@ -27,7 +27,7 @@ export function Options<Value>(props: Props<Value>): JSX.Element {
   );
 }
 
-export type ImportSettings = Pick<ImportOrder, "mode" | "counters">;
+export type ImportSettings = Pick<ImportRequest, "mode" | "counters">;
 
 export function ImportSettingsFields(props: {
   readonly settings: ImportSettings;
@@ -47,7 +47,7 @@ export function ImportSettingsFields(props: {
         ]}
         onChange={(mode) => onChange({ ...settings, mode })}
       />
-      <Choice
+      <Checkbox
         label="Continue sequence numbers"
         isOn={settings.counters}
         onChange={(counters) => onChange({ ...settings, counters })}

@@ -2,45 +2,45 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { BackupsView } from "../../api/backups.ts";
-import type { ImportOrder } from "../../api/imports.ts";
+import type { ImportRequest } from "../../api/imports.ts";
 import { Button } from "../kit/button.tsx";
 import { Problem } from "../kit/text.tsx";
-import { ComparisonView, Consent, Outcome } from "./comparison.tsx";
+import { ComparisonView, Confirmation, Outcome } from "./comparison.tsx";
 import { ExportButton } from "./export-button.tsx";
-import { Warnings } from "./holdings.tsx";
-import { Working } from "./job.tsx";
+import { Warnings } from "./archive-summary.tsx";
+import { JobProgress } from "./job.tsx";
 import { ImportSettingsFields, Options, type ImportSettings } from "./options.tsx";
 import { useImport, type Import } from "./use-import.ts";
-import { WhenStep, type Moment } from "./when-step.tsx";
+import { TargetStep, type TargetChoice } from "./target-step.tsx";
 
 export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Element {
   const way = view.cannot.findDeletions === null ? "deletion" : "time";
-  const [moment, setMoment] = useState<Moment>({
+  const [target, setTarget] = useState<TargetChoice>({
     way,
     when: way === "time" ? { kind: "latest" } : null,
   });
   const [path, setPath] = useState("");
   const [settings, setSettings] = useState<ImportSettings>({ mode: "missing", counters: true });
-  const { when } = moment;
-  const order = useMemo((): ImportOrder | null => {
+  const { when } = target;
+  const request = useMemo((): ImportRequest | null => {
     return when === null || path === ""
       ? null
       : { from: { kind: "backup", when }, path, ...settings };
   }, [when, path, settings]);
-  const job = useImport(order);
-  const lacking =
+  const job = useImport(request);
+  const missingInput =
     (when === null && "Choose a recovery target first") || (path === "" && "Enter a path first");
-  const choose = (chosen: Moment, deleted?: string): void => {
-    setMoment(chosen);
+  const choose = (chosen: TargetChoice, deleted?: string): void => {
+    setTarget(chosen);
     if (deleted !== undefined) setPath(deleted);
   };
   return (
     <ol class="backup-steps">
       <Step title="When" isLocked={job.isWriting}>
-        <WhenStep view={view} moment={moment} onChange={choose} />
+        <TargetStep view={view} target={target} onChange={choose} />
       </Step>
       <Step title="What" isLocked={job.isWriting} onSubmit={job.compare}>
-        <What path={path} onChange={setPath} />
+        <PathField path={path} onChange={setPath} />
         <ImportSettingsFields source="backup" settings={settings} onChange={setSettings} />
       </Step>
       <Step title="Compare" isLocked={job.isWriting} onSubmit={job.compare}>
@@ -48,7 +48,7 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
           <Button
             needs="read"
             {...(!job.comparison && { look: "primary" })}
-            blockedBy={lacking || null}
+            blockedBy={missingInput || null}
           >
             Compare
           </Button>
@@ -58,7 +58,7 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
             <span class="weak">This changes nothing.</span>
           )}
         </div>
-        {job.isComparing && <Working step={job.step} />}
+        {job.isComparing && <JobProgress step={job.step} />}
         <Problem of={job.failure} />
         {job.comparison && <ComparisonView of={job.comparison} />}
       </Step>
@@ -91,7 +91,13 @@ function Step(props: {
   );
 }
 
-function What({ path, onChange }: { path: string; onChange: (path: string) => void }): JSX.Element {
+function PathField({
+  path,
+  onChange,
+}: {
+  path: string;
+  onChange: (path: string) => void;
+}): JSX.Element {
   const [isTyping, setIsTyping] = useState(false);
   // Every path starts with "/", so typing it must not select Everything.
   const isAll = path === "/" && !isTyping;
@@ -129,12 +135,12 @@ function What({ path, onChange }: { path: string; onChange: (path: string) => vo
 
 function LastStep({ view, job }: { view: BackupsView; job: Import }): JSX.Element {
   if (job.outcome) return <Outcome verb="Restored" of={job.outcome} />;
-  if (job.isWriting) return <Working step={job.step} />;
+  if (job.isWriting) return <JobProgress step={job.step} />;
   return (
     <>
       {job.affected > 0 && <Warnings of={view} />}
       <div class="row backup-last">
-        <Consent job={job} />
+        <Confirmation job={job} />
         <Button
           needs="edit"
           look={job.comparison?.deleted ? "danger" : "primary"}

@@ -1,7 +1,7 @@
 /** The state of an import or restore: compare, confirm, write. A changed request resets it. */
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Step } from "../../api/backups.ts";
-import type { Comparison, Counts, ImportOrder } from "../../api/imports.ts";
+import type { Comparison, Counts, ImportRequest } from "../../api/imports.ts";
 import type { Failure } from "../kit/request.ts";
 import { announce, countOf } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
@@ -23,8 +23,8 @@ export interface Import {
   readonly write: () => void;
 }
 
-/** @param order null while it is incomplete. It must stay the same object until it changes. */
-export function useImport(order: ImportOrder | null): Import {
+/** @param request null while it is incomplete. It must stay the same object until it changes. */
+export function useImport(request: ImportRequest | null): Import {
   const [comparing, writing] = [useAction("compareImport"), useAction("importNodes")];
   const [shown, setShown] = useState<Partial<Pick<Import, "comparison" | "outcome">>>({});
   const [step, setStep] = useState<Step<unknown>>();
@@ -36,7 +36,7 @@ export function useImport(order: ImportOrder | null): Import {
     setStep(undefined);
     onTyped("");
   };
-  useLayoutEffect(reset, [order]);
+  useLayoutEffect(reset, [request]);
   const { comparison, outcome } = shown;
   const affected = comparison === undefined ? 0 : countAffected(comparison);
   const blockedBy =
@@ -46,21 +46,23 @@ export function useImport(order: ImportOrder | null): Import {
     (typed.replace(/\D/gu, "") !== String(affected) && "Type the number first") ||
     null;
   const compare = async (): Promise<void> => {
-    if (order === null || writing.isRunning) return;
+    if (request === null || writing.isRunning) return;
     reset();
-    const found = doneOf(await comparing.run(order, setStep));
+    const found = doneOf(await comparing.run(request, setStep));
     if (found === undefined) return;
     setShown({ comparison: found });
     announce(`Compared: ${countOf(countAffected(found), "node")} would change`);
   };
   const write = async (): Promise<void> => {
-    if (order === null || comparison === undefined || blockedBy !== null) return;
+    if (request === null || comparison === undefined || blockedBy !== null) return;
     const { path, zxid, fingerprint } = comparison;
     // Pin the compared zxid, because the latest recovery point may have moved.
-    const from: ImportOrder["from"] =
-      order.from.kind === "file" ? order.from : { kind: "backup", when: { kind: "zxid", zxid } };
+    const from: ImportRequest["from"] =
+      request.from.kind === "file"
+        ? request.from
+        : { kind: "backup", when: { kind: "zxid", zxid } };
     setStep(undefined);
-    const counts = doneOf(await writing.run({ ...order, from, path, fingerprint }, setStep));
+    const counts = doneOf(await writing.run({ ...request, from, path, fingerprint }, setStep));
     setShown(counts === undefined ? {} : { outcome: { ...counts, path } });
   };
   return {

@@ -15,7 +15,7 @@ import { SessionTable } from "./session-table.tsx";
 
 const EVERY_MS = 3000;
 /** Debounce time: each filter makes all servers scan their sessions. */
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 
 const orders: Readonly<Record<SessionOrder, string>> = {
   address: "address",
@@ -33,8 +33,8 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
   const [sort, setSort] = useState<SessionOrder>("address");
   // Pagination cursors are valid for one filter and sort order.
   const list = JSON.stringify([filter, sort]);
-  const [turned, setTurned] = useState({ list, afters: [] as readonly string[] });
-  const afters = turned.list === list ? turned.afters : [];
+  const [paging, setPaging] = useState({ list, afters: [] as readonly string[] });
+  const afters = paging.list === list ? paging.afters : [];
   const [plan, setPlan] = useState<ListedSession | null>(null);
   const summary = useRef<HTMLHeadingElement | null>(null);
   const input = { filter, sort, after: afters.at(-1) ?? "" };
@@ -46,7 +46,7 @@ export function ClientsPage({ route }: { readonly route: Route }): JSX.Element {
   } = useCall("clients", input, { everyMs: EVERY_MS });
   const turn = (step: -1 | 1): void => {
     if (!isCurrent) return;
-    setTurned({ list, afters: step < 0 ? afters.slice(0, -1) : [...afters, view?.next ?? ""] });
+    setPaging({ list, afters: step < 0 ? afters.slice(0, -1) : [...afters, view?.next ?? ""] });
   };
   const showWatchers = (): void => {
     setTyped("");
@@ -104,7 +104,7 @@ function useTypedFilter(filter: string): readonly [string, (text: string) => voi
     const timer = setTimeout(() => {
       navigate(hrefOf("clients", "/", typed === "" ? {} : { filter: typed }), { replace: true });
       setTyped((newest) => (newest === typed ? null : newest));
-    }, TYPING_MS);
+    }, DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [typed]);
   return [typed ?? filter, setTyped];

@@ -3,14 +3,14 @@ import type { JSX } from "preact";
 import { formatCount } from "../../../base/index.ts";
 import { hrefOf } from "../kit/address.ts";
 import type { Result } from "../kit/request.ts";
-import { Grey, Plain, Problem, isUnknown } from "../kit/text.tsx";
-import type { Asked } from "../kit/use-call.ts";
+import { UnavailableReason, Plain, Problem, isUnknown } from "../kit/text.tsx";
+import type { CallState } from "../kit/use-call.ts";
 
-export function EphemeralList({ asked }: { asked: Asked<Result<"ephemerals">> }): JSX.Element {
+export function EphemeralList({ asked }: { asked: CallState<Result<"ephemerals">> }): JSX.Element {
   const { result, failure } = asked;
   if (failure !== undefined) return <Problem of={failure} />;
   if (result === undefined) return <p class="weak">Loading ephemeral nodes…</p>;
-  if (isUnknown(result)) return <Grey value={result} />;
+  if (isUnknown(result)) return <UnavailableReason value={result} />;
   const { count, nodes } = result;
   if (count === 0) return <p>The session has no ephemeral nodes.</p>;
   return (

@@ -18,11 +18,11 @@ interface Props {
 const COLUMN_COUNT = 10;
 
 export function SessionTable({ view, sort, onSort, onEnd }: Props): JSX.Element {
-  const heading = (title: string, order: SessionOrder, isFigure = true): JSX.Element => {
-    const direction = isFigure && order !== "server" ? "descending" : "ascending";
+  const heading = (title: string, order: SessionOrder, isNumeric = true): JSX.Element => {
+    const direction = isNumeric && order !== "server" ? "descending" : "ascending";
     return (
       <th
-        class={isFigure ? "number" : undefined}
+        class={isNumeric ? "number" : undefined}
         aria-sort={order === sort ? direction : undefined}
       >
         {/* The keyboard has the list "Sort by" for this. */}

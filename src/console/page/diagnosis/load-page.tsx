@@ -4,8 +4,8 @@ import { useState } from "preact/hooks";
 import { formatBytes, formatCount, formatErrors, orDash } from "../../../base/index.ts";
 import type { LoadView, RatesView } from "../../api/diagnosis.ts";
 import { hrefOf } from "../kit/address.ts";
-import { Choice } from "../kit/choice.tsx";
-import { Figures, orNull } from "../kit/figures.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
+import { Metrics, orNull } from "../kit/metrics.tsx";
 import { Plain, Problem } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 
@@ -31,7 +31,7 @@ export function LoadPage(): JSX.Element {
     <>
       <section class="card stack" aria-label="Total">
         <div class="row">
-          <Figures
+          <Metrics
             of={[
               ["Serving", `${serving} of ${servers}`],
               ...RATES.map(([name, key, format]) => {
@@ -41,7 +41,7 @@ export function LoadPage(): JSX.Element {
             ]}
           />
           <span class="end">
-            <Choice label="Pause" isOn={isPaused} onChange={setPaused} />
+            <Checkbox label="Pause" isOn={isPaused} onChange={setPaused} />
           </span>
         </div>
         {sampled && <p class="weak">The rows are estimated from samples.</p>}

@@ -1,7 +1,7 @@
 /** A button that stays focusable when disabled, and shows the reason in a tooltip. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
-import type { Right } from "../../api/call.ts";
+import type { Permission } from "../../api/call.ts";
 import { useSession } from "./session.ts";
 
 interface Props {
@@ -9,7 +9,7 @@ interface Props {
   /** Without it, the button submits its form. */
   readonly onClick?: () => void;
   readonly look?: "primary" | "danger" | "quiet";
-  readonly needs?: Right;
+  readonly needs?: Permission;
   /** Another reason why it cannot be used now. */
   readonly blockedBy?: string | null | undefined;
   readonly label?: string;

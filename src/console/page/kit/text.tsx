@@ -22,7 +22,7 @@ export function isUnknown(value: unknown): value is Unavailable {
 }
 
 /** Shows why something is not known. */
-export function Grey({ value }: { readonly value: Unavailable }): JSX.Element {
+export function UnavailableReason({ value }: { readonly value: Unavailable }): JSX.Element {
   return <span class="unknown">{value.unknown}</span>;
 }
 

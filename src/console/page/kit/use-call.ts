@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { CallName } from "../../api/calls.ts";
 import { Failure, request, type Input, type Result } from "./request.ts";
 
-export interface Asked<Value> {
+export interface CallState<Value> {
   /** The last result. It stays during a failure, and until a new input has its own. */
   readonly result: Value | undefined;
   /** True if the result belongs to the present input. */
@@ -13,7 +13,7 @@ export interface Asked<Value> {
 }
 
 const RETRY_MS = 1000;
-const passing: readonly Failure["code"][] = ["notServing", "unreachable", "notLoggedIn"];
+const transientCodes: readonly Failure["code"][] = ["notServing", "unreachable", "notLoggedIn"];
 
 /**
  * Sends the call whenever its input changes, and again after a transient failure. A hidden tab
@@ -26,7 +26,7 @@ export function useCall<Name extends CallName>(
   name: Name,
   input: Input<Name> | null,
   { everyMs }: { readonly everyMs?: number } = {},
-): Asked<Result<Name>> {
+): CallState<Result<Name>> {
   const key = JSON.stringify([name, input]);
   const [state, setState] = useState<{ result?: Result<Name>; key?: string; failure?: Failure }>(
     {},
@@ -46,7 +46,7 @@ export function useCall<Name extends CallName>(
       } catch (error) {
         const failure = Failure.of(error);
         if (!signal.aborted) setState((before) => ({ ...before, failure }));
-        if (passing.includes(failure.code)) pauseMs ??= RETRY_MS;
+        if (transientCodes.includes(failure.code)) pauseMs ??= RETRY_MS;
       }
       if (signal.aborted) return;
       if (pauseMs === undefined) isDone = true;

@@ -5,7 +5,7 @@ import type { RecipeEntries, RecipeEntry, RecipeView } from "../../api/recipes.t
 import { hrefOf } from "../kit/address.ts";
 import { Pager } from "../kit/pagination.tsx";
 import { useSession } from "../kit/session.ts";
-import { Grey, Plain, Time } from "../kit/text.tsx";
+import { UnavailableReason, Plain, Time } from "../kit/text.tsx";
 import { Age, State } from "./summary.tsx";
 import { titleOf, wordings } from "./wording.ts";
 
@@ -48,7 +48,9 @@ export function RecipePane({ recipe, onMove }: Props): JSX.Element {
             {doubt}
           </p>
         )}
-        {lacks.read !== undefined && <Grey value={{ unknown: `No labels: ${lacks.read}` }} />}
+        {lacks.read !== undefined && (
+          <UnavailableReason value={{ unknown: `No labels: ${lacks.read}` }} />
+        )}
       </section>
       <Entries
         words={{ heading: words.active, empty: words.idle, since: words.since }}

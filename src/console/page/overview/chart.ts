@@ -59,7 +59,11 @@ function describeChart(
   const topMin = isWhole ? 10 : 1;
   const series = Array.from({ length: lines }, (_, index): uPlot.Series => {
     const stroke = () => getComputedStyle(swatches?.[index] ?? area).color;
-    return { stroke, width: 1.5, points: { show: false, filter: lonely, size: 3, fill: stroke } };
+    return {
+      stroke,
+      width: 1.5,
+      points: { show: false, filter: isolatedPoints, size: 3, fill: stroke },
+    };
   });
   return {
     padding: [8, 4, 0, 0],
@@ -92,7 +96,7 @@ function describeChart(
 }
 
 /** Returns the steps between two gaps. No line shows them, so they get a point. */
-function lonely({ data }: uPlot, series: number): number[] {
+function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from(data[series] ?? []);
   const has = (step: number): boolean => typeof values[step] === "number";
   return [...values.keys()].filter((step) => has(step) && !has(step - 1) && !has(step + 1));

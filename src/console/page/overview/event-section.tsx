@@ -19,7 +19,7 @@ export function EventSection({ view, onMore }: Props): JSX.Element {
         <ol class="overview-events">
           {view.events.map(({ id, ms, tone, text }) => (
             <li key={id} data-tone={tone}>
-              <Moment date={new Date(ms)} />
+              <Timestamp date={new Date(ms)} />
               <Plain text={text} />
             </li>
           ))}
@@ -31,7 +31,7 @@ export function EventSection({ view, onMore }: Props): JSX.Element {
 }
 
 /** Shows the time of day, and the day unless it is today. */
-function Moment({ date }: { readonly date: Date }): JSX.Element {
+function Timestamp({ date }: { readonly date: Date }): JSX.Element {
   const isToday = date.toDateString() === new Date().toDateString();
   return (
     <time class="weak" dateTime={date.toISOString()} title={date.toISOString()}>

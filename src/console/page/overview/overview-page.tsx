@@ -10,7 +10,7 @@ import { MemberTable } from "./member-table.tsx";
 import { PlotSection } from "./plot-section.tsx";
 import { SizeSection } from "./size-section.tsx";
 
-const EVENTS_AT_FIRST = 10;
+const INITIAL_EVENTS = 10;
 const EVENTS_MORE = 50;
 /** A poll takes a few seconds at most, so a longer silence means that the network hangs. */
 const STALE_AFTER_MS = 15_000;
@@ -23,9 +23,9 @@ const states = {
 } as const;
 
 export function OverviewPage(): JSX.Element {
-  const [events, setEvents] = useState(EVENTS_AT_FIRST);
+  const [events, setEvents] = useState(INITIAL_EVENTS);
   const { result: view, failure, reload } = useCall("overview", { events }, { everyMs: 1000 });
-  const isStale = useIsOld(view) || failure !== undefined;
+  const isStale = useIsStale(view) || failure !== undefined;
   if (view === undefined) {
     return failure ? <Problem of={failure} /> : <p class="card weak">Loading…</p>;
   }
@@ -63,7 +63,7 @@ export function OverviewPage(): JSX.Element {
 }
 
 /** True if a value has stayed the same for too long, as in a tab that was hidden. */
-function useIsOld(value: unknown): boolean {
+function useIsStale(value: unknown): boolean {
   const [old, setOld] = useState<unknown>(null);
   useEffect(() => {
     const timer = setTimeout(() => setOld(value), STALE_AFTER_MS);

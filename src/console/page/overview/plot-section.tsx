@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { formatCount, formatDuration } from "../../../base/index.ts";
-import type { Figure, MemberView, Plots } from "../../api/overview.ts";
+import type { PlotMetric, MemberView, Plots } from "../../api/overview.ts";
 import { Plain, Time } from "../kit/text.tsx";
 import type { Chart } from "./chart.ts";
 import { Swatch } from "./swatch.tsx";
@@ -13,7 +13,7 @@ interface Props {
 }
 
 interface PlotProps extends Props {
-  readonly figure: Figure;
+  readonly metric: PlotMetric;
   readonly title: string;
   readonly remark: string;
 }
@@ -30,10 +30,10 @@ export function PlotSection(props: Props): JSX.Element {
         <span class="weak">Last {formatDuration(spanMs)}</span>
       </div>
       <div class="overview-plots">
-        <Plot {...props} figure="requests" title="Requests" remark="per second" />
-        <Plot {...props} figure="writeMs" title="Write latency" remark={writes} />
-        <Plot {...props} figure="syncMs" title="Fsync time" remark="mean" />
-        <Plot {...props} figure="outstanding" title="Outstanding" remark="requests" />
+        <Plot {...props} metric="requests" title="Requests" remark="per second" />
+        <Plot {...props} metric="writeMs" title="Write latency" remark={writes} />
+        <Plot {...props} metric="syncMs" title="Fsync time" remark="mean" />
+        <Plot {...props} metric="outstanding" title="Outstanding" remark="requests" />
       </div>
       {missing.map(({ unknown }) => (
         <p class="unknown">
@@ -44,15 +44,15 @@ export function PlotSection(props: Props): JSX.Element {
   );
 }
 
-function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element {
+function Plot({ plots, members, metric, title, remark }: PlotProps): JSX.Element {
   const area = useRef<HTMLDivElement | null>(null);
   const [chart, setChart] = useState<Chart | "failed" | null>(null);
-  const [pointed, setPointed] = useState<number | null>(null);
-  const lines = plots.lines[figure];
-  const isTime = figure.endsWith("Ms");
+  const [hovered, setHovered] = useState<number | null>(null);
+  const lines = plots.lines[metric];
+  const isTime = metric.endsWith("Ms");
   const format = isTime ? formatDuration : formatCount;
   useEffect(() => {
-    const options = { lines: lines.length, format, isWhole: !isTime, onPoint: setPointed };
+    const options = { lines: lines.length, format, isWhole: !isTime, onPoint: setHovered };
     const made = import("./chart.ts").then(
       ({ createChart }) => area.current && createChart(area.current, options),
       () => "failed" as const,
@@ -77,7 +77,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
           <Plain text={remark} />
         </span>
         <span class="weak">
-          {pointed !== null && <Time ms={plots.fromMs + pointed * plots.stepMs} />}
+          {hovered !== null && <Time ms={plots.fromMs + hovered * plots.stepMs} />}
         </span>
       </figcaption>
       <div class="overview-area">
@@ -86,7 +86,7 @@ function Plot({ plots, members, figure, title, remark }: PlotProps): JSX.Element
       </div>
       <ul class="overview-figures">
         {lines.map(({ values, now }, index) => {
-          const value = pointed === null ? now : (values[pointed] ?? null);
+          const value = hovered === null ? now : (values[hovered] ?? null);
           return (
             <li>
               <Swatch index={index} />

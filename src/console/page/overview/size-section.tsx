@@ -2,14 +2,14 @@
 import type { JSX } from "preact";
 import { formatBytes, formatCount } from "../../../base/index.ts";
 import type { TreeSize } from "../../api/overview.ts";
-import { Figures, orNull } from "../kit/figures.tsx";
+import { Metrics, orNull } from "../kit/metrics.tsx";
 
 export function SizeSection({ size }: { readonly size: TreeSize | null }): JSX.Element {
   const { nodes = null, ephemerals = null, bytes = null, room = null } = size ?? {};
   const memory = room && `${formatBytes(room.usedBytes)} of ${formatBytes(room.maxBytes)}`;
   return (
     <section class="card" aria-label="Tree size">
-      <Figures
+      <Metrics
         of={[
           ["Nodes", orNull(nodes, formatCount)],
           ["Ephemeral", orNull(ephemerals, formatCount)],

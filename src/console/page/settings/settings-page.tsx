@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Setting, SettingsView } from "../../api/settings.ts";
 import { Button } from "../kit/button.tsx";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { Gaps } from "../kit/gaps.tsx";
 import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
@@ -63,13 +63,13 @@ function Keys({ view }: { readonly view: SettingsView }): JSX.Element {
           value={choice.search}
           onInput={(search) => choose({ search })}
         />
-        <Choice
+        <Checkbox
           label="Only non-default values"
           isOn={choice.onlyChanged}
           onChange={(onlyChanged) => choose({ onlyChanged })}
         />
         {view.servers.length > 1 && (
-          <Choice
+          <Checkbox
             label="Only where servers differ"
             isOn={choice.onlyDiffering}
             onChange={(onlyDiffering) => choose({ onlyDiffering })}

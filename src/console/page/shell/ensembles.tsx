@@ -1,7 +1,7 @@
 /** Lets the user choose among the ensembles of a cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { EnsembleChoice } from "../../api/session.ts";
+import type { EnsembleList } from "../../api/session.ts";
 import { Button } from "../kit/button.tsx";
 import { Failure, requestOwn } from "../kit/request.ts";
 import { SearchField } from "../kit/search-field.tsx";
@@ -47,7 +47,7 @@ export function Ensembles({ logOut }: { readonly logOut: JSX.Element }): JSX.Ele
   );
 }
 
-function Table({ ensembles }: Pick<EnsembleChoice, "ensembles">): JSX.Element {
+function Table({ ensembles }: Pick<EnsembleList, "ensembles">): JSX.Element {
   return (
     <div class="card">
       <table>
@@ -78,12 +78,12 @@ function Table({ ensembles }: Pick<EnsembleChoice, "ensembles">): JSX.Element {
   );
 }
 
-function useChoice(): { choice: EnsembleChoice | undefined; failure: Failure | undefined } {
-  const [choice, setChoice] = useState<EnsembleChoice | undefined>(undefined);
+function useChoice(): { choice: EnsembleList | undefined; failure: Failure | undefined } {
+  const [choice, setChoice] = useState<EnsembleList | undefined>(undefined);
   const [failure, setFailure] = useState<Failure | undefined>(undefined);
   useEffect(() => {
     const load = (): void => {
-      void requestOwn<EnsembleChoice>("ensembles", {})
+      void requestOwn<EnsembleList>("ensembles", {})
         .then(setChoice)
         .then(
           () => setFailure(undefined),

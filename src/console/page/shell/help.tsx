@@ -1,6 +1,6 @@
 /** The dialog with the keys and the preferences. */
 import type { JSX } from "preact";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { Dialog } from "../kit/dialog.tsx";
 import { shortcuts } from "../kit/use-shortcut.ts";
 import { ThemeChoice } from "./theme.tsx";
@@ -28,7 +28,7 @@ export function Help({ onClose }: { readonly onClose: () => void }): JSX.Element
           </>
         ))}
       </dl>
-      <Choice
+      <Checkbox
         label="Enable single-key shortcuts"
         isOn={shortcuts.areOn}
         onChange={(isOn) => (shortcuts.areOn = isOn)}

@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { AclEntry, NodeView } from "../../api/tree.ts";
 import { Button } from "../kit/button.tsx";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { Grey, Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
+import { UnavailableReason, Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 
 const PERMS = Object.entries({ c: "create", d: "delete", r: "read", w: "write", a: "admin" });
@@ -35,7 +35,7 @@ export function AclSection({ node, onSaved }: Props): JSX.Element {
         </Button>
       </div>
       {isUnknown(acl) ? (
-        <Grey value={acl} />
+        <UnavailableReason value={acl} />
       ) : (
         acl.map(({ scheme, id, perms }) => (
           <div class="row">
@@ -135,7 +135,7 @@ function EntryFields({ entry, number, onEdit }: EntryProps): JSX.Element {
       </Button>
       <div class="row scope">
         {PERMS.map(([letter, name]) => (
-          <Choice label={name} isOn={perms.includes(letter)} onChange={() => toggle(letter)} />
+          <Checkbox label={name} isOn={perms.includes(letter)} onChange={() => toggle(letter)} />
         ))}
       </div>
     </fieldset>

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { hrefOf, navigate } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { Dialog } from "../kit/dialog.tsx";
 import { Plain, Problem, announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
@@ -54,8 +54,8 @@ export function CreateDialog(props: { parent: string; onClose: () => void }): JS
           onInput={(event) => setContent(event.currentTarget.value)}
         />
       </label>
-      <Choice label="Append a sequence number" isOn={isSequential} onChange={setSequential} />
-      <Choice
+      <Checkbox label="Append a sequence number" isOn={isSequential} onChange={setSequential} />
+      <Checkbox
         label="Open to anyone, instead of the parent's ACL"
         isOn={isOpen}
         onChange={setOpen}

@@ -59,13 +59,13 @@ function NodeActions({
   const close = (): void => setDialog(null);
   const noChildren = owner === null ? null : "An ephemeral node cannot have children";
   const notExported = owner === null ? null : "Ephemeral nodes are not exported";
-  const stays = path === "/" ? "The root cannot be deleted" : null;
+  const notDeletable = path === "/" ? "The root cannot be deleted" : null;
   return (
     <div class="row">
       <Button needs="edit" blockedBy={noChildren} onClick={() => setDialog("create")}>
         New child…
       </Button>
-      <Button needs="edit" look="danger" blockedBy={stays} onClick={onDelete}>
+      <Button needs="edit" look="danger" blockedBy={notDeletable} onClick={onDelete}>
         Delete…
       </Button>
       <Button needs="edit" onClick={() => setDialog("import")}>
@@ -79,7 +79,7 @@ function NodeActions({
 }
 
 function StatSection({ node }: { readonly node: NodeView }): JSX.Element {
-  const moment = (ms: number, zxid: string) => (
+  const timestamp = (ms: number, zxid: string) => (
     <dd>
       {ms === 0 ? "with the ensemble" : <Time ms={ms} />} <code class="weak">{zxid}</code>
     </dd>
@@ -105,9 +105,9 @@ function StatSection({ node }: { readonly node: NodeView }): JSX.Element {
           value {node.version}, children {node.childVersion}, ACL {node.aclVersion}
         </dd>
         <dt>Changed</dt>
-        {moment(node.changedMs, node.changed)}
+        {timestamp(node.changedMs, node.changed)}
         <dt>Created</dt>
-        {moment(node.createdMs, node.created)}
+        {timestamp(node.createdMs, node.created)}
       </dl>
     </section>
   );

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { SearchStep } from "../../api/tree.ts";
 import { hrefOf } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { SearchField } from "../kit/search-field.tsx";
 import { useSession } from "../kit/session.ts";
 import { Plain, Problem, announce, countOf } from "../kit/text.tsx";
@@ -47,8 +47,8 @@ export function TreeSearch({ selected, onVisit, children }: Props): JSX.Element 
         <SearchField label="Search, or type a path" value={text} onInput={edit} />
         {search.isRunning ? <Button onClick={search.stop}>Stop</Button> : <Button>Search</Button>}
         <div class="row scope" hidden={text === ""}>
-          {mayRead && <Choice label="Also in values" isOn={inValues} onChange={setInValues} />}
-          <Choice label="Only below the selected node" isOn={onlyBelow} onChange={setOnlyBelow} />
+          {mayRead && <Checkbox label="Also in values" isOn={inValues} onChange={setInValues} />}
+          <Checkbox label="Only below the selected node" isOn={onlyBelow} onChange={setOnlyBelow} />
         </div>
       </form>
       {text.startsWith("/") && (

@@ -2,7 +2,7 @@
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Row, RowWindow } from "../../api/tree.ts";
-import { useCall, type Asked } from "../kit/use-call.ts";
+import { useCall, type CallState } from "../kit/use-call.ts";
 import { ancestorsOf, prefixOf } from "./node-path.ts";
 import { ROW_PX, Scrolling } from "./scrolling.ts";
 
@@ -15,7 +15,7 @@ const OPEN_MAX = 500;
 let lastOpen: readonly string[] = ["/"];
 
 export interface Rows {
-  readonly asked: Asked<RowWindow>;
+  readonly asked: CallState<RowWindow>;
   readonly scrolling: Scrolling;
   readonly scrollPx: number;
   readonly toggle: (row: Row) => void;

@@ -5,11 +5,11 @@ import type { Value } from "../../api/tree.ts";
 export const SHOWN_LENGTH_MAX = 50_000;
 export const HEX_BYTES_MAX = 16_000;
 /** A megabyte of gzip can hold a gigabyte. */
-export const UNPACKED_BYTES_MAX = 4_000_000;
+export const DECOMPRESSED_BYTES_MAX = 4_000_000;
 
 const HEX_ROW_BYTES = 16;
 /** The browser unpacks all that it is given at once, which is at most a thousand times this. */
-const PACKED_PIECE_BYTES = 512;
+const GZIP_CHUNK_BYTES = 512;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|[[{]\s*[\]}]|[[\]{},:]|[^\s[\]{},:"]+/uy;
 
 export type Bytes = Uint8Array<ArrayBuffer>;
@@ -21,7 +21,7 @@ export interface Decoded {
   readonly isBinary: boolean;
 }
 
-export interface Unpacked {
+export interface Decompressed {
   readonly bytes: Bytes;
   readonly end: "whole" | "limit" | "damaged";
 }
@@ -63,7 +63,7 @@ export function formatHexRows(bytes: Bytes): string {
 }
 
 /** Returns why a text is not a JSON object or array; null if it is one. */
-export function jsonMistake(text: string): string | null {
+export function jsonError(text: string): string | null {
   try {
     return typeof JSON.parse(text) === "object" ? null : "expected an object or an array";
   } catch (error) {
@@ -114,16 +114,16 @@ export function isGzip(bytes: Bytes): boolean {
 }
 
 /** Decompresses gzip up to the limit. For corrupt data, returns the readable prefix. */
-export async function unpack(packed: Bytes): Promise<Unpacked> {
+export async function decompress(packed: Bytes): Promise<Decompressed> {
   let from = 0;
   const source = new ReadableStream<BufferSource>({
     pull(controller) {
       if (from >= packed.length) controller.close();
-      else controller.enqueue(packed.subarray(from, (from += PACKED_PIECE_BYTES)));
+      else controller.enqueue(packed.subarray(from, (from += GZIP_CHUNK_BYTES)));
     },
   });
   const reader = source.pipeThrough(new DecompressionStream("gzip")).getReader();
-  const bytes = new Uint8Array(UNPACKED_BYTES_MAX);
+  const bytes = new Uint8Array(DECOMPRESSED_BYTES_MAX);
   let length = 0;
   try {
     for (let part = await reader.read(); !part.done; part = await reader.read()) {

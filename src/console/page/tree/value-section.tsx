@@ -4,11 +4,11 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { NodeView } from "../../api/tree.ts";
 import { Button } from "../kit/button.tsx";
 import { useSession } from "../kit/session.ts";
-import { Grey, Problem, announce, isUnknown } from "../kit/text.tsx";
+import { UnavailableReason, Problem, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { useShortcut } from "../kit/use-shortcut.ts";
 import { useDraft, type Draft } from "./drafts.ts";
-import { jsonMistake } from "./value-forms.ts";
+import { jsonError } from "./value-forms.ts";
 import { ValueView } from "./value-view.tsx";
 
 const ENCODINGS = { text: "", crlf: " · lines end with CR LF", base64: " · Base64 in the editor" };
@@ -51,7 +51,11 @@ export function ValueSection({ path, node, onSaved }: Props): JSX.Element | null
       {draft && <Editor {...{ path, draft, setDraft, onSaved }} present={read} onEnd={end} />}
       {!draft &&
         node &&
-        (isUnknown(node.value) ? <Grey value={node.value} /> : <ValueView value={node.value} />)}
+        (isUnknown(node.value) ? (
+          <UnavailableReason value={node.value} />
+        ) : (
+          <ValueView value={node.value} />
+        ))}
     </section>
   );
 }
@@ -84,7 +88,7 @@ function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps)
     saving.stop();
     setDraft({ value, read: newer });
   };
-  const mistake = jsonMistake(read.value.content) === null ? jsonMistake(value.content) : null;
+  const syntaxError = jsonError(read.value.content) === null ? jsonError(value.content) : null;
   return (
     <>
       <textarea
@@ -100,7 +104,9 @@ function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps)
           if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void save();
         }}
       />
-      {mistake !== null && <p class="note warn">The value is no longer valid JSON: {mistake}</p>}
+      {syntaxError !== null && (
+        <p class="note warn">The value is no longer valid JSON: {syntaxError}</p>
+      )}
       <Problem of={saving.failure} />
       {isStale && present !== null && !saving.isRunning && (
         <div class="note warn stack">

@@ -3,17 +3,17 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { formatBytes } from "../../../base/index.ts";
 import type { Value } from "../../api/tree.ts";
-import { Choice } from "../kit/choice.tsx";
+import { Checkbox } from "../kit/checkbox.tsx";
 import { Plain } from "../kit/text.tsx";
-import { HEX_BYTES_MAX, SHOWN_LENGTH_MAX, UNPACKED_BYTES_MAX } from "./value-forms.ts";
-import { bytesOf, decode, formatHexRows, isGzip, jsonMistake } from "./value-forms.ts";
-import { layOutJson, unpack, type Bytes, type Unpacked } from "./value-forms.ts";
+import { HEX_BYTES_MAX, SHOWN_LENGTH_MAX, DECOMPRESSED_BYTES_MAX } from "./value-forms.ts";
+import { bytesOf, decode, formatHexRows, isGzip, jsonError } from "./value-forms.ts";
+import { layOutJson, decompress, type Bytes, type Decompressed } from "./value-forms.ts";
 
 type Form = "JSON" | "Text" | "Hex" | "Base64";
 
 const ENDS = {
   whole: null,
-  limit: `Truncated: the console decompresses at most ${formatBytes(UNPACKED_BYTES_MAX)}.`,
+  limit: `Truncated: the console decompresses at most ${formatBytes(DECOMPRESSED_BYTES_MAX)}.`,
   damaged: "The gzip data is corrupt or has trailing bytes. The value may be incomplete.",
 };
 
@@ -22,11 +22,11 @@ export function ValueView({ value }: { readonly value: Value }): JSX.Element {
   const [unpacks, setUnpacks] = useState(true);
   const [chosen, choose] = useState<Form | null>(null);
   const isPacked = isGzip(stored);
-  const unpacked = useUnpacked(isPacked && unpacks ? stored : null);
+  const unpacked = useDecompressed(isPacked && unpacks ? stored : null);
   const bytes = unpacked?.bytes ?? stored;
   const { text, isLatin1, isBinary, isJson } = useMemo(() => {
     const decoded = decode(bytes, unpacked?.end === "limit");
-    return { ...decoded, isJson: jsonMistake(decoded.text) === null };
+    return { ...decoded, isJson: jsonError(decoded.text) === null };
   }, [bytes]);
   if (stored.length === 0) return <p class="unknown">Empty</p>;
   if (isPacked && unpacks && unpacked === null) return <p class="weak">Decompressing…</p>;
@@ -49,7 +49,7 @@ export function ValueView({ value }: { readonly value: Value }): JSX.Element {
             {one}
           </button>
         ))}
-        {isPacked && <Choice label="Decompress gzip" isOn={unpacks} onChange={setUnpacks} />}
+        {isPacked && <Checkbox label="Decompress gzip" isOn={unpacks} onChange={setUnpacks} />}
         {unpacked?.end === "whole" && (
           <span class="weak">{formatBytes(bytes.length)} decompressed</span>
         )}
@@ -61,19 +61,19 @@ export function ValueView({ value }: { readonly value: Value }): JSX.Element {
         {form === "Text" && <Text text={texts.Text} />}
         {form === "Base64" && <Text text={value.content} />}
         {form === "Hex" && formatHexRows(bytes)}
-        {form === "Hex" && bytes.length > HEX_BYTES_MAX && <Rest />}
+        {form === "Hex" && bytes.length > HEX_BYTES_MAX && <Truncated />}
       </pre>
     </>
   );
 }
 
 /** Returns null until these very bytes are unpacked. */
-function useUnpacked(packed: Bytes | null): Unpacked | null {
-  const [last, setLast] = useState<{ packed: Bytes; unpacked: Unpacked } | null>(null);
+function useDecompressed(packed: Bytes | null): Decompressed | null {
+  const [last, setLast] = useState<{ packed: Bytes; unpacked: Decompressed } | null>(null);
   useEffect(() => {
     if (packed === null) return undefined;
     let isWanted = true;
-    void unpack(packed).then((unpacked) => {
+    void decompress(packed).then((unpacked) => {
       if (isWanted) setLast({ packed, unpacked });
     });
     return () => (isWanted = false);
@@ -85,7 +85,7 @@ function Text({ text }: { readonly text: string }): JSX.Element {
   return (
     <>
       <Plain text={text.slice(0, SHOWN_LENGTH_MAX)} />
-      {text.length > SHOWN_LENGTH_MAX && <Rest />}
+      {text.length > SHOWN_LENGTH_MAX && <Truncated />}
     </>
   );
 }
@@ -105,12 +105,12 @@ function Json({ text }: { readonly text: string }): JSX.Element {
     return (
       <>
         {shown}
-        {isCut && <Rest />}
+        {isCut && <Truncated />}
       </>
     );
   }, [text]);
 }
 
-function Rest(): JSX.Element {
+function Truncated(): JSX.Element {
   return <p class="unknown">… Truncated. Export the node to see the rest.</p>;
 }

@@ -12,7 +12,7 @@ const TOO_SLOW = new UnavailableFact(
 
 export const clocks: Check = {
   name: "clocks",
-  good: "the clocks are within a second of each other, and do not jump",
+  passMessage: "the clocks are within a second of each other, and do not jump",
   run: (facts) =>
     eachServer(facts, (server) => [
       ...(facts.servers.length > 1

@@ -7,7 +7,7 @@ import { propertiesOf, textOf } from "../settings.ts";
 
 export const connections: Check = {
   name: "connections",
-  good: "connections and open files are well below their limits",
+  passMessage: "connections and open files are well below their limits",
   run: (facts) =>
     eachServer(facts, (server) => [
       ...given(server, server.connections, (counts) => evaluateConnections(server, counts)),

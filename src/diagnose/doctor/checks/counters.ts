@@ -6,7 +6,7 @@ import { asAlert, error, gap, given, warning, type Check, type Outcome } from ".
 
 export const counters: Check = {
   name: "counters",
-  good: "no znode has used half of its sequence numbers",
+  passMessage: "no znode has used half of its sequence numbers",
   run: ({ servers, tree }) => {
     // A server that lists them knows all of the tree, whatever its size and its ACLs.
     const listed = servers.find(({ busyParents, isForeign }) => busyParents && !isForeign);
@@ -33,6 +33,6 @@ function evaluateParent({ path, counter }: BusyParent): Outcome[] {
       : "Stop its clients, then empty, delete and recreate it; 'ensemble runbook " +
         "EnsembleCounterRunsOut' has the steps";
   return asAlert("EnsembleCounterRunsOut", [
-    (share < LIMITS.childCounter.graveShare ? warning : error)([], problem, fix),
+    (share < LIMITS.childCounter.criticalShare ? warning : error)([], problem, fix),
   ]);
 }

@@ -2,7 +2,7 @@
 import type { FolderReport } from "../../../admin/index.ts";
 import { error, gap, given, optional, warning, type Check, type Outcome } from "../check.ts";
 import { UnavailableFact, type ServerFacts, type Subject } from "../facts.ts";
-import { isTrial } from "../settings.ts";
+import { isLoopbackOnly } from "../settings.ts";
 
 type Folder = Pick<FolderReport, "path"> & { readonly key: string } & Partial<
     Pick<FolderReport, "mount">
@@ -17,7 +17,7 @@ const NO_MOUNTS = new UnavailableFact(
 
 export const dataInTmp: Check = {
   name: "data-in-tmp",
-  good: "the data is on persistent storage",
+  passMessage: "the data is on persistent storage",
   run: ({ file, servers }) => [...(file ? evaluate(file) : []), ...servers.flatMap(evaluateServer)],
 };
 
@@ -43,7 +43,7 @@ function evaluate(subject: Subject): Outcome[] {
 function evaluateFolder(subject: Subject, folder: Folder): Outcome[] {
   const place = describePlace(folder);
   if (place === null) return folder.mount === null ? [gap(subject, NO_MOUNTS)] : [];
-  const report = isTrial(subject) ? warning : error;
+  const report = isLoopbackOnly(subject) ? warning : error;
   const fix = `Stop the server, move the directory to persistent storage, and set ${folder.key}`;
   return [report(subject, `${folder.key} ${folder.path} is in ${place}`, fix)];
 }

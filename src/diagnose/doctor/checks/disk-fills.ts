@@ -12,7 +12,7 @@ const MORE_SPACE = "Expand the volume, or remove other files from it";
 
 export const diskFills: Check = {
   name: "disk-fills",
-  good: "old files are purged, and the disks have enough free space",
+  passMessage: "old files are purged, and the disks have enough free space",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) => [
       ...given(subject, subject.settings, (settings) => evaluatePurge(subject, settings)),

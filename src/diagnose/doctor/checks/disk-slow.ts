@@ -3,7 +3,7 @@ import { formatDuration } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
 import { asAlert, error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
-import { UnavailableFact, type Subject, type Syncs } from "../facts.ts";
+import { UnavailableFact, type Subject, type FsyncStats } from "../facts.ts";
 
 /** Minimum sample counts for the mean and for p99. */
 const MEAN_COUNT_MIN = 5;
@@ -18,7 +18,7 @@ const TOO_FEW = new UnavailableFact(
 
 export const diskSlow: Check = {
   name: "disk-slow",
-  good: `fsync latency is at most ${LIMITS.sync.earlyMs} ms`,
+  passMessage: `fsync latency is at most ${LIMITS.sync.earlyMs} ms`,
   run: (facts) => {
     const all = subjectsOf(facts);
     const outcomes = all.flatMap((one) =>
@@ -28,7 +28,7 @@ export const diskSlow: Check = {
   },
 };
 
-function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outcome[] {
+function evaluate(subject: Subject, syncs: FsyncStats, all: readonly Subject[]): Outcome[] {
   const { what, ms } = typicalOf(syncs);
   const isStalled =
     syncs.maxMs > LIMITS.sync.stallMs && (syncs.p99Ms === null || syncs.count < P99_COUNT_MIN);
@@ -44,12 +44,12 @@ function evaluate(subject: Subject, syncs: Syncs, all: readonly Subject[]): Outc
     ...others.filter(({ count }) => count >= MEAN_COUNT_MIN).map((each) => typicalOf(each).ms),
   );
   const beside = bestMs * 2 < ms ? ` (${formatDuration(bestMs)} on the fastest server)` : "";
-  const report = ms > LIMITS.sync.graveMs ? error : warning;
+  const report = ms > LIMITS.sync.criticalMs ? error : warning;
   const early = ms > LIMITS.syncMs ? "" : `. The alert threshold is ${LIMITS.syncMs} ms`;
   return [report(subject, `${what} is ${formatDuration(ms)}${beside}${early}`, fix)];
 }
 
-function typicalOf({ count, meanMs, p99Ms }: Syncs): { what: string; ms: number } {
+function typicalOf({ count, meanMs, p99Ms }: FsyncStats): { what: string; ms: number } {
   return p99Ms !== null && count >= P99_COUNT_MIN
     ? { what: "p99 fsync latency", ms: p99Ms }
     : { what: "Mean fsync latency", ms: meanMs };

@@ -18,11 +18,11 @@ const NO_ID = new UnavailableFact(
 
 export const ids: Check = {
   name: "ids",
-  good: "each server has a unique id that is in the member list",
+  passMessage: "each server has a unique id that is in the member list",
   run: ({ file, servers }) => [
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap(evaluateServer),
-    ...findTwins(servers),
+    ...findDuplicateIds(servers),
   ],
 };
 
@@ -98,24 +98,24 @@ function idsOfMachine(subject: Subject): number[] {
   return host.peers.filter(({ addresses }) => addresses.some(isHere)).map((peer) => peer.id);
 }
 
-function findTwins(servers: readonly ServerFacts[]): Outcome[] {
+function findDuplicateIds(servers: readonly ServerFacts[]): Outcome[] {
   const running = servers.filter(({ state, isForeign }) => state.kind === "answers" && !isForeign);
-  return [...Map.groupBy(running, ({ id }) => id)].flatMap(([id, twins]) =>
-    id === null ? [] : evaluateTwins(id, twins),
+  return [...Map.groupBy(running, ({ id }) => id)].flatMap(([id, duplicates]) =>
+    id === null ? [] : evaluateDuplicates(id, duplicates),
   );
 }
 
 /** Blames a server only if the machines show that the id belongs to another one. */
-function evaluateTwins(id: number, twins: readonly ServerFacts[]): Outcome[] {
+function evaluateDuplicates(id: number, duplicates: readonly ServerFacts[]): Outcome[] {
   // The others have a finding of `evaluateMachine`.
-  const suspects = twins.filter((twin) => evaluateMachine(twin, id).length === 0);
+  const suspects = duplicates.filter((duplicate) => evaluateMachine(duplicate, id).length === 0);
   if (suspects.length < 2) return [];
-  const [owner, ...rivals] = suspects.filter((twin) => idsOfMachine(twin).includes(id));
+  const [owner, ...rivals] = suspects.filter((duplicate) => idsOfMachine(duplicate).includes(id));
   if (owner === undefined || rivals.length > 0 || idsOfMachine(owner).length > 1) {
     const problem = `These servers have the same id, ${id}. ${CANNOT_TELL}`;
     return [error(suspects, problem, FIND_COPIED_ID)];
   }
   const problem = `myid is ${id}, but that is the id of ${owner.name}, which has its address`;
-  const copies = suspects.filter((twin) => twin !== owner);
+  const copies = suspects.filter((duplicate) => duplicate !== owner);
   return [error(copies, problem, `${FIX}, and restart it`)];
 }

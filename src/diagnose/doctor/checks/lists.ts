@@ -9,7 +9,7 @@ const SAME_LINES = "Give all servers the same server.N lines, and restart them o
 
 export const lists: Check = {
   name: "lists",
-  good: "all servers belong to one ensemble, and have the same member list",
+  passMessage: "all servers belong to one ensemble, and have the same member list",
   run: (facts) => {
     if (facts.servers.length === 0) return [gap([], NEEDS_ENSEMBLE)];
     const ensembles = findEnsembles(facts.servers);
@@ -21,15 +21,15 @@ function findEnsembles(servers: readonly ServerFacts[]): Outcome[] {
   const answers = servers.flatMap((server) =>
     server.state.kind === "answers" ? { ...server, ...server.state } : [],
   );
-  const heads = answers.filter(({ mode }) => mode === "leader" || mode === "standalone");
+  const leaders = answers.filter(({ mode }) => mode === "leader" || mode === "standalone");
   const marked = Map.groupBy(answers, ({ ensembleId }) => ensembleId);
   marked.delete(null);
   const foreign = answers.filter(({ isForeign }) => isForeign);
   const problem = "These servers belong to different ensembles: clients see different data";
   const fix = "Keep one ensemble in the connection string, or correct the server.N lines";
-  if (heads.length > 1) {
-    const modes = heads.map(({ mode }) => mode).join(", ");
-    return [error(heads, `${problem} (their modes: ${modes})`, fix)];
+  if (leaders.length > 1) {
+    const modes = leaders.map(({ mode }) => mode).join(", ");
+    return [error(leaders, `${problem} (their modes: ${modes})`, fix)];
   }
   if (marked.size > 1) return [error([...marked.values()].flatMap(first), problem, fix)];
   const own = first(answers.filter(({ isForeign }) => !isForeign));

@@ -1,7 +1,7 @@
 /** Finds swapping, data or heaps that may exceed memory, and process pauses. */
 import { formatBytes, formatDuration } from "../../../base/index.ts";
 import { LIMITS } from "../../../health/index.ts";
-import { describeRoom, stepForRoom } from "../../status/data-room.ts";
+import { describeCapacity, stepForCapacity } from "../../status/data-capacity.ts";
 import {
   asAlert,
   error,
@@ -16,14 +16,14 @@ import { UnavailableFact, type FileFacts, type ServerFacts, type Subject } from 
 
 /** Less swap than this holds only pages that nobody needs. */
 const SWAP_BYTES_MAX = 16e6;
-const NO_SWAP_FIGURE = new UnavailableFact(
+const NO_SWAP_METRIC = new UnavailableFact(
   "only Linux reports its swap",
   "check by hand that it is off",
 );
 
 export const memory: Check = {
   name: "memory",
-  good: "nothing is swapped out, the heap fits in memory, and no server has paused",
+  passMessage: "nothing is swapped out, the heap fits in memory, and no server has paused",
   run: ({ file, servers }) => [
     ...(file ? evaluateFile(file) : []),
     ...servers.flatMap(evaluateServer),
@@ -43,7 +43,7 @@ function evaluateServer(server: ServerFacts): Outcome[] {
   // The host of a ZooKeeper server is described by this process, whose own swap is irrelevant.
   const isOwnReport = state.kind === "answers" && state.isEnsemble;
   const outcomes = [
-    ...evaluateRoom(server),
+    ...evaluateCapacity(server),
     ...given(server, host, ({ memory: { machineSwapBytes, processSwapBytes } }) =>
       isOwnReport
         ? evaluateSwap(server, "The server", processSwapBytes)
@@ -62,17 +62,17 @@ function evaluateServer(server: ServerFacts): Outcome[] {
   return [...asAlert("EnsembleMemoryRunsOut", [finding]), ...outcomes];
 }
 
-function evaluateRoom(server: ServerFacts): Outcome[] {
+function evaluateCapacity(server: ServerFacts): Outcome[] {
   const room = server.dataRoom ?? null;
   if (room === null || room.state === "ample") return [];
-  const fix = stepForRoom(room).replace(/^./u, (first) => first.toUpperCase());
+  const fix = stepForCapacity(room).replace(/^./u, (first) => first.toUpperCase());
   return room.state === "full"
-    ? [error(server, `Writes that add data are rejected: ${describeRoom(room)}`, fix)]
-    : [warning(server, `Writes will soon be rejected: ${describeRoom(room)}`, fix)];
+    ? [error(server, `Writes that add data are rejected: ${describeCapacity(room)}`, fix)]
+    : [warning(server, `Writes will soon be rejected: ${describeCapacity(room)}`, fix)];
 }
 
 function evaluateSwap(subject: Subject, who: string, bytes: number | null): Outcome[] {
-  if (bytes === null) return [gap(subject, NO_SWAP_FIGURE)];
+  if (bytes === null) return [gap(subject, NO_SWAP_METRIC)];
   if (bytes <= SWAP_BYTES_MAX) return [];
   const problem = `${who} has ${formatBytes(bytes)} in swap: requests may wait for the disk`;
   return [warning(subject, problem, "Disable swap (swapoff -a), and add memory if needed")];

@@ -3,14 +3,14 @@ import { isLoopback } from "../../../base/index.ts";
 import { parseFourLetterWords } from "../../../config/index.ts";
 import { given, warning, type Check, type Outcome } from "../check.ts";
 import type { ServerFacts, Settings, Subject } from "../facts.ts";
-import { isTrial, metricsEndpointOf, textOf } from "../settings.ts";
+import { isLoopbackOnly, metricsEndpointOf, textOf } from "../settings.ts";
 
 /** The words that health checks and collectors of metrics send. */
 export const MONITORING_WORDS: readonly string[] = ["ruok", "mntr"];
 
 export const monitoring: Check = {
   name: "monitoring",
-  good: "health checks and metrics collectors can query the servers",
+  passMessage: "health checks and metrics collectors can query the servers",
   run: ({ file, servers }) => [
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap(evaluateServer),
@@ -52,7 +52,7 @@ function evaluateMetrics(
   }
   const endpoint = metricsEndpointOf(settings);
   if (endpoint === null) return [];
-  if (isLoopback(endpoint.host) && !isTrial(subject)) {
+  if (isLoopback(endpoint.host) && !isLoopbackOnly(subject)) {
     const problem = `Metrics are served at ${endpoint.host} only: other machines cannot read them`;
     return [warning(subject, problem, "Set metricsProvider.httpHost=0.0.0.0")];
   }

@@ -9,7 +9,7 @@ import { isOn } from "../settings.ts";
 
 export const names: Check = {
   name: "names",
-  good: "all servers resolve member host names consistently",
+  passMessage: "all servers resolve member host names consistently",
   run: (facts) => {
     const all = subjectsOf(facts);
     return all.flatMap((subject) => {

@@ -10,7 +10,7 @@ import { clientPortsOf, isOn, propertiesOf, textOf } from "../settings.ts";
 
 export const openDoor: Check = {
   name: "open-door",
-  good: "no world-writable root on a public address, and no superuser password in plaintext",
+  passMessage: "no world-writable root on a public address, and no superuser password in plaintext",
   run: (facts) => [
     ...(facts.file === null ? [] : evaluateFile(facts.file, facts)),
     ...facts.servers.flatMap((server) => evaluateServer(server, facts)),
@@ -45,7 +45,7 @@ function evaluateRoot(
   const [address, client] = [addresses.find(isPublic), clients.find(isPublic)];
   const settings = optional(propertiesOf(subject));
   if ((address ?? client) === undefined) return [];
-  if (settings !== undefined && demandsProof(subject, settings)) return [];
+  if (settings !== undefined && requiresAuthentication(subject, settings)) return [];
   const where =
     address === undefined
       ? `a client connected from the public address ${client ?? ""}`
@@ -70,17 +70,17 @@ function listeningAt(subject: Subject): Known<string[]> {
   return hosts.flatMap((one) => (one === null ? host.addresses : resolve(one)));
 }
 
-function demandsProof(subject: Subject, settings: Settings): boolean {
+function requiresAuthentication(subject: Subject, settings: Settings): boolean {
   if (isOn(settings, "sessionRequireClientSASLAuth")) return true;
   const schemes = textOf(settings, "enforce.auth.schemes").match(/\w+/gu) ?? [];
   if (isOn(settings, "enforce.auth.enabled") && provesIdentity(schemes)) return true;
   const needsCertificate =
     (settings.texts.get("ssl.clientAuth") ?? "need").toLowerCase() === "need";
   const whole = optional(subject.settings);
-  return needsCertificate && whole !== undefined && !hasPlainDoor(subject, whole);
+  return needsCertificate && whole !== undefined && !hasPlaintextListener(subject, whole);
 }
 
-function hasPlainDoor(subject: Subject, settings: Settings): boolean {
+function hasPlaintextListener(subject: Subject, settings: Settings): boolean {
   return clientPortsOf(subject, settings).some(
     ({ host, isPlain }) => isPlain && (host === null || !isLoopback(host)),
   );
@@ -92,6 +92,6 @@ function evaluateSuperUser(subject: Subject, settings: Settings): Outcome[] {
     "superDigest is set, and clients may connect without TLS: its password is exposed";
   const fix = "Move clients to secureClientPort, and bind clientPort to loopback";
   return given(subject, subject.settings, (whole) =>
-    hasPlainDoor(subject, whole) ? [warning(subject, problem, fix)] : [],
+    hasPlaintextListener(subject, whole) ? [warning(subject, problem, fix)] : [],
   );
 }

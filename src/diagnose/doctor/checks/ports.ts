@@ -17,7 +17,7 @@ const PEER_DOWN = new UnavailableFact(
 
 export const ports: Check = {
   name: "ports",
-  good: "the servers can reach each other, and have no port conflicts",
+  passMessage: "the servers can reach each other, and have no port conflicts",
   run: (facts) => [
     ...evaluateTaken(facts),
     ...subjectsOf(facts).flatMap((subject) =>

@@ -27,7 +27,7 @@ const IN_COMPARISON: ReadonlyMap<Problem, readonly [typeof error, string]> = new
 
 export const service: Check = {
   name: "service",
-  good: "the configuration is valid, and all checked servers are serving",
+  passMessage: "the configuration is valid, and all checked servers are serving",
   run: ({ status, file, servers }) => [
     ...(status === null ? [] : evaluateEnsemble(status)),
     ...(file === null ? [] : evaluateFile(file)),
@@ -45,17 +45,17 @@ function evaluateEnsemble({
 }
 
 function evaluateFile(file: FileFacts): Outcome[] {
-  const { refusal, damage } = file;
+  const { refusal, corruption } = file;
   if (refusal !== null) {
     const problem = `An Ensemble server would not start: ${refusal}`;
     return [error(file, problem, "Correct this, and run the doctor again")];
   }
-  if (damage === null) return [];
+  if (corruption === null) return [];
   const fix = optional(file.members)
     ? "While the other servers have a quorum, start this one: Ensemble moves the files aside, " +
       "and gets the data from the leader. Without them, restore a backup"
     : "Restore a backup ('ensemble restore'), or repair a log ('ensemble inspect log --recover')";
-  const problem = `The stored data is corrupt: ${damage}`;
+  const problem = `The stored data is corrupt: ${corruption}`;
   return [error(file, problem, `${fix}. Then check with 'ensemble inspect verify'`)];
 }
 

@@ -15,7 +15,7 @@ interface Tenant extends KnownSystem {
 
 export const systems: Check = {
   name: "systems",
-  good: "the server settings suit all detected client systems",
+  passMessage: "the server settings suit all detected client systems",
   run: ({ servers, tree }) =>
     given([], tree, ({ systems: found, gaps }) => {
       const own = servers.filter(({ isForeign }) => !isForeign);
@@ -55,7 +55,7 @@ function evaluateSessions(tenant: Tenant, servers: readonly ServerFacts[]): Outc
   return [
     ...servers.flatMap((server) =>
       given(server, server.sessionTimeoutMaxMs, (maxMs) =>
-        maxMs < askedMs ? [reportCut(tenant, server, { askedMs, maxMs })] : [],
+        maxMs < askedMs ? [reportCappedTimeout(tenant, server, { askedMs, maxMs })] : [],
       ),
     ),
     ...unclear.map(({ server, ms }) => gap(server, unknownTimeout(tenant, ms))),
@@ -76,7 +76,7 @@ function grantsOf({ sessions }: Tenant, server: ServerFacts) {
   }));
 }
 
-function reportCut(
+function reportCappedTimeout(
   tenant: Tenant,
   server: ServerFacts,
   { askedMs, maxMs }: { readonly askedMs: number; readonly maxMs: number },

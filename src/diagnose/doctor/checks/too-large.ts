@@ -9,7 +9,7 @@ import { propertiesOf, textOf } from "../settings.ts";
 
 export const tooLarge: Check = {
   name: "too-large",
-  good: "all servers have the same jute.maxbuffer, and no znode is close to it",
+  passMessage: "all servers have the same jute.maxbuffer, and no znode is close to it",
   run: (facts) => {
     const limits = limitsOf(facts);
     const limit = limits.size === 0 ? DEFAULT_JUTE_MAX_BYTES : Math.min(...limits.keys());

@@ -9,7 +9,7 @@ const CHECKED_ELSEWHERE: readonly string[] = ["two_voters", "no_purge"] satisfie
 
 export const unsafeSettings: Check = {
   name: "unsafe-settings",
-  good: "no setting is unsafe, and no key is misspelt",
+  passMessage: "no setting is unsafe, and no key is misspelt",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) =>
       given(subject, propertiesOf(subject), (settings) => evaluate(subject, settings)),
@@ -19,8 +19,8 @@ export const unsafeSettings: Check = {
 function evaluate(subject: Subject, { texts, warnings }: Settings): Outcome[] {
   const correct = "Correct or remove the setting, and restart the server";
   return [
-    ...findUnsafeSettings(texts).map(({ key, value, isGrave, harm, fix }) =>
-      (isGrave ? error : warning)(subject, `${key}=${value}: ${harm}`, fix),
+    ...findUnsafeSettings(texts).map(({ key, value, isGrave, risk, fix }) =>
+      (isGrave ? error : warning)(subject, `${key}=${value}: ${risk}`, fix),
     ),
     ...seriousWarnings(warnings)
       .filter(({ code }) => !CHECKED_ELSEWHERE.includes(code))

@@ -8,7 +8,7 @@ import { formatIds, isQuorum } from "../settings.ts";
 
 export const voters: Check = {
   name: "voters",
-  good: "the ensemble survives the loss of any one host",
+  passMessage: "the ensemble survives the loss of any one host",
   run: (facts) =>
     subjectsOf(facts).flatMap((subject) =>
       given(subject, subject.members, (members) => evaluate(subject, members, facts)),
@@ -21,14 +21,18 @@ function evaluate(subject: Subject, members: QuorumConfig | null, facts: Facts):
     const what = count === 2 ? "There are 2 voters, and both are needed" : "There is one voter";
     return [warning(subject, `${what}: any failure stops the service`, "Run 3 voters on 3 hosts")];
   }
-  const outcomes = evaluatePlaces(subject, members, facts);
+  const outcomes = evaluateFailureDomains(subject, members, facts);
   if (count % 2 === 1 || members.groups.size > 0) return outcomes;
   const problem = `${count} voters tolerate no more failures than ${count - 1}`;
   return [warning(subject, problem, "Add a voter, or make one an observer"), ...outcomes];
 }
 
 /** Reports the smallest failure domain whose loss breaks quorum. */
-function evaluatePlaces(subject: Subject, members: QuorumConfig, { servers }: Facts): Outcome[] {
+function evaluateFailureDomains(
+  subject: Subject,
+  members: QuorumConfig,
+  { servers }: Facts,
+): Outcome[] {
   const placementOf = (id: number) => servers.find((server) => server.id === id)?.placement;
   const kinds: Record<string, (id: number) => string | undefined> = {
     host: (id) => hostOf(subject, members, id),

@@ -3,7 +3,7 @@ import { askServer, findMembers, type Member } from "../../../admin/index.ts";
 import { wrongValue, EnsembleError, formatAddress, parsePort } from "../../../base/index.ts";
 import { ZkError, parseConnectString, type ServerAddress } from "../../../client/index.ts";
 import type { Local } from "./gather-file.ts";
-import type { GatherOptions, AskedServer } from "./gather-options.ts";
+import type { GatherOptions, TargetServer } from "./gather-options.ts";
 
 /**
  * @param adminPorts - the value of `--admin-port`.
@@ -14,12 +14,12 @@ export async function findTargets(
   adminPorts: string | undefined,
   local: Local | null,
   options: GatherOptions,
-): Promise<AskedServer[]> {
+): Promise<TargetServer[]> {
   const named = readServers(servers);
   const adminPortOf = readAdminPorts(adminPorts, named);
   const { members } = await findMembers(servers, options.access);
-  const all = [...members, ...(await findTwins(named, members, options))];
-  return all.map((member): AskedServer => {
+  const all = [...members, ...(await findDuplicateIds(named, members, options))];
+  return all.map((member): TargetServer => {
     const { address, id } = member;
     const port = address && adminPortOf(address);
     const given = address && port ? { admin: { host: address.host, port } } : {};
@@ -34,18 +34,18 @@ export async function findTargets(
  * Returns the named servers that the list of members lacks, because another one has their id. While
  * all members have an address, such a server is only another way to one of them.
  */
-async function findTwins(
+async function findDuplicateIds(
   named: readonly ServerAddress[],
   members: readonly Member[],
   { access }: GatherOptions,
 ): Promise<Member[]> {
   const others = named.filter((one) => !members.some(({ name }) => name === formatAddress(one)));
   if (others.length === 0 || members.every(({ address }) => address !== null)) return [];
-  const twins = others.map(async (address): Promise<Member[]> => {
+  const duplicates = others.map(async (address): Promise<Member[]> => {
     const isUp = (await askServer(address, access)).ok;
     return isUp ? [{ name: formatAddress(address), id: null, address }] : [];
   });
-  return (await Promise.all(twins)).flat();
+  return (await Promise.all(duplicates)).flat();
 }
 
 function readServers(servers: string): readonly ServerAddress[] {

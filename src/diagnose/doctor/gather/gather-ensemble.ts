@@ -8,7 +8,7 @@ import { gatherStatus } from "../../status/gather-status.ts";
 import { NEEDS_ENSEMBLE } from "../check.ts";
 import { UnavailableFact } from "../facts.ts";
 import type { Facts, Known, ServerFacts, TreeFacts } from "../facts.ts";
-import { NOT_CHOSEN, type GatherOptions, type AskedServer } from "./gather-options.ts";
+import { NOT_CHOSEN, type GatherOptions, type TargetServer } from "./gather-options.ts";
 import { gatherServer } from "./gather-server.ts";
 import { withSession } from "./open-session.ts";
 import { walkTree } from "./walk-tree.ts";
@@ -17,7 +17,7 @@ const NO_TREE = new UnavailableFact("no server is serving", "restore quorum firs
 
 /** Returns facts without a file. A server that does not answer is a fact, not an error. */
 export async function gatherEnsemble(
-  targets: readonly AskedServer[],
+  targets: readonly TargetServer[],
   options: GatherOptions,
 ): Promise<Facts> {
   if (targets.length === 0) return { file: null, servers: [], status: null, tree: NEEDS_ENSEMBLE };
@@ -38,7 +38,7 @@ export async function gatherEnsemble(
 }
 
 /** It comes first, so that it does not see the doctor's own sessions. */
-async function askStatus(targets: readonly AskedServer[], { access }: GatherOptions) {
+async function askStatus(targets: readonly TargetServer[], { access }: GatherOptions) {
   const own = targets.filter(({ isForeign }) => isForeign !== true);
   const { config } = await withConfig(own, access);
   const observation = await gatherStatus({ members: targets, config }, access);
@@ -49,7 +49,11 @@ function modeOf({ state }: ServerFacts): string {
   return state.kind === "answers" ? (state.mode ?? "") : "";
 }
 
-async function gatherTree(reader: AskedServer | undefined, walks: boolean, options: GatherOptions) {
+async function gatherTree(
+  reader: TargetServer | undefined,
+  walks: boolean,
+  options: GatherOptions,
+) {
   const { checks, access } = options;
   if (!walks && !checks.includes("open-door")) return NOT_CHOSEN;
   if (!reader?.address) return NO_TREE;

@@ -2,9 +2,9 @@
 import type { Member } from "../../../admin/index.ts";
 import { quorumConfigOf, generalWarning, loadFile } from "../../../config/index.ts";
 import type { ConfigSource, ServerConfig } from "../../../config/index.ts";
-import { checkSafety, checkSurroundings, readHost } from "../../../server/index.ts";
+import { checkSafety, checkEnvironment, readHost } from "../../../server/index.ts";
 import { UnavailableFact, type FileFacts, type Known } from "../facts.ts";
-import { findDamage } from "./find-damage.ts";
+import { findCorruption } from "./find-corruption.ts";
 import { findOwnServer } from "./find-own-server.ts";
 import { NOT_CHOSEN, type GatherOptions } from "./gather-options.ts";
 import { testDisk } from "./test-disk.ts";
@@ -27,12 +27,12 @@ export async function gatherFile(
   const basics = { name: file, idProblem, javaHeapBytes: readJavaHeap(jvmFlags) };
   if (config === null) {
     const unknown = { members: UNUSABLE, settings: UNUSABLE, host: UNUSABLE, syncs: UNUSABLE };
-    const rest = { id: null, refusal, damage: null, takenPorts: [], isRootOpen: UNUSABLE };
+    const rest = { id: null, refusal, corruption: null, takenPorts: [], isRootOpen: UNUSABLE };
     return { facts: { ...basics, ...unknown, ...rest }, running: null };
   }
   const { checks, clock } = options;
   const host = await readHost(config, clock.wallMs());
-  const surroundings = await examineSurroundings(config, options);
+  const surroundings = await examineEnvironment(config, options);
   const own =
     idProblem === null
       ? await findOwnServer(config, host.addresses, options)
@@ -46,7 +46,8 @@ export async function gatherFile(
     host,
     syncs: checks.includes("disk-slow") ? await testDisk(logFolder, options) : NOT_CHOSEN,
     refusal: surroundings.refusal,
-    damage: own.running === null && surroundings.refusal === null ? await findDamage(config) : null,
+    corruption:
+      own.running === null && surroundings.refusal === null ? await findCorruption(config) : null,
     takenPorts: own.takenPorts,
     isRootOpen:
       checks.includes("open-door") && own.running === null && surroundings.refusal === null
@@ -59,9 +60,9 @@ export async function gatherFile(
   return { facts, running: own.running };
 }
 
-async function examineSurroundings(config: ServerConfig, { clock }: GatherOptions) {
+async function examineEnvironment(config: ServerConfig, { clock }: GatherOptions) {
   try {
-    const messages = await checkSurroundings(config, clock);
+    const messages = await checkEnvironment(config, clock);
     return { refusal: null, warnings: messages.map((one) => generalWarning("surroundings", one)) };
   } catch (error) {
     // Only errors that are meant for users have a code.

@@ -15,7 +15,7 @@ export interface GatherOptions {
   readonly progress: { of(task: string): (done: number, total?: number) => void };
 }
 
-export interface AskedServer extends Member {
+export interface TargetServer extends Member {
   /** Given on Kubernetes. The addresses are then forwarded ports, and no other port is tried. */
   readonly placement?: Placement | undefined;
   /** The server's file and machine, if it runs here. They replace what it does not report. */

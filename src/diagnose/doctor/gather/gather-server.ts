@@ -17,16 +17,16 @@ import { MONITORING_WORDS } from "../checks/monitoring.ts";
 import { UnavailableFact, type Known, type ServerFacts, type Settings } from "../facts.ts";
 import { SYSTEM_WORDS } from "../known-systems.ts";
 import { isOn, metricsEndpointOf } from "../settings.ts";
-import { askClients, askClock, askMetrics } from "./ask-figures.ts";
-import { askEnsembleInside, askZooKeeperInside, type Inside } from "./ask-inside.ts";
-import { NOT_CHOSEN, type GatherOptions, type AskedServer } from "./gather-options.ts";
-import { NOT_SERVING, Questions } from "./questions.ts";
+import { askClients, askClock, askMetrics } from "./ask-metrics.ts";
+import { askEnsembleDetails, askZooKeeperDetails, type AdminDetails } from "./ask-details.ts";
+import { NOT_CHOSEN, type GatherOptions, type TargetServer } from "./gather-options.ts";
+import { NOT_SERVING, ServerQueries } from "./server-queries.ts";
 
 const NO_LIST = new UnavailableFact("no member list reported", "allow the four-letter word 'conf'");
-const NO_FIGURE = new UnavailableFact("the value is not reported", "use ZooKeeper 3.5 or later");
+const NOT_REPORTED = new UnavailableFact("the value is not reported", "use ZooKeeper 3.5 or later");
 
 export async function gatherServer(
-  target: AskedServer,
+  target: TargetServer,
   given: GatherOptions,
 ): Promise<ServerFacts> {
   const { address, tls = given.access.tls } = target;
@@ -40,7 +40,7 @@ export async function gatherServer(
 }
 
 async function askAll(
-  target: AskedServer & { readonly address: ServerAddress },
+  target: TargetServer & { readonly address: ServerAddress },
   report: ServerReport,
   options: GatherOptions,
 ): Promise<ServerFacts> {
@@ -50,41 +50,40 @@ async function askAll(
   const isEnsemble = report.hasDetails || report.version?.includes("-ensemble") === true;
   const reported = await identifyServer(address, access);
   const id = mode === "standalone" ? null : (reported.id ?? target.id);
-  const inside = isEnsemble
-    ? await askEnsembleInside(adminOf(target, report, access), id, options)
-    : await askZooKeeperInside({ ...target, id }, mode !== null, options);
-  const questions = new Questions(address, inside.admin, access);
-  const settings = orElse(inside.settings, local?.settings);
+  const details = isEnsemble
+    ? await askEnsembleDetails(adminOf(target, report, access), id, options)
+    : await askZooKeeperDetails({ ...target, id }, mode !== null, options);
+  const queries = new ServerQueries(address, details.admin, access);
+  const settings = orElse(details.settings, local?.settings);
   const known = optional(settings);
-  const metrics = await askMetrics(questions, !!known && isOn(known, "jvm.pause.monitor"));
+  const metrics = await askMetrics(queries, !!known && isOn(known, "jvm.pause.monitor"));
   const syncs = optional(metrics.syncs);
-  const listed = mode === "standalone" ? null : (reported.config ?? inside.members);
+  const listed = mode === "standalone" ? null : (reported.config ?? details.members);
   return {
     name: target.name,
-    id: inside.id ?? id,
+    id: details.id ?? id,
     placement,
     isForeign: target.isForeign === true,
     state: { kind: "answers", mode, causes, isEnsemble, ensembleId },
     members: listed === undefined ? orElse(mode ? NO_LIST : NOT_SERVING, local?.members) : listed,
     settings,
-    properties: inside.properties,
-    host: orElse(inside.host, local?.host),
+    properties: details.properties,
+    host: orElse(details.host, local?.host),
     reachedAt: placement === undefined ? await resolveHost(address.host) : [],
-    ...(await askLimits(questions, report.openMs !== null)),
+    ...(await askLimits(queries, report.openMs !== null)),
     syncs: syncs
-      ? { ...syncs, p99Ms: syncs.p99Ms ?? inside.process?.syncP99Ms ?? null }
+      ? { ...syncs, p99Ms: syncs.p99Ms ?? details.process?.syncP99Ms ?? null }
       : metrics.syncs,
     openFiles: metrics.openFiles,
-    pauseMs: inside.process?.pauseMs ?? (isEnsemble ? missingOf(inside) : metrics.pauseMs),
+    pauseMs: details.process?.pauseMs ?? (isEnsemble ? missingOf(details) : metrics.pauseMs),
     heapLimitBytes:
-      inside.process?.heapLimitBytes ?? (isEnsemble ? missingOf(inside) : await askHeap(questions)),
-    residentBytes: inside.process?.residentBytes ?? null,
-    clock:
-      inside.clock ?? (await askClockIf(checks.includes("clocks"), report, questions, options)),
-    clockJumpMs: inside.clockJumpMs,
+      details.process?.heapLimitBytes ?? (isEnsemble ? missingOf(details) : await askHeap(queries)),
+    residentBytes: details.process?.residentBytes ?? null,
+    clock: details.clock ?? (await askClockIf(checks.includes("clocks"), report, queries, options)),
+    clockJumpMs: details.clockJumpMs,
     dataRoom: report.dataRoom,
-    busyParents: inside.busyParents,
-    refusedWords: await questions.refused(wordsFor(checks)),
+    busyParents: details.busyParents,
+    refusedWords: await queries.refused(wordsFor(checks)),
     closedMetricsPort:
       placement === undefined && checks.includes("monitoring") && known
         ? await findClosedMetricsPort(address.host, known)
@@ -100,25 +99,25 @@ function orElse<Fact>(fact: Known<Fact>, other: Known<Fact> | undefined): Known<
   return fact instanceof UnavailableFact && other !== undefined ? other : fact;
 }
 
-function missingOf({ admin }: Inside): UnavailableFact {
-  return admin instanceof UnavailableFact ? admin : NO_FIGURE;
+function missingOf({ admin }: AdminDetails): UnavailableFact {
+  return admin instanceof UnavailableFact ? admin : NOT_REPORTED;
 }
 
 async function askClockIf(
   isChosen: boolean,
   { mode }: ServerReport,
-  questions: Questions,
+  queries: ServerQueries,
   options: GatherOptions,
 ) {
   if (!isChosen || mode === "standalone") return NOT_CHOSEN;
-  return mode === null ? NOT_SERVING : askClock(questions, options);
+  return mode === null ? NOT_SERVING : askClock(queries, options);
 }
 
 async function askLimits(
-  questions: Questions,
-  tellsAsked: boolean,
+  queries: ServerQueries,
+  reportsRequestedTimeout: boolean,
 ): Promise<Pick<ServerFacts, "folders" | "connections" | "sessionTimeoutMaxMs">> {
-  const conf = await questions.word(
+  const conf = await queries.word(
     ["conf", "configuration"],
     (text) => parseConf(text).settings,
     textsOf,
@@ -133,33 +132,33 @@ async function askLimits(
     data === log ? { dataDir: data } : { dataDir: data, dataLogDir: log },
   );
   const perAddressMax = numberOf(read("maxClientCnxns"));
-  const clients = await askClients(questions);
+  const clients = await askClients(queries);
   const byAddress = new Map<string, number>();
   for (const { ip } of optional(clients) ?? []) byAddress.set(ip, (byAddress.get(ip) ?? 0) + 1);
   const timeoutsMs = new Map(optional(clients)?.map((one) => [one.session, one.timeoutMs]));
   const askedMs = new Map(
     optional(clients)?.map((one) => [one.session, one.askedMs ?? one.timeoutMs]),
   );
-  const counts = { byAddress, timeoutsMs, ...(tellsAsked && { askedMs }) };
-  const connections = perAddressMax === null ? NO_FIGURE : { ...counts, perAddressMax };
+  const counts = { byAddress, timeoutsMs, ...(reportsRequestedTimeout && { askedMs }) };
+  const connections = perAddressMax === null ? NOT_REPORTED : { ...counts, perAddressMax };
   return {
     // Servers report the directory `version-2` inside.
     folders: folders.map(([key, folder]) => ({ key, path: path.posix.dirname(folder) })),
     connections: clients instanceof UnavailableFact ? clients : connections,
-    sessionTimeoutMaxMs: numberOf(read("maxSessionTimeout")) ?? NO_FIGURE,
+    sessionTimeoutMaxMs: numberOf(read("maxSessionTimeout")) ?? NOT_REPORTED,
   };
 }
 
 /** ZooKeeper reports the limit of its heap as `os.memory.max`, in MiB. */
-async function askHeap(questions: Questions): Promise<Known<number>> {
-  const entries = await questions.word(
+async function askHeap(queries: ServerQueries): Promise<Known<number>> {
+  const entries = await queries.word(
     ["envi", "environment"],
     (text) => parseConf(text).settings,
     textsOf,
   );
   if (entries instanceof UnavailableFact) return entries;
   const mib = numberOf(entries.get("os.memory.max"));
-  return mib === null ? NO_FIGURE : mib * 1024 * 1024;
+  return mib === null ? NOT_REPORTED : mib * 1024 * 1024;
 }
 
 async function findClosedMetricsPort(host: string, settings: Settings): Promise<number | null> {

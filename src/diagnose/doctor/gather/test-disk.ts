@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { open, unlink } from "node:fs/promises";
 import path from "node:path";
 import { errnoOf } from "../../../base/index.ts";
-import { UnavailableFact, type Known, type Syncs } from "../facts.ts";
+import { UnavailableFact, type Known, type FsyncStats } from "../facts.ts";
 import type { GatherOptions } from "./gather-options.ts";
 
 const SYNC_COUNT = 100;
@@ -11,7 +11,7 @@ const BLOCK_BYTES = 4096;
 /** A slow disk ends the test early. */
 const TEST_MS_MAX = 5000;
 
-export async function testDisk(folder: string, options: GatherOptions): Promise<Known<Syncs>> {
+export async function testDisk(folder: string, options: GatherOptions): Promise<Known<FsyncStats>> {
   try {
     const times = (await timeSyncs(folder, options)).sort((left, right) => left - right);
     return {

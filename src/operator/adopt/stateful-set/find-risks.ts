@@ -15,25 +15,27 @@ const DIGEST_KEY = "DigestAuthenticationProvider.enabled";
 /** Returns why the servers are unreadable or unhealthy. */
 export function findHealthProblems({ set, pods }: Survey): Finding[] {
   const { replicas } = setSpec(set);
-  const sick = (message: string): Finding =>
+  const unhealthy = (message: string): Finding =>
     finding("blocks", "Unhealthy", message, "All servers must be ready, and serve without TLS.");
   if (pods.length !== replicas || replicas === 0) {
-    return [sick(`${set.metadata.name} has ${pods.length} of ${replicas} pods`)];
+    return [unhealthy(`${set.metadata.name} has ${pods.length} of ${replicas} pods`)];
   }
   const findings = pods.flatMap(({ pod, process, server }) => {
     const { name } = pod.metadata;
-    if (!isReady(pod)) return sick(`${name} is not ready`);
-    if (process !== null) return server === null ? sick(`${name} is not serving`) : [];
+    if (!isReady(pod)) return unhealthy(`${name} is not ready`);
+    if (process !== null) return server === null ? unhealthy(`${name} is not serving`) : [];
     const fix =
       "For other servers, see 'ensemble docs operate/migration', and give adopt their addresses.";
     return finding("blocks", "NotZooKeeper", `No Apache ZooKeeper was found in ${name}`, fix);
   });
-  const heads = pods.filter(({ server }) => isHead(server?.report.mode ?? null)).length;
-  if (findings.length > 0 || heads === 1) return findings;
-  return [sick(`The pods are not one ensemble: ${heads} of them are leader or standalone`)];
+  const leaders = pods.filter(({ server }) =>
+    isLeaderOrStandalone(server?.report.mode ?? null),
+  ).length;
+  if (findings.length > 0 || leaders === 1) return findings;
+  return [unhealthy(`The pods are not one ensemble: ${leaders} of them are leader or standalone`)];
 }
 
-export function isHead(mode: string | null): boolean {
+export function isLeaderOrStandalone(mode: string | null): boolean {
   return mode === "leader" || mode === "standalone";
 }
 
@@ -57,7 +59,7 @@ export function findUnsafeSettings(processes: readonly OldProcess[]): Finding[] 
 }
 
 /** Checks that the servers are exactly the pods, and find each other by the pods' names. */
-export function findStrangers({ set, pods }: Survey): Finding[] {
+export function findMembershipMismatches({ set, pods }: Survey): Finding[] {
   const { serviceName = "" } = setSpec(set);
   const hosts = new Map(
     pods.map(({ pod, process }) => [process?.id, `${pod.metadata.name}.${serviceName}.`]),
@@ -82,10 +84,10 @@ export function findStrangers({ set, pods }: Survey): Finding[] {
 }
 
 /** Finds name conflicts and other blockers in the cluster. */
-export function findClashes(survey: Survey): Finding[] {
-  const { set, pods, missingRights } = survey;
+export function findConflicts(survey: Survey): Finding[] {
+  const { set, pods, missingPermissions } = survey;
   const { persistentVolumeClaimRetentionPolicy: retention = {} } = setSpec(set);
-  const findings = findNamesakes(survey).map(({ kind, metadata }) =>
+  const findings = findNameConflicts(survey).map(({ kind, metadata }) =>
     finding("blocks", "NameTaken", `${kind} ${metadata.name} exists`, "Choose another --name."),
   );
   if (Object.values(retention).includes("Delete")) {
@@ -98,16 +100,18 @@ export function findClashes(survey: Survey): Finding[] {
     const message = `Not all pods run the current template of ${set.metadata.name}`;
     findings.push(finding("blocks", "Rollout", message, "Complete its rollout first."));
   }
-  if (missingRights.length > 0) {
-    findings.push(finding("blocks", "Rights", `Missing permissions: ${missingRights.join(", ")}`));
+  if (missingPermissions.length > 0) {
+    findings.push(
+      finding("blocks", "Rights", `Missing permissions: ${missingPermissions.join(", ")}`),
+    );
   }
   return findings;
 }
 
 /** The user may have applied the printed Ensemble, perhaps with changes. */
-function findNamesakes({ set, name, namesakes, objects }: Survey): KubeObject[] {
-  const ensemble = namesakes.find(({ kind }) => kind === "Ensemble");
+function findNameConflicts({ set, name, nameConflicts, objects }: Survey): KubeObject[] {
+  const ensemble = nameConflicts.find(({ kind }) => kind === "Ensemble");
   const isPrinted = ensemble !== undefined && annotationsOf(ensemble)[ADOPTS] === set.metadata.uid;
   if (isPrinted && !readEnsembleState(ensemble).takesOver) return [];
-  return [...namesakes, ...objects.filter((one) => isClaimOf(name, one))];
+  return [...nameConflicts, ...objects.filter((one) => isClaimOf(name, one))];
 }

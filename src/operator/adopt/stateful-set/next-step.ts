@@ -7,8 +7,8 @@
  * 3. The old servers are stopped only when the members serve alone, and have had the names for as
  *    long as clients cache DNS records.
  */
-import { isHead } from "./find-risks.ts";
-import type { Move } from "./move-record.ts";
+import { isLeaderOrStandalone } from "./find-risks.ts";
+import type { Migration } from "./migration-record.ts";
 import type { EnsembleState } from "./own-objects.ts";
 
 export type Goal = "Joined" | "Complete" | "Cancelled";
@@ -23,15 +23,15 @@ export interface OldPod {
   readonly isEnding: boolean;
 }
 
-export interface MoveState {
-  readonly move: Move;
+export interface MigrationState {
+  readonly move: Migration;
   readonly set: {
     readonly replicas: number;
     /** Whether Kubernetes has seen its last change. */
     readonly isSettled: boolean;
     readonly variables: "original" | "prepared" | "other";
     /** Whether the update strategy is OnDelete. */
-    readonly isHeld: boolean;
+    readonly isOnDelete: boolean;
   };
   readonly pods: readonly OldPod[];
   readonly ensemble: EnsembleState | null;
@@ -47,22 +47,22 @@ export interface MoveState {
   readonly isCalm: boolean;
 }
 
-export type MoveAction =
-  | { readonly kind: "record"; readonly change: Partial<Move> }
+export type MigrationAction =
+  | { readonly kind: "record"; readonly change: Partial<Migration> }
   | { readonly kind: "offer" | "withdraw" | "deletePod" | "deleteClaim"; readonly name: string }
   | { readonly kind: "createEnsemble" | "deleteEnsemble" | "createHelpers" | "deleteHelpers" }
   | { readonly kind: "prepare" | "restore" | "takeOver" | "stop" | "forget" }
   | { readonly kind: "wait" | "refuse" | "end" };
 
-export type MoveStep = MoveAction & { readonly reason: string };
+export type MigrationStep = MigrationAction & { readonly reason: string };
 
 /** Returns the final step of a command that finds no migration record. */
-export function endWithoutRecord(goal: Goal): MoveStep {
+export function endWithoutRecord(goal: Goal): MigrationStep {
   if (goal === "Cancelled") return { kind: "end", reason: "The old servers are rolled back" };
   return { kind: "refuse", reason: "Another command cancelled the migration" };
 }
 
-export function nextStep(goal: Goal, state: MoveState): MoveStep {
+export function nextStep(goal: Goal, state: MigrationState): MigrationStep {
   const { move, ensemble } = state;
   if (move.stage === "TakingOver" || move.stage === "Done") {
     if (goal === "Complete") return complete(state);
@@ -83,7 +83,7 @@ export function nextStep(goal: Goal, state: MoveState): MoveStep {
   return record("TakingOver", "All members are in sync");
 }
 
-function join(state: MoveState): MoveStep | null {
+function join(state: MigrationState): MigrationStep | null {
   const { move, ensemble, set, helpers } = state;
   if (ensemble === null) {
     if (state.claims.length === 0)
@@ -104,7 +104,7 @@ function join(state: MoveState): MoveStep | null {
     return wait(`No operator has reconciled ${move.name}. ${ensemble.message}`);
   const offering = offer(state, ensemble);
   if (offering !== null) return offering;
-  if (move.variables.length > 0 && (set.variables !== "prepared" || !set.isHeld)) {
+  if (move.variables.length > 0 && (set.variables !== "prepared" || !set.isOnDelete)) {
     if (ensemble.reason === "ServersUnreachable") return wait(ensemble.message);
     return { kind: "prepare", reason: "Updating the old pod template" };
   }
@@ -115,7 +115,7 @@ function join(state: MoveState): MoveStep | null {
   return wait(`The operator has yet to create EndpointSlice ${move.name}. ${ensemble.message}`);
 }
 
-function complete(state: MoveState): MoveStep {
+function complete(state: MigrationState): MigrationStep {
   const { move, ensemble, set, pods, helpers, services } = state;
   if (move.stage === "Done") {
     return {
@@ -140,7 +140,7 @@ function complete(state: MoveState): MoveStep {
     ) {
       return wait(`The operator has yet to take over the Services. ${ensemble.message}`);
     }
-    return state.isCalm ? { kind: "stop", reason: "Stopping the old servers" } : LEARNING;
+    return state.isCalm ? { kind: "stop", reason: "Stopping the old servers" } : DNS_WAIT;
   }
   if (!set.isSettled) return SETTLING;
   // Kubernetes would wait for pods that are not ready, and these servers have left.
@@ -154,7 +154,7 @@ function complete(state: MoveState): MoveStep {
   return set.variables === "original" ? record("Done", "The old servers have stopped") : RESTORING;
 }
 
-function cancel(state: MoveState): MoveStep {
+function cancel(state: MigrationState): MigrationStep {
   const { move, ensemble, claims, services, set } = state;
   const marked = claims.find(({ isMarked }) => isMarked);
   if (marked !== undefined) {
@@ -177,7 +177,7 @@ function cancel(state: MoveState): MoveStep {
   return restart(state) ?? { kind: "forget", reason: "Removing the migration record" };
 }
 
-function offer({ services }: MoveState, { aliases }: EnsembleState): MoveStep | null {
+function offer({ services }: MigrationState, { aliases }: EnsembleState): MigrationStep | null {
   const name = aliases.find((one) => ![...services.offered, ...services.taken].includes(one));
   return name === undefined
     ? null
@@ -185,11 +185,12 @@ function offer({ services }: MoveState, { aliases }: EnsembleState): MoveStep | 
 }
 
 /** Does the rolling restart; null once all pods are current and serving, or none is needed. */
-function restart(state: MoveState): MoveStep | null {
+function restart(state: MigrationState): MigrationStep | null {
   const { move, set, pods } = state;
-  if (move.variables.length === 0 || !set.isHeld) return null;
+  if (move.variables.length === 0 || !set.isOnDelete) return null;
   if (!set.isSettled) return SETTLING;
-  const rank = ({ mode }: OldPod): number => (mode === null ? 0 : 1) + Number(isHead(mode));
+  const rank = ({ mode }: OldPod): number =>
+    (mode === null ? 0 : 1) + Number(isLeaderOrStandalone(mode));
   const outdated = pods.filter(({ isCurrent }) => !isCurrent).sort((a, b) => rank(a) - rank(b));
   // Another command may be about to delete the pod that the record names.
   const chosen = pods.find(({ uid }) => uid === move.restarting);
@@ -200,27 +201,27 @@ function restart(state: MoveState): MoveStep | null {
   if (waiting !== null) return waiting;
   if (pod === chosen)
     return { kind: "deletePod", name: pod.name, reason: `Restarting ${pod.name}` };
-  if (move.restarting !== undefined && pod.mode !== null && !state.isCalm) return LEARNING;
+  if (move.restarting !== undefined && pod.mode !== null && !state.isCalm) return DNS_WAIT;
   return { kind: "record", change: { restarting: pod.uid }, reason: `${pod.name} is next` };
 }
 
 /** Waits until all old servers but `except` serve, as one ensemble. */
-function awaitServers({ move, pods }: MoveState, except?: OldPod): MoveStep | null {
+function awaitServers({ move, pods }: MigrationState, except?: OldPod): MigrationStep | null {
   if (pods.length !== move.replicas) return wait(`Expected ${move.replicas} old pods`);
   const silent = pods.find((pod) => pod !== except && pod.mode === null);
   if (silent !== undefined) return wait(`${silent.name} is not serving yet`);
-  const heads = pods.filter(({ mode }) => isHead(mode)).length;
-  return heads === 1 || pods.length === 1 ? null : wait("The old servers have no single leader");
+  const leaders = pods.filter(({ mode }) => isLeaderOrStandalone(mode)).length;
+  return leaders === 1 || pods.length === 1 ? null : wait("The old servers have no single leader");
 }
 
-const LEARNING = wait("Client DNS caches have yet to expire (--dns-wait)");
+const DNS_WAIT = wait("Client DNS caches have yet to expire (--dns-wait)");
 const SETTLING = wait("Kubernetes has yet to observe the StatefulSet update");
-const RESTORING: MoveStep = { kind: "restore", reason: "Restoring the old pod template" };
+const RESTORING: MigrationStep = { kind: "restore", reason: "Restoring the old pod template" };
 
-function record(stage: Move["stage"], reason: string): MoveStep {
+function record(stage: Migration["stage"], reason: string): MigrationStep {
   return { kind: "record", change: { stage }, reason };
 }
 
-function wait(reason: string): MoveStep {
+function wait(reason: string): MigrationStep {
   return { kind: "wait", reason: reason.trim() };
 }

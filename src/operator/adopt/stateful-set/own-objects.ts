@@ -5,7 +5,7 @@ import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
 import { readFields } from "../../api/parse-ensemble.ts";
 import { aliasNames } from "../../desired/aliases.ts";
 import { secretEntry } from "../../inspect/reach-members.ts";
-import type { Move } from "./move-record.ts";
+import type { Migration } from "./migration-record.ts";
 import type { Variable } from "./old-objects.ts";
 
 /** Annotation of the Ensemble: the uid of the StatefulSet that it takes over. */
@@ -27,7 +27,7 @@ export interface EnsembleState {
   readonly aliases: readonly string[];
 }
 
-export function manifestOf(set: KubeObject, { name, spec }: Move): Manifest {
+export function manifestOf(set: KubeObject, { name, spec }: Migration): Manifest {
   const { namespace = "", uid } = set.metadata;
   const metadata = { name, namespace, annotations: { [ADOPTS]: uid } };
   return { apiVersion: API_VERSION, kind: ENSEMBLE_KIND, metadata, spec };
@@ -37,7 +37,7 @@ export function readEnsembleState(object: KubeObject): EnsembleState {
   const { spec, status } = readFields(object, object.metadata.name);
   const conditions = status?.conditions ?? [];
   const imported = conditions.find(({ type }) => type === "Imported");
-  const trouble = conditions.find(
+  const problem = conditions.find(
     ({ type, status: value }) => ["Stalled", "Degraded"].includes(type) && value === "True",
   );
   const isOnItsOwn = status?.phase !== undefined && status.phase !== "Importing";
@@ -47,7 +47,7 @@ export function readEnsembleState(object: KubeObject): EnsembleState {
     hasTakenOver: imported?.reason === "OldServersMayGo",
     isReady: conditions.some(({ type, status: value }) => type === "Ready" && value === "True"),
     reason: imported?.reason ?? null,
-    message: [imported?.message ?? [], trouble?.message ?? []].flat().join(". "),
+    message: [imported?.message ?? [], problem?.message ?? []].flat().join(". "),
     aliases: aliasNames(spec.service),
   };
 }
@@ -58,12 +58,12 @@ export function isClaimOf(name: string, { kind, metadata }: KubeObject): boolean
   return kind === "PersistentVolumeClaim" && (set === name || set === `${name}-observers`);
 }
 
-export function loginName({ name }: Move): string {
+export function loginName({ name }: Migration): string {
   return `${name}-import`;
 }
 
 /** Returns the migration's temporary objects. They are garbage-collected with the Ensemble. */
-export function buildHelpers(ensemble: KubeObject, move: Move): Manifest[] {
+export function buildHelpers(ensemble: KubeObject, move: Migration): Manifest[] {
   const { apiVersion, kind, metadata } = ensemble;
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }];
   const named = (name: string) => ({ name, namespace: metadata.namespace ?? "", ownerReferences });

@@ -35,7 +35,7 @@ export function prepareServers(
   const setUp = isBitnami ? "Bitnami's chart" : other;
   const isOpen = isYes(settings.get("reconfigEnabled")) && settings.get("skipACL") === "yes";
   if (isOpen && line === null) return { setUp, variables: [], findings: [] };
-  const findings = findLosses(pod, process);
+  const findings = findEphemeralData(pod, process);
   const volume = volumeOf(pod, process, configFile);
   const isWritten = (isBitnami || isOfficial) && (volume === null || "emptyDir" in volume);
   if (!isWritten || (isBitnami && line !== null && !process.takesAnyKey)) {
@@ -69,7 +69,7 @@ function split(line: string): Variable {
 }
 
 /** Finds the directories with data that a new pod would not have. */
-function findLosses(pod: KubeObject, process: OldProcess): Finding[] {
+function findEphemeralData(pod: KubeObject, process: OldProcess): Finding[] {
   return ["dataDir", "dataLogDir"].flatMap((key) => {
     const folder = process.settings.get(key);
     if (folder === undefined) return [];

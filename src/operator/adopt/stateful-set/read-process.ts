@@ -37,7 +37,7 @@ const VARIABLES = [
 const MAIN_CLASS = "org.apache.zookeeper.server.(quorum.QuorumPeerMain|ZooKeeperServerMain)";
 
 /** Prints the variables, `resolv.conf`, a flag, the cwd and the arguments, NUL-terminated. */
-const LOOK = String.raw`for p in /proc/[0-9]*; do
+const INSPECT_SCRIPT = String.raw`for p in /proc/[0-9]*; do
   tr '\0' '\n' <$p/cmdline 2>/dev/null | grep -qxE '${MAIN_CLASS}' || continue
   printf '%s\0' ${VARIABLES.map((name) => `"$${name}"`).join(" ")} "$(cat /etc/resolv.conf)" \
     "$(grep -ls ZOO_CFG_ /opt/bitnami/scripts/libzookeeper.sh)" "$(readlink $p/cwd || pwd)"
@@ -49,8 +49,9 @@ const READ_MS_MAX = 30_000;
 /** Returns null if no container of the pod runs Apache ZooKeeper. @throws EnsembleError */
 export async function readProcess(cluster: Cluster, pod: KubeObject): Promise<OldProcess | null> {
   for (const { name: container } of podSpecOf(pod).containers) {
-    const run = (...words: string[]) => ask(cluster, { pod: pod.metadata.name, container }, words);
-    const parts = (await run("sh", "-c", LOOK))?.split("\0").slice(0, -1);
+    const run = (...words: string[]) =>
+      execForOutput(cluster, { pod: pod.metadata.name, container }, words);
+    const parts = (await run("sh", "-c", INSPECT_SCRIPT))?.split("\0").slice(0, -1);
     if (parts === undefined) continue;
     const variables = Object.fromEntries(VARIABLES.map((name, index) => [name, parts[index]!]));
     const [resolver = "", anyKey, folder = "/", ...args] = parts.slice(VARIABLES.length);
@@ -92,7 +93,7 @@ function flagsOf(args: readonly string[], variables: OldProcess["variables"]): s
 }
 
 /** Returns the output of a program; null if it fails. */
-async function ask(
+async function execForOutput(
   cluster: Cluster,
   place: { readonly pod: string; readonly container: string },
   words: readonly string[],

@@ -36,14 +36,14 @@ export interface Survey {
   /** All pods, Services, NetworkPolicies and claims of the namespace. */
   readonly objects: readonly KubeObject[];
   /** Objects with names that the Ensemble needs. */
-  readonly namesakes: readonly KubeObject[];
+  readonly nameConflicts: readonly KubeObject[];
   /** Required permissions that the user lacks, such as `delete pods`. */
-  readonly missingRights: readonly string[];
+  readonly missingPermissions: readonly string[];
 }
 
 const ACCESS_REVIEW = typeOf("authorization.k8s.io", "v1", "SelfSubjectAccessReview");
 
-const RIGHTS: readonly (readonly [ResourceType, ...string[]])[] = [
+const PERMISSIONS: readonly (readonly [ResourceType, ...string[]])[] = [
   [ENSEMBLE, "create", "patch", "delete"],
   [STATEFUL_SET, "patch"],
   [SERVICE, "patch"],
@@ -73,26 +73,26 @@ export async function surveySet(cluster: Cluster, set: KubeObject, name: string)
   const lists = [POD, SERVICE, NETWORK_POLICY, CLAIM].map((type) => cluster.list(type));
   const objects = (await Promise.all(lists)).flat();
   const pods = await Promise.all(podsOf(set, objects).map((pod) => surveyPod(cluster, pod)));
-  const namesakes = await Promise.all(
+  const nameConflicts = await Promise.all(
     SUFFIXES.flatMap(([type, ...suffixes]) =>
       suffixes.map((suffix) => find(cluster, type, `${name}${suffix}`)),
     ),
   );
-  const rights = RIGHTS.flatMap(([{ group, plural: resource }, ...verbs]) =>
+  const reviews = PERMISSIONS.flatMap(([{ group, plural: resource }, ...verbs]) =>
     verbs.map(async (verb) => {
       const resourceAttributes = { namespace: cluster.namespace, group, resource, verb };
       const status = await cluster.review(ACCESS_REVIEW, { resourceAttributes });
       return (status as { allowed?: boolean }).allowed === true ? [] : [`${verb} ${resource}`];
     }),
   );
-  const missingRights = (await Promise.all(rights)).flat();
+  const missingPermissions = (await Promise.all(reviews)).flat();
   return {
     set,
     name,
     pods,
     objects,
-    namesakes: namesakes.filter((one) => one !== null),
-    missingRights,
+    nameConflicts: nameConflicts.filter((one) => one !== null),
+    missingPermissions,
   };
 }
 

@@ -22,7 +22,7 @@ import {
 } from "../../desired/index.ts";
 import type { Owner, RecoveryOrder, StagingOrder } from "../../desired/index.ts";
 import type { MemberRole } from "../../desired/member-names.ts";
-import { tellsPodUid } from "../../desired/placement.ts";
+import { exposesPodUid } from "../../desired/placement.ts";
 import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
 import { LOCAL_VOLUMES, type PodOptions } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
@@ -67,7 +67,7 @@ export interface ChildDecisions {
   /** Ids of all pods that must exist. Some may not be in the membership yet. */
   readonly sids: readonly number[];
   /** The CAs that clients must trust, in PEM; absent without TLS. */
-  readonly clientAuthorities?: string | undefined;
+  readonly clientCas?: string | undefined;
   /** The existing children, if any. */
   readonly live: {
     readonly configMap: KubeObject | undefined;
@@ -91,7 +91,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     configHash: settings.restartHash,
     clientPort,
   };
-  const { founders, clientAuthorities } = decisions;
+  const { founders, clientCas } = decisions;
   const members = rolesOf(decisions);
   const importedLines = importedLinesOf(decisions);
   const configMap = buildConfigMap(owner, {
@@ -109,7 +109,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     ...buildAliases(owner),
     buildServiceAccount(owner),
     members.size > 0 ? configMap : withLiveMembers(configMap, decisions.live.configMap),
-    clientAuthorities === undefined ? null : buildBundle(owner, clientAuthorities),
+    clientCas === undefined ? null : buildBundle(owner, clientCas),
     buildNetworkPolicy(owner),
     ...buildEgressPolicies(owner),
     buildDashboardMap(owner),
@@ -140,13 +140,13 @@ function laterParts(
   ensemble: Ensemble,
   set: KubeObject | undefined,
   image: string,
-): Pick<PodOptions, "releasesNodes" | "tellsPodUid"> {
+): Pick<PodOptions, "releasesNodes" | "exposesPodUid"> {
   const template = templateOf(set);
   const container = memberContainerOf(template);
   if (container?.image !== image) return {};
   return {
     releasesNodes: LOCAL_VOLUMES in (template.metadata?.annotations ?? {}),
-    tellsPodUid: tellsPodUid(container) || replaceAfterSecondsOf(ensemble) !== null,
+    exposesPodUid: exposesPodUid(container) || replaceAfterSecondsOf(ensemble) !== null,
   };
 }
 

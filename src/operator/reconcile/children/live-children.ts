@@ -12,7 +12,7 @@ import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
-import { assertOurs, findNamesake, isOurs, isOwnedBy } from "../../objects/child-writer.ts";
+import { assertOurs, findByName, isOurs, isOwnedBy } from "../../objects/child-writer.ts";
 import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
 import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
 import type { Membership, Sizes } from "../../plan/ensemble-observed.ts";
@@ -78,8 +78,8 @@ export async function readChildren(
   return { sets: { members, observers }, configMap, optional };
 }
 
-/** Whether members need a child to run. `keepOptional()` takes care of all others. */
-export function isVital({ kind, metadata }: Manifest, ensemble: Ensemble): boolean {
+/** Whether members need a child to run. `syncOptional()` takes care of all others. */
+export function isRequired({ kind, metadata }: Manifest, ensemble: Ensemble): boolean {
   const isNames = kind === "Service" && metadata.name === membersServiceName(ensemble);
   const isSettings = kind === CONFIG_MAP.kind && metadata.name === configMapName(ensemble);
   return kind === STATEFUL_SET.kind || isSettings || isNames;
@@ -99,7 +99,7 @@ export async function assertNamesFree(client: KubeClient, owner: Owner): Promise
     ["v1", "Service", membersServiceName(owner.ensemble)],
   ] as const;
   for (const [apiVersion, kind, name] of names) {
-    const there = await findNamesake(client, { apiVersion, kind, metadata: { name, namespace } });
+    const there = await findByName(client, { apiVersion, kind, metadata: { name, namespace } });
     if (there !== undefined) assertOurs(there, owner);
   }
 }
@@ -136,7 +136,7 @@ export function compareChildren(
       isRecovering: phase === "Recovering",
       staging,
       imported: phase === "Importing" ? imported : [],
-      clientAuthorities: trusted && formatCertificates(trusted),
+      clientCas: trusted && formatCertificates(trusted),
       sids: sidsOf(decisions.sizes, firstSid),
       live: {
         configMap: live.configMap,
@@ -184,6 +184,6 @@ export function areCurrent(
   const { members, observers } = live.sets;
   if (members === undefined || observers === undefined) return false;
   return wanted
-    .filter((child) => isVital(child, ensemble))
+    .filter((child) => isRequired(child, ensemble))
     .every((child) => applied.isApplied(child, liveOf(live, child)));
 }

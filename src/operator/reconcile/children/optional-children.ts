@@ -9,17 +9,17 @@ import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
 import { addedMetadata } from "../../desired/child.ts";
 import { adminSecretName } from "../../desired/identity.ts";
-import { memberTlsName, needsCertificates, ownAuthorityName } from "../../desired/tls.ts";
+import { memberTlsName, needsCertificates, ownCaName } from "../../desired/tls.ts";
 import { deleteChild, deleteUnwatched, isOurs, putChild } from "../../objects/child-writer.ts";
 import { FreshReader, isBeingDeleted } from "../../objects/cluster-reader.ts";
 import { recordEvent } from "../../objects/record-event.ts";
 import { MONITORING, UNWATCHED } from "../../objects/resources.ts";
 import type { EnsembleMemory } from "../ensemble-memory.ts";
 import type { Observation } from "../observe/observe.ts";
-import { nameOf, troubleOf } from "./child-trouble.ts";
+import { nameOf, childErrorOf } from "./child-error.ts";
 import { hasAdded, putAdded } from "./common-metadata.ts";
 import { buildMonitoring } from "./desired-children.ts";
-import { isVital, liveOf } from "./live-children.ts";
+import { isRequired, liveOf } from "./live-children.ts";
 
 /** The tools to maintain optional children with. */
 export interface OptionalOptions {
@@ -29,10 +29,10 @@ export interface OptionalOptions {
 }
 
 /** Time before a failed change is tried again, because somebody must fix the cause first. */
-const PAUSE_MS = 30_000;
+const RETRY_MS = 30_000;
 
 /** Brings the optional children up to date, as far as possible. */
-export async function keepOptional(
+export async function syncOptional(
   observation: Observation,
   memory: EnsembleMemory,
   options: OptionalOptions,
@@ -41,7 +41,7 @@ export async function keepOptional(
   const { wanted, surplus } = observation.compared;
   const owner = { ensemble, uid: object.metadata.uid };
   const tools = { client: options.client, applied: memory.applied };
-  const optional = wanted.filter((child) => !isVital(child, ensemble));
+  const optional = wanted.filter((child) => !isRequired(child, ensemble));
   const attempts = optional.map(async (child) => {
     const there = liveOf(live, child);
     const isDone = memory.applied.isApplied(child, there);
@@ -78,7 +78,7 @@ export async function keepOptional(
   await Promise.all([...attempts, ...removals, ...reports, ...labellings]);
   if (unlabelled.length === 0) memory.labelledWith = JSON.stringify(added);
   const names = new Set([...optional, ...surplus, ...unwatched, ...unlabelled].map(nameOf));
-  for (const name of memory.putAside.keys()) if (!names.has(name)) memory.putAside.delete(name);
+  for (const name of memory.deferred.keys()) if (!names.has(name)) memory.deferred.delete(name);
 
   async function attempt(
     child: Manifest,
@@ -87,17 +87,17 @@ export async function keepOptional(
   ): Promise<void> {
     const name = nameOf(child);
     const text = JSON.stringify(child);
-    const before = memory.putAside.get(name);
+    const before = memory.deferred.get(name);
     const nowMs = options.timers.monotonicMs();
     if (!isDone && before?.wanted === text && nowMs < before.untilMs) return;
     try {
       if (!isDone) await act();
-      memory.putAside.delete(name);
+      memory.deferred.delete(name);
     } catch (error) {
-      const trouble = troubleOf(child, error);
-      if (trouble === null) return;
-      memory.putAside.set(name, { ...trouble, wanted: text, untilMs: nowMs + PAUSE_MS });
-      const { reason, message: note } = trouble;
+      const problem = childErrorOf(child, error);
+      if (problem === null) return;
+      memory.deferred.set(name, { ...problem, wanted: text, untilMs: nowMs + RETRY_MS });
+      const { reason, message: note } = problem;
       recordEvent(options.events, object, { type: "Warning", reason, action: "ApplyChild", note });
     }
   }
@@ -111,7 +111,7 @@ async function readOwnSecrets(
 ): Promise<KubeObject[]> {
   if (memory.labelledWith === JSON.stringify(addedMetadata(ensemble.spec.commonMetadata)))
     return [];
-  const tls = needsCertificates(ensemble) ? [ownAuthorityName, memberTlsName] : [];
+  const tls = needsCertificates(ensemble) ? [ownCaName, memberTlsName] : [];
   const { namespace } = ensemble.metadata;
   const reads = [adminSecretName, ...tls].map((nameFor) =>
     new FreshReader(client)

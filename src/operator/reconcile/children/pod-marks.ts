@@ -13,7 +13,7 @@ import type { Membership, Recorded } from "../../plan/ensemble-observed.ts";
 import { memberOf } from "../../plan/ensemble-view.ts";
 import type { Observation } from "../observe/observe.ts";
 
-const URGE_MS = 2000;
+const REFRESH_MS = 2000;
 
 /** Updates the marks of the pods on which they are out of date. */
 export async function markPods(
@@ -24,7 +24,7 @@ export async function markPods(
   const { committed } = observation.observed;
   for (const [sid, pod] of observation.pods) {
     const role = committed === null ? labelsOf(pod.metadata)[ROLE_LABEL] : roleOf(committed, sid);
-    const settings = mountedSettings(observation, urgeOf(observation, sid, wallMs));
+    const settings = mountedSettings(observation, refreshNonceOf(observation, sid, wallMs));
     const isTrue =
       labelsOf(pod.metadata)[ROLE_LABEL] === role && annotationsOf(pod)[SETTINGS] === settings;
     if (isBeingDeleted(pod) || isTrue) continue;
@@ -54,13 +54,13 @@ export async function markPods(
  * Marks the pods again as soon as the order to switch is written. The first member that sees it may
  * end the quorum, and the next observation takes seconds if a member is unreachable.
  */
-export async function urgePods(
+export async function refreshMounts(
   observation: Observation,
   client: KubeClient,
   wallMs: number,
 ): Promise<void> {
   if (isSwitching(observation.observed.recorded))
-    await markPods(observation, client, wallMs + URGE_MS);
+    await markPods(observation, client, wallMs + REFRESH_MS);
 }
 
 function isSwitching({ phase, recovery }: Recorded): boolean {
@@ -70,24 +70,24 @@ function isSwitching({ phase, recovery }: Recorded): boolean {
 /** Returns the hash of the files that pods mount; undefined while there are none. */
 function mountedSettings(
   { live: { configMap }, tlsSecrets }: Observation,
-  urge: string,
+  nonce: string,
 ): string | undefined {
   const data = configMap?.["data"] as Readonly<Record<string, string>> | undefined;
   const text = data?.["zoo.cfg"];
   const certificates = tlsSecrets?.objects.members?.metadata.resourceVersion ?? "";
   const staging = data?.["staging"] ?? "";
-  return text === undefined ? undefined : hashText(text + certificates + staging + urge);
+  return text === undefined ? undefined : hashText(text + certificates + staging + nonce);
 }
 
 /**
  * Returns a text that changes every few seconds while a member has not switched to restored data.
  * Its kubelet may have seen the last mark before the new files, and clients may be waiting.
  */
-function urgeOf({ observed }: Observation, sid: number, wallMs: number): string {
+function refreshNonceOf({ observed }: Observation, sid: number, wallMs: number): string {
   const { ensembleUid } = observed.recorded;
   const reported = memberOf(observed, sid).report?.ensembleUid ?? ensembleUid;
   const isLate = isSwitching(observed.recorded) && reported !== ensembleUid;
-  return isLate ? String(Math.floor(wallMs / URGE_MS)) : "";
+  return isLate ? String(Math.floor(wallMs / REFRESH_MS)) : "";
 }
 
 function roleOf({ voters, observers }: Membership, sid: number): "voter" | "observer" | "joining" {

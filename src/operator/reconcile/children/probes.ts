@@ -10,7 +10,7 @@ import { INSTANCE_LABEL, annotationsOf } from "../../objects/cluster-reader.ts";
 import { readEvents } from "../../objects/pod-failures.ts";
 import type { ObservedProbe } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
-import type { Probing } from "../../plan/room.ts";
+import type { Probing } from "../../plan/capacity.ts";
 import { imageOf } from "./desired-children.ts";
 import type { Subject } from "./live-children.ts";
 

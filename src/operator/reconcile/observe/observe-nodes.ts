@@ -1,13 +1,13 @@
 /** Adds to members what the planner needs to move them: nodes, kept volumes and probes. */
 import { nodeNameOf, type KubeClient, type KubeObject } from "../../../kube/index.ts";
-import { tellsPodUid } from "../../desired/placement.ts";
+import { exposesPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
 import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
 import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
 import { volumeNameOf, type KeptVolume } from "../children/kept-volumes.ts";
 import type { Subject } from "../children/live-children.ts";
 import { readProbe } from "../children/probes.ts";
-import { NODE_AGE_MS_MAX, type KnownNodes } from "./known-nodes.ts";
+import { NODE_AGE_MS_MAX, type NodeCache } from "./node-cache.ts";
 import { memberContainerOf } from "./observe-pods.ts";
 
 /** The annotation with the node for which a claim's volume was made. */
@@ -25,7 +25,7 @@ export interface NodeContext extends Subject {
   /** By server id. */
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly claims: readonly KubeObject[];
-  readonly nodes: KnownNodes;
+  readonly nodes: NodeCache;
   /** Null if the operator cannot keep volumes. */
   readonly kept: readonly KeptVolume[] | null;
   /** Whether an action may follow, so that the nodes of troubled members are read again. */
@@ -60,7 +60,7 @@ export function withNodes(
       const member = await withKept(given, context);
       const { sid, pod, claims } = member;
       const container = memberContainerOf(context.pods.get(sid) ?? {});
-      const canBeFenced = tellsPodUid(container) && images.has(container?.image);
+      const canBeFenced = exposesPodUid(container) && images.has(container?.image);
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
       const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);

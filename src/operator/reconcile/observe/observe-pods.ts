@@ -12,7 +12,7 @@ import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { HOME, MOVE } from "../../objects/resources.ts";
-import type { ObservedClaim, ObservedPod, PodTrouble } from "../../plan/ensemble-observed.ts";
+import type { ObservedClaim, ObservedPod, PodProblem } from "../../plan/ensemble-observed.ts";
 import { growthOf, type GrowthContext } from "../children/volumes.ts";
 import { readMarks } from "./claim-marks.ts";
 
@@ -45,7 +45,7 @@ export function observePod(
     isAbandoned: isAbandoned(pod),
     isReady: isPodReady(pod),
     restarts: containerOf(status, MEMBER_CONTAINER)?.restartCount ?? 0,
-    trouble: troubleOf(status),
+    trouble: problemOf(status),
     ...copySignsOf(pod, status),
   };
 }
@@ -98,7 +98,7 @@ export function whyUnscheduled(pod: KubeObject): string {
 }
 
 /** Whether the member was OOM-killed after `sinceMs`, or earlier and has not run since. */
-export function wasKilledForMemory(pod: KubeObject, sinceMs: number): boolean {
+export function wasOomKilled(pod: KubeObject, sinceMs: number): boolean {
   const { state, lastState } = containerOf(statusOf(pod), MEMBER_CONTAINER) ?? {};
   const { reason, finishedAt = "" } = state?.terminated ?? lastState?.terminated ?? {};
   const isRunning = state?.waiting === undefined && state?.terminated === undefined;
@@ -144,7 +144,7 @@ export function observeSet(set: KubeObject): ObservedSet {
   };
 }
 
-function troubleOf(status: PodStatus): PodTrouble | null {
+function problemOf(status: PodStatus): PodProblem | null {
   const scheduled = conditionOf(status, "PodScheduled");
   if (scheduled?.status === "False" && scheduled.reason === "Unschedulable") return "unschedulable";
   const { state, lastState } = containerOf(status, MEMBER_CONTAINER) ?? {};

@@ -31,7 +31,7 @@ import { isMislabelled, isOutgrown, type GrowthContext } from "../children/volum
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
-import type { KnownNodes } from "./known-nodes.ts";
+import type { NodeCache } from "./node-cache.ts";
 import { withNodes } from "./observe-nodes.ts";
 import {
   hasCertificates,
@@ -51,7 +51,7 @@ export interface ObserveOptions {
   readonly cached: ClusterReader;
   readonly members: MemberAccess;
   readonly client: KubeClient;
-  readonly nodes: KnownNodes;
+  readonly nodes: NodeCache;
   readonly keptVolumes: KeptVolumes;
   readonly ownMoves: number;
   readonly applied: AppliedChildren;
@@ -97,7 +97,7 @@ export async function observe(
   const claims = await reader.list(CLAIM, name);
   const plain = targetOf(subject, pods);
   const reports = await options.members.readReports(plain, signal);
-  const asked = { ...withAnswering(plain, reports), tls: tlsOf(subject, pods, reports) };
+  const asked = { ...withReachable(plain, reports), tls: tlsOf(subject, pods, reports) };
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
@@ -168,7 +168,7 @@ function targetOf(subject: Subject, pods: ReadonlyMap<number, KubeObject>): Ense
 }
 
 /** Skips unreachable members if others serve: a call to a lost node takes until its timeout. */
-function withAnswering(
+function withReachable(
   target: EnsembleTarget,
   reports: ReadonlyMap<number, ObservedReport>,
 ): EnsembleTarget {
@@ -202,7 +202,7 @@ async function findMembership(
   { isFresh, knownMembership, members }: ObserveOptions,
   signal: AbortSignal,
 ): Promise<Membership | null> {
-  const asked = withoutSilent(target, reports);
+  const asked = withoutUnreachable(target, reports);
   if (!isFresh) {
     const known = knownMembership(reports);
     const sids = [...asked.members, ...(asked.imported?.servers ?? [])].map(({ sid }) => sid);
@@ -213,7 +213,7 @@ async function findMembership(
 }
 
 /** Leaves out unreachable imported servers: they may be permanently gone, so nobody should wait. */
-function withoutSilent(
+function withoutUnreachable(
   target: EnsembleTarget,
   reports: ReadonlyMap<number, ObservedReport>,
 ): EnsembleTarget {

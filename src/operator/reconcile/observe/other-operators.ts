@@ -42,7 +42,7 @@ export class OtherOperators {
     const { operator } = (object["status"] ?? {}) as { readonly operator?: string };
     if (operator === undefined || operator === this.#options.lease) return null;
     const lease = await this.#read(operator);
-    if (lease?.last === undefined || lease.hasEnded(lease.last)) return null;
+    if (lease?.last === undefined || lease.hasExpired(lease.last)) return null;
     const namespaces = annotationsOf(lease.last.lease)[NAMESPACES] ?? "";
     const isItsOwn = namespaces === "" || namespaces.split(",").includes(metadata.namespace ?? "");
     return isItsOwn ? operator : null;

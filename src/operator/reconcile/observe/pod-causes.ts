@@ -9,12 +9,7 @@ import { podName } from "../../desired/member-names.ts";
 import { createdMsOf } from "../../objects/cluster-reader.ts";
 import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 import { componentOf, sidsOf } from "../../plan/ensemble-view.ts";
-import {
-  lastLogOf,
-  memberContainerOf,
-  wasKilledForMemory,
-  whyUnscheduled,
-} from "./observe-pods.ts";
+import { lastLogOf, memberContainerOf, wasOomKilled, whyUnscheduled } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
 
 /** The cause that keeps a pod from running. */
@@ -22,7 +17,7 @@ export interface PodCause {
   readonly reason:
     "PodRefused" | "PodUnschedulable" | "ImageUnavailable" | "OOMKilled" | "MemberFailing";
   readonly pod: string;
-  readonly words: string;
+  readonly detail: string;
 }
 
 /** The controller retries at least this often, so an older Event is about another pod. */
@@ -45,33 +40,33 @@ export async function findPodCauses(
     if (object === undefined || pod === null) return [];
     const { name } = object.metadata;
     if (pod.trouble === "unschedulable") {
-      return [{ reason: "PodUnschedulable", pod: name, words: whyUnscheduled(object) }];
+      return [{ reason: "PodUnschedulable", pod: name, detail: whyUnscheduled(object) }];
     }
-    if (wasKilledForMemory(object, wallMs - KILLED_MS)) {
+    if (wasOomKilled(object, wallMs - KILLED_MS)) {
       const limit = memberContainerOf(object)?.resources?.limits?.memory;
-      const words =
+      const detail =
         limit === undefined
           ? "OOMKilled, with no memory limit set"
           : `OOMKilled at its memory limit of ${limit}`;
-      return [{ reason: "OOMKilled", pod: name, words }];
+      return [{ reason: "OOMKilled", pod: name, detail }];
     }
     const error = pod.trouble === "crashLooping" ? commandErrorOf(lastLogOf(object)) : null;
-    if (error !== null) return [{ reason: "MemberFailing", pod: name, words: error }];
+    if (error !== null) return [{ reason: "MemberFailing", pod: name, detail: error }];
     if (pod.trouble !== "imageUnavailable") return [];
     const { image = "" } = memberContainerOf(object) ?? {};
-    return [{ reason: "ImageUnavailable", pod: name, words: image }];
+    return [{ reason: "ImageUnavailable", pod: name, detail: image }];
   });
   for (const pod of pods.values()) {
-    const words = await findMountFailure(client, pod, wallMs);
-    if (words !== null) causes.push({ reason: "PodRefused", pod: pod.metadata.name, words });
+    const detail = await findMountFailure(client, pod, wallMs);
+    if (detail !== null) causes.push({ reason: "PodRefused", pod: pod.metadata.name, detail });
   }
   const { isSettled, sizes } = observed.children;
   const wanted = { members: sizes.members ?? 0, observers: sizes.observers ?? 0 };
   const missing = sidsOf(wanted, observed.recorded.firstSid).filter((sid) => !pods.has(sid));
   if (missing.length === 0 || !isSettled) return causes;
   for (const [component, [sid = 0]] of Map.groupBy(missing, componentOf)) {
-    const words = await readRefusal(client, live.sets[component], wallMs);
-    if (words !== null) causes.push({ reason: "PodRefused", pod: podName(ensemble, sid), words });
+    const detail = await readRefusal(client, live.sets[component], wallMs);
+    if (detail !== null) causes.push({ reason: "PodRefused", pod: podName(ensemble, sid), detail });
   }
   return causes;
 }
@@ -107,5 +102,5 @@ export function withCauses(
 }
 
 export function quoteCauses(causes: readonly PodCause[]): string {
-  return causes.map(({ pod, words }) => `${pod}: ${words}`).join("; ");
+  return causes.map(({ pod, detail }) => `${pod}: ${detail}`).join("; ");
 }

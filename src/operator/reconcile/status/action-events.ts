@@ -3,7 +3,7 @@ import { capitalise } from "../../../base/index.ts";
 import type { EventNote } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { podName } from "../../desired/member-names.ts";
-import { ownAuthorityName } from "../../desired/tls.ts";
+import { ownCaName } from "../../desired/tls.ts";
 import type { EnsembleAction, EnsembleStep } from "../../plan/ensemble-action.ts";
 import { isCopy, isCopying, readRecord } from "../../plan/record.ts";
 
@@ -90,7 +90,7 @@ function nameAction(ensemble: Ensemble, action: EnsembleAction): Named | null {
         ? null
         : ["SaslChanged", `SASL between the members is at step ${action.saslStep} of 3`];
     case "createAuthority":
-      return ["AuthorityCreated", `Secret ${ownAuthorityName(ensemble)} has a new CA`];
+      return ["AuthorityCreated", `Secret ${ownCaName(ensemble)} has a new CA`];
     case "createStores":
       return STORE_EVENTS.renew;
     case "changeStores":

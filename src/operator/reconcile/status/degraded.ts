@@ -6,7 +6,7 @@
 import type { ConditionFact, ConditionType } from "../../api/conditions.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
 import { isOverdue } from "../../plan/index.ts";
-import type { ChildTrouble } from "../children/child-trouble.ts";
+import type { ChildError } from "../children/child-error.ts";
 
 type Degraded = ConditionFact<"Degraded">;
 
@@ -60,8 +60,8 @@ export function withFault(fact: Degraded, healthy: ConditionFact<"Healthy"> | nu
 }
 
 /** Reports problems with optional children, if nothing worse is known. */
-export function withTroubles(fact: Degraded, troubles: readonly ChildTrouble[]): Degraded {
-  const [first] = troubles;
+export function withChildErrors(fact: Degraded, childErrors: readonly ChildError[]): Degraded {
+  const [first] = childErrors;
   if (fact.reason !== "AsExpected" || first === undefined) return fact;
-  return { reason: first.reason, message: troubles.map(({ message }) => message).join("; ") };
+  return { reason: first.reason, message: childErrors.map(({ message }) => message).join("; ") };
 }

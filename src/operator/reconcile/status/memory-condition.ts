@@ -4,7 +4,7 @@
  */
 import type { ConditionFact } from "../../api/conditions.ts";
 import { podName } from "../../desired/member-names.ts";
-import type { ReportedRoom } from "../../plan/ensemble-observed.ts";
+import type { ReportedMemory } from "../../plan/ensemble-observed.ts";
 import type { Observation } from "../observe/observe.ts";
 import { quoteCauses, type PodCause } from "../observe/pod-causes.ts";
 
@@ -19,7 +19,7 @@ export function describeMemory(
     .flatMap(({ report }) => (report?.role === "leader" ? report : []))
     .sort((left, right) => right.epoch - left.epoch)
     .map(({ dataRoom }) => dataRoom);
-  const advise = ({ sid, memoryBytes, largest }: ReportedRoom): string => {
+  const advise = ({ sid, memoryBytes, largest }: ReportedMemory): string => {
     const limit = `${podName(ensemble, sid)} has ${memoryBytes / 2 ** 20}Mi`;
     const names = largest.length === 0 ? "" : `. The largest subtrees: ${largest.join(", ")}`;
     return `(${limit}). ${RAISE}, or delete znodes${names}`;

@@ -28,14 +28,14 @@ import {
 } from "../../plan/index.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
 import { formatRecovery } from "../../plan/record.ts";
-import type { ChildTrouble } from "../children/child-trouble.ts";
+import type { ChildError } from "../children/child-error.ts";
 import { tagOf } from "../children/desired-children.ts";
 import { largestVolumes } from "../children/volumes.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import type { Observation } from "../observe/observe.ts";
 import { withCauses, type PodCause } from "../observe/pod-causes.ts";
 import { hasPlacementDefaults } from "../placement-defaults.ts";
-import { withFault, withTroubles, withoutOwnSteps } from "./degraded.ts";
+import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
 
 export interface StatusParts {
@@ -46,8 +46,8 @@ export interface StatusParts {
   readonly recorded: Recorded;
   readonly image: string;
   /** The problems with children: the one that members need, if any, and the optional ones. */
-  readonly vitalTrouble: ChildTrouble | null;
-  readonly troubles: readonly ChildTrouble[];
+  readonly blockingError: ChildError | null;
+  readonly childErrors: readonly ChildError[];
   /** The causes that keep pods from running. */
   readonly podCauses: readonly PodCause[];
   readonly healthy: ConditionFact<"Healthy"> | null;
@@ -64,10 +64,10 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const target = buildTarget(parts);
   const volumeSizes = largestVolumes(observation.claims);
   const progress = buildProgress(parts, target);
-  const progressing = inTime(parts, parts.vitalTrouble ?? facts.Progressing, progress);
+  const progressing = withDeadline(parts, parts.blockingError ?? facts.Progressing, progress);
   const noticed = withoutOwnSteps(facts.Degraded, ensemble.status ?? null, context.now);
   const explained = withFault(withCauses(noticed, parts.podCauses), healthy);
-  const degraded = withTroubles(explained, parts.troubles);
+  const degraded = withChildErrors(explained, parts.childErrors);
   const memory = describeMemory(observation, parts.podCauses);
   return {
     observedGeneration: context.generation,
@@ -182,9 +182,10 @@ function describeStall({
 }
 
 /** Whether the meaning of `next` differs from `before`, apart from the members' zxids and lags. */
-export function saysSomethingElse(before: EnsembleStatus | null, next: EnsembleStatus): boolean {
+export function differsMaterially(before: EnsembleStatus | null, next: EnsembleStatus): boolean {
   return (
-    before === null || canonicalJson(withoutMotion(before)) !== canonicalJson(withoutMotion(next))
+    before === null ||
+    canonicalJson(withoutVolatileFields(before)) !== canonicalJson(withoutVolatileFields(next))
   );
 }
 
@@ -223,7 +224,7 @@ function buildProgress(parts: StatusParts, target: TargetStatus): Progress | nul
 }
 
 /** Returns the fact for Progressing, unless there has been no progress for too long. */
-function inTime(
+function withDeadline(
   { observation, context }: StatusParts,
   fact: ConditionFact<"Progressing">,
   progress: Progress | null,
@@ -234,7 +235,7 @@ function inTime(
   return { reason: "DeadlineExceeded", message };
 }
 
-function withoutMotion(status: EnsembleStatus): EnsembleStatus {
+function withoutVolatileFields(status: EnsembleStatus): EnsembleStatus {
   const members = status.members?.map(({ zxid: _zxid, lag: _lag, ...rest }) => rest);
   return members === undefined ? status : { ...status, members };
 }

@@ -3,7 +3,7 @@ import type { Account, Usage } from "../../accounts/index.ts";
 import { refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
-const figures: ReadonlyMap<string, keyof Usage> = new Map([
+const metrics: ReadonlyMap<string, keyof Usage> = new Map([
   ["connections", "connections"],
   ["watches", "watches"],
   ["requests", "requests"],
@@ -21,15 +21,15 @@ export const accountCommands: readonly AdminCommand[] = [
 function listAccounts({ facts, parameters }: CommandContext): CommandResult {
   const by = parameters.get("by") ?? "requests";
   const top = parameters.get("top") ?? "100";
-  const figure = figures.get(by);
-  if (figure === undefined) {
-    return refuseParameter("by", `one of ${[...figures.keys()].join(", ")}`, by);
+  const metric = metrics.get(by);
+  if (metric === undefined) {
+    return refuseParameter("by", `one of ${[...metrics.keys()].join(", ")}`, by);
   }
   if (!/^[1-9]\d{0,3}$/u.test(top)) {
     return refuseParameter("top", "a whole number from 1 to 9999", top);
   }
   const { all } = facts.clients.accounts;
-  all.sort((left, right) => right.usage[figure] - left.usage[figure]);
+  all.sort((left, right) => right.usage[metric] - left.usage[metric]);
   return { data: { total: all.length, accounts: all.slice(0, Number(top)).map(describe) } };
 }
 
@@ -37,7 +37,7 @@ function describe({ name, holder: { rule, limits }, usage }: Account): Record<st
   return {
     identity: name,
     rule,
-    ...Object.fromEntries([...figures].map(([field, figure]) => [field, usage[figure]])),
+    ...Object.fromEntries([...metrics].map(([field, metric]) => [field, usage[metric]])),
     limits: {
       requests_per_second: limits.requestsPerSecond,
       bytes_per_second: limits.bytesPerSecond,

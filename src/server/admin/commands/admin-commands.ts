@@ -16,7 +16,7 @@ import { fenceCommands } from "./fence-commands.ts";
 import { createHostCommands } from "./host-commands.ts";
 import { leadershipCommands } from "./leadership-commands.ts";
 import { memberCommands } from "./member-commands.ts";
-import { pastCommands } from "./past-commands.ts";
+import { historyCommands } from "./history-commands.ts";
 import { quorumCommands } from "./quorum-commands.ts";
 import { reportCommands } from "./report-commands.ts";
 import { safetyCommands } from "./safety-commands.ts";
@@ -54,7 +54,7 @@ export class AdminCommands {
       ...leadershipCommands,
       ...fenceCommands,
       ...memberCommands,
-      ...pastCommands,
+      ...historyCommands,
       ...settingsCommands,
       ...shedCommands,
       ...trafficCommands,

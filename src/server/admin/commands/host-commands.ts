@@ -6,13 +6,13 @@ import { getHeapStatistics } from "node:v8";
 import type { HostReport, HostAnswer } from "../../../admin/index.ts";
 import { quorumConfigOf, showEntry } from "../../../config/index.ts";
 import { formatQuorumConfig } from "../../../wire/index.ts";
-import { HiccupWatch, readHost, residentBytes } from "../../host/index.ts";
+import { PauseMonitor, readHost, residentBytes } from "../../host/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
 
 export function createHostCommands(facts: ServerFacts): AdminCommand[] {
   const { clock } = facts;
-  const watch = HiccupWatch.start(clock, () => facts.mode !== null);
+  const watch = PauseMonitor.start(clock, () => facts.mode !== null);
   // Callers at the same time share one round of lookups and probes.
   let reading: Promise<HostReport> | undefined;
   const run = async (): Promise<CommandResult> => {
@@ -44,8 +44,8 @@ export function createHostCommands(facts: ServerFacts): AdminCommand[] {
   return [{ names: ["host"], needsServer: false, run }];
 }
 
-function describeProcess({ parts }: ServerFacts, watch: HiccupWatch): HostAnswer["process"] {
-  watch.look();
+function describeProcess({ parts }: ServerFacts, watch: PauseMonitor): HostAnswer["process"] {
+  watch.poll();
   const syncs = parts?.storage.stats.syncMs;
   return {
     residentBytes: residentBytes(),

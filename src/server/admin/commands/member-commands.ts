@@ -99,7 +99,7 @@ function loadOf({ clients: { connections }, uptimeMs, shedAtMs, clock }: ServerF
 /** The answer must not wait for a disk, so a new measurement serves the next caller. */
 function alertsOf({ health }: ServerFacts) {
   void health?.measure();
-  return health?.lasting().map(({ alert, isFault }) => ({ alert, is_fault: isFault })) ?? null;
+  return health?.sustained().map(({ alert, isFault }) => ({ alert, is_fault: isFault })) ?? null;
 }
 
 /** Returns the ids of the voters, as far as this server knows. */

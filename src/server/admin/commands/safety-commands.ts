@@ -24,9 +24,9 @@ export function readFindings(
     tls,
     nowMs: clock.wallMs(),
     openNodes: replica.tree.openNodes,
-    openHeirs: clients.inheritance.openHeirs.look(),
+    openHeirs: clients.inheritance.openHeirs.latest(),
     votersWithoutInheritance: clients.inheritance.votersWithout,
-    ...fileWatch.look(),
+    ...fileWatch.latest(),
     plainLinkCount: gate.plainLinks.length,
     tokenKeysProblem: clients.authenticator.tokens?.keys.problem ?? null,
   });

@@ -13,7 +13,7 @@ import type { AdminCommand, CommandContext, CommandResult } from "./admin-comman
 const LIMIT_MAX = 500;
 const PATHS_MAX = 500;
 const END_MS_MAX = 5000;
-const LOOK_EVERY_MS = 10;
+const POLL_INTERVAL_MS = 10;
 const AN_ID = "a session id in hexadecimal, such as 0x100000a2c4e0001";
 
 export function createSessionCommands(facts: ServerFacts): AdminCommand[] {
@@ -136,7 +136,7 @@ export async function endSession(
       const error = `The session close was not committed within ${END_MS_MAX} ms; it may still be`;
       return { statusCode: 503, data: { error } };
     }
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_INTERVAL_MS);
   }
   return { data: { ephemerals } };
 }

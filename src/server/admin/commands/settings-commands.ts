@@ -1,7 +1,7 @@
 /** The admin commands `settings` and `POST reload`, which ZooKeeper lacks. */
 import { ConfigError, showEntry, seriousWarnings } from "../../../config/index.ts";
 import { CONFIG_KEYS, findConfigKey } from "../../../config/keys/index.ts";
-import type { SettingsInForce } from "../../settings-in-force.ts";
+import type { ActiveSettings } from "../../active-settings.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const settingsCommands: readonly AdminCommand[] = [
@@ -29,7 +29,7 @@ function listSettings({
   };
 }
 
-function describe(key: string, settings: SettingsInForce) {
+function describe(key: string, settings: ActiveSettings) {
   const { texts, newest, awaitingRestart } = settings;
   const row = findConfigKey(key);
   const show = (value: string | undefined): string | null => {

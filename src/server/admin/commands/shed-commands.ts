@@ -17,7 +17,7 @@ export const shedCommands: readonly AdminCommand[] = [
   },
 ];
 
-const order = v.pipe(
+const requestSchema = v.pipe(
   v.string(),
   v.parseJson(),
   // A field such as `dry_run` must not be ignored.
@@ -31,7 +31,7 @@ const EXPECTED =
   'Expected a JSON body such as {"percentage": 25}, with a whole number from 0 to 100';
 
 async function shed({ facts, body }: CommandContext): Promise<CommandResult<"shed_connections">> {
-  const parsed = v.safeParse(order, await body);
+  const parsed = v.safeParse(requestSchema, await body);
   if (!parsed.success) {
     return { statusCode: 400, data: { error: describeField(v.getDotPath(parsed.issues[0])) } };
   }

@@ -27,7 +27,7 @@ export function createSnapshotCommands(
   const snapshot = async (context: CommandContext): Promise<CommandResult> => {
     if (!config.isSnapshotEnabled) return { statusCode: 503 };
     if (!limiter.allow()) {
-      context.facts.clients.metrics.snapshotsTooSoon += 1;
+      context.facts.clients.metrics.snapshotsRateLimited += 1;
       logger.warn("Snapshot request was rate limited");
       return { statusCode: 429 };
     }

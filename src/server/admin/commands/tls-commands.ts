@@ -35,12 +35,12 @@ export function createTlsCommands(): AdminCommand[] {
  */
 export function findTlsWarnings({ tls, gate }: ServerFacts): ReadinessCause[] {
   const warnings: ReadinessCause[] = [];
-  for (const { use, refusal, flaws } of tls.all) {
+  for (const { use, refusal, problems } of tls.all) {
     if (refusal !== null) {
       const message = `Failed to reload the ${use} TLS files: ${refusal}`;
       warnings.push({ code: "tls-files-refused", message });
     }
-    for (const { message } of flaws) {
+    for (const { message } of problems) {
       warnings.push({ code: "tls-files-flawed", message: `In ${use} TLS, ${message}` });
     }
   }

@@ -9,10 +9,10 @@ import type { JWK } from "jose";
 import { assertDefined, errnoOf } from "../../../base/index.ts";
 import { ConfigError, KEY_SET, parseKeySet } from "../../../config/index.ts";
 import type { FileSetting, KeySource, KeysUrl } from "../../../config/index.ts";
-import { readForeignText, whyUnread } from "../../../system/files/index.ts";
+import { readForeignText, readFailureReason } from "../../../system/files/index.ts";
 import { readStream } from "../../../system/index.ts";
 
-const ANSWER_BYTES_MAX = 1024 * 1024;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
 const FETCH_TIMEOUT_MS = 10_000;
 
 /** @throws ConfigError when a file cannot be used; Error when the URL gives no keys. */
@@ -65,11 +65,11 @@ async function download(url: string, options: RequestOptions): Promise<string> {
     response.destroy();
     throw new Error(`expected status 200, found ${String(response.statusCode)}`);
   }
-  return (await readStream(response, ANSWER_BYTES_MAX, "the response")).toString();
+  return (await readStream(response, RESPONSE_BYTES_MAX, "the response")).toString();
 }
 
 function requestOptionsOf({ caFile, bearerTokenFile }: KeysUrl): RequestOptions {
-  const ca = caFile && readSetting(caFile, "PEM certificates", parseAuthorities);
+  const ca = caFile && readSetting(caFile, "PEM certificates", parseCaCertificates);
   const bearer = bearerTokenFile && readSetting(bearerTokenFile, "a token", parseBearer);
   return {
     agent: false,
@@ -79,7 +79,7 @@ function requestOptionsOf({ caFile, bearerTokenFile }: KeysUrl): RequestOptions 
   };
 }
 
-function parseAuthorities(text: string): string | null {
+function parseCaCertificates(text: string): string | null {
   try {
     new X509Certificate(text);
     return text;
@@ -101,7 +101,7 @@ function readSetting<T>(
   try {
     text = readForeignText(location);
   } catch (cause) {
-    const expected = `a readable file (${whyUnread(cause)})`;
+    const expected = `a readable file (${readFailureReason(cause)})`;
     throw new ConfigError({ ...place, expected, found: location }, { cause });
   }
   const parsed = parse(text);

@@ -7,7 +7,7 @@ import { Fifo, assertDefined, messageOf } from "../../../base/index.ts";
 import type { LogHistory } from "../../../storage/index.ts";
 import { TxnView, formatHex, payloadZxid, payloadsOf } from "../../../wire/index.ts";
 import type { Replica } from "../../replica/replica.ts";
-import { Audience } from "./audience.ts";
+import { ReaderGroup } from "./reader-group.ts";
 import type { ChangeReader } from "./change-reader.ts";
 
 const SCANS_MAX = 4;
@@ -20,7 +20,7 @@ const RECENT_BYTES_MAX = 4 * 1024 * 1024;
 const STEP_BYTES = RECENT_BYTES_MAX;
 
 interface Scan {
-  readonly audience: Audience;
+  readonly audience: ReaderGroup;
   readonly fromZxid: bigint;
   startMs: number;
   log: LogHistory | undefined;
@@ -43,7 +43,7 @@ export class CatchUp {
   readonly #waiting = new Set<ChangeReader>();
   readonly #scans = new Set<Scan>();
   /** Readers that need no scan, because their backlog is in memory. */
-  readonly #near = new Audience(0n);
+  readonly #near = new ReaderGroup(0n);
   readonly #view = new TxnView();
   /** Kept while anybody is behind. A scan alone might never reach a log that grows fast. */
   #recent: Recent | undefined;
@@ -131,7 +131,7 @@ export class CatchUp {
       if (idle === undefined) return undefined;
       this.#close(idle);
     }
-    const audience = new Audience(zxid);
+    const audience = new ReaderGroup(zxid);
     const scan = { audience, fromZxid: zxid, startMs: nowMs, log: undefined, found: [] };
     this.#scans.add(scan);
     return scan;
@@ -188,7 +188,7 @@ export class CatchUp {
     this.#close(scan);
   }
 
-  #stepInMemory(audience: Audience, { base, payloads }: Recent): void {
+  #stepInMemory(audience: ReaderGroup, { base, payloads }: Recent): void {
     if (audience.readers.size === 0) return;
     let lowest = this.#replica.tree.lastProcessedZxid;
     for (const { position } of audience.readers) if (position < lowest) lowest = position;
@@ -207,7 +207,7 @@ export class CatchUp {
   }
 
   /** Offers payloads for one step. Returns false if it has stopped before their end. */
-  #offer(audience: Audience, payloadAt: (index: number) => Buffer | undefined): boolean {
+  #offer(audience: ReaderGroup, payloadAt: (index: number) => Buffer | undefined): boolean {
     for (let [at, bytes] = [0, 0]; bytes < STEP_BYTES && audience.readers.size > 0; at++) {
       const payload = payloadAt(at);
       if (payload === undefined) return true;
@@ -217,7 +217,7 @@ export class CatchUp {
     return false;
   }
 
-  #requeue({ readers }: Audience): void {
+  #requeue({ readers }: ReaderGroup): void {
     for (const reader of readers) {
       reader.leaveSource();
       this.add(reader);

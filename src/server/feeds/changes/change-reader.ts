@@ -32,7 +32,7 @@ export class ChangeReader {
   readonly id: number;
   readonly path: string;
   /** The position in its last batch. */
-  toldZxid: bigint;
+  reportedZxid: bigint;
   /** Each transaction for it up to this zxid has been queued. Its `source` may be further. */
   queuedZxid: bigint;
   /** Who feeds it, or will soon. */
@@ -52,7 +52,7 @@ export class ChangeReader {
     this.client = client;
     this.id = id;
     this.path = path;
-    this.toldZxid = this.queuedZxid = after;
+    this.reportedZxid = this.queuedZxid = after;
     this.#all = all;
   }
 

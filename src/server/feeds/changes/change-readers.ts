@@ -9,7 +9,7 @@ import type { ChangeBatch, ChangedTxn, ChangesRefusal } from "../../../wire/inde
 import type { ChangesRequest, TxnView } from "../../../wire/index.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { FeedAccess } from "../feed-access.ts";
-import { Audience, notInHistory } from "./audience.ts";
+import { ReaderGroup, notInHistory } from "./reader-group.ts";
 import { CatchUp } from "./catch-up.ts";
 import { ChangeReader, type ChangesClient, type Queues } from "./change-reader.ts";
 
@@ -31,7 +31,7 @@ export class ChangeReaders {
   readonly #all = new Set<ChangeReader>();
   readonly #queues: Queues = { bytes: 0, holders: new Set() };
   /** The readers that get each transaction when it is applied. */
-  readonly #live = new Audience(0n);
+  readonly #live = new ReaderGroup(0n);
   readonly #behind: CatchUp;
   #snapshotCount = 0;
   #sweepAtMs = 0;
@@ -47,14 +47,17 @@ export class ChangeReaders {
     const known = this.#byClient.get(client)?.get(id);
     // An event for this reader would land inside the reply.
     if (known !== undefined) known.isAsleep = false;
-    const goesOn = known?.path === path && known.toldZxid === after;
-    if (known !== undefined && !goesOn) this.#forget(known);
+    const isContinuing = known?.path === path && known.reportedZxid === after;
+    if (known !== undefined && !isContinuing) this.#forget(known);
     if (path === null)
       return { history: null, position: after, isDrained: true, hasHidden: false, txns: [] };
     const access = new FeedAccess(client.authInfo, this.#config.skipAcl);
-    const refusal = this.#refusalOf({ ...request, path }, access, !goesOn);
+    const refusal = this.#refusalOf({ ...request, path }, access, !isContinuing);
     if (refusal !== undefined) return refusal;
-    return this.#nextBatch(goesOn ? known : this.#begin(client, { ...request, path }), access);
+    return this.#nextBatch(
+      isContinuing ? known : this.#begin(client, { ...request, path }),
+      access,
+    );
   }
 
   applied(txn: TxnView): void {
@@ -74,7 +77,7 @@ export class ChangeReaders {
     for (const reader of this.#all) {
       if (nowMs - reader.pulledAtMs > IDLE_MS_MAX) this.#forget(reader);
       // The log of a restarted server begins at a snapshot, so a reader's zxid must stay recent.
-      else if (reader.position > reader.toldZxid) reader.wake();
+      else if (reader.position > reader.reportedZxid) reader.wake();
     }
   }
 
@@ -128,8 +131,8 @@ export class ChangeReaders {
   #nextBatch(reader: ChangeReader, access: FeedAccess): ChangeBatch | ChangesRefusal {
     const { tree, peer, turns } = this.#replica;
     const first = reader.peek();
-    const isKnown = first === undefined || access.canTellFrom(first.zxid, reader.path, tree);
-    const refusal = isKnown ? reader.refusal : forgottenAcls(reader.toldZxid);
+    const isKnown = first === undefined || access.knowsAclsFrom(first.zxid, reader.path, tree);
+    const refusal = isKnown ? reader.refusal : forgottenAcls(reader.reportedZxid);
     if (refusal !== undefined && (first === undefined || !isKnown)) {
       this.#forget(reader);
       return refusal;
@@ -140,13 +143,13 @@ export class ChangeReaders {
       else this.#behind.add(reader);
     }
     const isEmpty = reader.peek() === undefined;
-    if (isEmpty) reader.toldZxid = reader.position;
+    if (isEmpty) reader.reportedZxid = reader.position;
     reader.isAsleep = isEmpty && reader.refusal === undefined;
     reader.pulledAtMs = turns.nowMs();
     reader.keepUntilMs = first === undefined && reader.source !== this.#live ? Infinity : 0;
     return {
       history: peer.historyId,
-      position: reader.toldZxid,
+      position: reader.reportedZxid,
       isDrained: reader.isAsleep,
       ...taken,
     };
@@ -164,7 +167,7 @@ export class ChangeReaders {
       const changes = own.flatMap((one) => access.shown(one, zxid, top, this.#replica.tree) ?? []);
       hasHidden ||= changes.length < own.length;
       if (changes.length > 0) txns.push({ zxid, timeMs, changes });
-      reader.toldZxid = zxid;
+      reader.reportedZxid = zxid;
       bytes += txn.bytes;
     }
     // It goes to the end of the line for `#makeRoom`.

@@ -119,8 +119,8 @@ export const handOverMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/server/requests/request-router.ts",
-        find: "this.#tellWhatLeft(event);",
-        replace: "void this.#tellWhatLeft;",
+        find: "this.#notifyMovedSessions(event);",
+        replace: "void this.#notifyMovedSessions;",
       },
     ],
   },

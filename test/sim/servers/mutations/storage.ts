@@ -129,7 +129,7 @@ export const storageMutations: readonly Mutation[] = [
     override: rottenLogInLag,
     edits: [
       {
-        file: "src/storage/log/log-damage-format.ts",
+        file: "src/storage/log/torn-tail-format.ts",
         find: "if (isWrittenToItsEnd(bytes.subarray(0, missingAt))) return false;",
         replace: "void isWrittenToItsEnd;",
       },

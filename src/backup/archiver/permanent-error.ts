@@ -1,0 +1,22 @@
+/** Distinguishes permanent errors, which need an administrator, from transient ones. */
+import { errnoOf } from "../../base/index.ts";
+import { hasCode } from "../../client/index.ts";
+import { isStoreFull } from "../archive/store-failures.ts";
+import { BackupError } from "../backup-error.ts";
+import { statusOf } from "../stores/s3-errors.ts";
+
+const FILE_ERRORS = ["EACCES", "EEXIST", "ENOTDIR", "EPERM", "EROFS"];
+/** Wrong region, credentials, permissions or bucket. */
+const HTTP_STATUSES = [301, 401, 403, 404];
+
+/** Pruning can free a full store, which Ceph reports with 403. */
+export function isPermanent(error: unknown): boolean {
+  if (!(error instanceof Error) || isStoreFull(error)) return false;
+  return (
+    (error instanceof BackupError && error.code === "usage") ||
+    hasCode(error, "authFailed") ||
+    FILE_ERRORS.includes(errnoOf(error) ?? "") ||
+    HTTP_STATUSES.includes(statusOf(error) ?? 0) ||
+    isPermanent(error.cause)
+  );
+}

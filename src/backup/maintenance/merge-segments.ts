@@ -1,0 +1,101 @@
+/**
+ * Merges the small segments in an archive: those of format 1 (0.1.0), of archivers that were
+ * stopped, and of several archivers side by side. A segment goes only once another holds all of it.
+ */
+import { payloadZxid } from "../../wire/index.ts";
+import type { Archive } from "../archive/archive.ts";
+import { findFork } from "../archive/find-fork.ts";
+import { findClockSteps, lastPointOf, pointOfTxn } from "../archive/log-content.ts";
+import { openArchive } from "../archive/open-archive.ts";
+import { readSegments, type ReadSegment } from "../archive/read-logs.ts";
+import { SegmentRun } from "../archive/segment-run.ts";
+import type { Segment } from "../names/object-names-format.ts";
+import { inBatches } from "../stores/in-batches.ts";
+import type { ArchiveStore } from "../stores/store.ts";
+
+/** A segment with this many stored bytes stays as it is. */
+const LARGE_BYTES = 256 * 1024;
+
+/** Transactions for one segment, and the segments that they came from. */
+interface Merger {
+  readonly run: SegmentRun;
+  readonly parts: Segment[];
+}
+
+/** Skips segments that are unreadable, or encrypted for a different set of recipients. */
+export async function mergeSegments(store: ArchiveStore, ensemble: string): Promise<void> {
+  const archive = await openArchive(store, ensemble);
+  if (findFork(archive) !== null) return;
+  for (const group of findGroups(archive)) {
+    let merger: Merger | null = null;
+    for await (const read of readSegments(store, group)) {
+      if (!(await isMergeable(store, read))) continue;
+      if (merger !== null && extend(merger, read)) continue;
+      await replace(store, ensemble, merger);
+      merger = { run: new SegmentRun(read.segment.previous), parts: [] };
+      extend(merger, read);
+    }
+    await replace(store, ensemble, merger);
+  }
+}
+
+/** Groups the merge candidates. A group ends at a base backup, where `prune` cuts. */
+function findGroups({ segments, bases, damage }: Archive): Segment[][] {
+  const usable = segments.filter(({ name }) => !damage.has(name));
+  const groups: Segment[][] = [];
+  let end = 0n;
+  for (const [index, segment] of usable.entries()) {
+    const { previous, last, bytes } = segment;
+    const overlaps = previous < end || (usable[index + 1]?.previous ?? last.zxid) < last.zxid;
+    if (bytes >= LARGE_BYTES && !overlaps) continue;
+    const group = groups.at(-1);
+    const from = group?.[0]?.previous ?? 0n;
+    const isPastBase = bases.some(({ exactFrom }) => from < exactFrom && exactFrom <= previous);
+    if (group === undefined || previous > end || (isPastBase && last.zxid > end)) {
+      groups.push([segment]);
+    } else group.push(segment);
+    if (last.zxid > end) end = last.zxid;
+  }
+  return groups.filter(({ length }) => length > 1);
+}
+
+/** A name of format 2 must not claim what a segment of format 1 (0.1.0) does not prove. */
+async function isMergeable(store: ArchiveStore, read: ReadSegment): Promise<boolean> {
+  const { segment, payloads, error } = read;
+  if (error !== null || segment.old?.isLinkProven === false) return false;
+  if (segment.old !== undefined && findClockSteps(payloads.map(pointOfTxn)).length > 0)
+    return false;
+  return (await store.hasSameReaders?.(segment.name).catch(() => false)) ?? true;
+}
+
+/** Adds a segment if it continues the merger, and agrees with it where both overlap. */
+function extend({ run, parts }: Merger, { segment, payloads }: ReadSegment): boolean {
+  const { end } = run;
+  const shared = payloads.filter((payload) => payloadZxid(payload) <= end);
+  const at = run.payloads.findLastIndex((payload) => payloadZxid(payload) <= segment.previous) + 1;
+  const agrees = shared.every((payload, index) => run.payloads[at + index]?.equals(payload));
+  const lastShared = shared.at(-1);
+  const link = lastShared === undefined ? segment.previous : payloadZxid(lastShared);
+  const isWithin = shared.length === payloads.length;
+  if (!agrees || !(isWithin || link === end) || !run.add(payloads.slice(shared.length))) {
+    return false;
+  }
+  const last = lastPointOf(payloads);
+  parts.push({ ...segment, last });
+  return true;
+}
+
+async function replace(
+  store: ArchiveStore,
+  ensemble: string,
+  merger: Merger | null,
+): Promise<void> {
+  if (merger === null || merger.parts.length < 2) return;
+  const { run, parts } = merger;
+  // Delete only strictly shorter segments, so concurrent merges keep each other's result.
+  const shorter = parts.filter(
+    ({ previous, last }) => previous > run.previous || last.zxid < run.end,
+  );
+  if (shorter.length === parts.length && !(await run.write(store, ensemble)).isNew) return;
+  await inBatches(shorter, ({ name }) => store.remove(name));
+}

@@ -1,0 +1,79 @@
+/** `ensemble backup drill` and `ensemble backup prune`. */
+import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
+import { readDuration } from "../shared/option-values.ts";
+import type { CommandDeps } from "../shared/output/command-deps.ts";
+import { Output } from "../shared/output/output.ts";
+import { chooseEnsembles } from "./choose-ensemble.ts";
+import { describeRecoveryPoint, toShownPoint } from "./recovery-point-text.ts";
+import { openArchiveStore } from "./open-archive-store.ts";
+import { readRetention, type RetentionFlags } from "./read-retention.ts";
+import type { HistoriesFlags } from "./run-list.ts";
+import { watchStore } from "./watch-store.ts";
+
+export interface PruneFlags extends RetentionFlags, HistoriesFlags {
+  readonly grace: string;
+}
+
+export async function runDrill(
+  archive: string,
+  flags: HistoriesFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const output = new Output(flags, deps);
+  await watchStore(await openArchiveStore(archive, flags, output), output, async (store) => {
+    await forEachHistory(store, flags, output, async (ensemble) => {
+      const { manifest, warnings } = await drill(store, ensemble, { nowMs: deps.clock.wallMs() });
+      const { exactFrom, timeMs, nodeCount } = manifest;
+      const point = toShownPoint({ zxid: exactFrom, timeMs });
+      output.result({ ensemble, ...point, nodeCount, state: "good" }, ({ state }) => [
+        `${ensemble}: ${describeRecoveryPoint(point)} restored, ${nodeCount} nodes: ${state}`,
+      ]);
+      return warnings;
+    });
+  });
+}
+
+export async function runPrune(
+  archive: string,
+  flags: PruneFlags,
+  deps: CommandDeps,
+): Promise<void> {
+  const output = new Output(flags, deps);
+  const retention = readRetention(flags);
+  if (retention === null) {
+    const expected = "expected --keep, --keep-daily, --keep-weekly or --keep-monthly";
+    throw new BackupError("usage", `No retention policy given: ${expected}`);
+  }
+  const graceMs = readDuration("--grace", flags.grace);
+  const store = await openArchiveStore(archive, {}, output);
+  await forEachHistory(store, flags, output, async (ensemble) => {
+    const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
+    const { removedCount, waitingCount, warnings } = await prune(store, ensemble, options);
+    const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
+    output.result({ ensemble, removedCount, waitingCount, graceMs }, () => [
+      `${ensemble}: ${removedCount} objects removed${later}`,
+    ]);
+    return warnings;
+  });
+}
+
+/** Prints the warnings that `work` returns. One history that fails does not stop the others. */
+async function forEachHistory(
+  store: ArchiveStore,
+  flags: HistoriesFlags,
+  output: Output,
+  work: (ensemble: string) => Promise<readonly string[]>,
+): Promise<void> {
+  const errors: BackupError[] = [];
+  for (const ensemble of await chooseEnsembles(store, flags.ensemble, output)) {
+    try {
+      for (const warning of await work(ensemble)) output.remark(`warning: ${warning}`);
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      errors.push(new BackupError(error.code, `${ensemble}: ${error.message}`));
+    }
+  }
+  const [first] = errors;
+  if (first === undefined) return;
+  throw new BackupError(first.code, errors.map(({ message }) => message).join("\n"));
+}

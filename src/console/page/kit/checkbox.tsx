@@ -1,0 +1,21 @@
+/** A checkbox with its label. */
+import type { JSX } from "preact";
+
+interface Props {
+  readonly label: string;
+  readonly isOn: boolean;
+  readonly onChange: (isOn: boolean) => void;
+}
+
+export function Checkbox({ label, isOn, onChange }: Props): JSX.Element {
+  return (
+    <label>
+      <input
+        type="checkbox"
+        checked={isOn}
+        onChange={(event) => onChange(event.currentTarget.checked)}
+      />
+      {label}
+    </label>
+  );
+}

@@ -1,0 +1,37 @@
+/** Messages for an ensemble whose data is approaching a voter's memory limit. No I/O. */
+import type { DataRoom } from "../../admin/index.ts";
+import { formatBytes, formatCount } from "../../base/index.ts";
+
+/** Returns how much of the room is used, and by what. */
+export function describeCapacity(room: DataRoom): string {
+  const { usedBytes, maxBytes, serverId, memoryBytes, largest } = room;
+  const use = `${formatBytes(usedBytes)} of the ${formatBytes(maxBytes)}`;
+  const limit = `server ${serverId} can hold in ${memoryBytes / 2 ** 20} MiB`;
+  const names = largest.map(({ path, bytes, nodes }) => {
+    const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
+    return `${path} (${formatBytes(bytes)}, ${count})`;
+  });
+  if (isMostlyClientMemory(room)) {
+    return `${use} that ${limit} are used, most by sessions and watches`;
+  }
+  const where = names.length === 0 ? "" : `; most is in ${names.join(", ")}`;
+  return `the data takes ${use} that ${limit}${where}`;
+}
+
+/** Returns the step to take; none while the room is ample or unknown. */
+export function adviseOnCapacity(room: DataRoom | null): string[] {
+  if (room === null || room.state === "ample") return [];
+  return [`${stepForCapacity(room)}: ${describeCapacity(room)}`];
+}
+
+/** Returns the step that frees most of the room. */
+export function stepForCapacity(room: DataRoom): string {
+  const step = isMostlyClientMemory(room)
+    ? "stop the clients that 'ensemble sessions --sort watches' lists first"
+    : "delete znodes";
+  return `${step}, or give the servers more memory`;
+}
+
+function isMostlyClientMemory({ clientBytes = 0, usedBytes }: DataRoom): boolean {
+  return clientBytes > usedBytes / 2;
+}

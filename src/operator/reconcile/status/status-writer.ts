@@ -1,0 +1,187 @@
+/**
+ * Maintains the statuses of ensembles. It writes a status when its meaning changes, on the
+ * condition that nobody else has changed the object. It records an Event when an ensemble becomes
+ * ready or something breaks.
+ */
+import { KubeError } from "../../../kube/index.ts";
+import type { EventRecorder, KubeClient, KubeObject } from "../../../kube/index.ts";
+import type { Timers } from "../../../system/index.ts";
+import type { ConditionContext } from "../../api/conditions.ts";
+import type { EnsembleStatus } from "../../api/status-schema.ts";
+import { recordEvent } from "../../objects/record-event.ts";
+import { ENSEMBLE, FIELD_MANAGER } from "../../objects/resources.ts";
+import type { EnsembleStep } from "../../plan/ensemble-action.ts";
+import { recordAfter } from "../../plan/record.ts";
+import type { ChildError } from "../children/child-error.ts";
+import { imageOf } from "../children/desired-children.ts";
+import { rememberWrite, type EnsembleMemory } from "../ensemble-memory.ts";
+import type { Observation } from "../observe/observe.ts";
+import { findPodCauses } from "../observe/pod-causes.ts";
+import { wantedOf } from "../wanted.ts";
+import { describeAlerts } from "./alerts-condition.ts";
+import {
+  buildRefusedStatus,
+  buildStalledStatus,
+  buildStatus,
+  differs,
+  differsMaterially,
+} from "./status.ts";
+
+/** Minimum time between two writes of a status in which only the members' zxids and lags differ. */
+const ZXID_REFRESH_MS = 600_000;
+
+/** After failures for so long, the status must not look current any more. */
+const FAILING_MS = 300_000;
+
+const FAILS = {
+  reason: "OperatorFails",
+  message:
+    "Reconciliation keeps failing, so the other conditions may be stale. See 'ensemble runbook " +
+    "EnsembleOperatorFails'",
+} as const;
+
+/** The tools and settings to maintain statuses with. */
+export interface StatusWriterOptions {
+  readonly client: KubeClient;
+  readonly events: EventRecorder;
+  readonly timers: Timers;
+  /** The image of members, unless the spec names one. */
+  readonly defaultImage: string;
+  /** Creates a new identity for an ensemble. */
+  readonly makeUid: () => string;
+  /** The lease for leader election, as `namespace/name`; null if there is no election. */
+  readonly lease: string | null;
+  /** Whether this operator may write at this moment. */
+  readonly mayAct: () => boolean;
+}
+
+/** Writes statuses. Methods throw KubeError, with CONFLICT if somebody else changed the object. */
+export class StatusWriter {
+  readonly #options: StatusWriterOptions;
+
+  constructor(options: StatusWriterOptions) {
+    this.#options = options;
+  }
+
+  /** Reports the observation and the current step, including what the step records. */
+  async write(observation: Observation, step: EnsembleStep, memory: EnsembleMemory): Promise<void> {
+    const { object, ensemble, observed } = observation;
+    const { client, defaultImage, makeUid, timers } = this.#options;
+    const podCauses = await findPodCauses(observation, client, timers.wallMs());
+    const healthy = describeAlerts(observation, memory.alertingSids);
+    const next = buildStatus({
+      observation,
+      wanted: wantedOf(observation),
+      step,
+      recorded: recordAfter(observed.recorded, step.action, makeUid),
+      image: imageOf(ensemble, defaultImage),
+      blockingError: isAboutChildren(step) ? memory.blockingError : null,
+      childErrors: [...memory.deferred.values()],
+      podCauses,
+      healthy,
+      context: this.#context(object),
+    });
+    await this.#save(object, next, memory);
+    memory.alertingSids = healthy?.sids ?? [];
+    memory.failingSinceMs = null;
+  }
+
+  /**
+   * Records a failed reconcile, and reports it once none has produced a status for `FAILING_MS`.
+   */
+  async noteFailure(object: KubeObject, memory: EnsembleMemory): Promise<void> {
+    const nowMs = this.#options.timers.monotonicMs();
+    memory.failingSinceMs ??= nowMs;
+    if (nowMs - memory.failingSinceMs < FAILING_MS) return;
+    const next = buildStalledStatus(statusOf(object), FAILS, this.#context(object));
+    await this.#save(object, next, memory).catch((error: unknown) => {
+      // The caller reports the first failure, which may well be the cause of this one.
+      if (!(error instanceof KubeError)) throw error;
+    });
+  }
+
+  /** Reports that the spec is refused, and leaves everything else as it was. */
+  async refuse(object: KubeObject, problem: string, memory: EnsembleMemory): Promise<void> {
+    const next = buildRefusedStatus(statusOf(object), problem, this.#context(object));
+    await this.#save(object, next, memory);
+    memory.failingSinceMs = null;
+  }
+
+  /** Reports why nothing can be done at the moment, and leaves everything else as it was. */
+  async stall(object: KubeObject, problem: ChildError, memory: EnsembleMemory): Promise<void> {
+    const next = buildStalledStatus(statusOf(object), problem, this.#context(object));
+    await this.#save(object, next, memory);
+    memory.failingSinceMs = null;
+  }
+
+  async #save(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
+    const { client, timers, lease, mayAct } = this.#options;
+    const next = { ...status, operator: lease ?? undefined };
+    const before = statusOf(object);
+    const nowMs = timers.monotonicMs();
+    const hasChanged =
+      differsMaterially(before, next) ||
+      (nowMs - memory.statusWrittenMs >= ZXID_REFRESH_MS && differs(before, next));
+    if (!hasChanged) return;
+    if (!mayAct()) throw new KubeError("CANCELLED", "This operator is not the leader");
+    const { apiVersion, kind } = object;
+    const { name, namespace = "", uid, resourceVersion } = object.metadata;
+    const metadata = { name, namespace, uid, resourceVersion };
+    const written = await client.apply(
+      ENSEMBLE,
+      { apiVersion, kind, metadata, status: next },
+      { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
+    );
+    memory.statusWrittenMs = nowMs;
+    rememberWrite(memory, object, written);
+    this.#recordTransitions(object, before, next);
+  }
+
+  #recordTransitions(
+    object: KubeObject,
+    before: EnsembleStatus | null,
+    next: EnsembleStatus,
+  ): void {
+    for (const { type, status, reason, message } of next.conditions ?? []) {
+      // Stalled repeats Progressing, for programs.
+      if (type === "Stalled") continue;
+      const old = before?.conditions?.find((condition) => condition.type === type);
+      const isSame = old?.status === status && old.reason === reason;
+      // Each refused spec is a separate mistake, and each killed member is reported.
+      const isRepeatable = reason === "SpecRefused" || reason === "OOMKilled";
+      if (isSame && (!isRepeatable || old.message === message)) continue;
+      // Children that cannot be created or changed have Events of their own.
+      const isOfChild = reason === "NameTaken" || reason === "ObjectRefused";
+      const isShortOfMemory = type === "MemorySufficient" && status === "False";
+      const isBad =
+        type === "Degraded"
+          ? status === "True" && !isOfChild
+          : isShortOfMemory || reason === "SpecRefused" || reason === "DeadlineExceeded";
+      const isGood = type === "Ready" && status === "True";
+      if (!isBad && !isGood) continue;
+      recordEvent(this.#options.events, object, {
+        type: isBad ? "Warning" : "Normal",
+        reason: isGood ? "Ready" : reason,
+        action: "Observe",
+        note: message,
+      });
+    }
+  }
+
+  #context({ metadata }: KubeObject): ConditionContext {
+    const { generation } = metadata;
+    const now = new Date(this.#options.timers.wallMs()).toISOString();
+    return {
+      generation: typeof generation === "number" ? generation : 0,
+      now: now.replace(/\.[0-9]{3}Z$/u, "Z"),
+    };
+  }
+}
+
+function isAboutChildren({ action }: EnsembleStep): boolean {
+  return action.kind === "applyChildren" || action.kind === "resizeStatefulSet";
+}
+
+function statusOf(object: KubeObject): EnsembleStatus | null {
+  return (object["status"] as EnsembleStatus | undefined) ?? null;
+}

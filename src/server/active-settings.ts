@@ -1,0 +1,155 @@
+/**
+ * The settings that a running server uses, and how it reloads them. New values of keys that the
+ * table marks as live apply at once; all others wait for the next start. Members are not a setting
+ * here: reconfiguration changes them, and edits the file as well.
+ */
+import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
+import { quorumConfigOf, type LiveSettings, type ServerConfig } from "../config/index.ts";
+import { findConfigKey } from "../config/keys/index.ts";
+import { formatQuorumConfig } from "../wire/index.ts";
+import type { ServerTls } from "./tls/index.ts";
+
+/** The result of a reload: the changed keys, by their names in the table. */
+export interface Reloaded {
+  /** Keys whose new values apply now. */
+  readonly applied: readonly string[];
+  /** Keys whose new values wait for a restart. */
+  readonly awaitingRestart: readonly string[];
+}
+
+/** Keys that a reconfiguration itself changes in the file. */
+const MEMBER_KEYS: readonly string[] = ["dynamicConfigFile", "peerType"];
+/**
+ * Keys that a reconfiguration removes from the file, because the server's own line then has them.
+ */
+const ADDRESS_KEYS: readonly string[] = ["clientPort", "clientPortAddress"];
+
+export class ActiveSettings {
+  readonly #config: ServerConfig;
+  readonly #read: () => ServerConfig;
+  readonly #logger: Logger;
+  readonly #tls: ServerTls | undefined;
+  readonly #settings: Map<string, string>;
+  #awaitingRestart: readonly string[] = [];
+  #newest: ServerConfig;
+  #failedReloads: Streak | undefined;
+  #rereadKeys: () => void = () => undefined;
+  #changed: (reloaded: Reloaded) => void = () => undefined;
+
+  /** @param read - reads the configuration again, or throws a ConfigError. */
+  constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger, tls?: ServerTls) {
+    this.#tls = tls;
+    this.#config = config;
+    this.#read = read;
+    this.#logger = logger;
+    this.#settings = new Map(config.settings);
+    this.#newest = config;
+  }
+
+  /** The text of each key that is set and in force. Includes secrets. */
+  get texts(): ReadonlyMap<string, string> {
+    return this.#settings;
+  }
+
+  /** Keys whose newest values wait for a restart. */
+  get awaitingRestart(): readonly string[] {
+    return this.#awaitingRestart;
+  }
+
+  /** `ServerConfig.settingsDigest` of the configuration that was read last. */
+  get digest(): string | null {
+    return this.#newest.settingsDigest;
+  }
+
+  /** The configuration that was read last. Some of it may wait for a restart. */
+  get newest(): ServerConfig {
+    return this.#newest;
+  }
+
+  /** By `performance.now()`. Undefined once a reload has succeeded. */
+  get failedReloads(): Streak | undefined {
+    return this.#failedReloads;
+  }
+
+  /** Sets what rereads the keys of the disk at each reload. It may throw a ConfigError. */
+  attachKeys(reread: () => void): void {
+    this.#rereadKeys = reread;
+  }
+
+  /** Sets the listener for each reload that has found a change. */
+  onChange(listener: (reloaded: Reloaded) => void): void {
+    this.#changed = listener;
+  }
+
+  /**
+   * Reads the files again and applies the changed settings.
+   *
+   * @throws ConfigError when the files cannot be used; in this case nothing changes.
+   */
+  reload(): Reloaded {
+    try {
+      const reloaded = this.#reload();
+      this.#failedReloads = undefined;
+      return reloaded;
+    } catch (error) {
+      this.#failedReloads = extendStreak(this.#failedReloads, messageOf(error), performance.now());
+      throw error;
+    }
+  }
+
+  #reload(): Reloaded {
+    const next = this.#read();
+    const changed = this.#changedKeys(next);
+    // These two come first, because they open files and may fail.
+    this.#rereadKeys();
+    if (changed.some((name) => findConfigKey(name)?.live === "quorumTls")) this.#tls?.apply(next);
+    const applied: string[] = [];
+    const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
+    for (const name of changed) {
+      const field = findConfigKey(name)?.live;
+      if (field === undefined) {
+        awaitingRestart.push(name);
+        continue;
+      }
+      applied.push(name);
+      this.#apply(name, field, next);
+    }
+    if (applied.length > 0 || String(awaitingRestart) !== String(this.#awaitingRestart)) {
+      this.#changed({ applied, awaitingRestart });
+    }
+    const known = new Set(this.#newest.warnings.map(({ message }) => message));
+    for (const { message } of next.warnings) if (!known.has(message)) this.#logger.warn(message);
+    this.#awaitingRestart = awaitingRestart;
+    this.#newest = next;
+    this.#logger.info("Configuration reloaded", { applied, awaitingRestart });
+    return { applied, awaitingRestart };
+  }
+
+  #apply(name: string, field: keyof LiveSettings, next: ServerConfig): void {
+    // All parts of the server share this object, and see the new value when they next read it.
+    Object.assign(this.#config.live, { [field]: next.live[field] });
+    const text = next.settings.get(name);
+    if (text === undefined) this.#settings.delete(name);
+    else this.#settings.set(name, text);
+  }
+
+  #changedKeys({ settings, clientPort }: ServerConfig): string[] {
+    const names = new Set([...this.#settings.keys(), ...settings.keys()]);
+    return [...names].filter((name) => {
+      const key = findConfigKey(name);
+      if (key === null || key.support !== undefined || MEMBER_KEYS.includes(name)) return false;
+      const hasMoved = ADDRESS_KEYS.includes(name) && !settings.has(name) && clientPort !== null;
+      const before = this.#settings.get(name) ?? key.default;
+      return !hasMoved && before !== (settings.get(name) ?? key.default);
+    });
+  }
+
+  /** Whether the list of members was edited. With reconfiguration enabled, edits do not count. */
+  #changesMembers(next: ServerConfig): boolean {
+    if (this.#config.reconfigEnabled) return false;
+    const [before, after] = [this.#config, next].map((config) =>
+      formatQuorumConfig(quorumConfigOf(config)),
+    );
+    return before !== after;
+  }
+}

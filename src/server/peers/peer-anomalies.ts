@@ -1,0 +1,54 @@
+/**
+ * Counts peer anomalies on the quorum and election ports, for monitoring. Logging is rate-limited,
+ * because anyone who can reach the ports can trigger it.
+ */
+import type { LearnerAnomaly } from "../../zab/index.ts";
+import type { AccessAudit, AuditedMember } from "../audit/index.ts";
+import type { RateLimitedLog } from "../limits/index.ts";
+import type { ServerMetrics } from "../metrics/index.ts";
+
+/** A `LearnerAnomaly`, or a vote that no working server sends. */
+export type PeerAnomaly = LearnerAnomaly | "odd-vote";
+
+const messages: Readonly<Record<Exclude<PeerAnomaly, "archiver">, string>> = {
+  joiner: "Accepting a non-member server because joiners are allowed",
+  stranger:
+    "Refusing a non-member server: to allow joiners, set reconfigEnabled or ensemble.joiners",
+  duplicate: "Refusing a server with a duplicate id: each server needs a unique myid",
+  foreign: "Refusing a server whose disk belongs to another ensemble",
+  fenced: "Refusing a server that was replaced while it was unreachable",
+  "absurd-epoch":
+    "Refusing a server whose accepted epoch is high enough to exhaust the epoch range: if it is " +
+    "a member of this ensemble, restart it with an empty disk",
+  "odd-vote": "Ignoring an invalid vote",
+};
+
+export class PeerAnomalies {
+  readonly #log: RateLimitedLog;
+  readonly #counts: ServerMetrics["peerAnomalies"];
+  readonly #audit: AccessAudit | undefined;
+
+  constructor(log: RateLimitedLog, metrics: ServerMetrics, audit?: AccessAudit) {
+    this.#audit = audit;
+    this.#log = log;
+    this.#counts = metrics.peerAnomalies;
+  }
+
+  /**
+   * @param fields identify the server, as far as it is known.
+   * @param member the same for the audit log, if the oddity decides on a connection.
+   */
+  note(
+    anomaly: PeerAnomaly,
+    fields: Readonly<Record<string, unknown>>,
+    member?: AuditedMember,
+  ): void {
+    const counted = anomaly === "archiver" ? "joiner" : anomaly;
+    this.#counts.set(counted, (this.#counts.get(counted) ?? 0) + 1);
+    // Archivers connect often. The log has each when it is synchronised.
+    if (anomaly === "archiver") return;
+    this.#log.warn(messages[anomaly], fields);
+    if (member === undefined || anomaly === "joiner") return;
+    this.#audit?.memberRefused(member, { reason: messages[anomaly].replace(/:.*/u, "") });
+  }
+}

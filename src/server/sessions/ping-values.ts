@@ -1,0 +1,25 @@
+/**
+ * Values that a learner piggybacks on each PING to its leader. They precede the list of active
+ * sessions, encoded as the timeouts of sessions that cannot exist. ZooKeeper and earlier releases
+ * ignore unknown sessions.
+ */
+
+/** The ids of these sessions. */
+export const PingValue = { clientMemory: 0n, inheritance: 1n } as const;
+
+const ENTRY_BYTES = 12;
+
+/** Prepends a value to a list of active sessions. A value of 0 is omitted. */
+export function withPingValue(id: bigint, value: number, report: Buffer): Buffer {
+  if (value === 0) return report;
+  const entry = Buffer.alloc(ENTRY_BYTES);
+  entry.writeBigInt64BE(id);
+  entry.writeInt32BE(value, 8);
+  return Buffer.concat([entry, report]);
+}
+
+/** Reverses `withPingValue`. */
+export function takePingValue(id: bigint, report: Buffer): [figure: number, rest: Buffer] {
+  if (report.length < ENTRY_BYTES || report.readBigInt64BE(0) !== id) return [0, report];
+  return [report.readInt32BE(8), report.subarray(ENTRY_BYTES)];
+}

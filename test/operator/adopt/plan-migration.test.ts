@@ -1,0 +1,264 @@
+/** What `adopt` plans for a StatefulSet, and what it refuses. test/cluster moves real ones. */
+import { expect, test } from "vitest";
+import { parseSrvr } from "../../../src/admin/parse-words.ts";
+import { EnsembleError, assertDefined } from "../../../src/base/index.ts";
+import type { KubeObject } from "../../../src/kube/index.ts";
+import { findManagers } from "../../../src/operator/adopt/stateful-set/find-managers.ts";
+import { podsOf } from "../../../src/operator/adopt/stateful-set/old-objects.ts";
+import { planMigration } from "../../../src/operator/adopt/stateful-set/plan-migration.ts";
+import type { OldProcess } from "../../../src/operator/adopt/stateful-set/read-process.ts";
+
+const LABELS = { app: "zk" };
+
+function object(kind: string, name: string, spec: object, metadata = {}): KubeObject {
+  const own = { name, namespace: "prod", uid: name, resourceVersion: "1", ...metadata };
+  return { apiVersion: "v1", kind, metadata: own, spec };
+}
+
+function service(name: string, spec: object = {}): KubeObject {
+  const ports = [{ port: 2181, targetPort: "client" }];
+  return object("Service", name, { type: "ClusterIP", selector: LABELS, ports, ...spec });
+}
+
+function policy(name: string, spec: object): KubeObject {
+  return object("NetworkPolicy", name, { podSelector: { matchLabels: LABELS }, ...spec });
+}
+
+interface Case {
+  readonly replicas?: number;
+  readonly settings?: Readonly<Record<string, string>>;
+  readonly process?: Partial<OldProcess>;
+  readonly set?: object;
+  readonly objects?: readonly KubeObject[];
+  readonly namesakes?: readonly KubeObject[];
+  readonly missingPermissions?: readonly string[];
+  readonly modes?: readonly string[];
+  readonly version?: string;
+  readonly revision?: string;
+}
+
+function plan(given: Case = {}) {
+  const { replicas = 3, namesakes = [], missingPermissions = [], version = "3.9.3" } = given;
+  const { modes = replicas === 1 ? ["standalone"] : ["leader", "follower", "follower"] } = given;
+  const ordinals = Array.from({ length: replicas }, (_, n) => n);
+  const lines = ordinals.map((n) => [`server.${n + 1}`, `zk-${n}.zk-hs:2888:3888;2181`] as const);
+  const container = {
+    name: "zk",
+    ports: [{ name: "client", containerPort: 2181 }],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data-zk-0" } }];
+  const spec = { containers: [container], volumes };
+  const pods = ordinals.map((n) => {
+    const labels = { ...LABELS, "controller-revision-hash": given.revision ?? "a" };
+    const conditions = [{ type: "Ready", status: "True" }];
+    const settings = new Map([
+      ["dataDir", "/data"],
+      ...lines,
+      ...Object.entries(given.settings ?? {}),
+    ]);
+    const srvr = parseSrvr(
+      `Zookeeper version: ${version}\nMode: ${modes[n] ?? "follower"}\nNode count: 5\n`,
+    );
+    const sizes = { dataBytes: 100, watches: 0, diskBytes: null };
+    const report = assertDefined(srvr, "The answer is valid");
+    return {
+      pod: { ...object("Pod", `zk-${n}`, spec, { labels }), status: { conditions } },
+      process: {
+        ...{ container: "zk", configFile: "/conf/zoo.cfg", settings, flagFiles: [], id: n + 1 },
+        ...{
+          clusterDomain: "cluster.local",
+          takesAnyKey: true,
+          variables: { ZOO_CONF_DIR: "/conf" },
+        },
+        ...given.process,
+      },
+      server:
+        n < modes.length
+          ? { name: `zk-${n}`, report, settings, hasAllSettings: true, ...sizes }
+          : null,
+    };
+  });
+  const wanted = {
+    replicas,
+    serviceName: "zk-hs",
+    selector: { matchLabels: LABELS },
+    template: { spec },
+  };
+  const set = {
+    ...object("StatefulSet", "zk", { ...wanted, updateStrategy: {}, ...given.set }),
+    status: { updateRevision: "a" },
+  };
+  const objects = [
+    ...pods.map(({ pod }) => pod),
+    service("zk", { clusterIP: "10.0.0.7" }),
+    service("zk-hs", { clusterIP: "None" }),
+    object("PersistentVolumeClaim", "data-zk-0", { storageClassName: "fast" }),
+    ...(given.objects ?? []),
+  ];
+  const { move, findings } = planMigration({
+    set,
+    name: "new",
+    pods,
+    objects,
+    nameConflicts: namesakes,
+    missingPermissions,
+  });
+  const blockers = findings.filter(({ kind }) => kind === "blocks").map(({ about }) => about);
+  return {
+    move,
+    blockers,
+    variables: move?.variables.map(({ name, value }) => `${name}=${value ?? ""}`),
+  };
+}
+
+const SUPER = "-Dzookeeper.DigestAuthenticationProvider.superDigest=";
+const BITNAMI = { configFile: "/opt/bitnami/zookeeper/conf/zoo.cfg" };
+
+test("the Ensemble gets the settings, the storage class and the names", () => {
+  const { move, blockers } = plan({ settings: { maxClientCnxns: "200", "log.dir": "/logs" } });
+  expect(blockers).toEqual([]);
+  expect(move?.spec).toMatchObject({
+    config: { maxClientCnxns: "200" },
+    storage: { storageClassName: "fast" },
+    bootstrap: { import: { authSecretName: "new-import", takeOver: false } },
+    service: {
+      aliases: [{ name: "zk", port: 2181, clusterIP: "10.0.0.7" }],
+      podAliases: { service: "zk-hs", hosts: ["zk-0", "zk-1", "zk-2"] },
+    },
+  });
+});
+
+test("variables of the official image are extended, not replaced", () => {
+  const variables = { ZOO_CONF_DIR: "/conf", ZOO_CFG_EXTRA: "a=$(B)", SERVER_JVMFLAGS: "-Xmx1g" };
+  expect(plan({ process: { variables } }).variables).toEqual([
+    "ZOO_CFG_EXTRA=a=$$(B) reconfigEnabled=true",
+    `SERVER_JVMFLAGS=-Xmx1g ${SUPER}`,
+  ]);
+});
+
+test("a standalone server becomes a quorum of one", () => {
+  expect(plan({ replicas: 1, process: BITNAMI }).variables).toEqual([
+    "ZOO_RECONFIG_ENABLED=yes",
+    "ZOO_CFG_standaloneEnabled=false",
+    "ZOO_CFG_quorumListenOnAllIPs=true",
+    "ZOO_CFG_server_1=zk-0.zk-hs.prod.svc.cluster.local:2888:3888;2181",
+    `SERVER_JVMFLAGS=${SUPER}`,
+  ]);
+});
+
+test("servers that let everybody reconfigure are not restarted", () => {
+  const settings = { reconfigEnabled: "true", skipACL: "yes" };
+  const { variables, blockers, move } = plan({
+    settings,
+    process: { configFile: "/data/conf/zoo.cfg" },
+  });
+  expect({ variables, blockers }).toEqual({ variables: [], blockers: [] });
+  expect(move?.spec).toMatchObject({ config: { skipACL: "yes" } });
+});
+
+test.each([
+  ["3.7.1", "false"],
+  ["3.8.0", "false"],
+  ["3.8.1-74db005", "false"],
+  ["3.7.2", undefined],
+  ["3.8.10", undefined],
+])("with ZooKeeper %s, ensemble.multiCreate2 is %s", (version, value) => {
+  const { config } = plan({ version }).move?.spec as { config: Record<string, string> };
+  expect(config["ensemble.multiCreate2"]).toBe(value);
+});
+
+test("old pods without a NetworkPolicy get none, because it would shut out their clients", () => {
+  const { move } = plan();
+  expect(Object.keys(move?.policies ?? {})).toEqual(["new-from-old"]);
+  expect(move?.spec).not.toHaveProperty("networkPolicy");
+});
+
+test("members admit only the clients that the old servers have admitted", () => {
+  const [client, peer] = ["client", "peer"].map((app) => ({
+    podSelector: { matchLabels: { app } },
+  }));
+  const ingress = [
+    { ports: [{ port: "client" }], from: [client] },
+    { ports: [{ port: 2888 }], from: [peer] },
+  ];
+  const { move } = plan({ objects: [policy("zk", { policyTypes: ["Ingress"], ingress })] });
+  expect(move?.spec["networkPolicy"]).toEqual({
+    clients: [client, expect.not.objectContaining(peer)],
+  });
+  expect(move?.policies["new-to-old"]).toMatchObject({ policyTypes: ["Ingress"] });
+});
+
+const toOld = { podSelector: { matchLabels: { app: "kafka" } }, policyTypes: ["Egress"] };
+
+test.each<[string, Case]>([
+  ["Unhealthy", { modes: ["leader", "follower"] }],
+  ["Unhealthy", { modes: ["standalone", "standalone", "standalone"] }],
+  ["Unhealthy", { set: { replicas: 5 } }],
+  ["authProvider.1", { settings: { "authProvider.1": "com.example.Provider" } }],
+  ["requireClientAuthScheme", { settings: { requireClientAuthScheme: "sasl" } }],
+  ["java.security.auth.login.config", { settings: { "java.security.auth.login.config": "/jaas" } }],
+  ["secureClientPort", { settings: { secureClientPort: "3181" } }],
+  ["sslQuorum", { settings: { sslQuorum: "true" } }],
+  [
+    "DigestAuthenticationProvider.enabled",
+    { settings: { "DigestAuthenticationProvider.enabled": "false" } },
+  ],
+  ["localSessionsEnabled", { settings: { localSessionsEnabled: "true" } }],
+  ["@flags", { process: { flagFiles: ["@flags"] } }],
+  ["Version", { version: "3.6.4", replicas: 1 }],
+  ["Members", { settings: { "server.3": "elsewhere:2888:3888" } }],
+  ["Members", { settings: { "server.3": "zk-2.zk-hs:2888:3888:observer" } }],
+  ["Members", { settings: { "server.4": "zk-3.zk-hs:2888:3888" } }],
+  ["dataLogDir", { settings: { dataLogDir: "/datalog" } }],
+  ["zoo.cfg", { process: { configFile: "/etc/zookeeper.properties" } }],
+  ["zoo.cfg", { process: { configFile: "/data/zoo.cfg", variables: { ZOO_CONF_DIR: "/data" } } }],
+  ["zoo.cfg", { replicas: 1, process: { ...BITNAMI, takesAnyKey: false } }],
+  ["Restart", { replicas: 2 }],
+  ["Rollout", { revision: "b" }],
+  [
+    "persistentVolumeClaimRetentionPolicy",
+    { set: { persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } } },
+  ],
+  ["NameTaken", { namesakes: [object("Service", "new", {})] }],
+  ["NameTaken", { objects: [object("PersistentVolumeClaim", "data-new-3", {})] }],
+  ["Rights", { missingPermissions: ["delete pods"] }],
+  ["Service outside", { objects: [service("outside", { type: "LoadBalancer" })] }],
+  [
+    "NetworkPolicy kafka",
+    {
+      objects: [
+        policy("kafka", { ...toOld, egress: [{ to: [{ podSelector: { matchLabels: LABELS } }] }] }),
+      ],
+    },
+  ],
+])("%s blocks the move: %j", (about, given) => {
+  expect([...new Set(plan(given).blockers)]).toEqual([about]);
+});
+
+test("a program that would take changes back blocks the move, and so does not knowing", async () => {
+  const find = async (metadata: object, pods: Promise<KubeObject[]> = Promise.resolve([])) => {
+    const found = await findManagers(
+      { listAll: () => pods },
+      object("StatefulSet", "zk", {}, metadata),
+    );
+    return found.map(({ message }) => message).join();
+  };
+  const pravega = { ownerReferences: [{ kind: "ZookeeperCluster", name: "zk" }] };
+  const operator = object("Pod", "op", { containers: [{ image: "pravega/zookeeper-operator:1" }] });
+  expect(await find({})).toBe("");
+  expect(await find(pravega)).toBe("");
+  expect(await find(pravega, Promise.resolve([operator]))).toContain("runs as prod/op");
+  expect(await find(pravega, Promise.reject(new EnsembleError("notAllowed", "No")))).toContain(
+    "Cannot determine",
+  );
+  expect(await find({ labels: { "helm.toolkit.fluxcd.io/name": "zk" } })).toContain("Flux");
+  expect(await find({ ownerReferences: [{ kind: "Stack", name: "a" }] })).toContain("Stack a");
+});
+
+test("claims that a StatefulSet owns by its retention policy do not count as pods", () => {
+  const owned = { ownerReferences: [{ kind: "StatefulSet", name: "zk", uid: "zk" }] };
+  const pod = object("Pod", "zk-0", {}, owned);
+  const claim = object("PersistentVolumeClaim", "data-zk-0", {}, owned);
+  expect(podsOf(object("StatefulSet", "zk", {}), [pod, claim])).toEqual([pod]);
+});
