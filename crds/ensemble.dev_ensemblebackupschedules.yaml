@@ -42,7 +42,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Archives every moment of an Ensemble, and tests the archive regularly.
+          description: Continuously archives an Ensemble for point-in-time recovery, with restore tests.
           required:
             - spec
           properties:
@@ -71,9 +71,7 @@ spec:
                   type: string
                   maxLength: 100
                   minLength: 1
-                  description: >-
-                    When the archive is restored in memory as a test, and gets a new base, as in a
-                    crontab.
+                  description: Cron schedule for the in-memory restore test and a new base backup.
                   default: 0 2 * * *
                 timeZone:
                   type: string
@@ -85,7 +83,7 @@ spec:
                   type: integer
                   minimum: 1000
                   maximum: 2000000000
-                  description: Add a base after this many transactions, too.
+                  description: Also take a base backup after this many transactions.
                   format: int32
                   default: 10000000
                 retention:
@@ -94,25 +92,25 @@ spec:
                     all:
                       type: string
                       maxLength: 16
-                      description: Keep every moment for this time, such as 7d or 12h.
+                      description: The point-in-time recovery window, such as 7d or 12h.
                       pattern: ^[1-9][0-9]*[smhdw]$
                     daily:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last days.
+                      description: Number of daily backups to keep.
                       format: int32
                     weekly:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last weeks.
+                      description: Number of weekly backups to keep.
                       format: int32
                     monthly:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last months.
+                      description: Number of monthly backups to keep.
                       format: int32
                     formerArchives:
                       type: array
@@ -123,13 +121,11 @@ spec:
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$
                       maxItems: 100
                       description: >-
-                        Other ended archives that this retention covers. It always covers those from
-                        before this Ensemble's restores and recoveries. Ignored if the Ensemble
-                        began with copied volumes.
+                        Other inactive archives to apply retention to. Those from before this
+                        Ensemble's restores and recoveries are always covered. Ignored if the
+                        Ensemble started from copied volumes.
                       x-kubernetes-list-type: atomic
-                  description: >-
-                    How long moments stay restorable. Without any of these fields, nothing is ever
-                    removed.
+                  description: The retention policy. If no field is set, nothing is ever deleted.
                   x-kubernetes-validations:
                     - rule: '!has(self.daily) && !has(self.weekly) && !has(self.monthly) || has(self.all)'
                       message: Expected all to be set with daily, weekly and monthly
@@ -138,16 +134,16 @@ spec:
                   default: {}
                 suspended:
                   type: boolean
-                  description: Whether to stop archiving. The archive stays.
+                  description: Whether to suspend archiving. The archive is kept.
                   default: false
                 resources:
-                  description: Resources of the container that archives.
+                  description: Resources of the archiver container.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
               required:
                 - ensemble
                 - store
-              description: What is archived, and how long.
+              description: What to archive, and its retention.
             status:
               type: object
               properties:
@@ -166,12 +162,12 @@ spec:
                 from:
                   type: string
                   maxLength: 64
-                  description: The oldest moment that can be restored.
+                  description: The earliest restorable point in time.
                   format: date-time
                 to:
                   type: string
                   maxLength: 64
-                  description: The newest moment that can be restored. It counts only while NotArchiving.
+                  description: The latest restorable point in time. Meaningful only while NotArchiving.
                   format: date-time
                 gaps:
                   type: integer
@@ -180,12 +176,12 @@ spec:
                 lastBaseTime:
                   type: string
                   maxLength: 64
-                  description: When the archive got its last base.
+                  description: Time of the last base backup.
                   format: date-time
                 lastVerifiedTime:
                   type: string
                   maxLength: 64
-                  description: When the archive was last restored as a test.
+                  description: Time of the last restore test.
                   format: date-time
                 conditions:
                   type: array
@@ -218,7 +214,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status

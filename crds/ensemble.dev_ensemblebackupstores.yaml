@@ -45,7 +45,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A place for archives of Ensembles.
+          description: A storage location for backup archives.
           required:
             - spec
           properties:
@@ -85,14 +85,12 @@ spec:
                       description: The URL of the service, if it is not AWS.
                     pathStyle:
                       type: boolean
-                      description: >-
-                        Whether the bucket is in the path of URLs, not in the host name; by default
-                        true with an endpoint.
+                      description: Whether to use path-style URLs. Defaults to true if endpoint is set.
                     singleWriter:
                       type: boolean
                       description: >-
-                        Whether to accept a service that cannot refuse to overwrite objects. Then
-                        let only one schedule or backup write at a time.
+                        Whether to accept an object store without conditional writes. If true, let
+                        only one schedule or backup write at a time.
                       default: false
                     credentialsSecretName:
                       type: string
@@ -103,7 +101,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   required:
                     - bucket
-                  description: A bucket of S3 or of a compatible service.
+                  description: An S3 or S3-compatible bucket.
                 volume:
                   type: object
                   properties:
@@ -114,7 +112,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   required:
                     - claimName
-                  description: A volume. One node at a time can use most volumes, so all pods go there.
+                  description: A volume. All its pods run on one node, as most volumes are ReadWriteOnce.
                 nfs:
                   type: object
                   properties:
@@ -127,11 +125,11 @@ spec:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: The exported folder.
+                      description: The exported directory.
                   required:
                     - server
                     - path
-                  description: A folder of an NFS server.
+                  description: An NFS export.
                 serviceAccountName:
                   type: string
                   maxLength: 253
@@ -191,7 +189,7 @@ spec:
                     nodeSelector:
                       type: object
                       maxProperties: 64
-                      description: Labels that nodes need to run the pods.
+                      description: The node selector of the pods.
                       additionalProperties:
                         type: string
                         maxLength: 63
@@ -236,7 +234,7 @@ spec:
                       description: Tolerations of the pods.
                       x-kubernetes-list-type: atomic
                     nodeAffinity:
-                      description: Affinity to nodes, as in a pod.
+                      description: Node affinity, as in a pod.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     priorityClassName:
@@ -248,13 +246,13 @@ spec:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The user of the process.
+                      description: The UID of the process.
                       format: int32
                     runAsGroup:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The group of the process.
+                      description: The GID of the process.
                       format: int32
                     fsGroup:
                       type: integer
@@ -265,8 +263,8 @@ spec:
                     userFromCluster:
                       type: boolean
                       description: >-
-                        Whether pods name none of these three, so that the cluster chooses them, as
-                        OpenShift does.
+                        Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
+                        them (OpenShift).
                     env:
                       type: array
                       items:
@@ -289,7 +287,7 @@ spec:
                           - name
                         description: A variable, as in a container.
                       maxItems: 64
-                      description: Variables of the environment.
+                      description: Environment variables.
                       x-kubernetes-list-type: atomic
                     secrets:
                       type: array
@@ -305,7 +303,7 @@ spec:
                           - name
                         description: A Secret.
                       maxItems: 64
-                      description: Secrets whose entries are the files /etc/ensemble-secrets/<name>/<entry>.
+                      description: Secrets to mount, as /etc/ensemble-secrets/<name>/<entry>.
                       x-kubernetes-list-type: atomic
                     volumes:
                       type: array
@@ -353,7 +351,7 @@ spec:
                           - name
                         description: A volume with exactly one source, as in a pod.
                       maxItems: 64
-                      description: Further volumes.
+                      description: Additional volumes.
                       x-kubernetes-list-type: atomic
                     volumeMounts:
                       type: array
@@ -368,7 +366,7 @@ spec:
                           mountPath:
                             type: string
                             maxLength: 1024
-                            description: Where the volume appears.
+                            description: The mount path in the container.
                             pattern: ^(/[^/:]+)+/?$
                           subPath:
                             type: string
@@ -377,7 +375,7 @@ spec:
                             description: The part of the volume to mount. Its files are never updated.
                           readOnly:
                             type: boolean
-                            description: Whether writing is refused.
+                            description: Whether to mount read-only.
                         required:
                           - name
                           - mountPath
@@ -387,7 +385,8 @@ spec:
                       x-kubernetes-list-type: atomic
                   description: >-
                     Settings of the pods that use the store. Labels, annotations and pull Secrets
-                    are added to those of the Ensemble; placement and ids replace its own.
+                    are added to those of the Ensemble; scheduling fields and user and group ids
+                    override the Ensemble's.
                 commonMetadata:
                   type: object
                   properties:
@@ -424,8 +423,8 @@ spec:
                         type: string
                         maxLength: 4096
                   description: >-
-                    Labels and annotations for all objects that the operator makes, also claims and
-                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    Labels and annotations for all objects that the operator creates, including
+                    claims and backup objects. A change restarts nothing. Pods get theirs from
                     podTemplate.
                 recipients:
                   type: array
@@ -436,11 +435,11 @@ spec:
                     description: A public key from `ensemble backup keygen`.
                   maxItems: 20
                   description: >-
-                    Public keys that can open what is archived from now on. Without them, archives
-                    are not encrypted.
+                    Public keys for which new backups are encrypted. If empty, archives are not
+                    encrypted.
                   x-kubernetes-list-type: atomic
                   default: []
-              description: 'Where the archives are: exactly one of s3, volume and nfs.'
+              description: 'The storage location: exactly one of s3, volume and nfs.'
               x-kubernetes-validations:
                 - rule: '[has(self.s3), has(self.volume), has(self.nfs)].exists_one(x, x)'
                   message: Expected exactly one of s3, volume and nfs
@@ -480,15 +479,15 @@ spec:
                             from:
                               type: string
                               maxLength: 64
-                              description: The first time.
+                              description: Start of the range.
                               format: date-time
                             to:
                               type: string
                               maxLength: 64
-                              description: The last time. A running schedule has added later ones since.
+                              description: End of the range when it was listed. A running schedule extends it.
                               format: date-time
                         maxItems: 500
-                        description: The times that can be restored; the last ten ranges, if there are gaps.
+                        description: The restorable time ranges; the last ten, if there are gaps.
                         x-kubernetes-list-type: atomic
                   maxItems: 500
                   description: 'The archives: those of this namespace first, and then the newest first.'
@@ -501,7 +500,7 @@ spec:
                 triedTime:
                   type: string
                   maxLength: 64
-                  description: When that was last tried.
+                  description: When a listing was last attempted.
                   format: date-time
                 triedFor:
                   type: string
@@ -538,7 +537,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status

@@ -67,16 +67,14 @@ spec:
                   type: integer
                   minimum: 1
                   maximum: 99
-                  description: >-
-                    Number of voting members. An odd number is best: 3 survive the loss of one, 5 of
-                    two.
+                  description: 'Number of voters. Use an odd number: 3 tolerate 1 failure, and 5 tolerate 2.'
                   format: int32
                   default: 3
                 observers:
                   type: integer
                   minimum: 0
                   maximum: 99
-                  description: Number of members that serve clients without a vote.
+                  description: 'Number of observers: members that serve clients but do not vote.'
                   format: int32
                   default: 0
                 version:
@@ -97,7 +95,7 @@ spec:
                     digest:
                       type: string
                       maxLength: 71
-                      description: The required digest of the image. It needs spec.version.
+                      description: Pins the image to this digest. Requires spec.version.
                       pattern: ^sha256:[0-9a-f]{64}$
                     pullPolicy:
                       enum:
@@ -105,7 +103,7 @@ spec:
                         - IfNotPresent
                         - Never
                       type: string
-                      description: When a node pulls the image.
+                      description: The image pull policy.
                       default: IfNotPresent
                     pullSecrets:
                       type: array
@@ -160,8 +158,8 @@ spec:
                       required:
                         - size
                       description: >-
-                        A separate volume for each member's transaction log, for which writes wait.
-                        It cannot be added or removed later.
+                        A dedicated volume for each member's transaction log, which determines write
+                        latency. It cannot be added or removed later.
                       x-kubernetes-validations:
                         - rule: '!has(self.size) || quantity(self.size).isGreaterThan(quantity(''0''))'
                           message: Expected size to be more than 0
@@ -170,7 +168,7 @@ spec:
                             (!has(self.storageClassName) || self.storageClassName ==
                             oldSelf.storageClassName)
                           message: >-
-                            Expected storageClassName to be as before, because a volume cannot
+                            Expected storageClassName to be unchanged, because a volume cannot
                             change its class
                     retention:
                       type: object
@@ -205,12 +203,10 @@ spec:
                         (!has(self.storageClassName) || self.storageClassName ==
                         oldSelf.storageClassName)
                       message: >-
-                        Expected storageClassName to be as before, because a volume cannot change
+                        Expected storageClassName to be unchanged, because a volume cannot change
                         its class
                     - rule: has(self.logVolume) == has(oldSelf.logVolume)
-                      message: >-
-                        Expected logVolume to be set if and only if it was, because the log cannot
-                        move
+                      message: Expected logVolume not to be added or removed, because the log cannot move
                   default: {}
                 resources:
                   type: object
@@ -218,9 +214,7 @@ spec:
                     requests:
                       type: object
                       maxProperties: 16
-                      description: >-
-                        What is set aside for it, by name, such as cpu or memory, in Kubernetes'
-                        quantities.
+                      description: Resource requests, such as cpu or memory, as Kubernetes quantities.
                       default: {}
                       additionalProperties:
                         minimum: 0
@@ -230,9 +224,7 @@ spec:
                     limits:
                       type: object
                       maxProperties: 16
-                      description: >-
-                        What it cannot exceed, by name, such as cpu or memory, in Kubernetes'
-                        quantities.
+                      description: Resource limits, such as cpu or memory, as Kubernetes quantities.
                       default: {}
                       additionalProperties:
                         minimum: 0
@@ -245,10 +237,10 @@ spec:
                   type: object
                   maxProperties: 200
                   description: >-
-                    Settings for every member, with the keys of a ZooKeeper configuration file, such
-                    as tickTime. The operator sets ports, folders and the list of servers. Running
-                    members apply live keys (see the table of keys); other keys restart them one by
-                    one.
+                    Settings for every member, with the keys of zoo.cfg, such as tickTime. The
+                    operator sets ports, directories and the server list. Live keys (see the
+                    configuration reference) apply without a restart; other keys cause a rolling
+                    restart.
                   default: {}
                   additionalProperties:
                     x-kubernetes-preserve-unknown-fields: true
@@ -292,7 +284,7 @@ spec:
                     nodeSelector:
                       type: object
                       maxProperties: 64
-                      description: Labels that nodes need to run a member.
+                      description: The node selector of the members.
                       default: {}
                       additionalProperties:
                         type: string
@@ -339,7 +331,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       default: []
                     affinity:
-                      description: Affinity, as in a pod. Unless set, members prefer different nodes.
+                      description: Affinity, as in a pod. Defaults to preferred anti-affinity across nodes.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     topologySpreadConstraints:
@@ -373,28 +365,28 @@ spec:
                       type: string
                       maxLength: 253
                       description: >-
-                        The service account of the pods; unless set, one without rights. No pod gets
-                        a token of it.
+                        The pods' service account. Defaults to one without permissions. Its token is
+                        mounted only if an ensemble.jwt setting refers to its files.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     terminationGracePeriodSeconds:
                       type: integer
                       minimum: 5
                       maximum: 3600
-                      description: Seconds that a member has to stop. It hands over the leadership first.
+                      description: Seconds for graceful shutdown. A leader transfers leadership first.
                       format: int32
                       default: 60
                     runAsUser:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The user of the process.
+                      description: The UID of the process.
                       format: int32
                       default: 1000
                     runAsGroup:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The group of the process.
+                      description: The GID of the process.
                       format: int32
                       default: 1000
                     fsGroup:
@@ -407,8 +399,8 @@ spec:
                     userFromCluster:
                       type: boolean
                       description: >-
-                        Whether pods name none of these three, so that the cluster chooses them, as
-                        OpenShift does.
+                        Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
+                        them (OpenShift).
                     env:
                       type: array
                       items:
@@ -431,7 +423,7 @@ spec:
                           - name
                         description: A variable, as in a container.
                       maxItems: 64
-                      description: Variables of the environment.
+                      description: Environment variables.
                       x-kubernetes-list-type: atomic
                     secrets:
                       type: array
@@ -447,7 +439,7 @@ spec:
                           - name
                         description: A Secret.
                       maxItems: 64
-                      description: Secrets whose entries are the files /etc/ensemble-secrets/<name>/<entry>.
+                      description: Secrets to mount, as /etc/ensemble-secrets/<name>/<entry>.
                       x-kubernetes-list-type: atomic
                     volumes:
                       type: array
@@ -495,7 +487,7 @@ spec:
                           - name
                         description: A volume with exactly one source, as in a pod.
                       maxItems: 64
-                      description: Further volumes.
+                      description: Additional volumes.
                       x-kubernetes-list-type: atomic
                     volumeMounts:
                       type: array
@@ -510,7 +502,7 @@ spec:
                           mountPath:
                             type: string
                             maxLength: 1024
-                            description: Where the volume appears.
+                            description: The mount path in the container.
                             pattern: ^(/[^/:]+)+/?$
                           subPath:
                             type: string
@@ -519,7 +511,7 @@ spec:
                             description: The part of the volume to mount. Its files are never updated.
                           readOnly:
                             type: boolean
-                            description: Whether writing is refused.
+                            description: Whether to mount read-only.
                         required:
                           - name
                           - mountPath
@@ -565,8 +557,8 @@ spec:
                         type: string
                         maxLength: 4096
                   description: >-
-                    Labels and annotations for all objects that the operator makes, also claims and
-                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    Labels and annotations for all objects that the operator creates, including
+                    claims and backup objects. A change restarts nothing. Pods get theirs from
                     podTemplate.
                 placement:
                   type: object
@@ -574,26 +566,25 @@ spec:
                     spreadOverZones:
                       type: boolean
                       description: >-
-                        Whether voters prefer different zones. Unless set, they do if
-                        status.placementDefaults is true. With false, the condition FaultTolerant
-                        ignores zones.
+                        Whether voters prefer different zones. Defaults to status.placementDefaults.
+                        If false, the FaultTolerant condition ignores zones.
                     replaceLostMembers:
                       type: boolean
                       description: >-
-                        Whether a member on a lost node gets a new pod and a new volume. Unless set,
-                        it does if replaceAfterSeconds is set, or status.placementDefaults is true.
+                        Whether a member on a lost node gets a new pod and a new volume. Defaults to
+                        true if replaceAfterSeconds is set, or status.placementDefaults is true.
                     replaceAfterSeconds:
                       type: integer
                       minimum: 10
                       maximum: 604800
-                      description: Seconds for which a node must be lost before that; 600 unless set.
+                      description: Seconds from losing a node to replacing its member; 600 by default.
                       format: int32
                     allowMajorityInOnePlace:
                       type: boolean
                       description: >-
-                        Whether a lost voter may be replaced on a node or in a zone that the quorum
-                        then depends on. Unless set, it waits for other room.
-                  description: Members, and the nodes that they run on.
+                        Whether a lost voter may be replaced even if a node or zone becomes a single
+                        point of failure. By default, the operator waits for capacity elsewhere.
+                  description: How members are spread over nodes, and replaced.
                 service:
                   type: object
                   properties:
@@ -613,15 +604,15 @@ spec:
                           minimum: 1024
                           maximum: 65535
                           description: >-
-                            Its port, which can change at any time. Members keep listening at 2181,
-                            or at their first port.
+                            The Service port; can be changed at any time. Members keep listening on
+                            2181, or on the port that they were created with.
                           format: int32
                           default: 2181
                         nodePort:
                           type: integer
                           minimum: 1
                           maximum: 65535
-                          description: The port on every node; any free one unless set.
+                          description: The node port. Allocated if unset.
                           format: int32
                         annotations:
                           type: object
@@ -635,7 +626,7 @@ spec:
                           type: string
                           maxLength: 253
                           minLength: 1
-                          description: The class of the load balancer; the cluster's default unless set.
+                          description: The load balancer class. Defaults to the cluster's.
                         loadBalancerSourceRanges:
                           type: array
                           items:
@@ -650,8 +641,8 @@ spec:
                           x-kubernetes-list-type: atomic
                           default: []
                       description: >-
-                        The Service for all members that serve clients; it has the name of the
-                        ensemble.
+                        The client Service, named after the ensemble. It selects all members that
+                        serve clients.
                       x-kubernetes-validations:
                         - rule: '!has(self.loadBalancerClass) || self.type == ''LoadBalancer'''
                           message: Expected loadBalancerClass to be set only with type LoadBalancer
@@ -688,7 +679,7 @@ spec:
                           type: string
                           maxLength: 253
                           minLength: 1
-                          description: The class of the load balancer; the cluster's default unless set.
+                          description: The load balancer class. Defaults to the cluster's.
                         loadBalancerSourceRanges:
                           type: array
                           items:
@@ -730,16 +721,16 @@ spec:
                             type: string
                             maxLength: 43
                             minLength: 1
-                            description: Its address, or None; any free one unless set.
+                            description: Its cluster IP, or None. Allocated if unset.
                         required:
                           - name
                           - port
                         description: A Service.
                       maxItems: 32
                       description: >-
-                        More Services for the members, such as those of the servers that they have
-                        replaced. They begin when an import has ended. An existing Service is taken
-                        over only if its annotation ensemble.dev/successor names this ensemble.
+                        Additional Services for the members, such as those of replaced servers.
+                        Created after any import has completed. An existing Service is taken over
+                        only if its ensemble.dev/successor annotation names this ensemble.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -765,8 +756,8 @@ spec:
                         - service
                         - hosts
                       description: >-
-                        Host names of former pods, as HOST.SERVICE. Each leads to the Service for
-                        clients, with its port. They begin like aliases.
+                        Host names of former pods, as HOST.SERVICE. Each resolves to the client
+                        Service and uses its port. Created at the same time as aliases.
                   description: How clients reach the members.
                   default: {}
                 podDisruptionBudget:
@@ -795,18 +786,18 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 300
                       description: >-
-                        Runs until a member has loaded its data. After that many failures the member
+                        Runs until a member has loaded its data. After failureThreshold failures, it
                         restarts.
                       default: {}
                     liveness:
@@ -823,14 +814,14 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 6
                       description: Checks that the process responds. Otherwise it restarts.
@@ -849,17 +840,17 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 2
-                      description: Checks that a member serves clients. Otherwise it gets no new ones.
+                      description: Checks that a member serves clients. If not, it gets no new connections.
                       default: {}
                   description: Probes of the members' pods.
                   default: {}
@@ -879,8 +870,7 @@ spec:
                           maxLength: 253
                           description: >-
                             The Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it,
-                            in the ensemble's namespace. Unless set, the ensemble's own authority is
-                            used.
+                            in the ensemble's namespace. If unset, the ensemble's own CA is used.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         clientAuthentication:
                           enum:
@@ -888,15 +878,15 @@ spec:
                             - Want
                             - Need
                           type: string
-                          description: 'Client certificates: None, Want (verified if sent) or Need.'
+                          description: 'mTLS for clients: None, Want (verified if sent) or Need.'
                           default: Need
                         plaintext:
                           type: boolean
                           description: Whether clients may also connect without encryption.
                           default: false
                       description: >-
-                        Rules for clients. Unless set, they may connect with or without TLS, and
-                        need no certificate.
+                        Client TLS. If unset, clients may connect with or without TLS, and need no
+                        certificate.
                     quorum:
                       type: object
                       properties:
@@ -910,8 +900,8 @@ spec:
                       required:
                         - secretName
                       description: >-
-                        The certificate between members; from the ensemble's own authority unless
-                        set.
+                        The certificate between members. By default, the ensemble's own CA issues
+                        it.
                     dnsNames:
                       type: array
                       items:
@@ -920,23 +910,25 @@ spec:
                         description: A host name, which may begin with a wildcard.
                         pattern: ^([*][.])?([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])*[a-z]([-a-z0-9]*[a-z0-9])?$
                       maxItems: 64
-                      description: More names for the own authority's certificate for clients.
+                      description: >-
+                        Extra DNS names (SANs) for the client-facing certificate from the ensemble's
+                        own CA.
                       x-kubernetes-list-type: atomic
                     caGeneration:
                       type: integer
                       minimum: 1
                       maximum: 1000000
-                      description: Change this number to replace the ensemble's own authority; 1 unless set.
+                      description: Change this number to rotate the ensemble's own CA. Defaults to 1.
                       format: int32
                     overlapSeconds:
                       type: integer
                       minimum: 0
                       maximum: 1209600
                       description: >-
-                        The time that clients get to trust a new authority, and again to leave the
-                        old one; a week unless set.
+                        During CA rotation, the time that clients get to trust the new CA, and again
+                        to stop using the old one. Defaults to a week.
                       format: int32
-                  description: Encryption of connections.
+                  description: TLS for client and quorum connections.
                   default: {}
                 metrics:
                   type: object
@@ -960,7 +952,7 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 3600
-                          description: Seconds between two scrapes.
+                          description: Scrape interval, in seconds.
                           format: int32
                           default: 30
                       description: A ServiceMonitor for the members.
@@ -987,100 +979,98 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'New leaders in half an hour. Default: 3.'
+                              description: 'Leader changes in 30 minutes. Default: 3.'
                               format: int32
                             diskFreePercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The least free part of a disk. Default: 10.'
+                              description: 'Minimum free disk space. Default: 10.'
                               format: int32
                             syncMs:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The 99th percentile of syncs. Default: 100.'
+                              description: 'The p99 fsync latency. Default: 100.'
                               format: int32
                             writeMs:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The 99th percentile of writes. Default: 500.'
+                              description: 'The p99 write latency. Default: 500.'
                               format: int32
                             outstanding:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'Requests that wait at one member. Default: 100.'
+                              description: 'Outstanding requests on one member. Default: 100.'
                               format: int32
                             expiredSessions:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'Expired sessions, beyond a tenth of all. Default: 10.'
+                              description: 'Expired sessions, beyond 10 % of all. Default: 10.'
                               format: int32
                             quotaPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of a quota. Default: 90.'
+                              description: 'Quota usage. Default: 90.'
                               format: int32
                             counterPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of a node''s child numbers. Default: 80.'
+                              description: 'Usage of a znode''s sequence numbers. Default: 80.'
                               format: int32
                             memoryPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the memory or the heap. Default: 85.'
+                              description: 'Memory or heap usage. Default: 85.'
                               format: int32
                             dataRoomPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the memory for data. Default: 80.'
+                              description: 'Usage of the data memory limit. Default: 80.'
                               format: int32
                             filesPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the file descriptors. Default: 80.'
+                              description: 'File descriptor usage. Default: 80.'
                               format: int32
                             certificateDays:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The least time that a certificate has left. Default: 7.'
+                              description: 'Minimum remaining certificate validity. Default: 7.'
                               format: int32
                             revocationListHours:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The same for a revocation list. Default: 6.'
+                              description: 'Minimum remaining CRL validity. Default: 6.'
                               format: int32
                             archiveLagSeconds:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The lag of an archiver. Default: 60.'
+                              description: 'Archiver lag. Default: 60.'
                               format: int32
                             drillDays:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The age of the last good drill. Default: 8.'
+                              description: 'Time since the last successful restore test. Default: 8.'
                               format: int32
-                          description: >-
-                            Other limits for these alerts. Commands and conditions keep the
-                            defaults.
+                          description: Overrides alert thresholds. Commands and conditions keep the defaults.
                         runbookUrl:
                           type: string
                           maxLength: 253
                           description: >-
-                            Address of a copy of docs/runbooks, for the annotation runbook_url of
+                            URL of a copy of docs/runbooks, for the runbook_url annotation of
                             alerts.
                           pattern: ^https?://[^ {}]+$
                       description: A PrometheusRule with alerts.
@@ -1095,7 +1085,7 @@ spec:
                         labels:
                           type: object
                           maxProperties: 64
-                          description: More labels; grafana_dashboard is 1 unless set.
+                          description: Extra labels; grafana_dashboard defaults to 1.
                           default: {}
                           additionalProperties:
                             type: string
@@ -1103,7 +1093,7 @@ spec:
                         annotations:
                           type: object
                           maxProperties: 64
-                          description: Annotations, such as the one for a folder.
+                          description: Annotations, such as the Grafana folder.
                           default: {}
                           additionalProperties:
                             type: string
@@ -1146,9 +1136,9 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
                       description: >-
-                        If set, even to an empty list, members and the pods of backups may connect
-                        to each other, to name servers, and as these rules say, such as to a bucket
-                        or a KDC.
+                        Egress rules, such as for S3 or a KDC. If set, even to an empty list,
+                        members and backup pods may connect only to each other, to DNS, and as these
+                        rules allow.
                       x-kubernetes-list-type: atomic
                   description: Access to the members' ports. Only members can reach the quorum's ports.
                   default: {}
@@ -1160,7 +1150,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: >-
-                        Expected clusterDomain to be as before, because every member's address
+                        Expected clusterDomain to be unchanged, because every member's address
                         contains it
                   default: cluster.local
                 bootstrap:
@@ -1175,7 +1165,7 @@ spec:
                         backup:
                           type: string
                           maxLength: 253
-                          description: An EnsembleBackup in the same namespace. Without it, name a store.
+                          description: An EnsembleBackup in the same namespace. If unset, store is required.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         store:
                           type: string
@@ -1194,18 +1184,18 @@ spec:
                           type: string
                           maxLength: 64
                           description: >-
-                            Restore the last moment up to this time. Without a moment, restore the
-                            newest.
+                            Recovery target: the last transaction up to this time. Without a target,
+                            restores the latest.
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:[0-9]{2})$
                         zxid:
                           type: string
                           maxLength: 18
-                          description: Restore the moment after this transaction.
+                          description: 'Recovery target: restore up to and including this transaction.'
                           pattern: ^0x[0-9a-f]{1,16}$
                         before:
                           type: string
                           maxLength: 18
-                          description: Restore the moment before this transaction.
+                          description: 'Recovery target: restore up to, but not including, this transaction.'
                           pattern: ^0x[0-9a-f]{1,16}$
                         identitySecretName:
                           type: string
@@ -1214,7 +1204,7 @@ spec:
                             A Secret whose entry 'identity' is the private key of an encrypted
                             archive.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Start with the data of a backup.
+                      description: Start from a backup.
                       x-kubernetes-validations:
                         - rule: has(self.backup) != has(self.store)
                           message: Expected either a backup or a store
@@ -1246,9 +1236,8 @@ spec:
                         takeOver:
                           type: boolean
                           description: >-
-                            Whether the members replace its servers as voters when all members have
-                            all data. While this is false, both serve, so that clients can move
-                            gradually.
+                            Whether the members replace its servers as voters once all have caught
+                            up. While this is false, both serve, so that clients can move gradually.
                           default: true
                       required:
                         - servers
@@ -1310,17 +1299,17 @@ spec:
                     - ensembleUid
                     - zxid
                   description: >-
-                    Consent to continue with the data of one member after the permanent loss of the
-                    quorum. It is valid once, for the ensemble and transaction that it names. The
-                    condition Recovered reports any problem.
+                    Recovers from permanent quorum loss, using one member's data. Valid once, for
+                    the ensemble and transaction that it names. The Recovered condition reports any
+                    problem.
                 rebalanceClients:
                   type: boolean
                   description: >-
-                    Whether the operator evens out the clients after a roll. Each client that it
-                    moves loses its connection once more. Off unless set.
+                    Whether the operator rebalances client connections after a rolling restart. Each
+                    moved client is disconnected once more. Off by default.
                 paused:
                   type: boolean
-                  description: Whether the operator only reports, and changes no member.
+                  description: Whether to pause reconciliation. The status is still updated.
                   default: false
                 hibernated:
                   type: boolean
@@ -1329,8 +1318,9 @@ spec:
                 deletionProtection:
                   type: boolean
                   description: >-
-                    Whether the API server refuses to delete this object, its namespace and the
-                    claims of its volumes. Policies that come with the operator do this.
+                    Whether the API server refuses to delete this object, its namespace and its
+                    volume claims. Enforced by admission policies that are installed with the
+                    operator.
                   default: false
               description: The desired state.
               x-kubernetes-validations:
@@ -1356,10 +1346,10 @@ spec:
                     - Recovering
                   type: string
                   description: >-
-                    Forming until a quorum serves for the first time, or Importing until the servers
-                    of another ensemble have left. Then Running, and Recovering between the loss of
-                    a quorum and the service of the survivor. Only while Forming can a member with
-                    an empty volume become a voter by itself.
+                    Forming until the first quorum, or Importing until the imported servers have
+                    left. Then Running, or Recovering from the start of a recovery until the
+                    survivor serves. Only while Forming can a member with an empty volume become a
+                    voter by itself.
                 ensembleUid:
                   type: string
                   maxLength: 512
@@ -1453,7 +1443,7 @@ spec:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: Where members got archived data, if the ensemble was restored.
+                      description: The URL of the restored data, if the ensemble was restored.
                     staged:
                       type: object
                       properties:
@@ -1468,7 +1458,7 @@ spec:
                           x-kubernetes-list-type: atomic
                         epoch:
                           type: integer
-                          description: The highest epoch before.
+                          description: The highest epoch before the restore.
                           format: int64
                       required:
                         - voters
@@ -1507,7 +1497,7 @@ spec:
                             description: Its last known transaction; absent if unknown.
                         required:
                           - id
-                        description: A member whose data was given up.
+                        description: A member whose data was discarded.
                       maxItems: 198
                       description: The last known state of the others, by ascending id.
                       x-kubernetes-list-type: map
@@ -1518,8 +1508,8 @@ spec:
                     - lostEnsembleUid
                     - zxid
                   description: >-
-                    The last recovery from the loss of a quorum, restore of an archive, or copy of
-                    volumes.
+                    The last recovery from quorum loss, restore from an archive, or start from
+                    copied volumes.
                 staging:
                   type: object
                   properties:
@@ -1527,12 +1517,12 @@ spec:
                       type: string
                       maxLength: 64
                       minLength: 1
-                      description: The identity that the ensemble gets with it.
+                      description: The ensemble's identity after the switch.
                     source:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: Where they get it.
+                      description: The URL to download it from.
                     checksum:
                       type: string
                       maxLength: 64
@@ -1543,7 +1533,7 @@ spec:
                     - source
                     - checksum
                   description: >-
-                    The archived data that the voters get onto their volumes, until they switch to
+                    The restored data that the voters stage on their volumes before they switch to
                     it.
                 tls:
                   type: object
@@ -1576,18 +1566,18 @@ spec:
                     - stage
                     - clientAuthentication
                     - plaintext
-                  description: The TLS that members are told to use; none if absent.
+                  description: The members' current TLS settings; absent without TLS.
                 placementDefaults:
                   type: boolean
                   description: >-
-                    True if the object began under an operator that knows spec.placement. Members
-                    then spread over zones and are replaced on lost nodes, unless the spec says
-                    otherwise.
+                    True if the object was created under an operator that supports spec.placement.
+                    Members then spread over zones and are replaced on lost nodes, unless the spec
+                    says otherwise.
                 quorumSaslStep:
                   type: integer
                   description: >-
-                    The step of SASL between the members that they are told to use: they accept
-                    logins (1), also log in (2), or also demand logins (3). Absent without SASL.
+                    The current step of the quorum SASL rollout: members accept authentication (1),
+                    also authenticate (2), or also require it (3). Absent without SASL.
                   format: int32
                 replicas:
                   type: integer
@@ -1595,12 +1585,12 @@ spec:
                   format: int32
                 readyReplicas:
                   type: integer
-                  description: Voting members that serve.
+                  description: Voting members that are ready.
                   format: int32
                 memberSummary:
                   type: string
                   maxLength: 512
-                  description: Members that serve, and members in the spec, such as 3/3.
+                  description: Ready and desired members, such as 3/3.
                 selector:
                   type: string
                   maxLength: 1024
@@ -1704,11 +1694,11 @@ spec:
                         type: string
                         maxLength: 512
                         description: >-
-                          The last applied transaction, in hexadecimal. If the member does not
-                          answer or has lost its volume, the last known one.
+                          The last applied transaction, in hexadecimal. If the member is unreachable
+                          or has lost its volume, the last known one.
                       lag:
                         type: integer
-                        description: Number of transactions that it is behind the leader.
+                        description: Replication lag, in transactions.
                         format: int64
                       configVersion:
                         type: string
@@ -1800,8 +1790,8 @@ spec:
                 quantity(self.spec.storage.size).compareTo(quantity(self.status.volumeSizes.data))
                 >= 0
               message: >-
-                Expected spec.storage.size to be as before or larger, or what the volumes have
-                (status.volumeSizes.data), as they do not shrink
+                Expected spec.storage.size to be at least its previous value or the actual size
+                (status.volumeSizes.data), because volumes cannot shrink
             - rule: >-
                 !has(self.spec.storage.logVolume) || !has(oldSelf.spec.storage) ||
                 !has(oldSelf.spec.storage.logVolume) ||
@@ -1811,8 +1801,8 @@ spec:
                 quantity(self.spec.storage.logVolume.size).compareTo(quantity(self.status.volumeSizes.log))
                 >= 0
               message: >-
-                Expected spec.storage.logVolume.size to be as before or larger, or what the volumes
-                have (status.volumeSizes.log), as they do not shrink
+                Expected spec.storage.logVolume.size to be at least its previous value or the actual
+                size (status.volumeSizes.log), because volumes cannot shrink
             - rule: >-
                 size(self.metadata.name) <= 40 &&
                 self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')

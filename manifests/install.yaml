@@ -77,16 +77,14 @@ spec:
                   type: integer
                   minimum: 1
                   maximum: 99
-                  description: >-
-                    Number of voting members. An odd number is best: 3 survive the loss of one, 5 of
-                    two.
+                  description: 'Number of voters. Use an odd number: 3 tolerate 1 failure, and 5 tolerate 2.'
                   format: int32
                   default: 3
                 observers:
                   type: integer
                   minimum: 0
                   maximum: 99
-                  description: Number of members that serve clients without a vote.
+                  description: 'Number of observers: members that serve clients but do not vote.'
                   format: int32
                   default: 0
                 version:
@@ -107,7 +105,7 @@ spec:
                     digest:
                       type: string
                       maxLength: 71
-                      description: The required digest of the image. It needs spec.version.
+                      description: Pins the image to this digest. Requires spec.version.
                       pattern: ^sha256:[0-9a-f]{64}$
                     pullPolicy:
                       enum:
@@ -115,7 +113,7 @@ spec:
                         - IfNotPresent
                         - Never
                       type: string
-                      description: When a node pulls the image.
+                      description: The image pull policy.
                       default: IfNotPresent
                     pullSecrets:
                       type: array
@@ -170,8 +168,8 @@ spec:
                       required:
                         - size
                       description: >-
-                        A separate volume for each member's transaction log, for which writes wait.
-                        It cannot be added or removed later.
+                        A dedicated volume for each member's transaction log, which determines write
+                        latency. It cannot be added or removed later.
                       x-kubernetes-validations:
                         - rule: '!has(self.size) || quantity(self.size).isGreaterThan(quantity(''0''))'
                           message: Expected size to be more than 0
@@ -180,7 +178,7 @@ spec:
                             (!has(self.storageClassName) || self.storageClassName ==
                             oldSelf.storageClassName)
                           message: >-
-                            Expected storageClassName to be as before, because a volume cannot
+                            Expected storageClassName to be unchanged, because a volume cannot
                             change its class
                     retention:
                       type: object
@@ -215,12 +213,10 @@ spec:
                         (!has(self.storageClassName) || self.storageClassName ==
                         oldSelf.storageClassName)
                       message: >-
-                        Expected storageClassName to be as before, because a volume cannot change
+                        Expected storageClassName to be unchanged, because a volume cannot change
                         its class
                     - rule: has(self.logVolume) == has(oldSelf.logVolume)
-                      message: >-
-                        Expected logVolume to be set if and only if it was, because the log cannot
-                        move
+                      message: Expected logVolume not to be added or removed, because the log cannot move
                   default: {}
                 resources:
                   type: object
@@ -228,9 +224,7 @@ spec:
                     requests:
                       type: object
                       maxProperties: 16
-                      description: >-
-                        What is set aside for it, by name, such as cpu or memory, in Kubernetes'
-                        quantities.
+                      description: Resource requests, such as cpu or memory, as Kubernetes quantities.
                       default: {}
                       additionalProperties:
                         minimum: 0
@@ -240,9 +234,7 @@ spec:
                     limits:
                       type: object
                       maxProperties: 16
-                      description: >-
-                        What it cannot exceed, by name, such as cpu or memory, in Kubernetes'
-                        quantities.
+                      description: Resource limits, such as cpu or memory, as Kubernetes quantities.
                       default: {}
                       additionalProperties:
                         minimum: 0
@@ -255,10 +247,10 @@ spec:
                   type: object
                   maxProperties: 200
                   description: >-
-                    Settings for every member, with the keys of a ZooKeeper configuration file, such
-                    as tickTime. The operator sets ports, folders and the list of servers. Running
-                    members apply live keys (see the table of keys); other keys restart them one by
-                    one.
+                    Settings for every member, with the keys of zoo.cfg, such as tickTime. The
+                    operator sets ports, directories and the server list. Live keys (see the
+                    configuration reference) apply without a restart; other keys cause a rolling
+                    restart.
                   default: {}
                   additionalProperties:
                     x-kubernetes-preserve-unknown-fields: true
@@ -302,7 +294,7 @@ spec:
                     nodeSelector:
                       type: object
                       maxProperties: 64
-                      description: Labels that nodes need to run a member.
+                      description: The node selector of the members.
                       default: {}
                       additionalProperties:
                         type: string
@@ -349,7 +341,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       default: []
                     affinity:
-                      description: Affinity, as in a pod. Unless set, members prefer different nodes.
+                      description: Affinity, as in a pod. Defaults to preferred anti-affinity across nodes.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     topologySpreadConstraints:
@@ -383,28 +375,28 @@ spec:
                       type: string
                       maxLength: 253
                       description: >-
-                        The service account of the pods; unless set, one without rights. No pod gets
-                        a token of it.
+                        The pods' service account. Defaults to one without permissions. Its token is
+                        mounted only if an ensemble.jwt setting refers to its files.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     terminationGracePeriodSeconds:
                       type: integer
                       minimum: 5
                       maximum: 3600
-                      description: Seconds that a member has to stop. It hands over the leadership first.
+                      description: Seconds for graceful shutdown. A leader transfers leadership first.
                       format: int32
                       default: 60
                     runAsUser:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The user of the process.
+                      description: The UID of the process.
                       format: int32
                       default: 1000
                     runAsGroup:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The group of the process.
+                      description: The GID of the process.
                       format: int32
                       default: 1000
                     fsGroup:
@@ -417,8 +409,8 @@ spec:
                     userFromCluster:
                       type: boolean
                       description: >-
-                        Whether pods name none of these three, so that the cluster chooses them, as
-                        OpenShift does.
+                        Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
+                        them (OpenShift).
                     env:
                       type: array
                       items:
@@ -441,7 +433,7 @@ spec:
                           - name
                         description: A variable, as in a container.
                       maxItems: 64
-                      description: Variables of the environment.
+                      description: Environment variables.
                       x-kubernetes-list-type: atomic
                     secrets:
                       type: array
@@ -457,7 +449,7 @@ spec:
                           - name
                         description: A Secret.
                       maxItems: 64
-                      description: Secrets whose entries are the files /etc/ensemble-secrets/<name>/<entry>.
+                      description: Secrets to mount, as /etc/ensemble-secrets/<name>/<entry>.
                       x-kubernetes-list-type: atomic
                     volumes:
                       type: array
@@ -505,7 +497,7 @@ spec:
                           - name
                         description: A volume with exactly one source, as in a pod.
                       maxItems: 64
-                      description: Further volumes.
+                      description: Additional volumes.
                       x-kubernetes-list-type: atomic
                     volumeMounts:
                       type: array
@@ -520,7 +512,7 @@ spec:
                           mountPath:
                             type: string
                             maxLength: 1024
-                            description: Where the volume appears.
+                            description: The mount path in the container.
                             pattern: ^(/[^/:]+)+/?$
                           subPath:
                             type: string
@@ -529,7 +521,7 @@ spec:
                             description: The part of the volume to mount. Its files are never updated.
                           readOnly:
                             type: boolean
-                            description: Whether writing is refused.
+                            description: Whether to mount read-only.
                         required:
                           - name
                           - mountPath
@@ -575,8 +567,8 @@ spec:
                         type: string
                         maxLength: 4096
                   description: >-
-                    Labels and annotations for all objects that the operator makes, also claims and
-                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    Labels and annotations for all objects that the operator creates, including
+                    claims and backup objects. A change restarts nothing. Pods get theirs from
                     podTemplate.
                 placement:
                   type: object
@@ -584,26 +576,25 @@ spec:
                     spreadOverZones:
                       type: boolean
                       description: >-
-                        Whether voters prefer different zones. Unless set, they do if
-                        status.placementDefaults is true. With false, the condition FaultTolerant
-                        ignores zones.
+                        Whether voters prefer different zones. Defaults to status.placementDefaults.
+                        If false, the FaultTolerant condition ignores zones.
                     replaceLostMembers:
                       type: boolean
                       description: >-
-                        Whether a member on a lost node gets a new pod and a new volume. Unless set,
-                        it does if replaceAfterSeconds is set, or status.placementDefaults is true.
+                        Whether a member on a lost node gets a new pod and a new volume. Defaults to
+                        true if replaceAfterSeconds is set, or status.placementDefaults is true.
                     replaceAfterSeconds:
                       type: integer
                       minimum: 10
                       maximum: 604800
-                      description: Seconds for which a node must be lost before that; 600 unless set.
+                      description: Seconds from losing a node to replacing its member; 600 by default.
                       format: int32
                     allowMajorityInOnePlace:
                       type: boolean
                       description: >-
-                        Whether a lost voter may be replaced on a node or in a zone that the quorum
-                        then depends on. Unless set, it waits for other room.
-                  description: Members, and the nodes that they run on.
+                        Whether a lost voter may be replaced even if a node or zone becomes a single
+                        point of failure. By default, the operator waits for capacity elsewhere.
+                  description: How members are spread over nodes, and replaced.
                 service:
                   type: object
                   properties:
@@ -623,15 +614,15 @@ spec:
                           minimum: 1024
                           maximum: 65535
                           description: >-
-                            Its port, which can change at any time. Members keep listening at 2181,
-                            or at their first port.
+                            The Service port; can be changed at any time. Members keep listening on
+                            2181, or on the port that they were created with.
                           format: int32
                           default: 2181
                         nodePort:
                           type: integer
                           minimum: 1
                           maximum: 65535
-                          description: The port on every node; any free one unless set.
+                          description: The node port. Allocated if unset.
                           format: int32
                         annotations:
                           type: object
@@ -645,7 +636,7 @@ spec:
                           type: string
                           maxLength: 253
                           minLength: 1
-                          description: The class of the load balancer; the cluster's default unless set.
+                          description: The load balancer class. Defaults to the cluster's.
                         loadBalancerSourceRanges:
                           type: array
                           items:
@@ -660,8 +651,8 @@ spec:
                           x-kubernetes-list-type: atomic
                           default: []
                       description: >-
-                        The Service for all members that serve clients; it has the name of the
-                        ensemble.
+                        The client Service, named after the ensemble. It selects all members that
+                        serve clients.
                       x-kubernetes-validations:
                         - rule: '!has(self.loadBalancerClass) || self.type == ''LoadBalancer'''
                           message: Expected loadBalancerClass to be set only with type LoadBalancer
@@ -698,7 +689,7 @@ spec:
                           type: string
                           maxLength: 253
                           minLength: 1
-                          description: The class of the load balancer; the cluster's default unless set.
+                          description: The load balancer class. Defaults to the cluster's.
                         loadBalancerSourceRanges:
                           type: array
                           items:
@@ -740,16 +731,16 @@ spec:
                             type: string
                             maxLength: 43
                             minLength: 1
-                            description: Its address, or None; any free one unless set.
+                            description: Its cluster IP, or None. Allocated if unset.
                         required:
                           - name
                           - port
                         description: A Service.
                       maxItems: 32
                       description: >-
-                        More Services for the members, such as those of the servers that they have
-                        replaced. They begin when an import has ended. An existing Service is taken
-                        over only if its annotation ensemble.dev/successor names this ensemble.
+                        Additional Services for the members, such as those of replaced servers.
+                        Created after any import has completed. An existing Service is taken over
+                        only if its ensemble.dev/successor annotation names this ensemble.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -775,8 +766,8 @@ spec:
                         - service
                         - hosts
                       description: >-
-                        Host names of former pods, as HOST.SERVICE. Each leads to the Service for
-                        clients, with its port. They begin like aliases.
+                        Host names of former pods, as HOST.SERVICE. Each resolves to the client
+                        Service and uses its port. Created at the same time as aliases.
                   description: How clients reach the members.
                   default: {}
                 podDisruptionBudget:
@@ -805,18 +796,18 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 300
                       description: >-
-                        Runs until a member has loaded its data. After that many failures the member
+                        Runs until a member has loaded its data. After failureThreshold failures, it
                         restarts.
                       default: {}
                     liveness:
@@ -833,14 +824,14 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 6
                       description: Checks that the process responds. Otherwise it restarts.
@@ -859,17 +850,17 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 300
-                          description: Seconds to wait for an answer.
+                          description: Probe timeout, in seconds.
                           format: int32
                           default: 5
                         failureThreshold:
                           type: integer
                           minimum: 1
                           maximum: 10000
-                          description: Consecutive failures that count as a failure.
+                          description: Consecutive failures before the probe fails.
                           format: int32
                           default: 2
-                      description: Checks that a member serves clients. Otherwise it gets no new ones.
+                      description: Checks that a member serves clients. If not, it gets no new connections.
                       default: {}
                   description: Probes of the members' pods.
                   default: {}
@@ -889,8 +880,7 @@ spec:
                           maxLength: 253
                           description: >-
                             The Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it,
-                            in the ensemble's namespace. Unless set, the ensemble's own authority is
-                            used.
+                            in the ensemble's namespace. If unset, the ensemble's own CA is used.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         clientAuthentication:
                           enum:
@@ -898,15 +888,15 @@ spec:
                             - Want
                             - Need
                           type: string
-                          description: 'Client certificates: None, Want (verified if sent) or Need.'
+                          description: 'mTLS for clients: None, Want (verified if sent) or Need.'
                           default: Need
                         plaintext:
                           type: boolean
                           description: Whether clients may also connect without encryption.
                           default: false
                       description: >-
-                        Rules for clients. Unless set, they may connect with or without TLS, and
-                        need no certificate.
+                        Client TLS. If unset, clients may connect with or without TLS, and need no
+                        certificate.
                     quorum:
                       type: object
                       properties:
@@ -920,8 +910,8 @@ spec:
                       required:
                         - secretName
                       description: >-
-                        The certificate between members; from the ensemble's own authority unless
-                        set.
+                        The certificate between members. By default, the ensemble's own CA issues
+                        it.
                     dnsNames:
                       type: array
                       items:
@@ -930,23 +920,25 @@ spec:
                         description: A host name, which may begin with a wildcard.
                         pattern: ^([*][.])?([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])*[a-z]([-a-z0-9]*[a-z0-9])?$
                       maxItems: 64
-                      description: More names for the own authority's certificate for clients.
+                      description: >-
+                        Extra DNS names (SANs) for the client-facing certificate from the ensemble's
+                        own CA.
                       x-kubernetes-list-type: atomic
                     caGeneration:
                       type: integer
                       minimum: 1
                       maximum: 1000000
-                      description: Change this number to replace the ensemble's own authority; 1 unless set.
+                      description: Change this number to rotate the ensemble's own CA. Defaults to 1.
                       format: int32
                     overlapSeconds:
                       type: integer
                       minimum: 0
                       maximum: 1209600
                       description: >-
-                        The time that clients get to trust a new authority, and again to leave the
-                        old one; a week unless set.
+                        During CA rotation, the time that clients get to trust the new CA, and again
+                        to stop using the old one. Defaults to a week.
                       format: int32
-                  description: Encryption of connections.
+                  description: TLS for client and quorum connections.
                   default: {}
                 metrics:
                   type: object
@@ -970,7 +962,7 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 3600
-                          description: Seconds between two scrapes.
+                          description: Scrape interval, in seconds.
                           format: int32
                           default: 30
                       description: A ServiceMonitor for the members.
@@ -997,100 +989,98 @@ spec:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'New leaders in half an hour. Default: 3.'
+                              description: 'Leader changes in 30 minutes. Default: 3.'
                               format: int32
                             diskFreePercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The least free part of a disk. Default: 10.'
+                              description: 'Minimum free disk space. Default: 10.'
                               format: int32
                             syncMs:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The 99th percentile of syncs. Default: 100.'
+                              description: 'The p99 fsync latency. Default: 100.'
                               format: int32
                             writeMs:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The 99th percentile of writes. Default: 500.'
+                              description: 'The p99 write latency. Default: 500.'
                               format: int32
                             outstanding:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'Requests that wait at one member. Default: 100.'
+                              description: 'Outstanding requests on one member. Default: 100.'
                               format: int32
                             expiredSessions:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'Expired sessions, beyond a tenth of all. Default: 10.'
+                              description: 'Expired sessions, beyond 10 % of all. Default: 10.'
                               format: int32
                             quotaPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of a quota. Default: 90.'
+                              description: 'Quota usage. Default: 90.'
                               format: int32
                             counterPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of a node''s child numbers. Default: 80.'
+                              description: 'Usage of a znode''s sequence numbers. Default: 80.'
                               format: int32
                             memoryPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the memory or the heap. Default: 85.'
+                              description: 'Memory or heap usage. Default: 85.'
                               format: int32
                             dataRoomPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the memory for data. Default: 80.'
+                              description: 'Usage of the data memory limit. Default: 80.'
                               format: int32
                             filesPercent:
                               type: integer
                               minimum: 0
                               maximum: 100
-                              description: 'The used part of the file descriptors. Default: 80.'
+                              description: 'File descriptor usage. Default: 80.'
                               format: int32
                             certificateDays:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The least time that a certificate has left. Default: 7.'
+                              description: 'Minimum remaining certificate validity. Default: 7.'
                               format: int32
                             revocationListHours:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The same for a revocation list. Default: 6.'
+                              description: 'Minimum remaining CRL validity. Default: 6.'
                               format: int32
                             archiveLagSeconds:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The lag of an archiver. Default: 60.'
+                              description: 'Archiver lag. Default: 60.'
                               format: int32
                             drillDays:
                               type: integer
                               minimum: 0
                               maximum: 1000000
-                              description: 'The age of the last good drill. Default: 8.'
+                              description: 'Time since the last successful restore test. Default: 8.'
                               format: int32
-                          description: >-
-                            Other limits for these alerts. Commands and conditions keep the
-                            defaults.
+                          description: Overrides alert thresholds. Commands and conditions keep the defaults.
                         runbookUrl:
                           type: string
                           maxLength: 253
                           description: >-
-                            Address of a copy of docs/runbooks, for the annotation runbook_url of
+                            URL of a copy of docs/runbooks, for the runbook_url annotation of
                             alerts.
                           pattern: ^https?://[^ {}]+$
                       description: A PrometheusRule with alerts.
@@ -1105,7 +1095,7 @@ spec:
                         labels:
                           type: object
                           maxProperties: 64
-                          description: More labels; grafana_dashboard is 1 unless set.
+                          description: Extra labels; grafana_dashboard defaults to 1.
                           default: {}
                           additionalProperties:
                             type: string
@@ -1113,7 +1103,7 @@ spec:
                         annotations:
                           type: object
                           maxProperties: 64
-                          description: Annotations, such as the one for a folder.
+                          description: Annotations, such as the Grafana folder.
                           default: {}
                           additionalProperties:
                             type: string
@@ -1156,9 +1146,9 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
                       description: >-
-                        If set, even to an empty list, members and the pods of backups may connect
-                        to each other, to name servers, and as these rules say, such as to a bucket
-                        or a KDC.
+                        Egress rules, such as for S3 or a KDC. If set, even to an empty list,
+                        members and backup pods may connect only to each other, to DNS, and as these
+                        rules allow.
                       x-kubernetes-list-type: atomic
                   description: Access to the members' ports. Only members can reach the quorum's ports.
                   default: {}
@@ -1170,7 +1160,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: >-
-                        Expected clusterDomain to be as before, because every member's address
+                        Expected clusterDomain to be unchanged, because every member's address
                         contains it
                   default: cluster.local
                 bootstrap:
@@ -1185,7 +1175,7 @@ spec:
                         backup:
                           type: string
                           maxLength: 253
-                          description: An EnsembleBackup in the same namespace. Without it, name a store.
+                          description: An EnsembleBackup in the same namespace. If unset, store is required.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         store:
                           type: string
@@ -1204,18 +1194,18 @@ spec:
                           type: string
                           maxLength: 64
                           description: >-
-                            Restore the last moment up to this time. Without a moment, restore the
-                            newest.
+                            Recovery target: the last transaction up to this time. Without a target,
+                            restores the latest.
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:[0-9]{2})$
                         zxid:
                           type: string
                           maxLength: 18
-                          description: Restore the moment after this transaction.
+                          description: 'Recovery target: restore up to and including this transaction.'
                           pattern: ^0x[0-9a-f]{1,16}$
                         before:
                           type: string
                           maxLength: 18
-                          description: Restore the moment before this transaction.
+                          description: 'Recovery target: restore up to, but not including, this transaction.'
                           pattern: ^0x[0-9a-f]{1,16}$
                         identitySecretName:
                           type: string
@@ -1224,7 +1214,7 @@ spec:
                             A Secret whose entry 'identity' is the private key of an encrypted
                             archive.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Start with the data of a backup.
+                      description: Start from a backup.
                       x-kubernetes-validations:
                         - rule: has(self.backup) != has(self.store)
                           message: Expected either a backup or a store
@@ -1256,9 +1246,8 @@ spec:
                         takeOver:
                           type: boolean
                           description: >-
-                            Whether the members replace its servers as voters when all members have
-                            all data. While this is false, both serve, so that clients can move
-                            gradually.
+                            Whether the members replace its servers as voters once all have caught
+                            up. While this is false, both serve, so that clients can move gradually.
                           default: true
                       required:
                         - servers
@@ -1320,17 +1309,17 @@ spec:
                     - ensembleUid
                     - zxid
                   description: >-
-                    Consent to continue with the data of one member after the permanent loss of the
-                    quorum. It is valid once, for the ensemble and transaction that it names. The
-                    condition Recovered reports any problem.
+                    Recovers from permanent quorum loss, using one member's data. Valid once, for
+                    the ensemble and transaction that it names. The Recovered condition reports any
+                    problem.
                 rebalanceClients:
                   type: boolean
                   description: >-
-                    Whether the operator evens out the clients after a roll. Each client that it
-                    moves loses its connection once more. Off unless set.
+                    Whether the operator rebalances client connections after a rolling restart. Each
+                    moved client is disconnected once more. Off by default.
                 paused:
                   type: boolean
-                  description: Whether the operator only reports, and changes no member.
+                  description: Whether to pause reconciliation. The status is still updated.
                   default: false
                 hibernated:
                   type: boolean
@@ -1339,8 +1328,9 @@ spec:
                 deletionProtection:
                   type: boolean
                   description: >-
-                    Whether the API server refuses to delete this object, its namespace and the
-                    claims of its volumes. Policies that come with the operator do this.
+                    Whether the API server refuses to delete this object, its namespace and its
+                    volume claims. Enforced by admission policies that are installed with the
+                    operator.
                   default: false
               description: The desired state.
               x-kubernetes-validations:
@@ -1366,10 +1356,10 @@ spec:
                     - Recovering
                   type: string
                   description: >-
-                    Forming until a quorum serves for the first time, or Importing until the servers
-                    of another ensemble have left. Then Running, and Recovering between the loss of
-                    a quorum and the service of the survivor. Only while Forming can a member with
-                    an empty volume become a voter by itself.
+                    Forming until the first quorum, or Importing until the imported servers have
+                    left. Then Running, or Recovering from the start of a recovery until the
+                    survivor serves. Only while Forming can a member with an empty volume become a
+                    voter by itself.
                 ensembleUid:
                   type: string
                   maxLength: 512
@@ -1463,7 +1453,7 @@ spec:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: Where members got archived data, if the ensemble was restored.
+                      description: The URL of the restored data, if the ensemble was restored.
                     staged:
                       type: object
                       properties:
@@ -1478,7 +1468,7 @@ spec:
                           x-kubernetes-list-type: atomic
                         epoch:
                           type: integer
-                          description: The highest epoch before.
+                          description: The highest epoch before the restore.
                           format: int64
                       required:
                         - voters
@@ -1517,7 +1507,7 @@ spec:
                             description: Its last known transaction; absent if unknown.
                         required:
                           - id
-                        description: A member whose data was given up.
+                        description: A member whose data was discarded.
                       maxItems: 198
                       description: The last known state of the others, by ascending id.
                       x-kubernetes-list-type: map
@@ -1528,8 +1518,8 @@ spec:
                     - lostEnsembleUid
                     - zxid
                   description: >-
-                    The last recovery from the loss of a quorum, restore of an archive, or copy of
-                    volumes.
+                    The last recovery from quorum loss, restore from an archive, or start from
+                    copied volumes.
                 staging:
                   type: object
                   properties:
@@ -1537,12 +1527,12 @@ spec:
                       type: string
                       maxLength: 64
                       minLength: 1
-                      description: The identity that the ensemble gets with it.
+                      description: The ensemble's identity after the switch.
                     source:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: Where they get it.
+                      description: The URL to download it from.
                     checksum:
                       type: string
                       maxLength: 64
@@ -1553,7 +1543,7 @@ spec:
                     - source
                     - checksum
                   description: >-
-                    The archived data that the voters get onto their volumes, until they switch to
+                    The restored data that the voters stage on their volumes before they switch to
                     it.
                 tls:
                   type: object
@@ -1586,18 +1576,18 @@ spec:
                     - stage
                     - clientAuthentication
                     - plaintext
-                  description: The TLS that members are told to use; none if absent.
+                  description: The members' current TLS settings; absent without TLS.
                 placementDefaults:
                   type: boolean
                   description: >-
-                    True if the object began under an operator that knows spec.placement. Members
-                    then spread over zones and are replaced on lost nodes, unless the spec says
-                    otherwise.
+                    True if the object was created under an operator that supports spec.placement.
+                    Members then spread over zones and are replaced on lost nodes, unless the spec
+                    says otherwise.
                 quorumSaslStep:
                   type: integer
                   description: >-
-                    The step of SASL between the members that they are told to use: they accept
-                    logins (1), also log in (2), or also demand logins (3). Absent without SASL.
+                    The current step of the quorum SASL rollout: members accept authentication (1),
+                    also authenticate (2), or also require it (3). Absent without SASL.
                   format: int32
                 replicas:
                   type: integer
@@ -1605,12 +1595,12 @@ spec:
                   format: int32
                 readyReplicas:
                   type: integer
-                  description: Voting members that serve.
+                  description: Voting members that are ready.
                   format: int32
                 memberSummary:
                   type: string
                   maxLength: 512
-                  description: Members that serve, and members in the spec, such as 3/3.
+                  description: Ready and desired members, such as 3/3.
                 selector:
                   type: string
                   maxLength: 1024
@@ -1714,11 +1704,11 @@ spec:
                         type: string
                         maxLength: 512
                         description: >-
-                          The last applied transaction, in hexadecimal. If the member does not
-                          answer or has lost its volume, the last known one.
+                          The last applied transaction, in hexadecimal. If the member is unreachable
+                          or has lost its volume, the last known one.
                       lag:
                         type: integer
-                        description: Number of transactions that it is behind the leader.
+                        description: Replication lag, in transactions.
                         format: int64
                       configVersion:
                         type: string
@@ -1810,8 +1800,8 @@ spec:
                 quantity(self.spec.storage.size).compareTo(quantity(self.status.volumeSizes.data))
                 >= 0
               message: >-
-                Expected spec.storage.size to be as before or larger, or what the volumes have
-                (status.volumeSizes.data), as they do not shrink
+                Expected spec.storage.size to be at least its previous value or the actual size
+                (status.volumeSizes.data), because volumes cannot shrink
             - rule: >-
                 !has(self.spec.storage.logVolume) || !has(oldSelf.spec.storage) ||
                 !has(oldSelf.spec.storage.logVolume) ||
@@ -1821,8 +1811,8 @@ spec:
                 quantity(self.spec.storage.logVolume.size).compareTo(quantity(self.status.volumeSizes.log))
                 >= 0
               message: >-
-                Expected spec.storage.logVolume.size to be as before or larger, or what the volumes
-                have (status.volumeSizes.log), as they do not shrink
+                Expected spec.storage.logVolume.size to be at least its previous value or the actual
+                size (status.volumeSizes.log), because volumes cannot shrink
             - rule: >-
                 size(self.metadata.name) <= 40 &&
                 self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
@@ -1881,7 +1871,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A place for archives of Ensembles.
+          description: A storage location for backup archives.
           required:
             - spec
           properties:
@@ -1921,14 +1911,12 @@ spec:
                       description: The URL of the service, if it is not AWS.
                     pathStyle:
                       type: boolean
-                      description: >-
-                        Whether the bucket is in the path of URLs, not in the host name; by default
-                        true with an endpoint.
+                      description: Whether to use path-style URLs. Defaults to true if endpoint is set.
                     singleWriter:
                       type: boolean
                       description: >-
-                        Whether to accept a service that cannot refuse to overwrite objects. Then
-                        let only one schedule or backup write at a time.
+                        Whether to accept an object store without conditional writes. If true, let
+                        only one schedule or backup write at a time.
                       default: false
                     credentialsSecretName:
                       type: string
@@ -1939,7 +1927,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   required:
                     - bucket
-                  description: A bucket of S3 or of a compatible service.
+                  description: An S3 or S3-compatible bucket.
                 volume:
                   type: object
                   properties:
@@ -1950,7 +1938,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   required:
                     - claimName
-                  description: A volume. One node at a time can use most volumes, so all pods go there.
+                  description: A volume. All its pods run on one node, as most volumes are ReadWriteOnce.
                 nfs:
                   type: object
                   properties:
@@ -1963,11 +1951,11 @@ spec:
                       type: string
                       maxLength: 1024
                       minLength: 1
-                      description: The exported folder.
+                      description: The exported directory.
                   required:
                     - server
                     - path
-                  description: A folder of an NFS server.
+                  description: An NFS export.
                 serviceAccountName:
                   type: string
                   maxLength: 253
@@ -2027,7 +2015,7 @@ spec:
                     nodeSelector:
                       type: object
                       maxProperties: 64
-                      description: Labels that nodes need to run the pods.
+                      description: The node selector of the pods.
                       additionalProperties:
                         type: string
                         maxLength: 63
@@ -2072,7 +2060,7 @@ spec:
                       description: Tolerations of the pods.
                       x-kubernetes-list-type: atomic
                     nodeAffinity:
-                      description: Affinity to nodes, as in a pod.
+                      description: Node affinity, as in a pod.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     priorityClassName:
@@ -2084,13 +2072,13 @@ spec:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The user of the process.
+                      description: The UID of the process.
                       format: int32
                     runAsGroup:
                       type: integer
                       minimum: 1
                       maximum: 2147483647
-                      description: The group of the process.
+                      description: The GID of the process.
                       format: int32
                     fsGroup:
                       type: integer
@@ -2101,8 +2089,8 @@ spec:
                     userFromCluster:
                       type: boolean
                       description: >-
-                        Whether pods name none of these three, so that the cluster chooses them, as
-                        OpenShift does.
+                        Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
+                        them (OpenShift).
                     env:
                       type: array
                       items:
@@ -2125,7 +2113,7 @@ spec:
                           - name
                         description: A variable, as in a container.
                       maxItems: 64
-                      description: Variables of the environment.
+                      description: Environment variables.
                       x-kubernetes-list-type: atomic
                     secrets:
                       type: array
@@ -2141,7 +2129,7 @@ spec:
                           - name
                         description: A Secret.
                       maxItems: 64
-                      description: Secrets whose entries are the files /etc/ensemble-secrets/<name>/<entry>.
+                      description: Secrets to mount, as /etc/ensemble-secrets/<name>/<entry>.
                       x-kubernetes-list-type: atomic
                     volumes:
                       type: array
@@ -2189,7 +2177,7 @@ spec:
                           - name
                         description: A volume with exactly one source, as in a pod.
                       maxItems: 64
-                      description: Further volumes.
+                      description: Additional volumes.
                       x-kubernetes-list-type: atomic
                     volumeMounts:
                       type: array
@@ -2204,7 +2192,7 @@ spec:
                           mountPath:
                             type: string
                             maxLength: 1024
-                            description: Where the volume appears.
+                            description: The mount path in the container.
                             pattern: ^(/[^/:]+)+/?$
                           subPath:
                             type: string
@@ -2213,7 +2201,7 @@ spec:
                             description: The part of the volume to mount. Its files are never updated.
                           readOnly:
                             type: boolean
-                            description: Whether writing is refused.
+                            description: Whether to mount read-only.
                         required:
                           - name
                           - mountPath
@@ -2223,7 +2211,8 @@ spec:
                       x-kubernetes-list-type: atomic
                   description: >-
                     Settings of the pods that use the store. Labels, annotations and pull Secrets
-                    are added to those of the Ensemble; placement and ids replace its own.
+                    are added to those of the Ensemble; scheduling fields and user and group ids
+                    override the Ensemble's.
                 commonMetadata:
                   type: object
                   properties:
@@ -2260,8 +2249,8 @@ spec:
                         type: string
                         maxLength: 4096
                   description: >-
-                    Labels and annotations for all objects that the operator makes, also claims and
-                    the objects of backups. A change restarts nothing. Pods get theirs from
+                    Labels and annotations for all objects that the operator creates, including
+                    claims and backup objects. A change restarts nothing. Pods get theirs from
                     podTemplate.
                 recipients:
                   type: array
@@ -2272,11 +2261,11 @@ spec:
                     description: A public key from `ensemble backup keygen`.
                   maxItems: 20
                   description: >-
-                    Public keys that can open what is archived from now on. Without them, archives
-                    are not encrypted.
+                    Public keys for which new backups are encrypted. If empty, archives are not
+                    encrypted.
                   x-kubernetes-list-type: atomic
                   default: []
-              description: 'Where the archives are: exactly one of s3, volume and nfs.'
+              description: 'The storage location: exactly one of s3, volume and nfs.'
               x-kubernetes-validations:
                 - rule: '[has(self.s3), has(self.volume), has(self.nfs)].exists_one(x, x)'
                   message: Expected exactly one of s3, volume and nfs
@@ -2316,15 +2305,15 @@ spec:
                             from:
                               type: string
                               maxLength: 64
-                              description: The first time.
+                              description: Start of the range.
                               format: date-time
                             to:
                               type: string
                               maxLength: 64
-                              description: The last time. A running schedule has added later ones since.
+                              description: End of the range when it was listed. A running schedule extends it.
                               format: date-time
                         maxItems: 500
-                        description: The times that can be restored; the last ten ranges, if there are gaps.
+                        description: The restorable time ranges; the last ten, if there are gaps.
                         x-kubernetes-list-type: atomic
                   maxItems: 500
                   description: 'The archives: those of this namespace first, and then the newest first.'
@@ -2337,7 +2326,7 @@ spec:
                 triedTime:
                   type: string
                   maxLength: 64
-                  description: When that was last tried.
+                  description: When a listing was last attempted.
                   format: date-time
                 triedFor:
                   type: string
@@ -2374,7 +2363,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -2436,7 +2425,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Archives every moment of an Ensemble, and tests the archive regularly.
+          description: Continuously archives an Ensemble for point-in-time recovery, with restore tests.
           required:
             - spec
           properties:
@@ -2465,9 +2454,7 @@ spec:
                   type: string
                   maxLength: 100
                   minLength: 1
-                  description: >-
-                    When the archive is restored in memory as a test, and gets a new base, as in a
-                    crontab.
+                  description: Cron schedule for the in-memory restore test and a new base backup.
                   default: 0 2 * * *
                 timeZone:
                   type: string
@@ -2479,7 +2466,7 @@ spec:
                   type: integer
                   minimum: 1000
                   maximum: 2000000000
-                  description: Add a base after this many transactions, too.
+                  description: Also take a base backup after this many transactions.
                   format: int32
                   default: 10000000
                 retention:
@@ -2488,25 +2475,25 @@ spec:
                     all:
                       type: string
                       maxLength: 16
-                      description: Keep every moment for this time, such as 7d or 12h.
+                      description: The point-in-time recovery window, such as 7d or 12h.
                       pattern: ^[1-9][0-9]*[smhdw]$
                     daily:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last days.
+                      description: Number of daily backups to keep.
                       format: int32
                     weekly:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last weeks.
+                      description: Number of weekly backups to keep.
                       format: int32
                     monthly:
                       type: integer
                       minimum: 0
                       maximum: 1000
-                      description: Keep one backup of each of the last months.
+                      description: Number of monthly backups to keep.
                       format: int32
                     formerArchives:
                       type: array
@@ -2517,13 +2504,11 @@ spec:
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$
                       maxItems: 100
                       description: >-
-                        Other ended archives that this retention covers. It always covers those from
-                        before this Ensemble's restores and recoveries. Ignored if the Ensemble
-                        began with copied volumes.
+                        Other inactive archives to apply retention to. Those from before this
+                        Ensemble's restores and recoveries are always covered. Ignored if the
+                        Ensemble started from copied volumes.
                       x-kubernetes-list-type: atomic
-                  description: >-
-                    How long moments stay restorable. Without any of these fields, nothing is ever
-                    removed.
+                  description: The retention policy. If no field is set, nothing is ever deleted.
                   x-kubernetes-validations:
                     - rule: '!has(self.daily) && !has(self.weekly) && !has(self.monthly) || has(self.all)'
                       message: Expected all to be set with daily, weekly and monthly
@@ -2532,16 +2517,16 @@ spec:
                   default: {}
                 suspended:
                   type: boolean
-                  description: Whether to stop archiving. The archive stays.
+                  description: Whether to suspend archiving. The archive is kept.
                   default: false
                 resources:
-                  description: Resources of the container that archives.
+                  description: Resources of the archiver container.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
               required:
                 - ensemble
                 - store
-              description: What is archived, and how long.
+              description: What to archive, and its retention.
             status:
               type: object
               properties:
@@ -2560,12 +2545,12 @@ spec:
                 from:
                   type: string
                   maxLength: 64
-                  description: The oldest moment that can be restored.
+                  description: The earliest restorable point in time.
                   format: date-time
                 to:
                   type: string
                   maxLength: 64
-                  description: The newest moment that can be restored. It counts only while NotArchiving.
+                  description: The latest restorable point in time. Meaningful only while NotArchiving.
                   format: date-time
                 gaps:
                   type: integer
@@ -2574,12 +2559,12 @@ spec:
                 lastBaseTime:
                   type: string
                   maxLength: 64
-                  description: When the archive got its last base.
+                  description: Time of the last base backup.
                   format: date-time
                 lastVerifiedTime:
                   type: string
                   maxLength: 64
-                  description: When the archive was last restored as a test.
+                  description: Time of the last restore test.
                   format: date-time
                 conditions:
                   type: array
@@ -2612,7 +2597,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -2674,7 +2659,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A backup of an Ensemble, taken once.
+          description: An on-demand backup of an Ensemble.
           required:
             - spec
           properties:
@@ -2703,7 +2688,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds after which the backup has failed.
+                  description: Timeout for the backup, in seconds.
                   format: int32
                   default: 3600
                 resources:
@@ -2715,7 +2700,7 @@ spec:
                 - store
               description: What is backed up.
               x-kubernetes-validations:
-                - rule: self == oldSelf
+                - rule: 'Expected an unchanged spec: create a new backup instead'
                   message: 'Expected the backup to be as before: create another'
             status:
               type: object
@@ -2743,7 +2728,7 @@ spec:
                   format: date-time
                 nodeCount:
                   type: integer
-                  description: The number of nodes.
+                  description: The number of znodes.
                   format: int64
                 conditions:
                   type: array
@@ -2776,7 +2761,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status
@@ -2838,7 +2823,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Replaces the data of an Ensemble with an archived moment.
+          description: Restores an Ensemble to a point in time, replacing its data.
           required:
             - spec
           properties:
@@ -2861,7 +2846,7 @@ spec:
                 backup:
                   type: string
                   maxLength: 253
-                  description: An EnsembleBackup in the same namespace. Without it, name a store.
+                  description: An EnsembleBackup in the same namespace. If unset, store is required.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 store:
                   type: string
@@ -2879,17 +2864,19 @@ spec:
                 time:
                   type: string
                   maxLength: 64
-                  description: Restore the last moment up to this time. Without a moment, restore the newest.
+                  description: >-
+                    Recovery target: the last transaction up to this time. Without a target,
+                    restores the latest.
                   pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:[0-9]{2})$
                 zxid:
                   type: string
                   maxLength: 18
-                  description: Restore the moment after this transaction.
+                  description: 'Recovery target: restore up to and including this transaction.'
                   pattern: ^0x[0-9a-f]{1,16}$
                 before:
                   type: string
                   maxLength: 18
-                  description: Restore the moment before this transaction.
+                  description: 'Recovery target: restore up to, but not including, this transaction.'
                   pattern: ^0x[0-9a-f]{1,16}$
                 identitySecretName:
                   type: string
@@ -2901,14 +2888,14 @@ spec:
                   maxLength: 64
                   minLength: 1
                   description: >-
-                    Consent to replace all data of this ensemble: its status.ensembleUid. Without
-                    it, the status only shows what would be restored. A restored ensemble has
-                    another one.
+                    Set to the Ensemble's status.ensembleUid to confirm replacing all its data. If
+                    unset, the status only shows what would be restored. A restore changes
+                    status.ensembleUid.
                 deadlineSeconds:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds that reading the archive may take.
+                  description: Timeout for reading the archive, in seconds.
                   format: int32
                   default: 3600
                 resources:
@@ -2917,7 +2904,7 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
               required:
                 - ensemble
-              description: The Ensemble whose data is replaced, and the moment to go back to.
+              description: The Ensemble whose data is replaced, and the recovery target.
               x-kubernetes-validations:
                 - rule: has(self.backup) != has(self.store)
                   message: Expected either a backup or a store
@@ -2951,16 +2938,16 @@ spec:
                   format: date-time
                 nodeCount:
                   type: integer
-                  description: The number of nodes.
+                  description: The number of znodes.
                   format: int64
                 checksum:
                   type: string
                   maxLength: 1024
-                  description: The checksum of the data that members get.
+                  description: The checksum of the restored data.
                 refusedFor:
                   type: string
                   maxLength: 1024
-                  description: A digest of the last try that the archive could not serve.
+                  description: A digest of the last attempt that the archive could not satisfy.
                 conditions:
                   type: array
                   items:
@@ -2992,7 +2979,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status

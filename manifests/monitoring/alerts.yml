@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'No member of {{ $labels.ensemble }} reports that it leads; members that answer: {{ $value }}'
+          summary: '{{ $labels.ensemble }} has no reachable leader; members up: {{ $value }}'
           description: |-
             Without a leader, clients can neither read nor write. Acknowledged data is safe, and no session expires meanwhile.
             First step: See which members are missing, and why.
@@ -32,7 +32,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} does not answer
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} is down or unreachable
           description: |-
             Its clients have moved to other members. The ensemble tolerates one failure fewer than usual.
             First step: See whether the member still serves.
@@ -56,10 +56,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.ensemble }} has had {{ $value }} new leaders in half an hour'
+          summary: '{{ $labels.ensemble }} has had {{ $value }} leader changes in 30 minutes'
           description: |-
-            Each election disconnects all clients for a moment. Orderly hand-overs do not.
-            First step: Read why members gave up their leader.
+            Each election briefly disconnects all clients. Leadership transfers do not.
+            First step: Find what triggered the elections.
               grep -E 'Looking for a leader' $LOG | tail
             Runbook: ensemble runbook EnsembleLeaderFlaps{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleDiskFull
@@ -71,7 +71,7 @@ groups:
           summary: The disk of member {{ $labels.instance }} of {{ $labels.ensemble }} is full
           description: |-
             The member acknowledges no writes. The others continue while they are a majority, but disks of the same size fill at about the same time.
-            First step: See what takes the space.
+            First step: Check disk usage.
               df -h $DATA
               du -sh $DATA/*/* | sort -h | tail
             Runbook: ensemble runbook EnsembleDiskFull{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -81,10 +81,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The {{ $labels.folder }} disk of member {{ $labels.instance }} of {{ $labels.ensemble }} fills: {{ $value | humanizePercentage }} is free'
+          summary: 'The {{ $labels.folder }} disk of member {{ $labels.instance }} of {{ $labels.ensemble }} is filling up: {{ $value | humanizePercentage }} is free'
           description: |-
             None yet. A member with a full disk acknowledges no writes.
-            First step: See what takes the space.
+            First step: Check disk usage.
               df -h $DATA
               du -sh $DATA/*/* | sort -h | tail
             Runbook: ensemble runbook EnsembleVolumeFills{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -106,10 +106,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Syncs of member {{ $labels.instance }} of {{ $labels.ensemble }} take up to {{ $value | humanizeDuration }}
+          summary: p99 fsync latency of member {{ $labels.instance }} of {{ $labels.ensemble }} is {{ $value | humanizeDuration }}
           description: |-
             A write waits for a majority of the disks. So one slow disk of three does little harm.
-            First step: Compare the sync times of the members.
+            First step: Compare the members' fsync latencies.
               ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleDiskSlow{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleSnapshotsFail
@@ -132,7 +132,7 @@ groups:
         annotations:
           summary: Files that member {{ $labels.instance }} of {{ $labels.ensemble }} needs were deleted
           description: |-
-            None once the files are back. Until then `ensemble status` calls the ensemble degraded, and a member that is killed lacks writes that it has acknowledged.
+            None once the files are rewritten. Until then `ensemble status` reports DEGRADED, and the member loses its copy of acknowledged writes if it is killed.
             First step: See whether files are still missing. If so, do not stop the member.
               ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleFilesDeleted{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -142,10 +142,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} has other data than the leader
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} has diverged from the leader
           description: |-
             Clients of this member may read wrong data. If it becomes the leader, that data spreads.
-            First step: Read at which transaction the trees differ.
+            First step: Find the transaction at which it diverged.
               grep -E 'digest is not' $LOG | tail
             Runbook: ensemble runbook EnsembleTreesDiffer{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleHistoryDamaged
@@ -154,10 +154,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} has moved damaged files aside
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} has quarantined corrupt files
           description: |-
-            The member has no vote until it has the data again. Nothing is lost while the other members are healthy. The disk may corrupt more files.
-            First step: See whether the member serves again.
+            The member cannot vote until it has resynced. Nothing is lost while the other members are healthy. The disk may corrupt more files.
+            First step: Check whether the member is serving again.
               ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleHistoryDamaged{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleQuotaNearlyUsed
@@ -178,10 +178,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.path }} in {{ $labels.ensemble }} has used {{ $value | humanizePercentage }} of the numbers for its children'
+          summary: '{{ $labels.path }} in {{ $labels.ensemble }} has used {{ $value | humanizePercentage }} of its sequence numbers'
           description: |-
-            None until the counter runs out. From then on, every sequential child gets the same number, or fails with `NodeExists`: a queue stops, and a lock loses its order. Other creations still work. A node without sequential children needs no change.
-            First step: See how many numbers are left, under the check `counters`.
+            None until the counter runs out. From then on, every sequential child gets the same number, or fails with `NodeExists`: a queue stops, and a lock loses its order. Other creations still work. A znode without sequential children needs no change.
+            First step: See how many numbers are left in the `counters` check.
               ensemble doctor{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleCounterRunsOut{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleWritesSlow
@@ -190,10 +190,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Writes to {{ $labels.ensemble }} take up to {{ $value | humanizeDuration }}
+          summary: p99 write latency of {{ $labels.ensemble }} is {{ $value | humanizeDuration }}
           description: |-
             Locks and elections of applications are slow. A client's reads wait behind its writes.
-            First step: See which paths and clients make the load.
+            First step: Find the hot paths and the busiest clients.
               ensemble top{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleWritesSlow{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleRequestsPileUp
@@ -202,10 +202,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} requests wait at member {{ $labels.instance }} of {{ $labels.ensemble }}'
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} has {{ $value }} outstanding requests
           description: |-
-            Answers come late. At `globalOutstandingLimit` the member stops reading from busy connections, and their clients may time out.
-            First step: See which paths and clients make the load.
+            Latency rises. At `globalOutstandingLimit` the member stops reading from busy connections, and their clients may time out.
+            First step: Find the hot paths and the busiest clients.
               ensemble top{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleRequestsPileUp{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleSessionsExpire
@@ -216,8 +216,8 @@ groups:
         annotations:
           summary: '{{ $value }} sessions of {{ $labels.ensemble }} have expired in ten minutes'
           description: |-
-            These clients have lost their ephemeral nodes, and so their locks and registrations.
-            First step: Read in the leader's log whether the sessions expired at once or one by one.
+            These clients have lost their ephemeral znodes, and so their locks and registrations.
+            First step: Check the leader's log: did the sessions expire all at once, or one by one?
               grep -E 'Session expired' $LOG | tail
             Runbook: ensemble runbook EnsembleSessionsExpire{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleConnectionsRefused
@@ -226,10 +226,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} refuses connections
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} is rejecting connections
           description: |-
             New clients cannot connect to this member. Connected clients are not affected.
-            First step: Read which limit it is, and for which address.
+            First step: Find the limit and the client address.
               grep -E 'Too many|Refusing' $LOG | tail
             Runbook: ensemble runbook EnsembleConnectionsRefused{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleRequestsTooLarge
@@ -241,8 +241,8 @@ groups:
           summary: A reply or a request at member {{ $labels.instance }} of {{ $labels.ensemble }} was too large
           description: |-
             The client loses its connection. It usually reconnects and fails again, indefinitely.
-            First step: Read which client and which path it was.
-              grep -E 'jute.maxbuffer|sent what cannot be read|largeRequestMaxBytes' $LOG | tail
+            First step: Find the client and the path in the log.
+              grep -E 'jute.maxbuffer|invalid request|sent what cannot be read|largeRequestMaxBytes' $LOG | tail
             Runbook: ensemble runbook EnsembleRequestsTooLarge{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleMemoryRunsOut
         expr: (process_resident_memory_bytes{job="ensemble"} / ensemble_memory_limit_bytes{job="ensemble"}) > 0.85 or (jvm_memory_bytes_used{job="ensemble",area="heap"} / jvm_memory_bytes_max{job="ensemble",area="heap"}) > 0.85
@@ -252,7 +252,7 @@ groups:
         annotations:
           summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} uses {{ $value | humanizePercentage }} of its memory
           description: |-
-            At the limit the member is killed. All members hold the same nodes, so all may be killed in turn.
+            At the limit the member is OOM-killed. All members hold the same data, so all may follow.
             First step: Check the memory, the heap limit and swap.
               ensemble doctor{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleMemoryRunsOut{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -262,7 +262,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The data of {{ $labels.ensemble }} takes {{ $value | humanizePercentage }} of its room in memory
+          summary: '{{ $labels.ensemble }} uses {{ $value | humanizePercentage }} of its data memory limit'
           description: |-
             At the limit, writes that add data fail with `QuotaExceeded`. Reads, deletions, sessions and locks still work.
             First step: See the limit, the voter that sets it, and the largest subtrees. The metric `ensemble_subtree_memory_bytes` has them too.
@@ -276,7 +276,7 @@ groups:
         annotations:
           summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} uses {{ $value | humanizePercentage }} of its file descriptors
           description: |-
-            Near the limit the member refuses new clients. It keeps 128 descriptors for itself.
+            Near the limit the member rejects new clients. It reserves 128 file descriptors.
             First step: See which addresses hold many connections.
               ensemble doctor{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleFilesRunOut{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -300,7 +300,7 @@ groups:
         annotations:
           summary: A {{ $labels.use }} revocation list of member {{ $labels.instance }} of {{ $labels.ensemble }} expires in {{ $value | humanizeDuration }}
           description: |-
-            After that, all new handshakes with certificates of its authority fail.
+            After that, all new TLS handshakes with certificates from its CA fail.
             First step: See which list expires, and when.
               curl -sS http://$ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleCrlExpires{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -310,7 +310,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} cannot use its changed {{ $labels.use }} certificates
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} failed to reload its {{ $labels.use }} certificates
           description: |-
             None yet. But the member may fail at its next start: do not restart it now.
             First step: Read the reason in the field `refusal`.
@@ -324,7 +324,7 @@ groups:
         annotations:
           summary: '{{ $labels.ensemble }} has a new safety finding: {{ $labels.code }}'
           description: |-
-            Strangers may be able to read or change data, or to connect. The finding tells which.
+            Unauthorised clients may be able to connect, read or write. See the finding.
             First step: Read the finding and its advice.
               curl -sS http://$ADMIN/commands/safety
             Runbook: ensemble runbook EnsembleLeftOpen{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -338,7 +338,7 @@ groups:
         annotations:
           summary: New transactions of {{ $labels.ensemble }} are not archived
           description: |-
-            Clients are not affected, but the newest changes have no backup. The archive gets a gap if the archiver stays away for longer than the leader's log reaches back.
+            Clients are not affected, but recent changes are not backed up, so the RPO grows. The archive gets a gap if the outage outlasts the leader's log retention.
             First step: Read the archiver's last error.
               curl -sS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleNotArchived{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -348,9 +348,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The archive of {{ $labels.ensemble }} was not restored as a test for {{ $value | humanizeDuration }}
+          summary: The archive of {{ $labels.ensemble }} has not passed a restore test for {{ $value | humanizeDuration }}
           description: |-
-            Nobody knows whether the archive can be restored.
+            The archive may not be restorable.
             First step: Read the archiver's last error.
               curl -sS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleArchiveNotVerified{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -377,6 +377,6 @@ groups:
           summary: The loss of one node or zone would stop {{ $labels.object }}
           description: |-
             Clients are not affected yet. If that node or zone fails, the ensemble stops serving.
-            First step: Read the condition FaultTolerant. It names the node or zone, and its members.
+            First step: Check the FaultTolerant condition. It names the node or zone, and its members.
               kubectl get ensembles -A -o 'custom-columns=NS:.metadata.namespace,NAME:.metadata.name,PLACES:.status.conditions[?(@.type=="FaultTolerant")].message'
             Runbook: ensemble runbook EnsembleMajorityInOnePlace{{ with $labels.pod }} --pod {{ . }}{{ end }}

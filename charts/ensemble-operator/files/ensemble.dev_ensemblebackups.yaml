@@ -42,7 +42,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A backup of an Ensemble, taken once.
+          description: An on-demand backup of an Ensemble.
           required:
             - spec
           properties:
@@ -71,7 +71,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds after which the backup has failed.
+                  description: Timeout for the backup, in seconds.
                   format: int32
                   default: 3600
                 resources:
@@ -83,7 +83,7 @@ spec:
                 - store
               description: What is backed up.
               x-kubernetes-validations:
-                - rule: self == oldSelf
+                - rule: 'Expected an unchanged spec: create a new backup instead'
                   message: 'Expected the backup to be as before: create another'
             status:
               type: object
@@ -111,7 +111,7 @@ spec:
                   format: date-time
                 nodeCount:
                   type: integer
-                  description: The number of nodes.
+                  description: The number of znodes.
                   format: int64
                 conditions:
                   type: array
@@ -144,7 +144,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status

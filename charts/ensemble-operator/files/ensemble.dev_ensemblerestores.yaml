@@ -42,7 +42,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Replaces the data of an Ensemble with an archived moment.
+          description: Restores an Ensemble to a point in time, replacing its data.
           required:
             - spec
           properties:
@@ -65,7 +65,7 @@ spec:
                 backup:
                   type: string
                   maxLength: 253
-                  description: An EnsembleBackup in the same namespace. Without it, name a store.
+                  description: An EnsembleBackup in the same namespace. If unset, store is required.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 store:
                   type: string
@@ -83,17 +83,19 @@ spec:
                 time:
                   type: string
                   maxLength: 64
-                  description: Restore the last moment up to this time. Without a moment, restore the newest.
+                  description: >-
+                    Recovery target: the last transaction up to this time. Without a target,
+                    restores the latest.
                   pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:[0-9]{2})$
                 zxid:
                   type: string
                   maxLength: 18
-                  description: Restore the moment after this transaction.
+                  description: 'Recovery target: restore up to and including this transaction.'
                   pattern: ^0x[0-9a-f]{1,16}$
                 before:
                   type: string
                   maxLength: 18
-                  description: Restore the moment before this transaction.
+                  description: 'Recovery target: restore up to, but not including, this transaction.'
                   pattern: ^0x[0-9a-f]{1,16}$
                 identitySecretName:
                   type: string
@@ -105,14 +107,14 @@ spec:
                   maxLength: 64
                   minLength: 1
                   description: >-
-                    Consent to replace all data of this ensemble: its status.ensembleUid. Without
-                    it, the status only shows what would be restored. A restored ensemble has
-                    another one.
+                    Set to the Ensemble's status.ensembleUid to confirm replacing all its data. If
+                    unset, the status only shows what would be restored. A restore changes
+                    status.ensembleUid.
                 deadlineSeconds:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds that reading the archive may take.
+                  description: Timeout for reading the archive, in seconds.
                   format: int32
                   default: 3600
                 resources:
@@ -121,7 +123,7 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
               required:
                 - ensemble
-              description: The Ensemble whose data is replaced, and the moment to go back to.
+              description: The Ensemble whose data is replaced, and the recovery target.
               x-kubernetes-validations:
                 - rule: has(self.backup) != has(self.store)
                   message: Expected either a backup or a store
@@ -155,16 +157,16 @@ spec:
                   format: date-time
                 nodeCount:
                   type: integer
-                  description: The number of nodes.
+                  description: The number of znodes.
                   format: int64
                 checksum:
                   type: string
                   maxLength: 1024
-                  description: The checksum of the data that members get.
+                  description: The checksum of the restored data.
                 refusedFor:
                   type: string
                   maxLength: 1024
-                  description: A digest of the last try that the archive could not serve.
+                  description: A digest of the last attempt that the archive could not satisfy.
                 conditions:
                   type: array
                   items:
@@ -196,7 +198,7 @@ spec:
                       message:
                         type: string
                         maxLength: 32768
-                        description: Details for people.
+                        description: Human-readable details.
                     required:
                       - type
                       - status

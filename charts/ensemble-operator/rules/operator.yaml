@@ -23,6 +23,6 @@ groups:
           summary: The loss of one node or zone would stop {{ $labels.object }}
           description: |-
             Clients are not affected yet. If that node or zone fails, the ensemble stops serving.
-            First step: Read the condition FaultTolerant. It names the node or zone, and its members.
+            First step: Check the FaultTolerant condition. It names the node or zone, and its members.
               kubectl get ensembles -A -o 'custom-columns=NS:.metadata.namespace,NAME:.metadata.name,PLACES:.status.conditions[?(@.type=="FaultTolerant")].message'
             Runbook: ensemble runbook EnsembleMajorityInOnePlace{{ with $labels.pod }} --pod {{ . }}{{ end }}
