@@ -38,7 +38,8 @@ export function createInputFinder(files: readonly string[], read: (file: string)
 
   return (words: readonly string[]): readonly string[] => {
     const filters = words.filter((word) => word.startsWith("test/"));
-    const own = new Set(filters.flatMap(below).filter(isTest));
+    const workflows = words.filter((word) => word.startsWith(".github/")).flatMap(below);
+    const own = new Set([...filters.flatMap(below).filter(isTest), ...workflows]);
     // Nothing is known about what another kind of command reads.
     if (own.size === 0) return files;
     for (const file of own) {

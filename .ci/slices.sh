@@ -17,7 +17,7 @@ vitest=(npx vitest run --project '*')
 
 # The project
 slice site npm run docs:build -- --outDir SCRATCH
-slice workflows .ci/workflows
+slice workflows .ci/workflows .github/
 search dependencies npx run-s sbom audit
 slice package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,testing}.test.ts
 slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises

@@ -33,3 +33,9 @@ test("a release depends on all pages, and a command without test files on everyt
   expect(findInputs("RELEASE vitest test/a.test.ts")).toEqual([...ALWAYS, "README.md", ...MANUAL]);
   expect(findInputs("npm run site")).toEqual([...ALWAYS, ...OTHERS]);
 });
+
+test("a command that names the workflows depends on no page", () => {
+  const inputs = ["src/a.ts", ".github/workflows/a.yml"];
+  const find = createInputFinder([...inputs, ...OTHERS], () => "");
+  expect(find([".ci/workflows", ".github/"])).toEqual(inputs);
+});
