@@ -202,15 +202,13 @@ spec:
                             type: string
                             maxLength: 253
                             minLength: 1
-                            description: >-
-                              The taint's key. Unless set, every key matches, and operator is
-                              Exists.
+                            description: The taint's key. If unset, every key matches, and operator is Exists.
                           operator:
                             enum:
                               - Exists
                               - Equal
                             type: string
-                            description: How to compare the value; Equal unless set.
+                            description: 'How to compare the value. Default: Equal.'
                           value:
                             type: string
                             maxLength: 63
@@ -222,12 +220,12 @@ spec:
                               - PreferNoSchedule
                               - NoExecute
                             type: string
-                            description: The taint's effect; every effect unless set.
+                            description: 'The taint''s effect. Default: every effect.'
                           tolerationSeconds:
                             type: integer
                             minimum: 0
                             maximum: 2147483647
-                            description: How long to tolerate NoExecute, in seconds; without limit unless set.
+                            description: 'How long to tolerate NoExecute, in seconds. Default: forever.'
                             format: int32
                         description: A toleration, as in a pod.
                       maxItems: 32

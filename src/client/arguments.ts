@@ -158,7 +158,7 @@ function validText(expected: string, problemOf: (text: string) => string | undef
 function nameProblem(name: string): string | undefined {
   if (name === "") return "it is empty";
   if (name.includes("/")) return "it contains '/'";
-  if (name === "." || name === "..") return "it is a relative name";
+  if (name === "." || name === "..") return "it is '.' or '..'";
   return pathProblem(`/${name}`) === undefined ? undefined : "it contains a forbidden character";
 }
 

@@ -51,7 +51,7 @@ export interface ClientConfigOptions {
 /** @throws ConfigError */
 export function loadClientConfig(file: string, needs: ClientConfigOptions): ClientConfig {
   const text = readTextFile(file, "properties");
-  if (text === null) throw new ConfigError({ file, expected: "a properties file that exists" });
+  if (text === null) throw new ConfigError({ file, expected: "an existing properties file" });
   const entries = [...javaProperties(needs), ...parseProperties(text, file)];
   const values = new ClientProperties(file, entries);
   // Java needs this key for TLS. Ensemble does not, so only mark it as read.
@@ -102,7 +102,7 @@ function readLogin(values: ClientProperties): ClientLogin | null {
     return values.skip(`${FILE_KEY} names no JAAS file`, () => values.text("sasl.clientconfig"));
   }
   const text = readTextFile(file);
-  if (text === null) throw values.error(FILE_KEY, "a JAAS file that exists");
+  if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
   const name = values.text("sasl.clientconfig") ?? "Client";
   const modules = parseJaasFile(text, file).get(name);
   if (modules === undefined) {

@@ -20,7 +20,7 @@ const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
  */
 export function loadServerConfig(file: string, source: ConfigSource = {}): ServerConfig {
   const text = readTextFile(file, "properties");
-  if (text === null) throw new ConfigError({ file, expected: "a configuration file that exists" });
+  if (text === null) throw new ConfigError({ file, expected: "an existing configuration file" });
   return parseServerConfig(text, file, readTextFile, { holdsData, ...source });
 }
 

@@ -80,7 +80,7 @@ test.each([
     ["zookeeper.client.secure=true", "zookeeper.ssl.keyStore.location=@/ca"],
     "file:2: zookeeper.ssl.keyStore.location: expected a key store with a private key",
   ],
-  [[`${login}-not`], "expected a JAAS file that exists"],
+  [[`${login}-not`], "expected an existing JAAS file"],
   [[login, "zookeeper.sasl.clientconfig=Other"], "expected a section 'Other'"],
 ])("%j is refused", (lines, message) => {
   const refusal = { message: expect.stringContaining(message), code: "usage" };

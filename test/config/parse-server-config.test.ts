@@ -364,7 +364,7 @@ describe("parseServerConfig() of a quorum", () => {
       "a missing dynamic file",
       "dataDir=/d\ndynamicConfigFile=dyn",
       {},
-      "zoo.cfg:2: dynamicConfigFile: expected a file that exists, found 'dyn'",
+      "zoo.cfg:2: dynamicConfigFile: expected an existing file, found 'dyn'",
     ],
   ])("refuses %s", (_, text, files, message) => {
     expect(failure(text, files as Record<string, string>)).toMatch(message);

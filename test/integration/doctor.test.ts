@@ -93,7 +93,7 @@ test("a port that another program has is named", async () => {
 });
 
 test.each([
-  [["none.cfg"], "none.cfg: expected a configuration file that exists"],
+  [["none.cfg"], "none.cfg: expected an existing configuration file"],
   [["-s", "a:b"], "expected a port"],
   [["-s", "127.0.0.1:1", "--admin-port", "1,2"], "a port, or one for each server"],
   [["--skip", "voter"], "did you mean 'voters'?"],

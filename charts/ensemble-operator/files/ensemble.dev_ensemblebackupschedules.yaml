@@ -121,9 +121,9 @@ spec:
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$
                       maxItems: 100
                       description: >-
-                        Other inactive archives to apply retention to. Those from before this
-                        Ensemble's restores and recoveries are always covered. Ignored if the
-                        Ensemble started from copied volumes.
+                        Additional inactive archives to prune. Archives left by this Ensemble's
+                        restores and recoveries are always pruned. Ignored if the Ensemble started
+                        from copied volumes.
                       x-kubernetes-list-type: atomic
                   description: The retention policy. If no field is set, nothing is ever deleted.
                   x-kubernetes-validations:

@@ -80,7 +80,7 @@ spec:
                 version:
                   type: string
                   maxLength: 64
-                  description: The version of the members, such as 1.2.3; the operator's unless set.
+                  description: 'The version of the members, such as 1.2.3. Default: the operator''s.'
                   pattern: ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$
                 image:
                   type: object
@@ -89,7 +89,7 @@ spec:
                       type: string
                       maxLength: 512
                       description: >-
-                        The image without tag and digest; the operator's unless set. spec.version is
+                        The image without tag and digest. Default: the operator's. spec.version is
                         the tag.
                       pattern: ^([^/:@]+(:[0-9]+)?/)?[^:@]+$
                     digest:
@@ -137,7 +137,7 @@ spec:
                       type: string
                       maxLength: 253
                       description: >-
-                        The storage class of the volumes; the cluster's default class unless set. It
+                        The storage class of the volumes. Default: the cluster's default class. It
                         cannot be changed.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     logVolume:
@@ -152,8 +152,8 @@ spec:
                           type: string
                           maxLength: 253
                           description: >-
-                            The storage class of the volumes; the cluster's default class unless
-                            set. It cannot be changed.
+                            The storage class of the volumes. Default: the cluster's default class.
+                            It cannot be changed.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       required:
                         - size
@@ -298,15 +298,13 @@ spec:
                             type: string
                             maxLength: 253
                             minLength: 1
-                            description: >-
-                              The taint's key. Unless set, every key matches, and operator is
-                              Exists.
+                            description: The taint's key. If unset, every key matches, and operator is Exists.
                           operator:
                             enum:
                               - Exists
                               - Equal
                             type: string
-                            description: How to compare the value; Equal unless set.
+                            description: 'How to compare the value. Default: Equal.'
                           value:
                             type: string
                             maxLength: 63
@@ -318,12 +316,12 @@ spec:
                               - PreferNoSchedule
                               - NoExecute
                             type: string
-                            description: The taint's effect; every effect unless set.
+                            description: 'The taint''s effect. Default: every effect.'
                           tolerationSeconds:
                             type: integer
                             minimum: 0
                             maximum: 2147483647
-                            description: How long to tolerate NoExecute, in seconds; without limit unless set.
+                            description: 'How long to tolerate NoExecute, in seconds. Default: forever.'
                             format: int32
                         description: A toleration, as in a pod.
                       maxItems: 32
@@ -359,7 +357,7 @@ spec:
                     schedulerName:
                       type: string
                       maxLength: 253
-                      description: The scheduler of the pods; the cluster's default unless set.
+                      description: 'The scheduler of the pods. Default: the cluster''s default.'
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     serviceAccountName:
                       type: string
@@ -636,8 +634,8 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections; all unless
-                            set.
+                            Addresses from which the load balancer accepts connections. Default:
+                            all.
                           x-kubernetes-list-type: atomic
                           default: []
                       description: >-
@@ -689,11 +687,11 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections; all unless
-                            set.
+                            Addresses from which the load balancer accepts connections. Default:
+                            all.
                           x-kubernetes-list-type: atomic
                           default: []
-                      description: A Service for each member, for clients outside the cluster; none unless set.
+                      description: 'A Service for each member, for clients outside the cluster. Default: none.'
                       x-kubernetes-validations:
                         - rule: '!has(self.loadBalancerClass) || self.type == ''LoadBalancer'''
                           message: Expected loadBalancerClass to be set only with type LoadBalancer
@@ -860,7 +858,7 @@ spec:
                     enabled:
                       type: boolean
                       description: >-
-                        Whether members use TLS; client and quorum imply true. Unless set, a new
+                        Whether members use TLS; client and quorum imply true. If unset, a new
                         ensemble gets TLS, and an existing one keeps what it has.
                     client:
                       type: object
@@ -1115,7 +1113,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
-                      description: Peers that may connect as clients; all unless set.
+                      description: 'Peers that may connect as clients. Default: all.'
                       x-kubernetes-list-type: atomic
                       default: []
                     monitoring:
@@ -1125,7 +1123,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
-                      description: Peers that may read metrics; all unless set.
+                      description: 'Peers that may read metrics. Default: all.'
                       x-kubernetes-list-type: atomic
                       default: []
                     egress:

@@ -44,7 +44,7 @@ export async function readDialler(
 }
 
 function readConfig(file: string, env: Environment): GuestSettings {
-  const text = readFile(file, "a configuration file that exists");
+  const text = readFile(file, "an existing configuration file");
   return parseGuestSettings(text, file, readTextFile, readLaunch(file, env));
 }
 

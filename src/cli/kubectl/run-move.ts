@@ -67,7 +67,7 @@ function findObstacle(target: ClusterEnsemble, { id }: MemberPod): string | null
   const { conditions = [], staging } = status;
   if (!conditions.some(({ type }) => type === "FaultTolerant"))
     return "the operator is too old for that";
-  if (staging !== undefined) return "a restore is under way";
+  if (staging !== undefined) return "a restore is in progress";
   const unusable = conditions.find(({ reason }) => reason === "FilesUnusable");
   if (unusable !== undefined) return `no new pod could start: ${unusable.message}`;
   const { replicas = 0, firstId = 1, members = [] } = status;

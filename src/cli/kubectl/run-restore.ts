@@ -93,7 +93,7 @@ export async function runRestore(
   }
   const done = { ...requireSuccess(outcome), ensemble: target.name, formerArchive: ensembleUid };
   output.result(done, (result) => [
-    `${result.ensemble} serves ${describeRecoveryPoint(result)}. Its other members join now.`,
+    `${result.ensemble} serves ${describeRecoveryPoint(result)}. The other members are joining.`,
     `The archive of the data before the restore is ${result.formerArchive}.`,
   ]);
 }

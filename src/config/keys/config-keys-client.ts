@@ -305,7 +305,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
       "With the Prometheus provider: whether `mntr` has Prometheus's names and labels, which " +
       "telegraf cannot read. Members have `false`, unless `spec.config` names the provider.",
   },
-  noEffect("messageTracker.*", "Keeps the last messages of a peer.", "not supported yet"),
+  noEffect("messageTracker.*", "Records recent quorum messages.", "not supported yet"),
   {
     name: "metricsProvider.className",
     from: "line",

@@ -268,7 +268,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: null,
-    doc: "A server's weight in its group of a hierarchical quorum; 1 unless set.",
+    doc: "A server's weight in its group of a hierarchical quorum. Default: 1.",
   },
   {
     name: "znode.container.checkIntervalMs",

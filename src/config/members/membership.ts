@@ -85,7 +85,7 @@ interface ServerLines {
 
 function findServerLines(settings: MembershipSettings): ServerLines {
   const { file, values, serverLines, readFile } = settings;
-  const dynamicFile = values.nonEmptyText("dynamicConfigFile", "a file that exists");
+  const dynamicFile = values.nonEmptyText("dynamicConfigFile", "an existing file");
   if (dynamicFile === null) return { lines: serverLines, linesFile: file, version: 0n };
   const [misplaced] = serverLines;
   if (misplaced !== undefined) {
@@ -93,7 +93,7 @@ function findServerLines(settings: MembershipSettings): ServerLines {
     throw new ConfigError({ file, line: misplaced.line, key: misplaced.key, expected });
   }
   const text = readFile(dynamicFile, "properties");
-  if (text === null) throw values.error("dynamicConfigFile", "a file that exists");
+  if (text === null) throw values.error("dynamicConfigFile", "an existing file");
   const lines = parseProperties(text, dynamicFile);
   if (lines.length === 0 && readFile(myIdFileIn(settings.dataDir)) !== null) {
     const expected = "a server.N line for each server, because there is a myid file";

@@ -112,7 +112,7 @@ function readMechanism(
   const file = jaasPathOf(values.text(FILE_KEY));
   if (file === null) throw values.error(ENABLE_KEY, `-D${FILE_KEY} to name a JAAS file`);
   const text = readFile(file);
-  if (text === null) throw values.error(FILE_KEY, "a JAAS file that exists");
+  if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
   const sections = parseJaasFile(text, file);
   const readSection = (key: string, usual: string): Section => {
     const name = values.text(key) ?? usual;

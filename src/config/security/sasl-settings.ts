@@ -71,7 +71,7 @@ export function readSaslSettings(
     return NO_SASL;
   }
   const text = readFile(file);
-  if (text === null) throw values.error(FILE_KEY, "a JAAS file that exists");
+  if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
   const name = section ?? "Server";
   const modules = parseJaasFile(text, file).get(name);
   if (modules === undefined) {

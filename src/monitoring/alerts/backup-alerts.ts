@@ -20,11 +20,12 @@ const notArchived: Alert = {
   minutes: 10,
   condition: "an archiver is down, disconnected, or more than a minute behind",
   summary: "New transactions of $ensemble are not archived",
-  meaning: "The archiver is down, does not follow the ensemble, or cannot write to the archive.",
+  meaning:
+    "The archiver is down, is disconnected from the ensemble, or cannot write to the archive.",
   impact:
     "Clients are not affected, but recent changes are not backed up, so the RPO grows. The " +
     "archive gets a gap if the outage outlasts the leader's log retention.",
-  diagnosis: [lastError, { text: "See whether the ensemble has a leader to follow.", ...status }],
+  diagnosis: [lastError, { text: "Check that the ensemble has a leader.", ...status }],
   mitigation: [
     { text: "The archiver is down: start it. It continues where the archive ends." },
     { text: "The store rejects writes: free up space, or renew the bucket credentials." },

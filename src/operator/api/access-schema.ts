@@ -46,7 +46,7 @@ const LOAD_BALANCER_FIELDS = {
   annotations: stringMap("Annotations of the Service.", ANNOTATION_LENGTH_MAX),
   loadBalancerClass: text("The load balancer class. Defaults to the cluster's."),
   loadBalancerSourceRanges: list(
-    "Addresses from which the load balancer accepts connections; all unless set.",
+    "Addresses from which the load balancer accepts connections. Default: all.",
     text("A range such as 10.0.0.0/8.", RANGE_LENGTH_MAX),
     64,
   ),
@@ -111,7 +111,7 @@ export const SERVICE_SCHEMA = group("How clients reach the members.", {
     ],
   ),
   external: strictObject(
-    "A Service for each member, for clients outside the cluster; none unless set.",
+    "A Service for each member, for clients outside the cluster. Default: none.",
     {
       type: withDefault(
         enumOf("The type of these Services.", ["NodePort", "LoadBalancer"]),
@@ -167,12 +167,12 @@ export const NETWORK_POLICY_SCHEMA = group(
   {
     enabled: withDefault(flag("Whether to create a NetworkPolicy."), true),
     clients: list(
-      "Peers that may connect as clients; all unless set.",
+      "Peers that may connect as clients. Default: all.",
       passThrough("A peer as in a NetworkPolicy."),
       64,
     ),
     monitoring: list(
-      "Peers that may read metrics; all unless set.",
+      "Peers that may read metrics. Default: all.",
       passThrough("A peer as in a NetworkPolicy."),
       64,
     ),

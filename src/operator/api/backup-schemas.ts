@@ -125,8 +125,8 @@ const RETENTION = group(
     weekly: intRange("Number of weekly backups to keep.", [0, COUNT_MAX]),
     monthly: intRange("Number of monthly backups to keep.", [0, COUNT_MAX]),
     formerArchives: optionalList(
-      "Other inactive archives to apply retention to. Those from before this Ensemble's " +
-        "restores and recoveries are always covered. Ignored if the Ensemble started from copied " +
+      "Additional inactive archives to prune. Archives left by this Ensemble's " +
+        "restores and recoveries are always pruned. Ignored if the Ensemble started from copied " +
         "volumes.",
       matching("The name of an archive.", 100, {
         pattern: "^[A-Za-z0-9_][A-Za-z0-9_.-]*(~[0-9]+)?$",

@@ -210,7 +210,7 @@ const TABLE = {
         status: "True",
         meaning: "Every voter is synchronised, and nothing else is changing.",
       },
-      Scaling: { status: "True", meaning: "A change is under way." },
+      Scaling: { status: "True", meaning: "A change is in progress." },
       Forming: { status: "False", meaning: FORMING },
       NoQuorum: { status: "False", meaning: "Without a quorum the membership cannot change." },
       VotersNotSynced: { status: "False", meaning: "A voter is missing or not synchronised." },

@@ -129,9 +129,7 @@ export const FEATURE_CONDITIONS = {
       },
       IdsTaken: {
         status: "False",
-        meaning:
-          "Members get the ids after those of the old servers, up to 99. There are not enough " +
-          "left.",
+        meaning: "Too few ids are free above those of the old servers; the maximum is 99.",
       },
     },
   },

@@ -171,7 +171,7 @@ function describe({ path: steps, message, type, input }: BaseIssue<unknown>): st
   const last = path.at(-1);
   if (last?.origin !== "key")
     return `${place}: expected ${message}, found ${quote(last?.value ?? input)}`;
-  return `${place}: ${type === "raw_check" ? message : "expected to be set"}`;
+  return `${place}: ${type === "raw_check" ? message : "required field is missing"}`;
 }
 
 const QUOTE_LENGTH_MAX = 60;

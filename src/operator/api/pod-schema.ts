@@ -37,7 +37,7 @@ const PULL_SECRET = strictObject("A Secret.", {
 /** `spec.image` */
 export const IMAGE_SCHEMA = group("The image of the members.", {
   repository: matching(
-    "The image without tag and digest; the operator's unless set. spec.version is the tag.",
+    "The image without tag and digest. Default: the operator's. spec.version is the tag.",
     512,
     {
       pattern: "^([^/:@]+(:[0-9]+)?/)?[^:@]+$",
@@ -84,18 +84,18 @@ export const COMMON_METADATA_SCHEMA = strictObject(
 export type CommonMetadata = Value<typeof COMMON_METADATA_SCHEMA>;
 
 const TOLERATION = strictObject("A toleration, as in a pod.", {
-  key: text("The taint's key. Unless set, every key matches, and operator is Exists."),
-  operator: enumOf("How to compare the value; Equal unless set.", ["Exists", "Equal"]),
+  key: text("The taint's key. If unset, every key matches, and operator is Exists."),
+  operator: enumOf("How to compare the value. Default: Equal.", ["Exists", "Equal"]),
   value: text("The taint's value.", LABEL_LENGTH_MAX),
-  effect: enumOf("The taint's effect; every effect unless set.", [
+  effect: enumOf("The taint's effect. Default: every effect.", [
     "NoSchedule",
     "PreferNoSchedule",
     "NoExecute",
   ]),
-  tolerationSeconds: intRange(
-    "How long to tolerate NoExecute, in seconds; without limit unless set.",
-    [0, USER_ID_MAX],
-  ),
+  tolerationSeconds: intRange("How long to tolerate NoExecute, in seconds. Default: forever.", [
+    0,
+    USER_ID_MAX,
+  ]),
 });
 
 const POD_METADATA = metadataFields("the pods");
@@ -142,7 +142,7 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   ),
   priorityClassName: objectName("The priority class of the pods."),
   runtimeClassName: objectName("The runtime class of the pods."),
-  schedulerName: objectName("The scheduler of the pods; the cluster's default unless set."),
+  schedulerName: objectName("The scheduler of the pods. Default: the cluster's default."),
   serviceAccountName: objectName(
     "The pods' service account. Defaults to one without permissions. Its token is mounted only " +
       "if an ensemble.jwt setting refers to its files.",

@@ -118,7 +118,7 @@ export const SPEC_FIELDS = {
     intRange("Number of observers: members that serve clients but do not vote.", [0, MEMBERS_MAX]),
     0,
   ),
-  version: matching("The version of the members, such as 1.2.3; the operator's unless set.", 64, {
+  version: matching("The version of the members, such as 1.2.3. Default: the operator's.", 64, {
     pattern: String.raw`^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$`,
     expected: "a version such as 1.2.3",
   }),

@@ -43,7 +43,7 @@ const VOLUME_RULES: readonly Rule[] = [
 ];
 
 const STORAGE_CLASS_NAME = objectName(
-  "The storage class of the volumes; the cluster's default class unless set. It cannot be changed.",
+  "The storage class of the volumes. Default: the cluster's default class. It cannot be changed.",
 );
 
 const KEEP_OR_DELETE = ["Retain", "Delete"] as const;

@@ -43,6 +43,6 @@ export function rereadMember(
 
 function readRequired(file: string): string {
   const text = readTextFile(file);
-  if (text === null) throw new ConfigError({ file, expected: "a file that exists" });
+  if (text === null) throw new ConfigError({ file, expected: "an existing file" });
   return text;
 }

@@ -47,7 +47,7 @@ function describeOutlook(
       return `${WAITS_FOR_ROOM}${where} has room${problem}: add one${way}`;
     }
     case null:
-      return "The replacement is under way";
+      return "The replacement is in progress";
   }
 }
 

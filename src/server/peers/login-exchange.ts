@@ -21,7 +21,7 @@ export async function presentLogin(
     if (status === LoginStatus.accepted) {
       if (!initiator.isComplete && token.length > 0) initiator.step(token);
       if (initiator.isComplete) return;
-      throw new SaslError("it accepted the login without a proof of its own identity");
+      throw new SaslError("it accepted the login without authenticating itself");
     }
     if (status !== LoginStatus.inProgress) {
       mechanism.refused?.(host);

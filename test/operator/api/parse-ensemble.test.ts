@@ -131,7 +131,10 @@ describe("parseEnsemble()", () => {
           "not '-' at either end, found \"Demo_1\"",
       ],
     ],
-    [VALID.replace("name: demo", "nam: demo"), ["e.yaml: metadata.name: expected to be set"]],
+    [
+      VALID.replace("name: demo", "nam: demo"),
+      ["e.yaml: metadata.name: required field is missing"],
+    ],
     [
       `${VALID}spec: {recovery: {survivor: 0, ensembleUid: a, zxid: 0x12, acceptDataLoss: yes}}`,
       [
@@ -143,8 +146,8 @@ describe("parseEnsemble()", () => {
     [
       `${VALID}spec: {recovery: {survivor: 1, acceptDataLoss: true}}`,
       [
-        "e.yaml: spec.recovery.ensembleUid: expected to be set",
-        "e.yaml: spec.recovery.zxid: expected to be set",
+        "e.yaml: spec.recovery.ensembleUid: required field is missing",
+        "e.yaml: spec.recovery.zxid: required field is missing",
       ],
     ],
     [
@@ -194,7 +197,7 @@ describe("parseEnsemble()", () => {
     [
       `${VALID}spec: {bootstrap: {import: {servers: [zk-0]}}, tls: {quorum: {}}}`,
       [
-        "e.yaml: spec.tls.quorum.secretName: expected to be set",
+        "e.yaml: spec.tls.quorum.secretName: required field is missing",
         "e.yaml: spec.bootstrap.import.servers.0: expected a name or address, ':' and a port, " +
           'found "zk-0"',
       ],

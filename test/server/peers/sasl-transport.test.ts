@@ -128,7 +128,7 @@ test("a dialled server must prove its identity", async () => {
   const at = await listen((socket) => void channelOf(socket).send(LoginStatus.accepted, null));
   const connected = vi.fn();
   tracked(learner.sasl.dial("quorum", at, connected));
-  expect(await learner.reason).toContain("without a proof");
+  expect(await learner.reason).toContain("without authenticating itself");
   expect(connected).not.toHaveBeenCalled();
 });
 
