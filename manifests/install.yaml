@@ -2696,8 +2696,8 @@ spec:
                 - store
               description: What is backed up.
               x-kubernetes-validations:
-                - rule: 'Expected an unchanged spec: create a new backup instead'
-                  message: 'Expected the backup to be as before: create another'
+                - rule: self == oldSelf
+                  message: 'Expected an unchanged spec: create a new backup'
             status:
               type: object
               properties:

@@ -175,12 +175,7 @@ const BACKUP_SPEC = strictObject(
     ),
     resources: passThrough("Resources of the container that writes the backup."),
   },
-  [
-    {
-      rule: "Expected an unchanged spec: create a new backup instead",
-      message: "Expected the backup to be as before: create another",
-    },
-  ],
+  [{ rule: "self == oldSelf", message: "Expected an unchanged spec: create a new backup" }],
 );
 
 const RESTORE_SPEC = strictObject(
