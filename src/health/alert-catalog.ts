@@ -37,7 +37,7 @@ export const ALERT_CATALOG = {
   EnsembleVolumeFills: own("expand the volume, or remove other files from it"),
   EnsembleDiskStalls: own("check the disk with 'iostat -x 1' and 'dmesg', or replace it"),
   EnsembleDiskSlow: own("move the transaction log to a faster or dedicated disk"),
-  EnsembleSnapshotsFail: own("check the log for the error, then free space and permissions"),
+  EnsembleSnapshotsFail: own("check the error in the log, the free space and the permissions"),
   EnsembleFilesDeleted: own("stop whatever deletes its files; its log lists them"),
   EnsembleTreesDiffer: own(
     "keep its files for a bug report, and replace its data only if it differs from a majority",

@@ -102,7 +102,7 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
     test("a user who may not forward ports edits a node through the chart's console", async () => {
       const plugin = await startPlugin(tokens.ada, `orders -n ${NAMESPACE}`);
       const page = await editAs(`system:serviceaccount:${NAMESPACE}:ada`, plugin);
-      expect(plugin.log).toContain(`The chart's console ${OPERATOR_NAMESPACE}/${SERVICE} answers`);
+      expect(plugin.log).toContain(`Using the chart's console ${OPERATOR_NAMESPACE}/${SERVICE} `);
       const known = [plugin.token, await page.content(), await page.context().storageState()];
       expect(JSON.stringify(known)).not.toContain(tokens.ada);
       await expectWell(plugin);

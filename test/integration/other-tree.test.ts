@@ -114,7 +114,9 @@ describe("A server with another tree", () => {
     for (const number of [1, 2, 3]) mkdirSync(path.join(folder, `quarantine-${number}`));
     await start(1, 2);
     await start(3);
-    await expect.poll(() => reports(3).at(0)?.["keptBecause"], PATIENCE).toContain("3 folders");
+    await expect
+      .poll(() => reports(3).at(0)?.["keptBecause"], PATIENCE)
+      .toContain("3 'quarantine-<n>' directories");
     rmSync(path.join(folder, "quarantine-1"), { recursive: true });
     await whenRepaired("quarantine-4");
   });

@@ -127,7 +127,7 @@ describe("run-once", () => {
     await runner.match(/started/u);
     const waiter = site.start("run-once /once", "echo ran");
     const [, status] = await site.run("run-once /once --status");
-    expect(status).toMatch(/^'\/once' runs on a since \S+\n$/u);
+    expect(status).toMatch(/^'\/once' has been running on a since \S+\n$/u);
     await whenQueued(client, "/once/lock", 2);
     site.finish();
     expect(await Promise.all([runner.exit, endOf(waiter)])).toEqual([

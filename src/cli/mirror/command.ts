@@ -11,7 +11,7 @@ import type { MirrorDeps, StartFlags, TargetFlags } from "./mirror-flags.ts";
 const CONTROLS = [
   ["status", "print the state, the lag and the conflicts of a mirror", "Has the copy caught up?"],
   ["stop", "make all processes of a mirror stop writing, until 'resume'", "Before a switchover"],
-  ["resume", "let a stopped mirror catch up and resume", "resume a stopped mirror"],
+  ["resume", "resume a stopped mirror", "Undo 'stop'"],
 ] as const;
 
 /** Adds the commands. Their actions reject with `MirrorError` or `ZkError`. */
