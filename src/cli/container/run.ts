@@ -1,4 +1,4 @@
-/** Runs `ensemble container`. */
+/** Runs `ensemble container`: starts a server from the environment variables of an image. */
 import { existsSync } from "node:fs";
 import { EnsembleError } from "../../base/index.ts";
 import { readLaunch, type ServerConfig } from "../../config/index.ts";
