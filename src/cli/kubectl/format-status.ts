@@ -1,7 +1,12 @@
 /** Prints the result of `kubectl ensemble status` for people. */
 import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import type { Condition } from "../../operator/index.ts";
-import { severityOf, type MemberRow, type EnsembleStatus } from "../../operator/inspect/index.ts";
+import {
+  severityOf,
+  describeState,
+  type MemberRow,
+  type EnsembleStatus,
+} from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
@@ -55,7 +60,7 @@ export function formatStatus(status: EnsembleStatus, paint: Paint): string[] {
 }
 
 function formatRow(member: MemberRow, paint: Paint): string[] {
-  const state = escapeLine(member.state);
+  const state = escapeLine(describeState(member));
   return [
     member.pod,
     String(member.id),

@@ -14,7 +14,7 @@ export { findEnsemble, readTarget, requireObject, targetOf } from "./find-ensemb
 export type { ClusterEnsemble } from "./find-ensemble.ts";
 export { chooseOptions, findLiveMembers } from "./live-members.ts";
 export { choosePod, listMemberPods, type MemberPod } from "./member-pods.ts";
-export type { MemberRow } from "./member-rows.ts";
+export { describeState, type MemberRow } from "./member-rows.ts";
 export { findColocatedMajority } from "./placement-advice.ts";
 export { MemberPorts, chooseTls, requireRunning, secretEntry } from "./reach-members.ts";
 export { readStatus, type EnsembleStatus } from "./read-status.ts";

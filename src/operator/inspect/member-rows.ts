@@ -10,6 +10,30 @@ import type { PlacedPod } from "./cluster-state.ts";
 /** The state of a member whose node the operator reports as lost. */
 export const NODE_LOST = "node lost";
 
+/** Programs read `state` from the JSON output, so these values differ from the displayed labels. */
+const RELEASED_STATES: Partial<Record<Problem, string>> = {
+  otherBranch: "other branch",
+  portTaken: "port taken",
+  cannotDial: "cut off",
+  peerLoginFails: "login fails",
+  closed: "hangs up",
+  badAnswer: "no ZooKeeper",
+  staleLeader: "former leader",
+  recovering: "loads its data",
+  resyncingAfterDamage: "damaged history",
+  readOnly: "reads only",
+  notServing: "does not serve",
+  otherData: "other data",
+  hadOtherData: "had other data",
+};
+
+const stateOf = (problem: Problem): string => RELEASED_STATES[problem] ?? describeProblem(problem);
+
+/** Returns the state as the table displays it. */
+export function describeState({ state, problem }: MemberRow): string {
+  return problem === null || state === NODE_LOST ? state : describeProblem(problem);
+}
+
 /** Null means unknown. */
 export interface MemberRow {
   readonly pod: string;
@@ -48,8 +72,7 @@ export function joinMembers(
       const isReady = pods === null ? status?.ready === true : pod?.isReady === true;
       const isWell = isRunning && (own === undefined ? isReady : own.problem === null);
       const problem = isRunning ? (own?.problem ?? null) : null;
-      const problemText =
-        problem === null ? (status?.reason ?? "not ready") : describeProblem(problem);
+      const problemText = problem === null ? (status?.reason ?? "not ready") : stateOf(problem);
       const known = own ?? (isWell ? status : undefined);
       const isLost = !isWell && status?.reason === "NodeLost";
       const seen = isWell ? "serves" : isRunning ? problemText : (pod?.state ?? "no pod");

@@ -71,7 +71,7 @@ export class FileChecks {
       if (error.code === "sync-failed") diskFailed(error);
       if (error.message === this.#failure) return;
       this.#failure = error.message;
-      logger.error("Failed to preserve the data files required for restart", { error });
+      logger.error("Failed to preserve the files required for the next start", { error });
     }
   }
 }

@@ -12,7 +12,7 @@ const LEAK = "(globalThis.leaked ??= []).push(new Array(5).fill(0));";
 /** Returns the entry point. With `hasLeak`, each session that opens costs 100 bytes for ever. */
 export async function buildProgram(hasLeak: boolean): Promise<string> {
   const entry = await bundleProgram();
-  edit(entry, /(?<=const LATE_COUNTER = )[^;]+/u, String(LATE_COUNTER));
+  edit(entry, /(?<=const ROLLOVER_THRESHOLD = )[^;]+/u, String(LATE_COUNTER));
   if (hasLeak) edit(entry, /(?=this\.globalSessions\.set\()/u, LEAK);
   return entry;
 }

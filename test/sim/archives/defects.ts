@@ -16,30 +16,34 @@ export const defects: readonly Defect[] = [
   {
     name: "end-is-any-time",
     rules: ["wrong"],
-    edits: [edit("moments/plan-restore", "if (isEnd || isQuiet)", "if (true)")],
+    edits: [edit("point-in-time/plan-restore", "if (isEnd || isQuiet)", "if (true)")],
   },
   {
     name: "clocks-never-go-back",
     rules: ["wrong"],
-    edits: [edit("moments/plan-restore", "  rejectAmbiguousTime(known, timeMs);\n", "")],
+    edits: [edit("point-in-time/plan-restore", "  rejectAmbiguousTime(known, timeMs);\n", "")],
   },
   {
     name: "latest-is-what-is-left",
     rules: ["wrong"],
     edits: [
-      edit("moments/plan-restore", "findKnownEnd(archive));", "ranges.at(-1)?.to.zxid ?? 0n);"),
+      edit(
+        "point-in-time/plan-restore",
+        "findKnownEnd(archive));",
+        "ranges.at(-1)?.to.zxid ?? 0n);",
+      ),
     ],
   },
   {
     name: "holes-are-bridged",
     rules: ["wrong", "refused"],
-    edits: [edit("archive/restorable-moments", "if (!skipsHoles) break;", "")],
+    edits: [edit("archive/recovery-ranges", "if (!skipsHoles) break;", "")],
   },
   {
     name: "no-older-base",
     rules: ["refused"],
     edits: [
-      edit("moments/read-moment", "if (!reader.archive.isPart) throw error;", "throw error;"),
+      edit("point-in-time/read-tree", "if (!reader.archive.isPart) throw error;", "throw error;"),
     ],
   },
   {
@@ -78,22 +82,28 @@ export const defects: readonly Defect[] = [
     name: "prune-cuts-the-log-of-its-base",
     rules: ["pruned"],
     edits: [
-      edit("upkeep/plan-pruning", "({ last }) => last.zxid <=", "({ previous }) => previous <="),
+      edit(
+        "maintenance/plan-pruning",
+        "({ last }) => last.zxid <=",
+        "({ previous }) => previous <=",
+      ),
     ],
   },
   {
     name: "prune-trusts-its-base",
     rules: ["pruned"],
-    edits: [edit("upkeep/prune", "if (damage.length === 0) return plan;", "return plan;")],
+    edits: [edit("maintenance/prune", "if (damage.length === 0) return plan;", "return plan;")],
   },
   {
     name: "merging-removes-too-much",
     rules: ["pruned"],
-    edits: [edit("upkeep/merge-segments", "await inBatches(shorter,", "await inBatches(parts,")],
+    edits: [
+      edit("maintenance/merge-segments", "await inBatches(shorter,", "await inBatches(parts,"),
+    ],
   },
   {
     name: "verify-reads-only-what-it-needs",
     rules: ["unnamed"],
-    edits: [edit("upkeep/verify-archive", "  await readOthers(reader, read);\n", "")],
+    edits: [edit("maintenance/verify-archive", "  await readOthers(reader, read);\n", "")],
   },
 ];

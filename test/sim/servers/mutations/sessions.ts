@@ -95,8 +95,8 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/tree/reads/reads.ts",
-        find: "else if (node.mzxid > relativeZxid) tell(",
-        replace: "else if (node.mzxid > relativeZxid + 1_000_000n) tell(",
+        find: "else if (node.mzxid > relativeZxid) notify(",
+        replace: "else if (node.mzxid > relativeZxid + 1_000_000n) notify(",
       },
     ],
   },
