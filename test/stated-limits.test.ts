@@ -47,7 +47,7 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
   "a packet on": ["wire/run RUN_BYTES_MAX"],
   "a packet from": ["server/feeds/feed INPUT_BYTES_MAX"],
   "the keys at": [
-    "server/auth/tokens/load-keys ANSWER_BYTES_MAX",
+    "server/auth/tokens/load-keys RESPONSE_BYTES_MAX",
     "server/auth/tokens/load-keys FETCH_TIMEOUT_MS",
   ],
   "an answer of a KDC": ["auth/kerberos/kdc-network ANSWER_BYTES_MAX"],

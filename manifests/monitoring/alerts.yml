@@ -242,7 +242,7 @@ groups:
           description: |-
             The client loses its connection. It usually reconnects and fails again, indefinitely.
             First step: Find the client and the path in the log.
-              grep -E 'jute.maxbuffer|invalid request|sent what cannot be read|largeRequestMaxBytes' $LOG | tail
+              grep -E 'jute.maxbuffer|invalid request|largeRequestMaxBytes' $LOG | tail
             Runbook: ensemble runbook EnsembleRequestsTooLarge{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleMemoryRunsOut
         expr: (process_resident_memory_bytes{job="ensemble"} / ensemble_memory_limit_bytes{job="ensemble"}) > 0.85 or (jvm_memory_bytes_used{job="ensemble",area="heap"} / jvm_memory_bytes_max{job="ensemble",area="heap"}) > 0.85

@@ -33,7 +33,7 @@ test("a member stages only the offer that the operator has chosen", async () => 
   const { checksum } = (await (await fetch(source)).json()) as { checksum: string };
   const run = (wanted: string) =>
     stage({ dataDir, encryption: null } as never, { ensembleUid: "a", source, checksum: wanted });
-  await expect(run("other")).rejects.toThrow("other data");
+  await expect(run("other")).rejects.toThrow("the offered data has changed");
   expect(readdirSync((await run(checksum)).path)).toEqual(OFFERED);
 });
 

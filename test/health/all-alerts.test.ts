@@ -129,7 +129,7 @@ const schedule = (phase: string, lastVerifiedTime: string | null) => {
 const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
   EnsembleOperatorFails: [
     { conditions: [buildCondition("Stalled", "OperatorFails", "", context)] },
-    /operator has failed/u,
+    /Reconciling this ensemble has failed/u,
   ],
   EnsembleMajorityInOnePlace: [
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },

@@ -269,7 +269,7 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
     config: parseServerConfig("dataDir=/data\nclientPort=1", "zoo.cfg", () => null),
     tls: { admin: null },
     settings: { failedReloads: { count: 1, sinceMs: 0, error: "secret" } },
-    health: { concerns: (show: (path: string) => string) => [{ message: show(path) }] },
+    health: { activeAlerts: (show: (path: string) => string) => [{ message: show(path) }] },
     parts: {
       replica: { peer: { standing: { currentEpoch: 1, lastZxid: 0n } } },
       clients: { feeds: {} },

@@ -149,7 +149,7 @@ const requestsTooLarge: Alert = {
   diagnosis: [
     {
       text: "Find the client and the path in the log.",
-      ...searchLog("jute.maxbuffer|invalid request|sent what cannot be read|largeRequestMaxBytes"),
+      ...searchLog("jute.maxbuffer|invalid request|largeRequestMaxBytes"),
     },
     { text: "Find other znodes with many children.", ...largeParents },
   ],

@@ -4,7 +4,11 @@ import { buildCondition, readEnsemble } from "../../../src/operator/index.ts";
 import { CONDITIONS, type ConditionType } from "../../../src/operator/api/conditions.ts";
 import type { ClusterState } from "../../../src/operator/inspect/cluster-state.ts";
 import { readMemberPod } from "../../../src/operator/inspect/member-pods.ts";
-import { joinMembers, evaluateByProbes } from "../../../src/operator/inspect/member-rows.ts";
+import {
+  describeState,
+  joinMembers,
+  evaluateByProbes,
+} from "../../../src/operator/inspect/member-rows.ts";
 import { chooseNextStep } from "../../../src/operator/inspect/next-step.ts";
 import { withConditions } from "../../../src/operator/inspect/condition-severity.ts";
 
@@ -120,4 +124,10 @@ test.each([
   ["ConfigurationInSync", "RestartPending", "well"],
 ] as const)("%s %s is %s, and has a step", (type, reason, state) => {
   expect(lookWith(type, reason)).toMatchObject({ state, next: expect.stringContaining("(Why)") });
+});
+
+test("a member's JSON state keeps its released value, and the table has the label", () => {
+  const live = { members: [{ id: 1, problem: "cannotDial" }] };
+  const [row] = joinMembers(ensemble, null, live as never);
+  expect([row!.state, describeState(row!)]).toEqual(["cut off", "partitioned"]);
 });

@@ -64,7 +64,7 @@ test("a standalone run without client writes is rolled back, also after a snapsh
   const before = { historyId: "shared", currentEpoch: 1, lastZxid: 0x100000001n };
   const branch = { isSettled: true, isAlone: true, before };
   expect(await restartWith({ historyId: "own", branch })).toMatchObject({
-    isCut: true,
+    isTruncated: true,
     volume: { historyId: "shared" },
   });
 });

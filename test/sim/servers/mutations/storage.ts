@@ -87,7 +87,7 @@ export const storageMutations: readonly Mutation[] = [
         file: replacement,
         find: "      await untilSpace(() => snapshots.install(receipt));\n",
         replace:
-          "      for await (const piece of receipt.chunks()) void [piece, snapshots, untilSpace];\n",
+          "      for await (const piece of receipt.pieces()) void [piece, snapshots, untilSpace];\n",
       },
     ],
   },
