@@ -26,6 +26,7 @@ const SMOKE = [
 const PROOF = [
   "test/sim/**/mutations.test.ts",
   "test/sim/interruptions/sweep.test.ts",
+  "test/sim/servers/incidents.test.ts",
   "test/sim/servers/rare-faults.test.ts",
   "test/sim/power-cuts/power-cuts.test.ts",
   "test/integration/faults.test.ts",

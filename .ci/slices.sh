@@ -75,7 +75,7 @@ done
 slice sim-mistakes ENSEMBLE_SEEDS=400 "${vitest[@]}" test/sim/mistakes/seeds.test.ts
 search sim-other-defects "${vitest[@]}" test/sim/{,archives/,operator/}mutations.test.ts
 search sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
-slice sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts
+slice sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts test/sim/servers/incidents.test.ts
 slice sim-interruptions "${vitest[@]}" test/sim/interruptions/sweep.test.ts
 search sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
 search guards-access npx node test/guards/main.ts access

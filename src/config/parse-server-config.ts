@@ -118,7 +118,7 @@ function nonNegative(value: number): number | null {
 
 type Times = Pick<
   ServerConfig,
-  "tickTimeMs" | "initLimitTicks" | "syncLimitTicks" | "diskStallLimitMs"
+  "tickTimeMs" | "initLimitTicks" | "syncLimitTicks" | "electionTimeoutMs" | "diskStallLimitMs"
 >;
 
 /**
@@ -127,6 +127,8 @@ type Times = Pick<
  */
 const INIT_LIMIT_STANDALONE = 10;
 const SYNC_LIMIT_STANDALONE = 5;
+/** Four heartbeats. */
+const ELECTION_TIMEOUT_MS_MIN = 400;
 
 function readTimes(values: ConfigValues): Times {
   const tickTimeMs = values.integer("tickTime");
@@ -135,10 +137,14 @@ function readTimes(values: ConfigValues): Times {
     return set < 1 ? standalone : set;
   };
   const syncLimitTicks = ticks("syncLimit", SYNC_LIMIT_STANDALONE);
+  const electionMs =
+    values.integerOrNull("ensemble.election.timeout") ??
+    Math.max(1000, Math.ceil((syncLimitTicks * tickTimeMs) / 10));
   return {
     tickTimeMs,
     initLimitTicks: ticks("initLimit", INIT_LIMIT_STANDALONE),
     syncLimitTicks,
+    electionTimeoutMs: electionMs === 0 ? 0 : Math.max(electionMs, ELECTION_TIMEOUT_MS_MIN),
     diskStallLimitMs:
       values.integerOrNull("ensemble.disk.stallLimit") ?? syncLimitTicks * tickTimeMs,
   };

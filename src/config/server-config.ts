@@ -128,6 +128,8 @@ export interface ServerConfig {
   readonly clientPortListenBacklog: number | null;
   /** Time that a leader waits for voters to agree on an epoch, in ms; null for initLimit. */
   readonly epochWaitMs: number | null;
+  /** Silence after which a quorum replaces its leader, in ms; 0 leaves that to syncLimit. */
+  readonly electionTimeoutMs: number;
   /** Whether new sessions are local: known only to the server that opened them. */
   readonly localSessionsEnabled: boolean;
   /** Whether a local session becomes global when it creates an ephemeral node. */

@@ -32,6 +32,8 @@ export interface Notification {
   readonly proposedConfig?: string | undefined;
   /** The sender's own history. ZooKeeper and 0.2.0 send none. */
   readonly standing?: Standing | undefined;
+  /** Marks a pre-vote: the sender still follows `leader`, but misses it. */
+  readonly suspectsLeader?: boolean | undefined;
 }
 
 /** Largest notification accepted, in bytes. */
@@ -50,8 +52,8 @@ export function encodeNotification(notification: Notification): Buffer {
   writer.writeLong(notification.peerEpoch);
   writer.writeInt(2);
   writer.writeString(notification.config ?? "");
-  const { ensembleId, proposedConfig, standing } = notification;
-  writeExtensions(writer, { ensembleId, proposedConfig, standing });
+  const { ensembleId, proposedConfig, standing, suspectsLeader } = notification;
+  writeExtensions(writer, { ensembleId, proposedConfig, standing, suspectsLeader });
   return writer.takeCopy();
 }
 
@@ -69,12 +71,13 @@ export function decodeNotification(frame: Buffer): Notification {
   const version = reader.remaining >= 4 ? reader.readInt() : 0;
   const config = version >= 2 && reader.remaining >= 4 ? reader.readString() : null;
   const vote = { state: state as PeerState, leader, zxid, electionEpoch, peerEpoch, config };
-  const { ensembleId, proposedConfig, standing } = readExtensions(reader);
+  const { ensembleId, proposedConfig, standing, suspectsLeader } = readExtensions(reader);
   return {
     ...vote,
     ...(ensembleId === undefined ? {} : { ensembleId }),
     ...(proposedConfig === undefined ? {} : { proposedConfig }),
     ...(standing === undefined ? {} : { standing }),
+    ...(suspectsLeader === undefined ? {} : { suspectsLeader }),
   };
 }
 

@@ -68,6 +68,15 @@ export interface ServerExtensions {
   readonly leastFrameBytes?: number | undefined;
   /** Sent with a PING: the checksum of `ensemble.acl.inherit`, for each voter that has the key. */
   readonly inheritance?: readonly (readonly [sid: bigint, checksum: number])[] | undefined;
+  /**
+   * Sent with a heartbeat: the answers to this many of the newest PINGs are unconfirmed. In
+   * LEADERINFO, 0 announces such heartbeats.
+   */
+  readonly unconfirmedPings?: number | undefined;
+  /** Sent with a heartbeat: the sender hears no quorum. @default false */
+  readonly isIsolated?: boolean;
+  /** Sent with a vote: the sender still follows its leader, but misses it. @default false */
+  readonly suspectsLeader?: boolean | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -100,13 +109,17 @@ const TTL_NODES_BIT = 32_768;
 const LEAST_FRAME_BYTES_BIT = 65_536;
 /** An int follows, and so many pairs of a long and an int: server id, and checksum. */
 const INHERITANCE_BIT = 131_072;
+/** An int follows: the number of PINGs. */
+const UNCONFIRMED_PINGS_BIT = 2 ** 24;
+const ISOLATED_BIT = 2 ** 25;
+const SUSPECTS_LEADER_BIT = 2 ** 26;
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
   const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
   const { proposedConfig, standing, hasKeeperOps, hasTtlNodes, leastFrameBytes } = extensions;
-  const { inheritance } = extensions;
+  const { inheritance, unconfirmedPings, isIsolated, suspectsLeader } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -125,7 +138,10 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (hasKeeperOps === true ? KEEPER_OPS_BIT : 0) |
     (hasTtlNodes === true ? TTL_NODES_BIT : 0) |
     (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT) |
-    (inheritance === undefined ? 0 : INHERITANCE_BIT);
+    (inheritance === undefined ? 0 : INHERITANCE_BIT) |
+    (unconfirmedPings === undefined ? 0 : UNCONFIRMED_PINGS_BIT) |
+    (isIsolated === true ? ISOLATED_BIT : 0) |
+    (suspectsLeader === true ? SUSPECTS_LEADER_BIT : 0);
   if (mask === 0) return;
   writer.writeInt(MAGIC);
   writer.writeInt(mask);
@@ -150,6 +166,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   if (standing !== undefined) writer.writeString(formatStanding(standing));
   if (leastFrameBytes !== undefined) writer.writeInt(leastFrameBytes);
   if (inheritance !== undefined) writePairs(writer, inheritance);
+  if (unconfirmedPings !== undefined) writer.writeInt(unconfirmedPings);
 }
 
 /**
@@ -188,6 +205,9 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...((mask & TTL_NODES_BIT) === 0 ? {} : { hasTtlNodes: true }),
     ...((mask & LEAST_FRAME_BYTES_BIT) === 0 ? {} : { leastFrameBytes: readFrameLimit(reader) }),
     ...((mask & INHERITANCE_BIT) === 0 ? {} : { inheritance: readPairs(reader) }),
+    ...((mask & UNCONFIRMED_PINGS_BIT) === 0 ? {} : { unconfirmedPings: reader.readInt() }),
+    ...((mask & ISOLATED_BIT) === 0 ? {} : { isIsolated: true }),
+    ...((mask & SUSPECTS_LEADER_BIT) === 0 ? {} : { suspectsLeader: true }),
   };
 }
 

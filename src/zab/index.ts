@@ -6,6 +6,7 @@ export type { ReconfigProblem } from "./leading/leader-reconfig.ts";
 export { lagBehind, type Learner } from "./leading/learner-table.ts";
 export { isWorthLookup, planLogSync, planSync, type SyncPlan } from "./leading/sync-plan.ts";
 export { membershipOf, type Membership } from "./membership.ts";
+export type { QuorumContact } from "./peer-context.ts";
 export { defaultTiming, type PeerOptions } from "./peer-options.ts";
 export { Peer } from "./peer.ts";
 export { bitCount, majorityRule, type QuorumRule } from "./quorum.ts";

@@ -12,6 +12,7 @@ import type {
   VolumeRecord,
 } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
+import type { ElectionTimeout } from "./election/election-timeout.ts";
 import type { Candidate } from "./election/vote.ts";
 import type { MasterRotation } from "./following/master-rotation.ts";
 import type { Features } from "./features.ts";
@@ -32,6 +33,8 @@ export interface PeerContext {
   /** The voters of `configs`; the object is replaced when they change. */
   readonly voters: Voters;
   readonly timing: PeerTiming;
+  readonly electionTimeout: ElectionTimeout;
+  readonly contact: QuorumContact;
   readonly learnerLimits: LearnerLimits;
   readonly frameLimits: FrameLimits;
   readonly features: Features;
@@ -78,6 +81,18 @@ export interface PeerContext {
   readonly advertised: { inheritance: ServerExtensions["inheritance"] };
   /** Time of the current input. */
   nowMs: number;
+}
+
+/** A server's contact with the quorum, in its current or last service. */
+export interface QuorumContact {
+  /**
+   * Client heartbeats from before this time have reached a leader that had no successor yet.
+   * Infinity if the leader confirms nothing, as ZooKeeper.
+   */
+  confirmedAtMs: number;
+  servingSinceMs: number;
+  /** Whether a leader hears no quorum, or a learner misses its leader. */
+  isIsolated: boolean;
 }
 
 /** Why a server does not follow the leader that it found. */
@@ -212,17 +227,28 @@ export function observerPauseMs({ observers, configs, sid }: PeerContext, maxMs:
 }
 
 /** Returns the body of a PING. It repeats what may change while a learner is connected. */
-export function pingBody({ frameLimits, advertised: { inheritance } }: PeerContext): Buffer | null {
-  const leastFrameBytes = frameLimits.advertisedMin;
-  const isEmpty = leastFrameBytes === undefined && inheritance === undefined;
-  return isEmpty ? null : encodeLeaderInfo({ leastFrameBytes, inheritance });
+export function pingBody(context: PeerContext, unconfirmedPings?: number): Buffer | null {
+  const leastFrameBytes = context.frameLimits.advertisedMin;
+  const { inheritance } = context.advertised;
+  if ((leastFrameBytes ?? inheritance ?? unconfirmedPings) === undefined) return null;
+  const { isIsolated } = context.contact;
+  return encodeLeaderInfo({ leastFrameBytes, inheritance, unconfirmedPings, isIsolated });
 }
 
 /** @throws WireError if the body of the leader's PING is malformed. */
-export function receivePingBody(context: PeerContext, body: Buffer | null): void {
+export function receivePingBody(context: PeerContext, body: Buffer | null): ServerExtensions {
   const extensions = decodeLeaderInfo(body);
   context.frameLimits.receivePing(extensions);
   context.advertised.inheritance = extensions.inheritance;
+  return extensions;
+}
+
+/** Call before service begins. Only a confirmation extends the leases of an earlier service. */
+export function beginContact({ contact, timing, nowMs }: PeerContext, isConfirmed: boolean): void {
+  const hasLeases = isConfirmed && timing.electionTimeoutMs > 0;
+  contact.confirmedAtMs = hasLeases ? Math.min(contact.confirmedAtMs, nowMs) : Infinity;
+  contact.servingSinceMs = nowMs;
+  contact.isIsolated = false;
 }
 
 /** Makes a run part of the state. */

@@ -13,7 +13,6 @@ import type { QuorumRule } from "./quorum.ts";
 
 /** Intervals and time limits of a peer. */
 export interface PeerTiming {
-  /** Length of a tick; heartbeats go out every half tick. */
   readonly tickMs: number;
   /** Ticks without progress after which joining (discovery and synchronisation) is given up. */
   readonly initLimitTicks: number;
@@ -21,6 +20,8 @@ export interface PeerTiming {
   readonly epochWaitMs?: number | undefined;
   /** Ticks of silence after which a link is given up. */
   readonly syncLimitTicks: number;
+  /** Silence after which a quorum deposes its leader. 0 turns off this and the leases. */
+  readonly electionTimeoutMs: number;
   /** How long to wait for better votes once a quorum agrees. */
   readonly finalizeWaitMs: number;
   /** Shortest and longest pause before votes are sent again; the pause doubles each time. */
@@ -29,6 +30,12 @@ export interface PeerTiming {
   /** Pause between attempts to dial an elected leader, and their number. */
   readonly dialRetryMs: number;
   readonly dialAttempts: number;
+}
+
+export const HEARTBEAT_MS = 100;
+
+export function pingIntervalMs({ tickMs, electionTimeoutMs }: PeerTiming): number {
+  return Math.min(tickMs / 2, electionTimeoutMs === 0 ? Infinity : HEARTBEAT_MS);
 }
 
 /** Limits on what a leader does for its learners. */
@@ -55,6 +62,7 @@ export const defaultTiming: PeerTiming = {
   tickMs: 2000,
   initLimitTicks: 10,
   syncLimitTicks: 5,
+  electionTimeoutMs: 0,
   finalizeWaitMs: 200,
   rebroadcastMinMs: 200,
   rebroadcastMaxMs: 60_000,

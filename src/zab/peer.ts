@@ -14,6 +14,7 @@ import { zxidEpoch } from "../wire/index.ts";
 import { settleHistory, standingOf } from "./branches/naming.ts";
 import { Configurations } from "./configurations.ts";
 import { DiskOps } from "./disk-ops.ts";
+import { ElectionTimeout } from "./election/election-timeout.ts";
 import { RoleSearch, type FailedJoins } from "./election/role-search.ts";
 import type { Candidate, Vote } from "./election/vote.ts";
 import { Features, type FeatureSet } from "./features.ts";
@@ -31,7 +32,7 @@ import { parseMembership, type Membership } from "./membership.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { noMasters } from "./observer-options.ts";
 import { deliver, discardHistory, knownCommitted } from "./peer-context.ts";
-import type { PeerContext, Rejection, Successor } from "./peer-context.ts";
+import type { PeerContext, QuorumContact, Rejection, Successor } from "./peer-context.ts";
 import { defaultLearnerLimits, type PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
 
@@ -41,6 +42,7 @@ const FIRST_DIALLED_LINK = 1;
 export class Peer {
   /** The leader's driver sets it, and PINGs take it to the learners. */
   readonly advertised: PeerContext["advertised"];
+  readonly contact: Readonly<QuorumContact>;
   readonly #context: PeerContext;
   readonly #outbox = new Outbox();
   readonly #search: RoleSearch;
@@ -57,6 +59,7 @@ export class Peer {
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
     this.advertised = this.#context.advertised;
+    this.contact = this.#context.contact;
     this.#search = new RoleSearch(this.#context);
     this.#firstFences = this.#context.volume.fenced;
   }
@@ -220,6 +223,9 @@ export class Peer {
   tick(nowMs: number): void {
     this.setTime(nowMs);
     if (!this.#isFenced()) (this.#role ?? this.#search).tick();
+    if (this.#role instanceof Follower && this.#role.detector.suspectsLeader) {
+      for (const voter of this.#role.detector.takeVotersToAsk()) this.#sendVote(voter, true);
+    }
     this.#settle();
   }
 
@@ -249,15 +255,17 @@ export class Peer {
 
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
+    this.#context.electionTimeout.heardFrom(from, this.#context.nowMs);
     if (from === this.leaderSid && this.#search.hasSteppedDown(notification, this.joinIdleMs))
       this.stepDown("The leader stepped down");
     if (this.#role === undefined) {
       this.#search.receive(from, notification);
     } else {
       this.#search.keep(from, notification);
-      if (notification.state === PeerState.looking && this.#vote !== undefined) {
-        this.#search.reply(from, this.#state(), this.#currentVote(this.#vote));
-      }
+      const detector = this.#role instanceof Follower ? this.#role.detector : undefined;
+      detector?.receiveVote(from, notification);
+      const disagrees = notification.suspectsLeader === true && detector?.suspectsLeader !== true;
+      if (notification.state === PeerState.looking || disagrees) this.#sendVote(from);
     }
     this.#settle();
   }
@@ -281,7 +289,7 @@ export class Peer {
     this.#settle();
   }
 
-  /** Notes that a link's other end has read bytes, or that a snapshot on it makes progress. */
+  /** Notes that a link's other end has read or sent bytes, or that its snapshot progresses. */
   linkProgress(link: LinkId): void {
     this.#role?.linkProgress(link);
   }
@@ -446,6 +454,11 @@ export class Peer {
     return link;
   }
 
+  #sendVote(to: bigint, suspectsLeader = false): void {
+    if (this.#vote === undefined) return;
+    this.#search.reply(to, this.#state(), { ...this.#currentVote(this.#vote), suspectsLeader });
+  }
+
   #state(): PeerState {
     if (this.#role instanceof Leader) return PeerState.leading;
     return this.role === "following" ? PeerState.following : PeerState.observing;
@@ -486,6 +499,8 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
       return configs.voters;
     },
     timing,
+    electionTimeout: new ElectionTimeout(timing.electionTimeoutMs),
+    contact: { confirmedAtMs: Infinity, servingSinceMs: 0, isIsolated: false },
     learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
     frameLimits: options.frameLimits ?? new FrameLimits(),
     advertised: { inheritance: undefined },

@@ -160,6 +160,16 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     doc: "Timeout for a learner to connect and synchronise; required unless standalone.",
   },
   {
+    name: "ensemble.election.timeout",
+    kind: "integer",
+    default: "a tenth of syncLimit, at least 1000",
+    unit: "ms",
+    min: 0,
+    doc:
+      "A leader is replaced when a quorum has missed it for this long (400 or more; lower values " +
+      "are raised). 0 turns off fast failure detection and connection leases, as in ZooKeeper.",
+  },
+  {
     name: "leader.maxTimeToWaitForEpoch",
     aliases: ["maxTimeToWaitForEpoch"],
     kind: "integer",

@@ -21,6 +21,7 @@ import { RequestWait, type LimitedConnection } from "../limits/index.ts";
 import type { ConnectionActivity } from "../metrics/statistics.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
+import { ConnectionLease } from "../sessions/connection-lease.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
@@ -78,6 +79,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   replyRest: ReplyRest | null = null;
   /** Whether it is in the list of sessions to keep alive. */
   isTouched = false;
+  readonly lease = new ConnectionLease();
   /** Whether it is in the list of connections with output. */
   isDirty = false;
   readonly count: RequestCount;

@@ -36,7 +36,7 @@ export interface QuorumLinkHandlers {
   packet(link: LinkId, packet: LinkPacket): void;
   /** Returns the receiver of the snapshot that follows `packet`, which was reported before. */
   snapshot(link: LinkId, packet: QuorumPacket): SnapshotTaker;
-  /** Called from time to time while the other end takes its waiting output. */
+  /** Called from time to time while the other end takes waiting output, or sends a long packet. */
   progress(link: LinkId): void;
 }
 
@@ -334,7 +334,9 @@ export class QuorumLinks {
       if (!link.isOpen) return;
       this.#countInput(link, chunk.length);
       try {
+        const before = link.receivedCount;
         stream.push(chunk);
+        if (before > 0 && link.receivedCount === before) this.#noteProgress(link);
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         this.#logger.warn("Closing quorum link: invalid data", {

@@ -53,6 +53,7 @@ export function createPeer(options: CreatePeerOptions): Peer {
       tickMs: config.tickTimeMs,
       initLimitTicks: config.initLimitTicks,
       syncLimitTicks: config.syncLimitTicks,
+      electionTimeoutMs: config.replicated ? config.electionTimeoutMs : 0,
       epochWaitMs: config.epochWaitMs ?? undefined,
       rebroadcastMinMs: config.electionNotificationMinMs,
       rebroadcastMaxMs: config.electionNotificationMaxMs,

@@ -246,6 +246,8 @@ export class Replica {
     const { unsyncedBytesMax } = this.#options;
     if (waitingBytes > unsyncedBytesMax) this.links.hold(leaderLink, "disk");
     else if (waitingBytes < unsyncedBytesMax / 2) this.links.release(leaderLink, "disk");
+    // A leader is not silent while this server does not read from it.
+    if (waitingBytes >= unsyncedBytesMax / 2 && this.isServing) this.peer.linkProgress(leaderLink);
   }
 
   #processReady(ready: Ready): void {

@@ -314,6 +314,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   flush(): void {
+    this.sessions.enforceLeases(this.turnMs());
     const overdue = this.#hold.overdue(this.turnMs());
     if (overdue === "kept") this.#dropClients();
     else if (overdue === "held") this.#hold.release();
@@ -358,10 +359,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   #createSessions(): SessionService {
-    const { tickTimeMs, live: timeouts, localSessionsEnabled } = this.#options.config;
+    const { config } = this.#options;
     return new SessionService(
-      { ...this.#options, tickTimeMs, timeouts, localSessionsEnabled, audit: this.audit },
+      { ...config, ...this.#options, timeouts: config.live, audit: this.audit },
       {
+        contact: this.replica.peer.contact,
         newestZxid: () => this.replica.peer.newestZxid,
         isGlobal: (sessionId) => this.replica.tree.globalSessions.has(sessionId),
         submitSession: (sessionId, type, body) => {

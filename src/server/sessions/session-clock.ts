@@ -37,12 +37,12 @@ export class SessionClock {
 
   /**
    * Returns whether to check for expired sessions, after this turn's heartbeats. Call at each
-   * turn.
+   * turn. The clock also stands still while a leader is isolated, since it gets no reports.
    */
-  isDue(): boolean {
+  isDue(isIsolated = false): boolean {
     const nowMs = this.#clock.monotonicMs();
     const pauseMs = nowMs - this.#lastTurnMs;
-    if (pauseMs > STALL_MS) this.#stalledMs += pauseMs;
+    if (pauseMs > STALL_MS || isIsolated) this.#stalledMs += pauseMs;
     this.#lastTurnMs = nowMs;
     if (nowMs < this.#nextCheckMs) return false;
     this.#nextCheckMs = nowMs + CHECK_EVERY_MS;

@@ -17,10 +17,12 @@ import {
   sessionPassword,
 } from "../../wire/index.ts";
 import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
+import type { QuorumContact } from "../../zab/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
+import { isContactLost } from "./connection-lease.ts";
 import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
 import { SessionClock } from "./session-clock.ts";
@@ -32,6 +34,7 @@ export type PlainPacket = Pick<QuorumPacket, "type" | "zxid" | "data">;
 
 /** Callbacks of the session service. */
 export interface SessionHost {
+  readonly contact: Readonly<QuorumContact>;
   /** Returns the newest zxid that this server has heard of, decided or not. */
   newestZxid(): bigint;
   /** Whether all servers know a session with this id. */
@@ -47,6 +50,7 @@ export interface SessionHost {
 export interface SessionServiceOptions {
   readonly sid: bigint;
   readonly tickTimeMs: number;
+  readonly electionTimeoutMs: number;
   /** Limits on the timeouts that clients get; may change at any time. */
   readonly timeouts: { readonly minSessionTimeoutMs: number; readonly maxSessionTimeoutMs: number };
   /** Whether new sessions are local. */
@@ -64,6 +68,7 @@ export const HERE = 0;
 
 /** The most local sessions that one turn ends. After an election, dead ones expire together. */
 const EXPIRED_PER_TURN_MAX = 250;
+const LEASE_CHECK_EVERY_MS = 50;
 
 const noBody = Buffer.alloc(0);
 
@@ -82,6 +87,7 @@ export class SessionService {
   readonly #touches = new SessionTouches();
   #isReadOnly = false;
   #hasLocalOverdue = false;
+  #leasesCheckedAtMs = 0;
   /** Set while this server leads and serves. */
   #leading: LeaderSessions | undefined;
 
@@ -132,6 +138,23 @@ export class SessionService {
   resume(): void {
     for (const [sessionId, connection] of this.#serving) {
       if (!connection.isLocal && !this.#host.isGlobal(sessionId)) connection.destroy();
+      else if (connection.lease.dropPending(this.#host.contact.confirmedAtMs))
+        this.touch(connection);
+    }
+  }
+
+  /** Disconnects clients whose sessions might soon expire elsewhere. Call before each output. */
+  enforceLeases(nowMs: number): void {
+    const { confirmedAtMs } = this.#host.contact;
+    const isDue = nowMs - this.#leasesCheckedAtMs >= LEASE_CHECK_EVERY_MS;
+    if (!isDue || !isContactLost(nowMs - confirmedAtMs)) return;
+    this.#leasesCheckedAtMs = nowMs;
+    for (const connection of this.#serving.values()) {
+      const { isLocal, lease, timeoutMs } = connection;
+      if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)) this.#evict(connection);
+    }
+    for (const connection of [...this.#opening.values(), ...this.#revalidating.values()]) {
+      if (isContactLost(this.#unconfirmedMs(), connection.timeoutMs)) this.#evict(connection);
     }
   }
 
@@ -151,6 +174,7 @@ export class SessionService {
     const timeoutMs = Math.min(atLeastMs, maxSessionTimeoutMs);
     connection.timeoutMs = timeoutMs;
     connection.askedTimeoutMs = request.timeoutMs;
+    connection.lease.begin(this.#clock.monotonicMs() - this.#unconfirmedMs());
     if (request.sessionId !== 0n) {
       this.#reopen(connection, request);
       return;
@@ -233,6 +257,8 @@ export class SessionService {
 
   /** Notes a heartbeat, once until the next report. */
   touch(connection: ClientConnection): void {
+    if (connection.isTouched) return;
+    connection.lease.touch(this.#clock.monotonicMs(), this.#host.contact.confirmedAtMs);
     this.#touches.add(connection);
   }
 
@@ -252,8 +278,8 @@ export class SessionService {
 
   /** Ends the sessions whose time is up. Call at each turn in which clients are served. */
   tick(closingCost: (sessionId: bigint) => number): void {
-    if (!this.#clock.isDue() && !this.#hasLocalOverdue && this.#leading?.hasOverdue !== true)
-      return;
+    const isDue = this.#clock.isDue(this.#leading !== undefined && this.#host.contact.isIsolated);
+    if (!isDue && !this.#hasLocalOverdue && this.#leading?.hasOverdue !== true) return;
     for (const { sessionId, timeoutMs } of this.#touches.takeLocal()) {
       this.#local.touch(sessionId, timeoutMs);
     }
@@ -346,6 +372,10 @@ export class SessionService {
       connection.destroy();
       return;
     }
+    if (isContactLost(this.#unconfirmedMs(), connection.timeoutMs)) {
+      this.#evict(connection);
+      return;
+    }
     if (this.#leading !== undefined) {
       const isValid = this.#move(sessionId, connection.timeoutMs, HERE);
       this.#finishReopen(connection, isValid);
@@ -372,7 +402,9 @@ export class SessionService {
   #finishReopen(connection: ClientConnection, isValid: boolean): void {
     const { sessionId } = connection;
     if (!isValid) {
-      connection.sendConnectResponse(0n, 0);
+      // A deposed leader does not know the sessions of its successor.
+      if (this.#mayHaveStaleLeader()) this.#evict(connection);
+      else connection.sendConnectResponse(0n, 0);
       return;
     }
     // The leader sends its consent after everything that it proposed for the session before.
@@ -385,6 +417,24 @@ export class SessionService {
       connection.sendConnectResponse(sessionId, connection.timeoutMs);
     }
     if (earlier !== connection) earlier?.destroy();
+  }
+
+  /** Returns the time since the last confirmation, or since service began. */
+  #unconfirmedMs(): number {
+    const { confirmedAtMs, servingSinceMs } = this.#host.contact;
+    return Math.max(0, this.#clock.monotonicMs() - Math.max(confirmedAtMs, servingSinceMs));
+  }
+
+  #mayHaveStaleLeader(): boolean {
+    if (this.#leading === undefined) return this.#host.contact.isIsolated;
+    return this.#unconfirmedMs() > this.#options.electionTimeoutMs;
+  }
+
+  #evict(connection: ClientConnection): void {
+    this.#options.limitedLog.warn("Closing client connection: no contact with a quorum", {
+      session: formatHex(connection.sessionId),
+    });
+    connection.destroy();
   }
 
   #serveLocal(connection: ClientConnection): void {

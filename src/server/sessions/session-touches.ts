@@ -14,8 +14,8 @@ export class SessionTouches {
   /** Sessions that wait for the next report, each with its latest timeout. */
   readonly #unreported = new Map<bigint, number>();
 
+  /** Adds a connection that is not `isTouched` yet. */
   add(connection: ClientConnection): void {
-    if (connection.isTouched) return;
     connection.isTouched = true;
     (connection.isLocal ? this.#local : this.#global).push(connection);
   }

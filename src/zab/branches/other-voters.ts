@@ -77,7 +77,8 @@ export class OtherVoters {
 
   /** Whether a vote for another server counts. An empty disk may pass on one from any branch. */
   mayElect(sid: bigint): boolean {
-    const { refused, nowMs } = this.#context;
+    const { refused, electionTimeout, nowMs } = this.#context;
+    if (electionTimeout.isDeposed(sid, nowMs)) return false;
     if (refused?.leader === sid && nowMs < refused.untilMs) return false;
     const heard = this.#heard.get(sid);
     return heard === undefined || this.#isCompatible(heard);

@@ -124,7 +124,8 @@ export class Election {
     this.#nowMs = nowMs;
     this.#own = own;
     this.#wanted = successor === undefined || isAhead(own, successor) ? undefined : successor;
-    this.#expected = this.#wanted?.voters.filter((voter) => electors.has(voter)) ?? voters.sids;
+    const live = voters.sids.filter((sid) => !this.#context.electionTimeout.isDeposed(sid, nowMs));
+    this.#expected = this.#wanted?.voters.filter((voter) => electors.has(voter)) ?? live;
     this.#settled.clear();
     this.#missed = 0;
     // A proposed voter that won and is still only proposed found no quorum, and may never find one.
@@ -140,7 +141,7 @@ export class Election {
     this.#nowMs = nowMs;
     if (this.#winner !== undefined) return;
     if (this.#voters().has(from)) this.#hear(notification.proposedConfig ?? null);
-    if (!this.#isKnown(from)) {
+    if (!this.#isKnown(from) || notification.suspectsLeader === true) {
       this.reply(from, PeerState.looking, this.#ownVote());
       return;
     }
@@ -192,6 +193,7 @@ export class Election {
         config: configs.active.text,
         ...(isIdSettled && ensembleId !== null ? { ensembleId } : {}),
         ...(configs.lastSeen === undefined ? {} : { proposedConfig: configs.lastSeen.text }),
+        ...(vote.suspectsLeader === true ? { suspectsLeader: true } : {}),
         ...reportedStanding(this.#context),
       },
     });

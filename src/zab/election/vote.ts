@@ -17,6 +17,7 @@ export interface Candidate {
 export interface Vote extends Candidate {
   readonly electionEpoch: bigint;
   readonly state: PeerState;
+  readonly suspectsLeader?: boolean;
 }
 
 /** Whether `a` makes a better leader than `b`. */

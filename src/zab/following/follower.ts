@@ -26,9 +26,10 @@ import { answerSync, type SyncOrigin } from "../leading/sync-queue.ts";
 import { reconfiguration } from "../membership.ts";
 import { announceService, deliver, enterEpoch, saveVolume } from "../peer-context.ts";
 import type { PeerContext, RoleMachine, Successor } from "../peer-context.ts";
-import { receivePingBody } from "../peer-context.ts";
+import { beginContact, receivePingBody } from "../peer-context.ts";
 import type { DiskOp, LinkId } from "../ready.ts";
 import { isComparisonPacket, receiveComparison } from "../tree-comparison.ts";
+import { FailureDetector } from "./failure-detector.ts";
 import { HistoryReplacement } from "./history-replacement.ts";
 import { JoinHandshake } from "./join-handshake.ts";
 import { JoinProgress } from "./join-progress.ts";
@@ -40,6 +41,7 @@ import { isHandOverPacket, receiveHandOver } from "./receive-hand-over.ts";
 type Phase = "dialing" | "discovery" | "synchronisation" | "new-leader" | "made-whole" | "active";
 
 export class Follower implements RoleMachine {
+  readonly detector: FailureDetector;
   readonly #context: PeerContext;
   readonly #leader: bigint;
   readonly #reconfig: LearnerReconfig;
@@ -62,6 +64,7 @@ export class Follower implements RoleMachine {
   constructor(context: PeerContext, leader: bigint, nextLink: () => LinkId) {
     this.#context = context;
     this.#leader = leader;
+    this.detector = new FailureDetector(context, leader);
     this.#reconfig = new LearnerReconfig(context, leader);
     this.#handshake = new JoinHandshake(context, leader);
     this.#progress = new JoinProgress(context);
@@ -135,6 +138,7 @@ export class Follower implements RoleMachine {
   tick(): void {
     const { nowMs, timing } = this.#context;
     this.#dialler.tick();
+    this.#detectFailure();
     if (this.#phase === "active") {
       const silentMs = nowMs - this.#heardAtMs;
       if (silentMs > timing.syncLimitTicks * timing.tickMs) this.#end("The leader timed out");
@@ -166,8 +170,13 @@ export class Follower implements RoleMachine {
   }
 
   linkProgress(link: LinkId): void {
-    if (link === this.link) this.#noteProgress();
-    else this.#master?.linkProgress(link);
+    if (link !== this.link) this.#master?.linkProgress(link);
+    else if (this.isServing && this.#handshake.hasHeartbeats) {
+      // Heartbeats are queued behind other data, so neither end may count this time as silence.
+      this.detector.heard();
+      this.#progress.note();
+      this.#progress.report(link);
+    } else this.#noteProgress();
   }
 
   receivePacket(link: LinkId, packet: LinkPacket): void {
@@ -177,6 +186,7 @@ export class Follower implements RoleMachine {
       return;
     }
     this.#heardAtMs = this.#context.nowMs;
+    this.detector.heard();
     this.#noteProgress();
     if (!this.#replacement.holds(packet)) this.#handle(packet);
   }
@@ -201,6 +211,16 @@ export class Follower implements RoleMachine {
       if (history.last === op.zxid) this.#release();
       else this.#joinAgain(link, history.last > op.zxid);
     }
+  }
+
+  #detectFailure(): void {
+    const { electionTimeout, nowMs, hasServed } = this.#context;
+    // A leader that a reconfiguration has replaced sends no more heartbeats.
+    const getsHeartbeats = this.#handshake.hasHeartbeats && this.designated === undefined;
+    this.detector.tick(this.isServing ? getsHeartbeats : this.#phase === "dialing");
+    if (!this.detector.hasLeaderFailed) return;
+    this.#end(`A quorum lost contact with the leader for ${electionTimeout.at(nowMs)} ms`);
+    electionTimeout.depose(this.#leader, nowMs, hasServed);
   }
 
   /** Notes progress, which counts only after the leader has begun to send its history. */
@@ -384,6 +404,7 @@ export class Follower implements RoleMachine {
     this.#end(this.#reconfig.receiveUpToDate());
     if (this.#endReason !== undefined) return;
     this.#phase = "active";
+    beginContact(this.#context, this.#handshake.hasHeartbeats);
     const role = this.isObserver ? "observing" : "following";
     const isMaster = this.#context.observers.hasMasters && !this.isObserver;
     if (isMaster) this.#master = new ObserverMaster(this.#context, this.epoch);
@@ -398,7 +419,8 @@ export class Follower implements RoleMachine {
       if (!this.isServing || this.link === undefined) return;
       receiveComparison(this.#context, this.link, packet, this.#master?.learners());
     } else if (packet.type === PacketType.ping) {
-      receivePingBody(this.#context, packet.data);
+      const extensions = receivePingBody(this.#context, packet.data);
+      if (this.isServing) this.detector.receivePing(extensions);
       this.#context.outbox.pending.events.push({ kind: "ping", zxid: packet.zxid });
     } else if (packet.type === PacketType.revalidate) {
       this.#context.outbox.pending.events.push({ kind: "revalidated", packet });

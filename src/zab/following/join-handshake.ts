@@ -37,6 +37,8 @@ function laterHistory(currentEpoch: number, leaderEpoch: number): Rejection {
 }
 
 export class JoinHandshake {
+  /** Whether the leader sends frequent heartbeats with confirmations. */
+  hasHeartbeats = false;
   readonly #context: PeerContext;
   readonly #leader: bigint;
   #epoch = 0;
@@ -117,6 +119,7 @@ export class JoinHandshake {
     const info = decodeLeaderInfo(packet.data);
     this.#context.shownEpoch = 0;
     this.#takesProgress = info.takesProgress === true;
+    this.hasHeartbeats = info.unconfirmedPings !== undefined;
     this.#ensembleId = info.ensembleId;
     const { standing } = info;
     this.#history = { historyId: info.historyId, branch: standing?.branch };

@@ -5,6 +5,7 @@
  */
 import { PacketType } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
+import { pingIntervalMs } from "../peer-options.ts";
 import type { LinkId } from "../ready.ts";
 
 export class JoinProgress {
@@ -42,7 +43,8 @@ export class JoinProgress {
   /** Reports progress to the leader from time to time, if there is any since the last report. */
   report(link: LinkId): void {
     const { nowMs, timing, history, outbox } = this.#context;
-    if (this.#atMs <= this.#reportedAtMs || nowMs - this.#reportedAtMs < timing.tickMs / 2) return;
+    if (this.#atMs <= this.#reportedAtMs || nowMs - this.#reportedAtMs < pingIntervalMs(timing))
+      return;
     this.#reportedAtMs = nowMs;
     outbox.send(link, PacketType.progress, history.last);
   }

@@ -147,7 +147,7 @@ function anomalyOf(
   if (standing !== undefined && !mayFollow(standing, standingOf(context))) return "foreign";
   if (isFenced(context, incarnation)) return "fenced";
   for (const other of learners.all()) {
-    // A learner in service answers a PING every half tick, so it is gone if it is silent.
+    // A learner in service answers at least two PINGs per tick, so it is gone if it is silent.
     const isHealthy = other.stage === "synced" && nowMs - other.heardAtMs <= timing.tickMs;
     if (other.sid === sid && isHealthy) return "duplicate";
   }

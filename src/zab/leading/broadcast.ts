@@ -31,7 +31,6 @@ export class Broadcast {
   readonly #syncs: SyncQueue;
   readonly #open = new RunWriter();
   #lastProposed = 0n;
-  #nextPingAtMs = 0;
 
   constructor(parts: LeaderParts, retirement: Retirement) {
     this.#parts = parts;
@@ -62,12 +61,6 @@ export class Broadcast {
   /** @param zxid stands for the start of the epoch. */
   beginEpoch(zxid: bigint): void {
     this.#lastProposed = zxid;
-  }
-
-  /** Schedules the next PING for half a tick from now. */
-  delayPing(): void {
-    const { nowMs, timing } = this.#parts.context;
-    this.#nextPingAtMs = nowMs + timing.tickMs / 2;
   }
 
   propose(write: (out: JuteWriter) => void): void {
@@ -102,13 +95,6 @@ export class Broadcast {
     this.closeRun();
     this.#syncs.add(asked, this.#lastProposed);
     this.#settleSyncs();
-  }
-
-  /** Sends a PING to every learner in service, twice a tick. */
-  tick(): void {
-    if (this.#parts.context.nowMs < this.#nextPingAtMs) return;
-    this.delayPing();
-    this.#syncs.startRound(this.#lastProposed);
   }
 
   /** Handles a learner's answer to a PING. */

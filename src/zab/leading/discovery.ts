@@ -21,10 +21,12 @@ export const EPOCH_JUMP_MAX = 2 ** 20;
 
 /** Sends LEADERINFO, which names the epoch, to a learner. */
 export function sendEpoch(learner: Learner, epoch: number, context: PeerContext): void {
-  const { outbox, volume, frameLimits } = context;
+  const { outbox, volume, frameLimits, hasServed, contact, timing } = context;
+  const confirms = hasServed ? contact.confirmedAtMs !== Infinity : timing.electionTimeoutMs > 0;
   learner.stage = "informed";
   const body = encodeLeaderInfo({
     takesProgress: true,
+    unconfirmedPings: confirms ? 0 : undefined,
     ensembleId: volume.ensembleId ?? undefined,
     frameBytesMax: frameLimits.advertised,
     leastFrameBytes: frameLimits.advertisedMin,

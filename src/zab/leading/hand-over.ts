@@ -14,6 +14,7 @@ import { PacketType, decodeHoldAnswer, encodeHandOver } from "../../wire/index.t
 import type { Ineligibility, QuorumPacket } from "../../wire/index.ts";
 import type { Configurations } from "../configurations.ts";
 import type { PeerContext, Successor } from "../peer-context.ts";
+import { pingIntervalMs, type PeerTiming } from "../peer-options.ts";
 import type { LinkId } from "../ready.ts";
 import type { Learner, LearnerTable } from "./learner-table.ts";
 
@@ -67,8 +68,10 @@ function isCandidate(learner: Learner, configs: Configurations): boolean {
 }
 
 /** Whether a learner is responsive. One that does not support HOLD must answer its PINGs. */
-function isResponsive({ knowsHandOver, hold, pingsDue }: Learner): boolean {
-  return knowsHandOver ? hold === "holding" : pingsDue <= 1;
+function isResponsive({ knowsHandOver, hold, pingsDue }: Learner, timing: PeerTiming): boolean {
+  return knowsHandOver
+    ? hold === "holding"
+    : pingsDue <= timing.tickMs / 2 / pingIntervalMs(timing);
 }
 
 function takesPart({ stage, isFollower, sid }: Learner, configs: Configurations): boolean {
@@ -171,7 +174,7 @@ export class HandOver {
 
   /** Returns the server to hand over to now, or whether to wait or to give up. */
   #check(committed: bigint | undefined): Pick<Learner, "sid"> | "wait" | "give-up" {
-    const { sid } = this.#context;
+    const { sid, timing } = this.#context;
     const waitedMs = this.#context.nowMs - this.#startedAtMs;
     if (waitedMs > HAND_OVER_MS_MAX || this.#isBacklogFull()) return "give-up";
     const candidates = [...this.#learners.all()].filter(
@@ -187,7 +190,9 @@ export class HandOver {
     if (events.some(({ kind }) => kind === "packet")) return "wait";
     if (this.#target === sid) return this.#canQuorumGoOn() ? { sid } : "wait";
     const best = this.#best(
-      candidates.filter((learner) => isResponsive(learner) && learner.reachedZxid >= committed),
+      candidates.filter(
+        (learner) => isResponsive(learner, timing) && learner.reachedZxid >= committed,
+      ),
     );
     const hasQuorum = this.#canQuorumGoOn();
     this.#failure = best === undefined || hasQuorum ? "not-ready" : "no-quorum";
@@ -201,7 +206,7 @@ export class HandOver {
     for (const learner of this.#learners.all()) {
       const { stage, isFollower, ineligibility } = learner;
       if (stage !== "synced" || !isFollower || ineligibility === "disk-full") continue;
-      if (isResponsive(learner)) mask |= voters.bit(learner.sid);
+      if (isResponsive(learner, this.#context.timing)) mask |= voters.bit(learner.sid);
     }
     return voters.isQuorum(mask, "liveness");
   }

@@ -17,7 +17,7 @@ import type { JuteWriter, QuorumPacket, Run } from "../../wire/index.ts";
 import { noteJoined, settleHistory } from "../branches/naming.ts";
 import { nameNewEnsemble, settleIdentity } from "../ensemble-identity.ts";
 import type { Membership } from "../membership.ts";
-import { announceService, enterEpoch } from "../peer-context.ts";
+import { announceService, beginContact, enterEpoch } from "../peer-context.ts";
 import type { PeerContext, RoleMachine, Successor } from "../peer-context.ts";
 import type { DiskOp, LearnerHost, LinkId, LogPlace } from "../ready.ts";
 import { TreeComparison } from "../tree-comparison.ts";
@@ -25,6 +25,7 @@ import { admitLearner, refuseLearner } from "./admit-learner.ts";
 import { Broadcast } from "./broadcast.ts";
 import { Discovery } from "./discovery.ts";
 import { HandOver } from "./hand-over.ts";
+import { Heartbeats } from "./heartbeats.ts";
 import { stepsDownFor, showEpoch } from "./later-epochs.ts";
 import type { LeaderParts } from "./leader-parts.ts";
 import { findReconfigProblem, isBeingReplaced, nameConfiguration } from "./leader-reconfig.ts";
@@ -55,6 +56,7 @@ export class Leader implements RoleMachine, LearnerHost {
   readonly #retirement: Retirement;
   readonly #broadcast: Broadcast;
   readonly #comparison: TreeComparison;
+  #heartbeats: Heartbeats | undefined;
   #phase: Phase = "discovery";
   #endReason: string | undefined;
 
@@ -222,7 +224,7 @@ export class Leader implements RoleMachine, LearnerHost {
       return;
     }
     this.handOver.advance(this.#broadcast.isQuiet ? this.newestZxid : undefined);
-    this.#broadcast.tick();
+    this.#heartbeats?.tick(this.newestZxid);
     if (this.successor === undefined) this.#comparison.tick();
   }
 
@@ -392,7 +394,8 @@ export class Leader implements RoleMachine, LearnerHost {
     settleHistory(this.#context);
     this.#phase = remains ? "broadcast" : "resigned";
     if (remains) {
-      this.#broadcast.delayPing();
+      beginContact(this.#context, true);
+      this.#heartbeats = new Heartbeats(this.#context, this.#learners, "leader");
       announceService(this.#context, "leading", this.epoch, sid);
     } else this.#retirement.begin();
     for (const learner of this.#learners.all()) this.#activate(learner);

@@ -3,6 +3,7 @@
  * table knows who gets proposals and who is alive; its owner decides what to send to whom, and
  * when.
  */
+import { Fifo } from "../../base/index.ts";
 import { JuteReader, PacketType, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { Ineligibility, LearnerHistory, QuorumPacket, Standing } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -50,6 +51,8 @@ export interface Learner {
   heardAtMs: number;
   /** PINGs sent to it that it has not answered. */
   pingsDue: number;
+  /** Arrival times of its answers that no heartbeat has confirmed yet. */
+  readonly answerTimes: Fifo<number>;
   /** The newest round whose PING it has answered; 0 for none. */
   roundAnswered: number;
   /** Whether it understands the packets of a leadership transfer. */
@@ -131,6 +134,7 @@ export class LearnerTable {
       method: "diff",
       heardAtMs: this.#context.nowMs,
       pingsDue: 0,
+      answerTimes: new Fifo(),
       roundAnswered: 0,
       knowsHandOver: false,
       comparesTrees: false,
@@ -205,16 +209,16 @@ export class LearnerTable {
     else this.#observers = [...this.#observers, learner.link];
   }
 
-  /** Begins a round of PINGs; returns the links to which a PING must be sent. */
-  startRound(): LinkId[] {
+  /** Begins a round of PINGs; returns the learners to which a PING must be sent. */
+  startRound(skipsArchivers = false): Learner[] {
     this.#round += 1;
-    const links: LinkId[] = [];
+    const pinged: Learner[] = [];
     for (const learner of this.#byLink.values()) {
-      if (learner.stage !== "synced") continue;
+      if (learner.stage !== "synced" || (skipsArchivers && learner.wantsLog)) continue;
       learner.pingsDue += 1;
-      links.push(learner.link);
+      pinged.push(learner);
     }
-    return links;
+    return pinged;
   }
 
   /**
@@ -228,7 +232,8 @@ export class LearnerTable {
       return false;
     }
     learner.pingsDue -= 1;
-    // A learner in service gets the PING of every round, and answers in order.
+    learner.answerTimes.push(this.#context.nowMs);
+    // A voter in service gets the PING of every round, and answers in order.
     learner.roundAnswered = this.#round - learner.pingsDue;
     // Observers acknowledge no transactions, but they answer PINGs in order.
     if (!learner.isFollower && zxid <= newestZxid) noteReached(learner, zxid);
@@ -238,8 +243,8 @@ export class LearnerTable {
   }
 
   /** Returns the voters that have answered `round` or a later one, with this server, as a mask. */
-  votersAfter(round: number): number {
-    const { voters, sid } = this.#context;
+  votersAfter(round: number, voters: Voters = this.#context.voters): number {
+    const { sid } = this.#context;
     let mask = voters.bit(sid);
     for (const learner of this.#byLink.values()) {
       if (learner.isFollower && learner.roundAnswered >= round) mask |= voters.bit(learner.sid);
@@ -267,6 +272,10 @@ export class LearnerTable {
   /** Returns the connected voters that have sent their id, with this server, as a mask. */
   presentVoters(): number {
     return this.#votersWhere(({ stage }) => stage !== "connected");
+  }
+
+  votersHeardSince(sinceMs: number): number {
+    return this.#votersWhere(({ heardAtMs }) => heardAtMs >= sinceMs);
   }
 
   #votersWhere(isMeant: (learner: Learner) => boolean): number {

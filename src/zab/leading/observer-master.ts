@@ -11,10 +11,11 @@
  */
 import { PacketType, makeZxid, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { QuorumPacket, Run } from "../../wire/index.ts";
-import { pingBody, type PeerContext } from "../peer-context.ts";
+import type { PeerContext } from "../peer-context.ts";
 import type { LearnerHost, LinkId, LogPlace } from "../ready.ts";
 import { admitLearner } from "./admit-learner.ts";
 import { sendEpoch } from "./discovery.ts";
+import { Heartbeats } from "./heartbeats.ts";
 import { informOfActivation } from "./inform-observers.ts";
 import type { LearnerParts } from "./leader-parts.ts";
 import { LearnerPacing } from "./learner-pacing.ts";
@@ -24,14 +25,14 @@ import { endSynchronisation, synchroniseLearner } from "./synchronise-learner.ts
 export class ObserverMaster implements LearnerHost {
   readonly #parts: LearnerParts;
   readonly #epoch: number;
-  #nextPingAtMs: number;
+  readonly #heartbeats: Heartbeats;
 
   /** @param epoch the leader's epoch, which this follower has entered. */
   constructor(context: PeerContext, epoch: number) {
     const learners = new LearnerTable(context);
     this.#parts = { context, learners, pacing: new LearnerPacing(context, learners) };
     this.#epoch = epoch;
-    this.#nextPingAtMs = context.nowMs + context.timing.tickMs / 2;
+    this.#heartbeats = new Heartbeats(context, learners, "observer-master");
   }
 
   learners(): IterableIterator<Learner> {
@@ -74,12 +75,9 @@ export class ObserverMaster implements LearnerHost {
 
   tick(): void {
     const { context, learners } = this.#parts;
-    const { nowMs, timing, outbox, history } = context;
     learners.dropSilent(true);
     for (const learner of learners.all()) this.#synchronise(learner);
-    if (nowMs < this.#nextPingAtMs) return;
-    this.#nextPingAtMs = nowMs + timing.tickMs / 2;
-    outbox.broadcast(learners.startRound(), PacketType.ping, history.last, pingBody(context));
+    this.#heartbeats.tick(context.history.last);
   }
 
   /** Sends observers a committed run; `designated` leads after a reconfiguration. */

@@ -61,15 +61,16 @@ export class SyncQueue {
 
   /** @param zxid the newest proposed transaction. */
   add(asked: SyncAsked, zxid: bigint): void {
-    if (this.#roundReady !== this.#context.outbox.readyCount) this.startRound(zxid);
+    if (this.#roundReady !== this.#context.outbox.readyCount) this.#startRound(zxid);
     this.#waiting.push({ asked, zxid, round: this.#learners.round });
   }
 
   /** Sends a PING to every learner in service. */
-  startRound(zxid: bigint): void {
+  #startRound(zxid: bigint): void {
     const { outbox } = this.#context;
     this.#roundReady = outbox.readyCount;
-    outbox.broadcast(this.#learners.startRound(), PacketType.ping, zxid, pingBody(this.#context));
+    const links = this.#learners.startRound().map(({ link }) => link);
+    outbox.broadcast(links, PacketType.ping, zxid, pingBody(this.#context));
   }
 
   /**

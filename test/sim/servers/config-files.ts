@@ -33,7 +33,7 @@ export function configFiles(
   sid: bigint,
   options: SimOptions,
 ): readonly (readonly [path: string, text: string])[] {
-  const { tickMs, members } = options;
+  const { tickMs, members, electionTimeoutMs } = options;
   const isChangeable = members.changeEveryMs > 0;
   const roles = firstRoles(options);
   // A spare's file lists the others, and the spare itself in a role that it may get.
@@ -44,6 +44,7 @@ export function configFiles(
     `tickTime=${tickMs}`,
     `initLimit=${options.initLimitTicks}`,
     `syncLimit=${options.syncLimitTicks}`,
+    ...(electionTimeoutMs === undefined ? [] : [`ensemble.election.timeout=${electionTimeoutMs}`]),
     `minSessionTimeout=${options.sessionTimeoutMs / 2}`,
     `maxSessionTimeout=${options.sessionTimeoutMs * 2}`,
     `snapCount=${options.snapCount}`,

@@ -113,6 +113,10 @@ export interface SimOptions {
   readonly tickMs: number;
   readonly initLimitTicks: number;
   readonly syncLimitTicks: number;
+  /** @default the server's */
+  readonly electionTimeoutMs?: number | undefined;
+  /** The name of a script in `incidents.ts`. */
+  readonly incident?: string;
   /** Transactions between two snapshots of a server. */
   readonly snapCount: number;
   /** Transactions kept in memory for learners that lag. */
@@ -191,7 +195,8 @@ export function optionsOf(seed: number): SimOptions {
     network: { ...options.network, splitChance: pick(random, [0, 0, 0.3]) },
     faults: { ...faults, skewEveryMs: isSkewed ? 600 : 0 },
   };
-  return random.next() < 0.05 ? withoutFaults(drawn) : drawn;
+  if (random.next() < 0.05) return withoutFaults(drawn);
+  return { ...drawn, electionTimeoutMs: pick(random, [0, 400, 400, 1_000]) };
 }
 
 /** Among faults, a client cannot tell a lost answer from a server that was cut off. */

@@ -35,6 +35,7 @@ export class SessionChecker implements SessionWatcher {
     const { clientOf, nowMs, reportMs } = this.#options;
     const client = clientOf(sessionId);
     if (client === undefined || client.isClosing) return;
+    client.sessionExpired();
     const quietMs = nowMs() - this.#disturbedMs;
     // Clients ping four times per timeout, so the leader hears of this client within the timeout.
     const neededMs = 0.75 * client.timeoutMs + reportMs;

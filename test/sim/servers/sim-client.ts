@@ -56,6 +56,8 @@ interface Connection {
   readonly pending: (Pending & { readonly xid: number })[];
   /** When the unanswered pings were sent. */
   readonly pings: number[];
+  /** The time, and the next xid, at which the session expired. */
+  expiry?: { readonly atMs: number; readonly xid: number };
 }
 
 const frameBytesMax = 4 * 1024 * 1024;
@@ -126,6 +128,14 @@ export class SimClient {
   start(): void {
     this.process.enter(() => this.#connect());
     this.#keep();
+  }
+
+  /** From now on, no new request may be answered: the connection's lease must have ended. */
+  sessionExpired(): void {
+    const { options, scheduler } = this.#world;
+    if (this.#connection === undefined) return;
+    if (options.electionTimeoutMs === 0 || this.#timeoutMs < 4_000) return;
+    this.#connection.expiry = { atMs: scheduler.nowMs, xid: this.#nextXid };
   }
 
   /** Ends the client without closing its session. */
@@ -274,6 +284,7 @@ export class SimClient {
       return;
     }
     this.#seen(reply.zxid);
+    this.#checkLease(connection, reply.xid);
     if (reply.xid === Xid.setWatches) {
       this.watches.rearmed(reply.zxid);
       connection.isWatching = true;
@@ -281,6 +292,13 @@ export class SimClient {
     if (connection.isWatching) this.watches.shown(reply.zxid, this.#world.history.model);
     if (reply.xid === Xid.ping) connection.pings.shift();
     else if (reply.xid !== Xid.setWatches) this.#answered(connection, reply);
+  }
+
+  #checkLease({ expiry, pings, host }: Connection, xid: number): void {
+    if (expiry === undefined) return;
+    if (xid === Xid.ping ? pings[0]! <= expiry.atMs : xid < expiry.xid) return;
+    const text = `${host} answers client ${this.#id}, whose session expired at ${expiry.atMs} ms`;
+    throw new Violation("clients are disconnected before they expire", text);
   }
 
   #welcomed(connection: Connection, reader: JuteReader): void {

@@ -14,6 +14,7 @@ import { firstRoles, sidsOf } from "./config-files.ts";
 import { Faults } from "./faults.ts";
 import { checkTrees } from "./final-check.ts";
 import { History } from "./history.ts";
+import { stageIncident, type IncidentName } from "./incidents.ts";
 import { holdsNoLog } from "./leak-check.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { observeFor } from "./observer.ts";
@@ -133,11 +134,14 @@ class Simulation {
   }
 
   #runAll(): void {
-    const { faultyMs } = this.#options;
+    const { faultyMs, incident } = this.#options;
     for (const server of this.#servers) server.start();
     this.#workload.start();
     this.#faults.start();
     this.#members.start();
+    if (incident !== undefined) {
+      stageIncident(incident as IncidentName, this.#world, this.#workload.clients);
+    }
     this.#go(faultyMs, () => false);
     this.#faults.heal();
     this.#members.stop();

@@ -56,6 +56,31 @@ export const powerCuts: Partial<SimOptions> = {
   },
 };
 
+/** Partitions and stalls outlast sessions, but not `syncLimit`. */
+export const longPartitions: Partial<SimOptions> = {
+  ...busy,
+  observers: 1,
+  faultyMs: 15_000,
+  requestEveryMs: 150,
+  tickMs: 200,
+  initLimitTicks: 15,
+  syncLimitTicks: 50,
+  electionTimeoutMs: 1_000,
+  sessionTimeoutMs: 4_000,
+  members: { ...noChanges, handOverEveryMs: 5_000 },
+  faults: {
+    ...noFaults,
+    partitionEveryMs: 3_500,
+    partitionMaxMs: 10_000,
+    asymmetricChance: 0.4,
+    giveUpChance: 0.2,
+    crashEveryMs: 8_000,
+    freezeEveryMs: 5_000,
+    freezeMaxMs: 5_000,
+    clientResetEveryMs: 3_000,
+  },
+};
+
 /** Files are deleted under running servers, often just before they stop. */
 export const deletedFiles: Partial<SimOptions> = {
   ...busy,

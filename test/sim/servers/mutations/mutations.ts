@@ -1,4 +1,5 @@
 /** All planted defects. */
+import { detectionMutations } from "./detection.ts";
 import { handOverMutations } from "./hand-overs.ts";
 import { memberMutations } from "./members.ts";
 import type { Mutation } from "./mutation.ts";
@@ -16,4 +17,5 @@ export const mutations: readonly Mutation[] = [
   ...handOverMutations,
   ...storageMutations,
   ...sessionMutations,
+  ...detectionMutations,
 ];

@@ -1,0 +1,41 @@
+/** How long a leader may be silent. The timeout outlives roles, and backs off after false alarms. */
+
+/** A deposed leader was only slow if it speaks within this many base timeouts of falling silent. */
+const FALSE_ALARM_TIMEOUTS = 4;
+const BACKOFF_LASTS_MS = 10 * 60_000;
+
+export class ElectionTimeout {
+  readonly #baseMs: number;
+  #backoff = { timeoutMs: 0, untilMs: -Infinity };
+  #deposed: { readonly sid: bigint; readonly atMs: number; readonly afterMs: number } | undefined;
+
+  /** @param baseMs 0 for no timeout. */
+  constructor(baseMs: number) {
+    this.#baseMs = baseMs === 0 ? Infinity : baseMs;
+  }
+
+  at(nowMs: number): number {
+    return nowMs < this.#backoff.untilMs ? this.#backoff.timeoutMs : this.#baseMs;
+  }
+
+  /** Whether `sid` has just timed out. It may still send votes, but must not win with them. */
+  isDeposed(sid: bigint, nowMs: number): boolean {
+    return this.#deposed?.sid === sid && nowMs - this.#deposed.atMs < this.#baseMs;
+  }
+
+  depose(sid: bigint, nowMs: number, hasServed: boolean): void {
+    this.#deposed = { sid, atMs: nowMs, afterMs: this.at(nowMs) };
+    // Connecting may take longer than the timeout, so the next attempt must get more time.
+    if (!hasServed) this.#backOff(this.#deposed.afterMs, nowMs);
+  }
+
+  heardFrom(sid: bigint, nowMs: number): void {
+    if (this.#deposed?.sid !== sid) return;
+    const { atMs, afterMs } = this.#deposed;
+    if (nowMs - atMs + afterMs < FALSE_ALARM_TIMEOUTS * this.#baseMs) this.#backOff(afterMs, nowMs);
+  }
+
+  #backOff(fromMs: number, nowMs: number): void {
+    this.#backoff = { timeoutMs: 2 * fromMs, untilMs: nowMs + BACKOFF_LASTS_MS };
+  }
+}

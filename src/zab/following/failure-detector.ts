@@ -1,0 +1,91 @@
+/**
+ * Detects a failed leader well before `syncLimit` (decision 0035). A learner that misses its leader
+ * keeps following, and asks the voters. It leaves only if a quorum misses the leader too, as in
+ * Raft's pre-vote. A wrong verdict costs an election, but never affects safety.
+ */
+import { Fifo } from "../../base/index.ts";
+import { PeerState, type Notification, type ServerExtensions } from "../../wire/index.ts";
+import type { PeerContext } from "../peer-context.ts";
+import { HEARTBEAT_MS } from "../peer-options.ts";
+
+/** How long a pre-vote counts. Its sender repeats it with each heartbeat interval. */
+const PRE_VOTE_TTL_MS = 3 * HEARTBEAT_MS;
+
+export class FailureDetector {
+  readonly #context: PeerContext;
+  readonly #leader: bigint;
+  /** When each voter last reported that it misses or has left the leader. */
+  readonly #preVotes = new Map<bigint, number>();
+  /** Arrival times of the PINGs whose answers are unconfirmed. */
+  readonly #pingTimes = new Fifo<number>();
+  #isLeaderIsolated = false;
+  #silentMs = 0;
+  #tickedAtMs: number;
+  #askedAtMs = -Infinity;
+
+  constructor(context: PeerContext, leader: bigint) {
+    this.#context = context;
+    this.#leader = leader;
+    this.#tickedAtMs = context.nowMs;
+  }
+
+  get suspectsLeader(): boolean {
+    return this.#silentMs >= this.#context.electionTimeout.at(this.#context.nowMs);
+  }
+
+  /** Whether this server and a quorum of voters miss the leader. */
+  get hasLeaderFailed(): boolean {
+    if (!this.suspectsLeader) return false;
+    const { sid, nowMs, configs, volume } = this.#context;
+    let mask = volume.isIncomplete ? 0 : configs.electors.bit(sid);
+    for (const [voter, atMs] of this.#preVotes) {
+      if (nowMs - atMs <= PRE_VOTE_TTL_MS) mask |= configs.electors.bit(voter);
+    }
+    return configs.electors.isQuorum(mask, "election");
+  }
+
+  /** @param expectsInput whether a healthy leader would not be silent now. */
+  tick(expectsInput: boolean): void {
+    const { nowMs, contact } = this.#context;
+    // A longer gap between two ticks is this server's own stall.
+    const elapsedMs = Math.min(nowMs - this.#tickedAtMs, HEARTBEAT_MS);
+    this.#tickedAtMs = nowMs;
+    this.#silentMs = expectsInput ? this.#silentMs + elapsedMs : 0;
+    contact.isIsolated = this.suspectsLeader;
+  }
+
+  /** Returns the voters that are due to receive this server's pre-vote. */
+  takeVotersToAsk(): readonly bigint[] {
+    const { sid, nowMs, configs } = this.#context;
+    if (nowMs - this.#askedAtMs < HEARTBEAT_MS) return [];
+    this.#askedAtMs = nowMs;
+    return configs.electors.sids.filter((voter) => voter !== sid && voter !== this.#leader);
+  }
+
+  /** Notes input from the leader. A leader that sends but hears no quorum is as good as silent. */
+  heard(): void {
+    if (!this.#isLeaderIsolated) this.#silentMs = 0;
+  }
+
+  receivePing({ unconfirmedPings, isIsolated = false }: ServerExtensions): void {
+    const { nowMs, contact } = this.#context;
+    if (contact.confirmedAtMs === Infinity) return;
+    this.#pingTimes.push(nowMs);
+    if (unconfirmedPings === undefined) return;
+    while (this.#pingTimes.length > Math.max(1, unconfirmedPings)) {
+      contact.confirmedAtMs = this.#pingTimes.shift() ?? nowMs;
+    }
+    // The leader took two intervals to notice.
+    if (isIsolated !== this.#isLeaderIsolated) this.#silentMs = isIsolated ? 2 * HEARTBEAT_MS : 0;
+    this.#isLeaderIsolated = isIsolated;
+  }
+
+  receiveVote(from: bigint, { state, leader, zxid, suspectsLeader }: Notification): void {
+    const hasLeft = state === PeerState.looking || leader !== this.#leader;
+    // A voter with an incomplete disk could not help to elect a successor.
+    const canVote = state !== PeerState.observing && zxid !== -1n && this.#context.voters.has(from);
+    if (canVote && (hasLeft || suspectsLeader === true)) {
+      this.#preVotes.set(from, this.#context.nowMs);
+    } else this.#preVotes.delete(from);
+  }
+}

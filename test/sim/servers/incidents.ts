@@ -1,0 +1,258 @@
+/**
+ * Scripted failures and disturbances of a settled ensemble with the manual's settings. Each states
+ * how many elections it may cause, and how long writes may pause.
+ */
+import { randomInt } from "../../../src/base/index.ts";
+import { zxidEpoch } from "../../../src/wire/index.ts";
+import { Violation } from "../violation.ts";
+import { optionsOf, withoutFaults, type SimOptions } from "./options.ts";
+import type { SimClient } from "./sim-client.ts";
+import type { Server, World } from "./world.ts";
+
+interface Stage {
+  readonly world: World;
+  readonly clients: SimClient[];
+  readonly leader: Server;
+  /** In ascending order, observers last. */
+  readonly others: readonly Server[];
+  /** Drops packets in one direction, until the returned function is called. */
+  readonly cut: (from: readonly Server[], to: readonly Server[]) => () => void;
+  /** Repeats a fault, which returns the function that ends it. */
+  readonly repeat: (forMs: number, everyMs: number, fault: () => () => void) => void;
+}
+
+interface Incident {
+  readonly begin?: (stage: Stage) => unknown;
+  /** @default 0 */
+  readonly elections?: number;
+  /** By then, all servers but `lost` must have applied a write of a new leader. */
+  readonly pauseMsMax?: number;
+  /** @default 1 */
+  readonly lost?: number;
+  readonly options?: Partial<SimOptions>;
+}
+
+const lan = { delayMinMs: 0, delayMaxMs: 2, spikeChance: 0, spikeMs: 0 };
+const wan = { ...lan, delayMinMs: 75, delayMaxMs: 80 };
+const failover = { elections: 1, pauseMsMax: 1_500 };
+const idle = { requestEveryMs: 60_000, clients: 12, syncLimitTicks: 50, electionTimeoutMs: 1_000 };
+
+function freeze(servers: readonly Server[]): () => void {
+  for (const server of servers) server.freeze();
+  return () => {
+    for (const server of servers) server.thaw();
+  };
+}
+
+function isolate({ world, cut }: Stage, group: readonly Server[]): () => void {
+  const rest = world.servers.filter((server) => !group.includes(server));
+  const ends = [cut(group, rest), cut(rest, group)];
+  return () => {
+    for (const end of ends) end();
+  };
+}
+
+const table = {
+  "the leader is killed": {
+    elections: 1,
+    pauseMsMax: 500,
+    options: { observers: 0 },
+    begin: ({ leader }) => leader.crash(false),
+  },
+  "the leader loses power": { ...failover, begin: ({ leader }) => leader.crash(true) },
+  "the leader freezes": { ...failover, begin: ({ leader }) => leader.freeze() },
+  "the leader is partitioned": { ...failover, begin: (stage) => isolate(stage, [stage.leader]) },
+  "the leader cannot send": {
+    ...failover,
+    begin: ({ cut, leader, others }) => cut([leader], others),
+  },
+  "the leader cannot receive": {
+    ...failover,
+    begin: ({ cut, leader, others }) => cut(others, [leader]),
+  },
+  "a server that cannot receive wins the election": {
+    elections: 1,
+    pauseMsMax: 2_000,
+    begin: ({ cut, leader, others }) => {
+      cut(others, [leader]);
+      leader.process?.enter(() => leader.replica?.peer.stepDown("Scripted"));
+    },
+  },
+  "the leader and a follower of five are partitioned": {
+    ...failover,
+    lost: 2,
+    options: { voters: 5, observers: 0 },
+    begin: (stage) => isolate(stage, [stage.leader, stage.others[0]!]),
+  },
+  "each leader stalls for 1.5 s": {
+    elections: 1,
+    options: { faultyMs: 15_000 },
+    begin: ({ world, repeat }) =>
+      repeat(1_500, 4_000, () => freeze(world.servers.filter(({ isLeading }) => isLeading))),
+  },
+  "the leader stalls for 3 s with the timeout off": {
+    options: { electionTimeoutMs: 0, sessionTimeoutMs: 10_000 },
+    begin: ({ leader, repeat }) => repeat(3_000, 60_000, () => freeze([leader])),
+  },
+  "all followers stall": {
+    begin: ({ others, repeat }) => repeat(1_500, 2_500, () => freeze(others)),
+  },
+  "all followers stall for longer than a session": {
+    options: { faultyMs: 13_000 },
+    begin: ({ others, repeat }) => repeat(7_000, 60_000, () => freeze(others)),
+  },
+  "all servers stall, and the leader wakes last": {
+    begin: ({ leader, others, repeat }) => {
+      repeat(1_500, 3_000, () => freeze(others));
+      repeat(1_800, 3_000, () => freeze([leader]));
+    },
+  },
+  "servers are throttled to half a core": {
+    begin: ({ world, repeat }) => {
+      for (const server of world.servers)
+        repeat(50, 99 + Number(server.sid), () => freeze([server]));
+    },
+  },
+  "full load makes turns and fsyncs slow": {
+    options: {
+      turnMaxMs: 200,
+      disk: { syncMinMs: 20, syncMaxMs: 100 },
+      requestEveryMs: 20,
+      burstMax: 30,
+      outstandingMax: 100,
+      sessionTimeoutMs: 10_000,
+      faultyMs: 15_000,
+    },
+  },
+  "a follower gets a snapshot on a slow disk": {
+    options: { commitLogCount: 1, snapshotSizeFactor: -1 },
+    begin: ({ others: [follower], repeat }) =>
+      repeat(1_000, 60_000, () => {
+        follower!.crash(false);
+        follower!.disk.slowness = 100;
+        return () => follower!.start();
+      }),
+  },
+  "300 sessions expire at once": {
+    options: { clients: 303, requestEveryMs: 2_000 },
+    begin: ({ clients }) => {
+      for (const client of clients.splice(3)) client.die();
+    },
+  },
+  "round trips take 150 ms": { options: { network: wan, observerMasters: true } },
+  // TCP turns a lost packet into a delay of one retransmission timeout.
+  "1 % of packets are lost at 150 ms": {
+    options: { network: { ...wan, spikeChance: 0.01, spikeMs: 400 }, faultyMs: 20_000 },
+  },
+  "a follower flaps": {
+    begin: (stage) => stage.repeat(1_500, 2_000, () => isolate(stage, [stage.others[0]!])),
+  },
+  "the followers miss the leader in turn": {
+    begin: ({ leader, others, cut, repeat }) => {
+      let turn = 0;
+      repeat(1_400, 1_400, () => cut([leader], [others[turn++ % 2]!]));
+    },
+  },
+  "a follower is partitioned": {
+    options: idle,
+    begin: (stage) => isolate(stage, [stage.others[0]!]),
+  },
+  "a follower cannot send": {
+    options: idle,
+    begin: ({ cut, leader, others }) => cut([others[0]!], [leader]),
+  },
+  "an observer is partitioned": {
+    options: idle,
+    begin: (stage) => isolate(stage, stage.others.slice(-1)),
+  },
+  "an observer and its master are partitioned": {
+    options: { ...idle, observerMasters: true },
+    begin: (stage) => {
+      const masters = stage.others.filter(
+        ({ replica }) => [...replica!.peer.learners()].length > 0,
+      );
+      isolate(stage, [...masters, stage.others.at(-1)!]);
+    },
+  },
+} satisfies Record<string, Incident>;
+
+export type IncidentName = keyof typeof table;
+export const incidents: Record<IncidentName, Incident> = table;
+
+export function withIncident(name: IncidentName): SimOptions {
+  return {
+    ...withoutFaults(optionsOf(1)),
+    incident: name,
+    isFaultless: false,
+    voters: 3,
+    observers: 1,
+    observerMasters: false,
+    tickMs: 2_000,
+    initLimitTicks: 10,
+    syncLimitTicks: 5,
+    electionTimeoutMs: undefined,
+    faultyMs: 12_000,
+    network: lan,
+    disk: { syncMinMs: 1, syncMaxMs: 3 },
+    turnMaxMs: 1,
+    clockDrift: 0.01,
+    snapCount: 100_000,
+    commitLogCount: 500,
+    clients: 6,
+    clientEndEveryMs: 0,
+    requestEveryMs: 60,
+    writeShare: 0.8,
+    burstMax: 1,
+    ...incidents[name].options,
+  };
+}
+
+/** Begins the incident soon after everybody is served, and checks its outcome. */
+export function stageIncident(name: IncidentName, world: World, clients: SimClient[]): void {
+  const { scheduler, servers, random, options } = world;
+  if (scheduler.nowMs > options.faultyMs / 2) throw new Violation("the ensemble settles", name);
+  if (servers.every(({ isServing }) => isServing) && clients.every((one) => one.isConnected)) {
+    const delayMs = randomInt(random, 500, 1_500);
+    scheduler.after(delayMs, () => play(incidents[name], createStage(world, clients)));
+  } else scheduler.after(100, () => stageIncident(name, world, clients));
+}
+
+function play({ begin, elections = 0, pauseMsMax, lost = 1 }: Incident, stage: Stage): void {
+  const { scheduler, servers, history, options } = stage.world;
+  const epoch = stage.leader.replica!.peer.currentEpoch;
+  const { epochCount } = history;
+  begin?.(stage);
+  const sessions = stage.clients.map(({ sessionId }) => sessionId);
+  if (pauseMsMax !== undefined) {
+    scheduler.after(pauseMsMax, () => {
+      const late = servers.filter(
+        ({ replica }) => zxidEpoch(replica?.peer.lastZxid ?? 0n) <= epoch,
+      );
+      if (late.length <= lost) return;
+      throw new Violation("writes resume in time", `not at ${late.map(({ sid }) => sid).join()}`);
+    });
+  }
+  scheduler.after(options.faultyMs - scheduler.nowMs - 1, () => {
+    const count = history.epochCount - epochCount;
+    if (count !== elections) throw new Violation("no needless elections", `${count} happened`);
+    const expired = sessions.filter((id) => !history.model.hasSession(id)).length;
+    if (expired > 0) throw new Violation("clients resume in time", `${expired} sessions expired`);
+  });
+}
+
+function createStage(world: World, clients: SimClient[]): Stage {
+  const { servers, network, scheduler, options } = world;
+  const repeat: Stage["repeat"] = (forMs, everyMs, fault) => {
+    if (scheduler.nowMs + forMs >= options.faultyMs) return;
+    scheduler.after(forMs, fault());
+    scheduler.after(everyMs, () => repeat(forMs, everyMs, fault));
+  };
+  const cut: Stage["cut"] = (from, to) => {
+    const ends = from.flatMap((one) => to.map((other) => network.block(one.host, other.host)));
+    return () => {
+      for (const end of ends) end();
+    };
+  };
+  const leader = servers.find(({ isLeading }) => isLeading)!;
+  return { world, clients, leader, others: servers.filter((one) => one !== leader), cut, repeat };
+}

@@ -1,0 +1,126 @@
+/** Defects in failure detection and connection leases. */
+import { withIncident } from "../incidents.ts";
+import type { Mutation } from "./mutation.ts";
+
+export const detectionMutations: readonly Mutation[] = [
+  {
+    name: "deaf-leader-stays",
+    defect: "a leader that can only send is taken for healthy",
+    seenIn: "this server, up to 0.3.0",
+    override: withIncident("the leader cannot receive"),
+    edits: [
+      {
+        file: "src/zab/following/failure-detector.ts",
+        find: "if (!this.#isLeaderIsolated) this.#silentMs = 0;",
+        replace: "this.#silentMs = 0;",
+      },
+    ],
+  },
+  {
+    name: "deaf-winner-stays",
+    defect: "followers wait for an elected server that they cannot reach",
+    seenIn: "this server, up to 0.3.0",
+    override: withIncident("a server that cannot receive wins the election"),
+    edits: [
+      {
+        file: "src/zab/following/follower.ts",
+        find: 'getsHeartbeats : this.#phase === "dialing"',
+        replace: "getsHeartbeats : false",
+      },
+    ],
+  },
+  {
+    name: "no-pre-vote",
+    defect: "a follower leaves a silent leader without asking a quorum",
+    seenIn: "Raft's pre-vote",
+    override: withIncident("the followers miss the leader in turn"),
+    edits: [
+      {
+        file: "src/zab/following/failure-detector.ts",
+        find: 'return configs.electors.isQuorum(mask, "election");',
+        replace: "return true;",
+      },
+    ],
+  },
+  {
+    name: "own-stall-counts",
+    defect: "a follower counts its own stall as the leader's silence",
+    seenIn: "own rule: no needless elections",
+    override: withIncident("all servers stall, and the leader wakes last"),
+    edits: [
+      {
+        file: "src/zab/following/failure-detector.ts",
+        find: "Math.min(nowMs - this.#tickedAtMs, HEARTBEAT_MS)",
+        replace: "nowMs - this.#tickedAtMs",
+      },
+    ],
+  },
+  {
+    name: "no-back-off",
+    defect: "the election timeout stays the same after a false alarm",
+    seenIn: "own rule: no needless elections",
+    override: withIncident("each leader stalls for 1.5 s"),
+    edits: [
+      { file: "src/zab/election/election-timeout.ts", find: "2 * fromMs", replace: "fromMs" },
+    ],
+  },
+  {
+    name: "no-lease",
+    defect: "a partitioned server keeps its clients until syncLimit",
+    seenIn: "ZooKeeper 3.9",
+    override: withIncident("an observer is partitioned"),
+    edits: [
+      {
+        file: "src/server/sessions/session-service.ts",
+        find: "!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "lease-without-report",
+    defect: "a PING renews leases although its answers are lost",
+    seenIn: "own rule: only a confirmation renews a lease",
+    override: withIncident("a follower cannot send"),
+    edits: [
+      {
+        file: "src/zab/leading/heartbeats.ts",
+        find: "answerTimes.length + pingsDue",
+        replace: "1",
+      },
+    ],
+  },
+  {
+    name: "lease-without-quorum",
+    defect: "a deposed leader renews leases",
+    seenIn: "own rule: only a confirmation renews a lease",
+    override: withIncident("the leader and a follower of five are partitioned"),
+    edits: [
+      {
+        file: "src/zab/leading/heartbeats.ts",
+        find: 'if (electors.isQuorum(missing, "election")) return;',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lease-from-master",
+    defect: "a partitioned follower renews its observers' leases",
+    seenIn: "own rule: only a confirmation renews a lease",
+    override: withIncident("an observer and its master are partitioned"),
+    edits: [
+      {
+        file: "src/zab/leading/heartbeats.ts",
+        find: "HEARTBEAT_MS : 0",
+        replace: "HEARTBEAT_MS : 1e9",
+      },
+    ],
+  },
+  {
+    name: "isolated-expiry",
+    defect: "a leader that hears no quorum expires sessions",
+    seenIn: "own rule: a session lives while its client does",
+    override: withIncident("all followers stall for longer than a session"),
+    edits: [{ file: "src/server/sessions/session-clock.ts", find: " || isIsolated", replace: "" }],
+  },
+];
