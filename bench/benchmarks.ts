@@ -29,7 +29,11 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     },
     cores: { file: "cores.ts", measures: "workers for clients" },
     counts: { file: "counts/main.ts", measures: "the instructions and allocations of a request" },
-    failover: { file: "failover.ts", measures: "the pause when a leader ends", hasHelp: true },
+    failover: {
+      file: "failover/main.ts",
+      measures: "leader failures, beside ZooKeeper and etcd",
+      hasHelp: true,
+    },
     "failover-sessions": {
       file: "failover-sessions.ts",
       measures: "many sessions that lose their leader",

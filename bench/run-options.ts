@@ -9,7 +9,6 @@ import type { ContenderName } from "./rows/contender.ts";
 import { readPage } from "./rows/figures-file.ts";
 import { Guard, baselineFile } from "./rows/guard.ts";
 import { ROWS, USUAL, type Row } from "./rows/rows.ts";
-import { SideName } from "./side.ts";
 import { MULTI_PARTS, Mix } from "./workload.ts";
 
 /** The parsed options. */
@@ -184,12 +183,6 @@ function checkMultiBytes({ mix, valueBytes }: Row): void {
   throw new RangeError(
     `Cannot read --value-bytes: a multi has ${MULTI_PARTS} values, so each has at most ${bytesMax}`,
   );
-}
-
-/** Parses "ours", "apache" or "both". @throws RangeError for anything else. */
-export function parseSides(text: string): SideName[] {
-  const side = parseChoice("--side", text, ["ours", "apache", "both"]);
-  return side === "both" ? [SideName.ours, SideName.apache] : [side];
 }
 
 /** Returns `text` if it is one of `choices`. @throws RangeError that lists them. */

@@ -32,6 +32,8 @@ export interface Gaps {
   readonly sessionMs: number;
   /** Number of writes without an answer. */
   readonly unanswered: number;
+  /** Connections that the writing sessions lost, including those to a failed member. */
+  readonly disconnects: number;
 }
 
 /** Sessions that write to and read from one ensemble. */
@@ -52,6 +54,7 @@ export class Pulse {
   #totalMs = 0;
   #sessionMs = 0;
   #unanswered = 0;
+  #disconnects = 0;
   #isStopping = false;
   /** The highest acknowledged version of each session's own node. */
   readonly #versions = Array.from({ length: SESSIONS }, () => 0);
@@ -80,6 +83,7 @@ export class Pulse {
     pulse.#lastMs.fill(pulse.#anyLastMs);
     for (const writer of pulse.#writers) {
       writer.start().client.onState((state) => {
+        if (state === "disconnected") pulse.#disconnects += 1;
         if (state === "expired" && !pulse.#isStopping) pulse.#problems.push("A session expired");
       });
     }
@@ -99,8 +103,9 @@ export class Pulse {
       totalMs: this.#totalMs,
       sessionMs: this.#sessionMs,
       unanswered: this.#unanswered,
+      disconnects: this.#disconnects,
     };
-    this.#longestMs = this.#totalMs = this.#sessionMs = this.#unanswered = 0;
+    this.#longestMs = this.#totalMs = this.#sessionMs = this.#unanswered = this.#disconnects = 0;
     return gaps;
   }
 

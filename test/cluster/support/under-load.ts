@@ -25,7 +25,7 @@ interface LoadOptions {
 /** Writes that each writer must complete after an event, to measure its late effects too. */
 const WRITES_AFTER = 20;
 
-const COLUMNS = ["took", "longest gap", "all gaps", "one session", "unanswered"];
+const COLUMNS = ["took", "longest gap", "all gaps", "one session", "unanswered", "disconnects"];
 
 /** Clients of one ensemble. */
 export class UnderLoad {
@@ -89,11 +89,11 @@ export class UnderLoad {
   /** Returns the rows as a table. */
   format(): string {
     const heading = ["event".padEnd(34), ...COLUMNS.map((name) => name.padStart(13))].join("");
-    const lines = this.rows.map(({ event, tookMs, longestMs, totalMs, sessionMs, unanswered }) =>
+    const lines = this.rows.map(({ event, tookMs, longestMs, totalMs, sessionMs, ...counts }) =>
       [
         event.padEnd(34),
         ...[tookMs, longestMs, totalMs, sessionMs].map((ms) => `${Math.round(ms)} ms`.padStart(13)),
-        String(unanswered).padStart(13),
+        ...[counts.unanswered, counts.disconnects].map((count) => String(count).padStart(13)),
       ].join(""),
     );
     return ["", heading, ...lines, ""].join("\n");
