@@ -22,7 +22,9 @@ describe("A session", () => {
   let nodeNumber = 0;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3, { tickTime: TICK_MS, syncLimit: 10 });
+    // The leader must stay the same although a test freezes it.
+    const timing = { tickTime: TICK_MS, syncLimit: 10, "ensemble.election.timeout": 0 };
+    ensemble = await TestEnsemble.start(3, timing);
     leader = await ensemble.whenLed();
     followers = await ensemble.followers();
   });

@@ -153,7 +153,7 @@ const leaderFlaps: Alert = {
     {
       text:
         "The reason is a missed heartbeat: the network loses packets, or the leader gets too " +
-        "little CPU. Remove CPU limits, or raise `syncLimit` on all members.",
+        "little CPU. Remove CPU limits, or raise `ensemble.election.timeout` on all members.",
     },
   ],
   pages: ["operate/troubleshooting.md"],

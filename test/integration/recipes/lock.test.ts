@@ -86,7 +86,7 @@ test("a holder learns that its node was deleted, and its transaction fails", asy
 });
 
 test("a hold ends while its follower answers but does not reach the leader", async () => {
-  const patient = await TestEnsemble.start(3, { syncLimit: 120 });
+  const patient = await TestEnsemble.start(3, { syncLimit: 120, "ensemble.election.timeout": 0 });
   onTestFinished(() => patient.dispose());
   const [follower] = await patient.followers();
   await using client = await connect(patient.connectString([follower!]), {

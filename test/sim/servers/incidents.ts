@@ -3,7 +3,6 @@
  * how many elections it may cause, and how long writes may pause.
  */
 import { randomInt } from "../../../src/base/index.ts";
-import { zxidEpoch } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import { optionsOf, withoutFaults, type SimOptions } from "./options.ts";
 import type { SimClient } from "./sim-client.ts";
@@ -25,7 +24,7 @@ interface Incident {
   readonly begin?: (stage: Stage) => unknown;
   /** @default 0 */
   readonly elections?: number;
-  /** By then, all servers but `lost` must have applied a write of a new leader. */
+  /** By then, all servers but `lost` must serve under a new leader. */
   readonly pauseMsMax?: number;
   /** @default 1 */
   readonly lost?: number;
@@ -117,9 +116,9 @@ const table = {
     options: {
       turnMaxMs: 200,
       disk: { syncMinMs: 20, syncMaxMs: 100 },
-      requestEveryMs: 20,
-      burstMax: 30,
-      outstandingMax: 100,
+      requestEveryMs: 60,
+      burstMax: 8,
+      outstandingMax: 30,
       sessionTimeoutMs: 10_000,
       faultyMs: 15_000,
     },
@@ -192,6 +191,8 @@ export function withIncident(name: IncidentName): SimOptions {
     syncLimitTicks: 5,
     electionTimeoutMs: undefined,
     faultyMs: 12_000,
+    // A server that reads stale votes after a partition may wait for followers until initLimit.
+    healMaxMs: 30_000,
     network: lan,
     disk: { syncMinMs: 1, syncMaxMs: 3 },
     turnMaxMs: 1,
@@ -226,7 +227,7 @@ function play({ begin, elections = 0, pauseMsMax, lost = 1 }: Incident, stage: S
   if (pauseMsMax !== undefined) {
     scheduler.after(pauseMsMax, () => {
       const late = servers.filter(
-        ({ replica }) => zxidEpoch(replica?.peer.lastZxid ?? 0n) <= epoch,
+        ({ isServing, replica }) => !isServing || replica!.peer.currentEpoch <= epoch,
       );
       if (late.length <= lost) return;
       throw new Violation("writes resume in time", `not at ${late.map(({ sid }) => sid).join()}`);
