@@ -314,7 +314,7 @@ describe("Leader.lagOf()", () => {
     const peer = leaderWith([4], [4]);
     peer.step(({ leader }) => leader?.propose(txnOf(z(1, 1)))).persist();
     peer.receive(2, "ack", z(1, 1)).wait(100);
-    expect(peer.sent).toContain("PING 0x100000001 on 2 4");
+    expect(peer.sent).toContain("PING 0x100000001 on 4");
     const observer = [...(peer.peer.leader?.learners() ?? [])].find(({ sid }) => sid === 4n);
     if (observer === undefined) throw new Error("the observer is gone");
     expect(peer.peer.leader?.lagOf(observer)).toBe(1);

@@ -1,4 +1,4 @@
-/** How long a leader may be silent. The timeout outlives roles, and backs off after false alarms. */
+/** How long a leader may be silent. It outlives roles, and backs off after false alarms. */
 
 /** A deposed leader was only slow if it speaks within this many base timeouts of falling silent. */
 const FALSE_ALARM_TIMEOUTS = 4;
