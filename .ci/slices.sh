@@ -109,6 +109,7 @@ slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 slice pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts
 slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 slice pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
+slice pods-rejected-specs "${vitest[@]}" test/cluster/rejected-specs.test.ts
 slice pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
 slice pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
@@ -194,6 +195,7 @@ usual pods-tools 9m48s
 usual pods-members not measured
 usual pods-lost-nodes not measured
 usual pods-healing not measured
+usual pods-rejected-specs not measured
 usual pods-platform not measured
 usual pods-ipv6 not measured
 usual pods-restores not measured

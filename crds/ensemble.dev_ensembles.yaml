@@ -137,8 +137,8 @@ spec:
                       type: string
                       maxLength: 253
                       description: >-
-                        The storage class of the volumes. Default: the cluster's default class. It
-                        cannot be changed.
+                        The storage class of new volumes; the cluster's default class unless set. A
+                        bound volume keeps its class until its member is moved.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     logVolume:
                       type: object
@@ -152,8 +152,8 @@ spec:
                           type: string
                           maxLength: 253
                           description: >-
-                            The storage class of the volumes. Default: the cluster's default class.
-                            It cannot be changed.
+                            The storage class of new volumes; the cluster's default class unless
+                            set. A bound volume keeps its class until its member is moved.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       required:
                         - size
@@ -163,13 +163,6 @@ spec:
                       x-kubernetes-validations:
                         - rule: '!has(self.size) || quantity(self.size).isGreaterThan(quantity(''0''))'
                           message: Expected size to be more than 0
-                        - rule: >-
-                            has(self.storageClassName) == has(oldSelf.storageClassName) &&
-                            (!has(self.storageClassName) || self.storageClassName ==
-                            oldSelf.storageClassName)
-                          message: >-
-                            Expected storageClassName to be unchanged, because a volume cannot
-                            change its class
                     retention:
                       type: object
                       properties:
@@ -198,13 +191,6 @@ spec:
                   x-kubernetes-validations:
                     - rule: '!has(self.size) || quantity(self.size).isGreaterThan(quantity(''0''))'
                       message: Expected size to be more than 0
-                    - rule: >-
-                        has(self.storageClassName) == has(oldSelf.storageClassName) &&
-                        (!has(self.storageClassName) || self.storageClassName ==
-                        oldSelf.storageClassName)
-                      message: >-
-                        Expected storageClassName to be unchanged, because a volume cannot change
-                        its class
                     - rule: has(self.logVolume) == has(oldSelf.logVolume)
                       message: Expected logVolume not to be added or removed, because the log cannot move
                   default: {}
@@ -231,7 +217,9 @@ spec:
                         maxLength: 32
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTPE]i?|[eE][-+]?[0-9]+)?$
                         x-kubernetes-preserve-unknown-fields: true
-                  description: Resources of each member's container.
+                  description: >-
+                    Resources of each member's container. If empty, a new Ensemble requests 100m CPU
+                    and 256Mi.
                   default: {}
                 config:
                   type: object
@@ -329,7 +317,9 @@ spec:
                       x-kubernetes-list-type: atomic
                       default: []
                     affinity:
-                      description: Affinity, as in a pod. Defaults to preferred anti-affinity across nodes.
+                      description: >-
+                        Affinity, as in a pod. Without podAntiAffinity, members prefer different
+                        nodes.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     topologySpreadConstraints:
@@ -1571,6 +1561,17 @@ spec:
                     True if the object was created under an operator that supports spec.placement.
                     Members then spread over zones and are replaced on lost nodes, unless the spec
                     says otherwise.
+                resourceDefaults:
+                  type: boolean
+                  description: >-
+                    True if the object was created under an operator that sets default resource
+                    requests.
+                acceptedSpec:
+                  type: string
+                  maxLength: 1048576
+                  description: >-
+                    The last accepted spec, as JSON. It stays in effect while a later spec is
+                    rejected.
                 quorumSaslStep:
                   type: integer
                   description: >-

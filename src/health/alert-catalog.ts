@@ -57,6 +57,7 @@ export const ALERT_CATALOG = {
   EnsembleDataFillsMemory: BY_STATUS,
   EnsembleFilesRunOut: own("stop the client that leaks connections, or raise 'ulimit -n'"),
   EnsembleOperatorFails: BY_CLUSTER,
+  EnsembleStalled: BY_CLUSTER,
   EnsembleMajorityInOnePlace: BY_CLUSTER,
   EnsembleCertificateExpires: own("renew it; the server loads it without a restart"),
   EnsembleCrlExpires: own("replace the file with a new CRL from the CA"),

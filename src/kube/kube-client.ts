@@ -149,8 +149,8 @@ export class KubeClient {
     try {
       return parseObject(await this.#call("PATCH", objectPath(type, name), body), type);
     } catch (error) {
-      // The API server does not distinguish a failed test from another mistake in a patch.
-      if (!(error instanceof KubeError) || error.code !== "INVALID") throw error;
+      // A failed test has no reason of its own. Unlike a rejection, it names no object.
+      if (!(error instanceof KubeError) || error.status !== 422 || error.about) throw error;
       throw new KubeError("CONFLICT", error.message, { cause: error });
     }
   }
@@ -187,14 +187,31 @@ export class KubeClient {
   /**
    * Creates an object; ALREADY_EXISTS if there is one of that name.
    *
-   * @param fieldManager - the owner of its fields.
+   * @param fieldManager - the owner of its fields. With one, an unknown field is INVALID as in
+   * `apply()`, instead of being dropped silently.
    */
   async create(type: ResourceType, manifest: Manifest, fieldManager?: string): Promise<KubeObject> {
-    const query =
-      fieldManager === undefined ? "" : `?${new URLSearchParams({ fieldManager }).toString()}`;
-    const path = `${collectionPath(type, manifest.metadata.namespace)}${query}`;
+    const query = new URLSearchParams(fieldManager && { fieldManager, fieldValidation: "Strict" });
+    const path = `${collectionPath(type, manifest.metadata.namespace)}?${query.toString()}`;
     const body = { contentType: "application/json", value: manifest };
     return parseObject(await this.#call("POST", path, body), type);
+  }
+
+  /** Runs the validation and admission of a creation or a forced apply, and stores nothing. */
+  async dryRun(
+    verb: "create" | "apply",
+    type: ResourceType,
+    value: Manifest,
+    fieldManager: string,
+  ) {
+    const query = new URLSearchParams({ fieldManager, dryRun: "All" }).toString();
+    if (verb === "create") {
+      const path = `${collectionPath(type, value.metadata.namespace)}?${query}`;
+      await this.#call("POST", path, { contentType: "application/json", value });
+    } else {
+      const path = `${objectPath(type, value.metadata)}?${query}&force=true`;
+      await this.#call("PATCH", path, { contentType: "application/apply-patch+yaml", value });
+    }
   }
 
   /** Submits a review such as a `TokenReview`, which stores no object. Returns its status. */

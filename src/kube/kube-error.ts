@@ -16,7 +16,7 @@ export type KubeErrorCode =
   | "ALREADY_EXISTS"
   /** 410: the server no longer has the requested version; list again. */
   | "GONE"
-  /** 400, 415, 422: the API server will never accept this request. */
+  /** 400, 413, 415, 422, or 500 for a schema violation: the request will never be accepted. */
   | "INVALID"
   /** 401, or credentials that cannot be read. */
   | "UNAUTHORIZED"
@@ -58,6 +58,8 @@ export interface KubeErrorDetails {
   readonly reason?: string;
   /** The name of the object that the `Status` is about. */
   readonly about?: string;
+  /** The path of the first field that failed validation. */
+  readonly field?: string | undefined;
   /** How long the server asks the client to wait. */
   readonly retryAfterMs?: number;
   /** The server's own message. */
@@ -71,6 +73,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
   readonly status: number | undefined;
   readonly reason: string | undefined;
   readonly about: string | undefined;
+  readonly field: string | undefined;
   readonly retryAfterMs: number | undefined;
   /** The server's message, without the call that it answers. */
   readonly said: string;
@@ -80,6 +83,7 @@ export class KubeError extends CodedError<KubeErrorCode> {
     this.status = details.status;
     this.reason = details.reason;
     this.about = details.about;
+    this.field = details.field;
     this.retryAfterMs = details.retryAfterMs;
     this.said = details.said ?? message;
   }
@@ -92,6 +96,11 @@ export class KubeError extends CodedError<KubeErrorCode> {
   /** True if permissions, a quota or a policy forbid the call, or its object is invalid. */
   get isRefusal(): boolean {
     return this.code === "FORBIDDEN" || this.code === "INVALID";
+  }
+
+  /** True if an applied object has a field that the schema of its kind does not allow. */
+  get isSchemaViolation(): boolean {
+    return this.said.includes(SCHEMA_VIOLATION);
   }
 
   /**
@@ -114,10 +123,11 @@ export function errorOfResponse(
   const parsed = parseStatus(body);
   const seconds = secondsOf(retryAfter) ?? secondsOf(parsed.retryAfterSeconds);
   const said = parsed.message ?? (body.slice(0, 200).trim() || "no explanation");
-  const code = parsed.code ?? codeOf(status, parsed.reason);
+  const code = parsed.code ?? codeOf(status, parsed);
   return new KubeError(code, `${call}: status ${status}: ${said}`, {
     status,
     said,
+    field: parsed.field,
     ...(parsed.reason === undefined ? {} : { reason: parsed.reason }),
     ...(typeof parsed.about === "string" ? { about: parsed.about } : {}),
     ...(seconds === undefined ? {} : { retryAfterMs: seconds * 1000 }),
@@ -131,10 +141,15 @@ export function errorOfEvent(call: string, object: unknown): KubeError {
   return errorOfResponse(call, status, undefined, JSON.stringify(object) ?? "");
 }
 
-function codeOf(status: number, reason: string | undefined): KubeErrorCode {
+/** Server-side apply reports an unknown or mistyped field with status 500, and without a reason. */
+const SCHEMA_VIOLATION = "failed to create typed patch object";
+
+function codeOf(status: number, { reason, message }: ParsedStatus): KubeErrorCode {
+  if (message?.includes(SCHEMA_VIOLATION)) return "INVALID";
   if (reason === "Expired" || reason === "Gone") return "GONE";
   switch (status) {
     case 400:
+    case 413:
     case 415:
     case 422:
       return "INVALID";
@@ -159,6 +174,7 @@ interface ParsedStatus {
   readonly reason?: string;
   readonly message?: string;
   readonly about?: unknown;
+  readonly field?: string | undefined;
   readonly retryAfterSeconds?: unknown;
   /** Set if the causes are more exact than the status. */
   readonly code?: KubeErrorCode;
@@ -179,17 +195,18 @@ function parseStatus(body: string): ParsedStatus {
     ...(typeof message === "string" ? { message } : {}),
     ...(isRecord(details) ? { retryAfterSeconds: details["retryAfterSeconds"] } : {}),
     ...(isRecord(details) ? { about: details["name"] } : {}),
-    ...(isRecord(details) ? codeOfCauses(details["causes"]) : {}),
+    ...(isRecord(details) ? parseCauses(details["causes"]) : {}),
   };
 }
 
-function codeOfCauses(causes: unknown): { readonly code?: KubeErrorCode } {
-  for (const cause of Array.isArray(causes) ? causes.filter(isRecord) : []) {
+function parseCauses(list: unknown): Pick<ParsedStatus, "code" | "field"> {
+  const causes = Array.isArray(list) ? list.filter(isRecord) : [];
+  for (const cause of causes) {
     // The server rejects an object of another identity like an attempt to change its uid.
     if (cause["field"] === "metadata.uid") return { code: "CONFLICT" };
     if (cause["reason"] === "NamespaceTerminating") return { code: "NAMESPACE_TERMINATING" };
   }
-  return {};
+  return { field: causes.map(({ field }) => field).find((field) => typeof field === "string") };
 }
 
 /** Parses whole seconds; the API server does not send the form with a date. */

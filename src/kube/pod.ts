@@ -7,7 +7,7 @@ export interface Container {
   readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly env?: readonly { readonly name: string; readonly value?: string | undefined }[];
-  readonly resources?: { readonly limits?: { readonly memory?: string } };
+  readonly resources?: Partial<Record<"requests" | "limits", { readonly memory?: string }>>;
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }

@@ -2,7 +2,7 @@
  * The members' authentication settings. The operator rolls out what the spec asks for in safe
  * steps, without locking out itself, archivers or new members.
  */
-import { isYes, mergeSettings, type Settings } from "./member-settings.ts";
+import { isYes, readSettings, type Settings } from "./member-settings.ts";
 
 /** The keys of steps 1 to 3 of SASL between servers (docs/security/kerberos.md). */
 export const SASL_STEP_KEYS = [
@@ -18,7 +18,7 @@ const GUESTS_KEY = "ensemble.quorum.auth.guests";
 
 /** Returns the step of SASL between servers that `config` asks for; 0 for none. */
 export function saslStepOf(config: Settings): number {
-  const settings = mergeSettings(config, {});
+  const settings = readSettings(config);
   return SASL_STEP_KEYS.filter((key) => isYes(settings[key])).length;
 }
 
@@ -37,7 +37,7 @@ function peerSettings(config: Settings, step: number, hosts: readonly string[]):
   if (step === 0 && saslStepOf(config) === 0) return {};
   const steps = SASL_STEP_KEYS.map((key, index) => [key, String(index < step)] as const);
   // With Kerberos, a server that is not a member yet gets in only as a guest.
-  const guests = new Set([...listOf(mergeSettings(config, {})[GUESTS_KEY]), ...hosts]);
+  const guests = new Set([...listOf(readSettings(config)[GUESTS_KEY]), ...hosts]);
   return { ...Object.fromEntries(steps), [GUESTS_KEY]: [...guests].join(",") };
 }
 
@@ -58,7 +58,7 @@ function clientSettings(config: Settings): Settings {
 
 /** Returns the schemes of which clients must use one; empty if they need not log in. */
 export function requiredSchemesOf(config: Settings): string[] {
-  const settings = mergeSettings(config, {});
+  const settings = readSettings(config);
   if (isYes(settings["sessionRequireClientSASLAuth"])) return ["sasl"];
   return isYes(settings["enforce.auth.enabled"]) ? listOf(settings["enforce.auth.schemes"]) : [];
 }

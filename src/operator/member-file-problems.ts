@@ -6,7 +6,7 @@
 import { ConfigError, findLoginFiles } from "../config/index.ts";
 import { StorageError, parseKeys } from "../storage/index.ts";
 import { JAAS_KEY, KEY_FILE_KEY, SASL_STEP_KEYS, saslStepOf } from "./login-settings.ts";
-import { mergeSettings, type Settings } from "./member-settings.ts";
+import { readSettings, type Settings } from "./member-settings.ts";
 
 /** A file as members would find it. Some volumes are opaque to the operator. */
 export type MemberFile =
@@ -35,7 +35,7 @@ export function needsOf(
 
 /** Returns a sentence for each problem. */
 export function findFileProblems(config: Settings, needs: MemberNeeds, find: FileFinder): string[] {
-  const settings = mergeSettings(config, {});
+  const settings = readSettings(config);
   return [
     ...findKeyFileProblems(settings[KEY_FILE_KEY], needs, find),
     ...findLoginProblems(settings, needs, find),

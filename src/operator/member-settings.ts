@@ -2,7 +2,7 @@
  * The settings of members. Defaults apply first, then the spec's `config`, then what the
  * operator decides. All operators render settings with this file.
  */
-import { LIVE_KEYS, formatProperty } from "../config/keys/index.ts";
+import { LIVE_KEYS, findConfigKey, formatProperty, parseOwnFlag } from "../config/keys/index.ts";
 
 /** Settings of a `zoo.cfg`, by key. */
 export type Settings = Readonly<Record<string, string>>;
@@ -23,7 +23,7 @@ const PROMETHEUS = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsPro
  * Setting the Prometheus provider explicitly selects its `mntr` format, as in ZooKeeper.
  */
 export function withMetrics(config: Settings): Settings {
-  const isChosen = mergeSettings(config, {})[PROVIDER_KEY] === PROMETHEUS;
+  const isChosen = readSettings(config)[PROVIDER_KEY] === PROMETHEUS;
   return {
     [PROVIDER_KEY]: PROMETHEUS,
     ...(isChosen && { "ensemble.mntrLabels": "true" }),
@@ -45,20 +45,29 @@ export function mergeSettings(config: Settings, own: Settings): Record<string, s
   return { ...settings, ...own };
 }
 
+/** Returns the settings as a server reads them: trimmed, and under their canonical names. */
+export function readSettings(config: Settings): Settings {
+  const entries = Object.entries(mergeSettings(config, {})).map(([key, value]) => {
+    const name = findConfigKey(key)?.name ?? key;
+    return [name.endsWith("*") ? key : name, value.trim()] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
 /** Returns the port where members accept observers besides the quorum port; null if none. */
 export function observerPortOf(config: Settings): number | null {
-  const port = Number(mergeSettings(config, {})["observerMasterPort"] ?? 0);
+  const port = Number(readSettings(config)["observerMasterPort"] ?? 0);
   return port > 0 ? port : null;
 }
 
 /** Reads a value like the servers do. They refuse a value that is neither yes nor no themselves. */
 export function isYes(value: string | undefined): boolean {
-  return ["true", "yes"].includes(value?.trim().toLowerCase() ?? "");
+  return parseOwnFlag(value?.trim() ?? "") === true;
 }
 
 /** Whether the leader of members with these settings serves clients. */
 export function isLeaderServing(config: Settings): boolean {
-  return mergeSettings(config, {})["leaderServes"] !== "no";
+  return isYes(readSettings(config)["leaderServes"] ?? "yes");
 }
 
 /**

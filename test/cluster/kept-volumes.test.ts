@@ -38,7 +38,7 @@ test("an outdated volume stays kept until its release, and no claim gets it", as
   await recallVolume(client, (await read())[0]!);
   await settle("Available");
 
-  await outdateVolume(client, ensemble, (await read())[0]!);
+  await outdateVolume(client, (await read())[0]!);
   await settle("Released");
   const [outdated] = await read();
   expect(outdated).toMatchObject({ sid: 1, node: "a", isOutdated: true, isRecalled: false });

@@ -131,6 +131,10 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
     { conditions: [buildCondition("Stalled", "OperatorFails", "", context)] },
     /Reconciling this ensemble has failed/u,
   ],
+  EnsembleStalled: [
+    { conditions: [buildCondition("Stalled", "SpecRefused", "", context)] },
+    /spec is invalid/u,
+  ],
   EnsembleMajorityInOnePlace: [
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },
     /kubectl ensemble move/u,

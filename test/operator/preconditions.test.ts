@@ -10,7 +10,11 @@ import { deleteChild, deleteUnwatched, putChild } from "../../src/operator/objec
 import { addFinalizer, removeFinalizer } from "../../src/operator/objects/finalizer.ts";
 import { executeAction } from "../../src/operator/reconcile/execute-action.ts";
 import { putAdded } from "../../src/operator/reconcile/children/common-metadata.ts";
-import { recallVolume, releaseVolume } from "../../src/operator/reconcile/children/kept-volumes.ts";
+import {
+  KeptVolumes,
+  recallVolume,
+  releaseVolume,
+} from "../../src/operator/reconcile/children/kept-volumes.ts";
 import { labelCopies } from "../../src/operator/reconcile/children/volumes.ts";
 import { configOf, openFixture, type Fixture } from "../kube/support/fixture.ts";
 import { preconditionsOf } from "../kube/support/preconditions.ts";
@@ -114,7 +118,11 @@ test("labelling claims and Secrets", async () => {
 test("rebinding and releasing a retained volume", async () => {
   const note = { sid: 1, node: "", claimUid: "old", policy: "Delete" };
   const volumeWith = (claimRef: object): KubeObject => {
-    const object = create("PersistentVolume", { namespace: "" }, { claimRef });
+    const marks = {
+      labels: { "ensemble.dev/kept-for": "zk" },
+      annotations: { "ensemble.dev/kept": "{}" },
+    };
+    const object = create("PersistentVolume", { namespace: "", ...marks }, { claimRef });
     Reflect.deleteProperty(object.metadata, "namespace");
     return object;
   };
@@ -124,6 +132,9 @@ test("rebinding and releasing a retained volume", async () => {
     isRecalled: false,
   });
   await releaseVolume(fixture.client, { ...note, object: volumeWith({}), isRecalled: true });
+  const volume = volumeWith({});
+  const claim = { ...volume, spec: { volumeName: volume.metadata.name } };
+  await new KeptVolumes().keep(fixture.client, ownerWith({}).ensemble, claim, note);
   expect(sent()).toEqual(["uid /spec/claimRef/uid", BOTH, BOTH]);
 });
 

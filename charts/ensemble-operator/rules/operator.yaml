@@ -14,6 +14,18 @@ groups:
             First step: Read the error in the operator's pod. Its `key` names the Ensemble.
               kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
             Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}
+      - alert: EnsembleStalled
+        expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",type="Stalled",status="True"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.object }} cannot reach its spec'
+          description: |-
+            The change is not in effect. Repairs that do not depend on it continue.
+            First step: Read the message of the Stalled condition.
+              kubectl ensemble status $NAME -n {{ $labels.namespace }}
+            Runbook: ensemble runbook EnsembleStalled{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleMajorityInOnePlace
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",reason=~"MajorityOnNode|MajorityInZone"})
         for: 15m

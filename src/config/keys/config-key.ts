@@ -108,3 +108,9 @@ export function refused(
 ): ConfigKey {
   return { name, kind: "text", default: null, doc, support: "refused", reason, harmless };
 }
+
+/** Parses a boolean in a file of Ensemble's own programs; null if the text is none. */
+export function parseOwnFlag(text: string): boolean | null {
+  if (/^(?:true|yes)$/iu.test(text)) return true;
+  return /^(?:false|no)$/iu.test(text) ? false : null;
+}

@@ -7,7 +7,7 @@
  * ZooKeeper reads most keys with Java's `Boolean.getBoolean` and `Integer.getInteger`, which accept
  * any text. Columns in `config-key.ts` mark the other keys.
  */
-import type { ConfigKey } from "../keys/index.ts";
+import { parseOwnFlag, type ConfigKey } from "../keys/index.ts";
 
 /** The meaning of a text. */
 export interface ReadValue {
@@ -46,11 +46,8 @@ export function readValue(key: ConfigKey, text: string): ReadValue {
  */
 export function readOwnValue(key: ConfigKey, text: string): ReadValue {
   if (key.takesUnit === true) return readValue(key, text);
-  const word = text.toLowerCase();
-  if (key.kind !== "boolean" || !["true", "yes", "false", "no"].includes(word)) {
-    return { text, remark: null };
-  }
-  return { text: wordFor(key, ["true", "yes"].includes(word)), remark: null };
+  const isOn = key.kind === "boolean" ? parseOwnFlag(text) : null;
+  return { text: isOn === null ? text : wordFor(key, isOn), remark: null };
 }
 
 /** Turns a time with a unit into whole hours, rounded up. Other texts stay as they are. */

@@ -151,4 +151,23 @@ const operatorFails: Alert = {
   pages: ["kubernetes/operator.md"],
 };
 
-export const processAlerts = [memoryRunsOut, dataFillsMemory, filesRunOut, operatorFails];
+const stalled: Alert = {
+  name: "EnsembleStalled",
+  source: "operator",
+  severity: "warning",
+  expression:
+    "max without (job, instance, pod, reason) " +
+    '(ensemble_operator_condition{$scope,type="Stalled",status="True"})',
+  minutes: 15,
+  condition: "an Ensemble cannot reach its spec",
+  summary: "{{ $labels.object }} cannot reach its spec",
+  meaning: "The spec is invalid, Kubernetes rejects a change, or the progress deadline has passed.",
+  impact: "The change is not in effect. Repairs that do not depend on it continue.",
+  diagnosis: [
+    { text: "Read the message of the Stalled condition.", kubernetes: status.kubernetes },
+  ],
+  mitigation: [{ text: "Correct the field, quota or policy that it names. The operator retries." }],
+  pages: ["kubernetes/operator.md"],
+};
+
+export const processAlerts = [memoryRunsOut, dataFillsMemory, filesRunOut, operatorFails, stalled];

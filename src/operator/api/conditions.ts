@@ -20,7 +20,7 @@ interface ConditionRow {
 }
 
 const FORMING = "The ensemble has not served yet.";
-const NOT_OBSERVED = "The operator cannot reach any member.";
+const NOT_OBSERVED = "The operator cannot reach any member, or cannot reconcile the ensemble.";
 const AS_PROGRESSING = "As in `Progressing`.";
 
 const TABLE = {
@@ -101,7 +101,7 @@ const TABLE = {
       },
       SpecRefused: {
         status: "False",
-        meaning: "The spec is invalid, and nothing is changed.",
+        meaning: "The spec is invalid. The last accepted spec stays in effect.",
       },
       Paused: { status: "False", meaning: PAUSED },
       Hibernated: { status: "False", meaning: HIBERNATED },

@@ -28,6 +28,7 @@ export const FEATURE_CONDITIONS = {
         status: "Unknown",
         meaning: "The operator cannot read the nodes, or only some of them have a zone.",
       },
+      NotObserved: { status: "Unknown", meaning: "The operator cannot reconcile the ensemble." },
     },
   },
   MemorySufficient: {
@@ -71,6 +72,7 @@ export const FEATURE_CONDITIONS = {
         meaning: "Waiting for clients to switch to the new CA; the message says until when.",
       },
       SecretUnusable: { status: "False", meaning: "As in `Degraded`." },
+      NotObserved: { status: "Unknown", meaning: "The operator cannot reconcile the ensemble." },
     },
   },
   Imported: {

@@ -114,6 +114,24 @@ export function readFields(object: object, source: string): Ensemble {
   return { apiVersion, kind, metadata: { name, namespace }, spec, status: written ?? null };
 }
 
+/**
+ * Returns a stored object with its last accepted spec, if it has one. A pause, the consent to a
+ * recovery and the retention of volumes must not wait for an unrelated correction.
+ */
+export function withAcceptedSpec<Stored extends object>(object: Stored): Stored {
+  const { spec, status } = object as { spec?: Partial<EnsembleSpec>; status?: EnsembleStatus };
+  if (status?.acceptedSpec === undefined) return object;
+  const accepted = JSON.parse(status.acceptedSpec) as Partial<EnsembleSpec>;
+  const storage = { ...accepted.storage, retention: spec?.storage?.retention };
+  const overrides = { paused: spec?.paused, recovery: spec?.recovery, storage };
+  return { ...object, spec: { ...accepted, ...overrides } };
+}
+
+/** Like `readFields`, with the last accepted spec. */
+export function readAccepted(object: { readonly metadata: { readonly name: string } }): Ensemble {
+  return readFields(withAcceptedSpec(object), object.metadata.name);
+}
+
 /** Returns the spec of an ensemble that sets nothing: all defaults. */
 export function defaultSpec(): EnsembleSpec {
   const document = { apiVersion: API_VERSION, kind: ENSEMBLE_KIND, metadata: { name: "default" } };

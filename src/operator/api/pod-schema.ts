@@ -133,7 +133,9 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   annotations: withDefault(POD_METADATA.annotations, {}),
   nodeSelector: stringMap("The node selector of the members.", LABEL_LENGTH_MAX),
   tolerations: list("Tolerations of the members.", TOLERATION, 32),
-  affinity: passThrough("Affinity, as in a pod. Defaults to preferred anti-affinity across nodes."),
+  affinity: passThrough(
+    "Affinity, as in a pod. Without podAntiAffinity, members prefer different nodes.",
+  ),
   topologySpreadConstraints: list(
     "How members spread over zones or other domains. Without a labelSelector, a " +
       "constraint selects the members of this ensemble.",

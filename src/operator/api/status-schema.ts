@@ -128,6 +128,13 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
     "True if the object was created under an operator that supports spec.placement. Members " +
       "then spread over zones and are replaced on lost nodes, unless the spec says otherwise.",
   ),
+  resourceDefaults: flag(
+    "True if the object was created under an operator that sets default resource requests.",
+  ),
+  acceptedSpec: line(
+    "The last accepted spec, as JSON. It stays in effect while a later spec is rejected.",
+    2 ** 20,
+  ),
   quorumSaslStep: int32(
     "The current step of the quorum SASL rollout: members accept authentication (1), also " +
       "authenticate (2), or also require it (3). Absent without SASL.",

@@ -1,7 +1,6 @@
 /**
- * The schema of `spec.storage`: the volumes of members. Kubernetes can enlarge a volume, but cannot
- * change it in any other way. A change that would need another volume is refused at once, instead
- * of after half of the members.
+ * The schema of `spec.storage`: the volumes of members. A change that cannot be carried out is
+ * refused at once, instead of after half of the members.
  */
 import * as v from "valibot";
 import {
@@ -34,16 +33,11 @@ const VOLUME_RULES: readonly Rule[] = [
     rule: "!has(self.size) || quantity(self.size).isGreaterThan(quantity('0'))",
     message: "Expected size to be more than 0",
   },
-  {
-    rule:
-      "has(self.storageClassName) == has(oldSelf.storageClassName) && " +
-      "(!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
-    message: "Expected storageClassName to be unchanged, because a volume cannot change its class",
-  },
 ];
 
 const STORAGE_CLASS_NAME = objectName(
-  "The storage class of the volumes. Default: the cluster's default class. It cannot be changed.",
+  "The storage class of new volumes; the cluster's default class unless set. A bound volume " +
+    "keeps its class until its member is moved.",
 );
 
 const KEEP_OR_DELETE = ["Retain", "Delete"] as const;
@@ -99,10 +93,13 @@ export const STORAGE_SCHEMA = group(
 const RESOURCES_BY_NAME = "such as cpu or memory, as Kubernetes quantities.";
 
 /** `spec.resources` */
-export const RESOURCES_SCHEMA = group("Resources of each member's container.", {
-  requests: quantities(`Resource requests, ${RESOURCES_BY_NAME}`),
-  limits: quantities(`Resource limits, ${RESOURCES_BY_NAME}`),
-});
+export const RESOURCES_SCHEMA = group(
+  "Resources of each member's container. If empty, a new Ensemble requests 100m CPU and 256Mi.",
+  {
+    requests: quantities(`Resource requests, ${RESOURCES_BY_NAME}`),
+    limits: quantities(`Resource limits, ${RESOURCES_BY_NAME}`),
+  },
+);
 
 /**
  * Builds the rule that a size cannot shrink, unless no volume has grown to it yet: then a mistake

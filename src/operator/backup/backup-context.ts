@@ -2,7 +2,7 @@
 import { JOB, type KubeObject, type Manifest, type ObjectCache } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
-import { readFields, type Ensemble } from "../api/index.ts";
+import { readAccepted, type Ensemble } from "../api/index.ts";
 import type { RecoveryTargetSpec } from "../api/spec-schema.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
@@ -51,7 +51,7 @@ export function findEnsemble(
 ): { readonly object: KubeObject; readonly ensemble: Ensemble } {
   const object = cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
   if (object === undefined) throw new Refusal(`Ensemble ${spec.ensemble} not found`);
-  return { object, ensemble: readFields(object, spec.ensemble) };
+  return { object, ensemble: readAccepted(object) };
 }
 
 /** Returns the store of an archive. @throws Refusal */

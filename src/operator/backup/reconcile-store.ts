@@ -7,7 +7,7 @@ import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube
 import type { StoreSpec } from "../api/backup-schemas.ts";
 import type { StoreStatus } from "../api/backup-status.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../api/ensemble.ts";
-import { defaultSpec, readFields, type Ensemble } from "../api/index.ts";
+import { defaultSpec, readAccepted, type Ensemble } from "../api/index.ts";
 import { LISTED_FOR, buildListingJob } from "../desired/listing-job.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { deleteChild, isOurs } from "../objects/child-writer.ts";
@@ -53,7 +53,7 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
     .map((ensemble) => cache.get(ENSEMBLE, { namespace, name: ensemble }))
     .find((found) => found !== undefined);
   const digest = hashOf([store.spec, user?.metadata.uid, users.flatMap(relistTriggersOf).sort()]);
-  const ensemble = user ? readFields(user, user.metadata.name) : placeholderEnsemble(namespace);
+  const ensemble = user ? readAccepted(user) : placeholderEnsemble(namespace);
   const wanted = buildListingJob(owner, { ensemble, store, image }, digest) as Manifest;
   const job = cache.get(JOB, wanted.metadata);
   if (job !== undefined && isOurs(job, wanted)) return follow(job, { object, digest }, tools);

@@ -92,10 +92,18 @@ function needsToken({ spec }: Ensemble): boolean {
   );
 }
 
+/** Without requests, members would be starved on a busy node, and evicted first. */
+export const DEFAULT_REQUESTS = { cpu: "100m", memory: "256Mi" } as const;
+
+export function resourcesOf({ spec: { resources }, status }: Ensemble): object {
+  const isEmpty = Object.keys({ ...resources.requests, ...resources.limits }).length === 0;
+  return isEmpty && status?.resourceDefaults === true ? { requests: DEFAULT_REQUESTS } : resources;
+}
+
 function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["container"] {
   const { spec } = ensemble;
   const { image, args, clientPort = CLIENT_PORT } = options;
-  const { probes, resources, storage } = spec;
+  const { probes, storage } = spec;
   const ports = { client: clientPort, ...MEMBER_PORTS };
   return {
     name: MEMBER_CONTAINER,
@@ -111,7 +119,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
       containerPort,
       protocol: "TCP",
     })),
-    resources,
+    resources: resourcesOf(ensemble),
     ...(hasAdditions(spec.podTemplate)
       ? { terminationMessagePolicy: "FallbackToLogsOnError" }
       : {}),
@@ -146,8 +154,8 @@ function hasAdditions({ env = [], secrets = [], volumes = [] }: PodAdditions): b
 const READY_OR_LEADING = "/readyz?exclude=not-accepting-clients";
 
 /**
- * Returns the fields for scheduling. Unless the spec sets an affinity, pods go to different nodes
- * if possible. A constraint of the spec about zones replaces the operator's.
+ * Returns the fields for scheduling. Unless the spec sets podAntiAffinity, pods go to different
+ * nodes if possible. A constraint of the spec about zones replaces the operator's.
  */
 export function placement(
   ensemble: Ensemble,
@@ -161,8 +169,9 @@ export function placement(
     spreadsOverZones(ensemble) &&
     topologySpreadConstraints.every((constraint) => constraint["topologyKey"] !== ZONE_LABEL);
   return present({
-    affinity: affinity ?? {
+    affinity: {
       podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [apart] },
+      ...affinity,
     },
     nodeSelector: Object.keys(nodeSelector).length === 0 ? undefined : nodeSelector,
     topologySpreadConstraints: nonEmpty([

@@ -2,7 +2,7 @@
 import { MANAGED_BY, buildChild, type Owner, type SpecObject } from "./child.ts";
 import { serviceAccountName } from "./identity.ts";
 import { ZONE_LABEL } from "./placement.ts";
-import { MEMBER_CONTAINER, placement, type PodOptions } from "./pod-template.ts";
+import { MEMBER_CONTAINER, placement, resourcesOf, type PodOptions } from "./pod-template.ts";
 import { buildPod } from "./pod.ts";
 
 /** The annotation with the placement constraints that the probe tests. */
@@ -45,13 +45,13 @@ export function probeName(pod: string): string {
 
 export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
   const { ensemble } = owner;
-  const { resources, image } = ensemble.spec;
+  const { image } = ensemble.spec;
   const name = probeName(options.pod);
   const container = {
     name: MEMBER_CONTAINER,
     image: options.image,
     args: ["--version"],
-    resources,
+    resources: resourcesOf(ensemble),
   };
   const template = buildPod(ensemble, {
     // No Service, budget or StatefulSet of the members selects these labels.

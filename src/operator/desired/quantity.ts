@@ -29,7 +29,16 @@ export function isLess(left: string, right: string): boolean {
 
 /** Returns whole bytes, rounded up as Kubernetes does; NaN if the text is no quantity. */
 export function bytesOf(quantity: string): number {
+  return Math.ceil(amountOf(quantity));
+}
+
+/** Returns thousandths, the precision of resources; NaN if the text is no quantity. */
+export function millisOf(quantity: string): number {
+  return Math.round(amountOf(quantity) * 1000);
+}
+
+function amountOf(quantity: string): number {
   const [, number = "", suffix] = PATTERN.exec(quantity) ?? [];
   if (number === "") return Number.NaN;
-  return Math.ceil(Number(number) * (suffix === undefined ? 1 : FACTORS[suffix]!));
+  return Number(number) * (suffix === undefined ? 1 : FACTORS[suffix]!);
 }

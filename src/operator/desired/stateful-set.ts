@@ -27,6 +27,18 @@ export interface StatefulSetOptions extends PodOptions {
   readonly volumeSizes?: VolumeSizes;
   /** The same for the labels and annotations of claims. */
   readonly claimMetadata?: CommonMetadata | undefined;
+  /** The same for storage classes, as `classesOf()` returns them. */
+  readonly classes?: string | undefined;
+}
+
+/** Annotation with the classes that were requested. A webhook may put others into the templates. */
+export const CLASSES = "ensemble.dev/storage-classes";
+
+/** Returns the class of each volume, separated by commas. The default class is empty. */
+export function classesOf(ensemble: Ensemble): string {
+  return Object.values(volumesOf(ensemble))
+    .map(({ storageClassName }) => storageClassName)
+    .join();
 }
 
 /** Sizes of volumes by name: "data" and "log". */
@@ -36,13 +48,15 @@ export type VolumeSizes = Readonly<Record<string, string>>;
 export function buildStatefulSet(owner: Owner, options: StatefulSetOptions): SpecObject {
   const { ensemble } = owner;
   const added = options.claimMetadata ?? addedMetadata(ensemble.spec.commonMetadata);
-  const volumes = Object.entries(volumesOf(ensemble)).map(([name, volume]) =>
-    claim({ name, ...added }, { ...volume, size: options.volumeSizes?.[name] ?? volume.size }),
+  const { classes = classesOf(ensemble), volumeSizes } = options;
+  const volumes = Object.entries(volumesOf(ensemble)).map(([name, { size }], index) =>
+    claim({ name, ...added }, volumeSizes?.[name] ?? size, classes.split(",")[index]),
   );
   return buildChild(owner, {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
     name: statefulSetName(ensemble, options.component),
+    annotations: { [CLASSES]: classes },
     content: {
       spec: {
         serviceName: membersServiceName(ensemble),
@@ -78,12 +92,12 @@ function statefulSetName({ metadata }: Ensemble, component: PodOptions["componen
   return component === "member" ? metadata.name : `${metadata.name}-observers`;
 }
 
-function claim(metadata: object, { size, storageClassName }: VolumeSpec): object {
+function claim(metadata: object, size: string, storageClassName = ""): object {
   return {
     metadata,
     spec: {
       accessModes: ["ReadWriteOnce"],
-      ...(storageClassName === undefined ? {} : { storageClassName }),
+      ...(storageClassName === "" ? {} : { storageClassName }),
       resources: { requests: { storage: size } },
     },
   };

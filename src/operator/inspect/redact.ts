@@ -11,8 +11,8 @@ import { RESTORE } from "../backup/resources.ts";
 const QUOTED_LENGTH_MIN = 6;
 /** The hash of a password, as in the access lists of audit records. */
 const DIGEST = /:(?:[\w+/]{27}|[\w+/]{43})=/gu;
-/** A copy of the whole object, with its secrets. */
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+/** Serialised copies of the spec, with its secrets. */
+const COPIES = ["kubectl.kubernetes.io/last-applied-configuration", "acceptedSpec"];
 
 export class Redactor {
   readonly #secrets = new Set<string>();
@@ -47,7 +47,7 @@ export class Redactor {
       });
     }
     if (typeof value !== "object" || value === null) return value;
-    const entries = Object.entries(value).filter(([key]) => key !== LAST_APPLIED);
+    const entries = Object.entries(value).filter(([key]) => !COPIES.includes(key));
     return Object.fromEntries(
       entries.map(([key, inner]: [string, unknown]) => {
         // Webhooks inject variables whose names do not reveal whether they are secret.

@@ -29,6 +29,8 @@ export type DeletionReason =
   | "CrashLooping"
   /** The pod is fenced, and its volume is needed for a quorum. */
   | "Fenced"
+  /** The quorum depends on the pod's node or zone, and another one has room. */
+  | "VotersColocated"
   /** The volume is gone or is being deleted. */
   | "VolumeGone"
   /** The volume has grown, and its file system grows when it is mounted again. */

@@ -105,6 +105,8 @@ export interface Recorded {
 export interface ObservedChildren {
   /** Whether all exist and match the spec, apart from `sizes` and `isFounding`. */
   readonly isCurrent: boolean;
+  /** Whether a new pod would find the current members and recovery orders. @default false */
+  readonly hasCurrentOrders?: boolean;
   /** Whether the StatefulSet controller has seen the latest generation, so that pods follow it. */
   readonly isSettled: boolean;
   /** Whether the members' settings allow founders to form an ensemble from empty volumes. */
@@ -113,8 +115,8 @@ export interface ObservedChildren {
   readonly sizes: { readonly members: number | null; readonly observers: number | null };
   /** The StatefulSets that create smaller volumes than wanted. An update cannot change that. */
   readonly outgrown: readonly Component[];
-  /** The same for those that give claims other labels or annotations. @default none */
-  readonly mislabelled?: readonly Component[];
+  /** The same for those that give claims another class or other metadata. @default none */
+  readonly staleTemplates?: readonly Component[];
 }
 
 /** The committed membership of the ensemble. */
@@ -192,6 +194,10 @@ export interface ObservedClaim {
   /** True if the mark does not name this `Ensemble`, as those of 0.2.0 do not. */
   readonly lacksHome?: boolean;
   readonly growth: ClaimGrowth;
+  /** Its storage class, if the spec names another one. */
+  readonly otherClass?: string | undefined;
+  /** True if it was never bound, and a new claim may get another class. */
+  readonly isObsolete?: boolean;
   /** True if the user has asked to move the member, which gives up this volume. */
   readonly isToMove?: boolean;
   /** True if its volume would outlive it; absent if the operator cannot bring that about. */
@@ -326,6 +332,8 @@ export interface ObservedMember {
   readonly claims: readonly ObservedClaim[];
   /** Absent if it has none, and outside Kubernetes. */
   readonly node?: ObservedNode | undefined;
+  /** The kinds of domain that its volumes can leave; known only while a majority shares one. */
+  readonly canLeave?: readonly ("node" | "zone")[] | undefined;
   readonly former?: FormerVolumes | undefined;
   readonly probe?: ObservedProbe | undefined;
   /** Null if it did not answer. */
@@ -334,6 +342,13 @@ export interface ObservedMember {
   readonly lastZxid?: bigint | undefined;
   /** The digest of the settings that it must have; absent if unknown. */
   readonly settingsDigest?: string | undefined;
+}
+
+/** What identifies an action across retries. */
+export interface ActionName {
+  readonly kind: string;
+  readonly sid?: number;
+  readonly reason?: string;
 }
 
 export interface EnsembleObserved {
@@ -352,6 +367,10 @@ export interface EnsembleObserved {
   readonly failedHandOvers: number;
   /** The moves that this operator has asked for by itself. @default 0 */
   readonly ownMoves?: number;
+  /** Whether a voter was restarted lately to spread the voters. @default false */
+  readonly hasJustSpread?: boolean;
+  /** Whether an action cannot be taken now, usually because it has just failed. @default none */
+  readonly isBlocked?: (action: ActionName) => boolean;
   /** What can be imported; null once anything was created, or if no import is requested. */
   readonly importable: ImportReading | null;
   /** Absent if the ensemble neither has TLS nor will get it. */

@@ -45,18 +45,18 @@ export function planTemplateGrowth(view: EnsembleView): EnsembleStep | null {
 }
 
 /**
- * Deletes a StatefulSet that gives claims other labels or annotations than are wanted. A policy may
- * refuse its claims, so this does not wait for a member that has neither a pod nor a claim.
+ * Deletes a StatefulSet that gives claims another class or other metadata than is wanted. This does
+ * not wait if a member needs a new volume, because the templates may be why it gets none.
  */
-export function planTemplateLabels(view: EnsembleView): EnsembleStep | null {
-  const { mislabelled = [], isSettled } = view.observed.children;
-  const isRefused = (component: Component): boolean =>
-    expectedMembers(view).some(
-      ({ sid, pod, claims }) => componentOf(sid) === component && !pod && claims.length === 0,
-    );
-  const component = mislabelled.find((one) => isAtRest(view) || (isSettled && isRefused(one)));
+export function planClaimTemplates(view: EnsembleView): EnsembleStep | null {
+  const { staleTemplates = [], isSettled } = view.observed.children;
+  const needsVolume = ({ pod, claims }: ObservedMember): boolean =>
+    (!pod && claims.length === 0) || claims.some((one) => one.state === "pending" || one.isToMove);
+  const isUrgent = (component: Component): boolean =>
+    expectedMembers(view).some((one) => componentOf(one.sid) === component && needsVolume(one));
+  const component = staleTemplates.find((one) => isAtRest(view) || (isSettled && isUrgent(one)));
   if (component === undefined) return null;
-  const reason = `New claims of the ${component} must get spec.commonMetadata`;
+  const reason = `New claims of the ${component} need the storage class and metadata of the spec`;
   return { action: { kind: "orphanPods", component }, reason, progress: "Rolling" };
 }
 

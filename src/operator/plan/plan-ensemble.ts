@@ -24,6 +24,7 @@
  * 10. Volumes that were copied from another `Ensemble` serve only under a new identity.
  * 11. A lost member is replaced only if a node has room for it. Its volume outlives its claim until
  *     the new one has all data.
+ * 12. An action that keeps failing holds up only the steps that depend on it.
  */
 import { findUnmarked, planRenewalMark } from "./adopt.ts";
 import { planCertificates } from "./certificates.ts";
@@ -37,7 +38,7 @@ import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { withFencesFirst } from "./fence.ts";
 import { planBootstrap, planFormation, planFormed } from "./form.ts";
 import { findOutdating } from "./former-volumes.ts";
-import { planClaimGrowth, planTemplateGrowth, planTemplateLabels } from "./grow-volumes.ts";
+import { planClaimGrowth, planClaimTemplates, planTemplateGrowth } from "./grow-volumes.ts";
 import { planVolumes } from "./grow-volumes.ts";
 import { planHealing } from "./heal.ts";
 import { planHibernation } from "./hibernate.ts";
@@ -51,12 +52,12 @@ import {
 } from "./import.ts";
 import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
-import { findProbing, planFencedPod, planRelocation } from "./relocate.ts";
+import { findProbing, planFencedPod, planRelocation, planUnboundClaims } from "./relocate.ts";
 import { describeStaging, planFailedPod, planRestore } from "./restore.ts";
 import { planDeletion, planRetirement } from "./retire.ts";
 import { planReplacement, planRoll } from "./roll.ts";
 import { planFirstSaslStep, planSaslBootstrap, planSaslStep } from "./sasl-steps.ts";
-import { planSizeCorrection, planScaling, planShrinking } from "./scale.ts";
+import { COMPONENTS, planSizeCorrection, planScaling, planShrinking } from "./scale.ts";
 import { planSpread } from "./spread.ts";
 import { planTlsBootstrap, planTlsStage } from "./tls-stages.ts";
 
@@ -68,7 +69,8 @@ const FORMING: readonly Part[] = [
   planFormed,
   planChildren,
   planClaimGrowth,
-  planTemplateLabels,
+  planClaimTemplates,
+  planUnboundClaims,
   planHibernation,
   planSizes,
   planReplacement,
@@ -78,7 +80,8 @@ const IMPORTING: readonly Part[] = [
   planImported,
   planChildren,
   planClaimGrowth,
-  planTemplateLabels,
+  planClaimTemplates,
+  planUnboundClaims,
   planSizeCorrection,
   planSizes,
   planReplacement,
@@ -101,6 +104,8 @@ const RECOVERING: readonly Part[] = [
   planChildren,
   planClaimGrowth,
   planSizes,
+  planClaimTemplates,
+  planUnboundClaims,
   planFailedPod,
   planFencedPod,
   planSurvivor,
@@ -110,7 +115,8 @@ const RUNNING: readonly Part[] = [
   planRecovery,
   planChildren,
   planClaimGrowth,
-  planTemplateLabels,
+  planClaimTemplates,
+  planUnboundClaims,
   planSizeCorrection,
   planRelocation,
   planHibernation,
@@ -124,6 +130,20 @@ const RUNNING: readonly Part[] = [
   planScaling,
 ];
 
+/** The parts that no later part depends on. */
+const SKIPPABLE: readonly Part[] = [
+  planClaimGrowth,
+  planClaimTemplates,
+  planUnboundClaims,
+  planRelocation,
+  planHealing,
+  planRetirement,
+  planTemplateGrowth,
+];
+
+/** The parts that depend on no earlier part, as long as pods can be recreated. */
+const REPAIRS: readonly Part[] = [planClaimGrowth, planRelocation, planHealing];
+
 const PARTS = {
   Forming: FORMING,
   Importing: IMPORTING,
@@ -134,24 +154,38 @@ const PARTS = {
 /** Returns the next safe action, and the reason for it. */
 export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved): EnsembleStep {
   const view = viewEnsemble(wanted, observed);
-  if (wanted.isDeleted) return planDeletion(view);
+  if (wanted.isDeleted) return orWait(view, planDeletion(view));
   const { phase } = observed.recorded;
-  const step = wanted.isPaused
+  const planned = wanted.isPaused
     ? PAUSED
     : (planSaslBootstrap(view) ??
       planHold(view) ??
       planFirstSaslStep(view) ??
       withFencesFirst(view, planPhase(view)));
+  const step = orWait(view, planned);
   if (phase === null || !isIdle(step)) return step;
   // Marks on claims and volumes only record facts, so they are made when nothing else can be done.
   const marking = findOutdating(view) ?? (phase === "Running" ? findUnmarked(view) : null);
-  if (marking !== null) return { ...step, action: marking };
+  if (marking !== null && !isBlocked(view, marking)) return { ...step, action: marking };
   if (wanted.isPaused) return step;
   const next = withTls(view, withStaging(view, step));
   if (!isIdle(next)) return next;
-  if (next.progress === "AsWanted") return planSpread(view, next) ?? planRebalance(view) ?? next;
-  const probing = phase === "Running" && describeHold(view) === null ? findProbing(view) : null;
-  return probing === null ? next : { ...next, action: probing };
+  return planOptional(view, next).find((one) => one && !isBlocked(view, one.action)) ?? next;
+}
+
+function planOptional(view: EnsembleView, idle: EnsembleStep): (EnsembleStep | null)[] {
+  if (idle.progress === "AsWanted") return [planSpread(view, idle), planRebalance(view)];
+  const mayProbe = view.observed.recorded.phase === "Running" && describeHold(view) === null;
+  const action = mayProbe ? findProbing(view) : null;
+  return [action && { ...idle, action }];
+}
+
+function isBlocked({ observed }: EnsembleView, action: EnsembleStep["action"]): boolean {
+  return observed.isBlocked?.(action) === true;
+}
+
+function orWait(view: EnsembleView, step: EnsembleStep): EnsembleStep {
+  return isBlocked(view, step.action) ? { ...step, action: { kind: "wait" } } : step;
 }
 
 /** A restore that waits for members blocks no repair, but is reported in place of an idle step. */
@@ -165,9 +199,9 @@ function withStaging(view: EnsembleView, idle: EnsembleStep): EnsembleStep {
  * no repair, and a repair that waits holds up no renewal.
  */
 function withTls(view: EnsembleView, idle: EnsembleStep): EnsembleStep {
-  const steps = [idle, planCertificates(view), planTlsStage(view), planSaslStep(view)].filter(
-    (step) => step !== null,
-  );
+  const steps = [idle, planCertificates(view), planTlsStage(view), planSaslStep(view)]
+    .filter((step) => step !== null)
+    .map((step) => orWait(view, step));
   const waiting = steps.find(({ action }) => action.kind === "wait");
   return steps.find((step) => !isIdle(step)) ?? waiting ?? idle;
 }
@@ -188,11 +222,26 @@ function planPhase(view: EnsembleView): EnsembleStep {
     const begin = view.wanted.import === null ? planBootstrap : planImportBootstrap;
     return planTlsBootstrap(view) ?? begin(view);
   }
+  let blocked: EnsembleStep | null = null;
   for (const part of [planCopy, ...PARTS[phase]]) {
     const step = part(view);
-    if (step !== null) return step;
+    if (step === null) continue;
+    if (!isBlocked(view, step.action)) return step;
+    blocked ??= orWait(view, step);
+    if (!SKIPPABLE.includes(part)) return planRepair(view) ?? blocked;
   }
-  return planRest(view);
+  return blocked ?? planRest(view);
+}
+
+/** Returns a repair that is safe although an earlier step is blocked. */
+function planRepair(view: EnsembleView): EnsembleStep | null {
+  const { children, recorded } = view.observed;
+  const { hasCurrentOrders, isFounding, sizes } = children;
+  const arePodsRecreated = COMPONENTS.every((one) => (sizes[one] ?? 0) >= recorded.sizes[one]);
+  if (recorded.phase !== "Running" || !hasCurrentOrders || isFounding || !arePodsRecreated)
+    return null;
+  const steps = REPAIRS.flatMap((part) => part(view) ?? []);
+  return steps.find(({ action }) => !isBlocked(view, action)) ?? null;
 }
 
 /** Returns what to wait for when no part has a step, or that everything is as wanted. */
@@ -211,9 +260,13 @@ function planRest(view: EnsembleView): EnsembleStep {
   }
   const step = planVolumes(view);
   if (step !== null) return step;
-  return {
-    action: { kind: "none" },
-    reason: "The ensemble matches the spec",
-    progress: "AsWanted",
-  };
+  const unmoved = expectedMembers(view).filter(({ claims }) =>
+    claims.some((one) => one.otherClass),
+  );
+  const sids = unmoved.map(({ sid }) => sid);
+  const reason =
+    sids.length === 0
+      ? "The ensemble matches the spec"
+      : `${nameMembers(view, sids)} will get the new storage class with 'kubectl ensemble move'`;
+  return { action: { kind: "none" }, reason, progress: "AsWanted" };
 }

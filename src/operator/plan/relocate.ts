@@ -53,6 +53,20 @@ export function planRelocation(view: EnsembleView): EnsembleStep | null {
   return null;
 }
 
+/** Replaces claims of a former storage class that were never bound. This needs no quorum. */
+export function planUnboundClaims(view: EnsembleView): EnsembleStep | null {
+  for (const member of expectedMembers(view)) {
+    const claim = member.claims.find(
+      (one) => one.isObsolete === true && one.state === "pending" && one.ensembleUid === null,
+    );
+    if (claim) return deleteClaim(member.sid, claim, "An unbound claim has a former storage class");
+    // In a running ensemble, the pod is left to `planRelocation()`.
+    const step = view.observed.recorded.phase === "Running" ? null : planNewClaims(view, member);
+    if (step !== null) return step;
+  }
+  return null;
+}
+
 /** Ends the fenced pods that a switch to restored data would wait for in vain. */
 export function planFencedPod(view: EnsembleView): EnsembleStep | null {
   if (view.observed.recorded.recovery?.staged === undefined) return null;

@@ -1,29 +1,43 @@
-/** Moves a voter out of a node or zone that the quorum depends on, after a replacement. */
+/** Moves a voter out of a node or zone that the quorum depends on. */
 import type { EnsembleStep } from "./ensemble-action.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
 import { findCriticalDomain, hasCapacity, probingFor, votersOf } from "./capacity.ts";
 
 /** The scheduler may choose the same place again, and each move copies all data. */
 const MOVES_PER_REPLACEMENT = 2;
 
-/** @param idle - the step of an ensemble that is as wanted. A probe changes nothing of it. */
+/**
+ * Restarts a follower whose volumes can follow it. Otherwise the follower needs new volumes, and
+ * gets them unasked only where the operator has replaced members before.
+ *
+ * @param idle - the step of an ensemble that is as wanted. A probe changes nothing of it.
+ */
 export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep | null {
-  const { wanted, observed, leader } = view;
-  // Each replacement has left a fence.
-  const movesMax = (leader?.report?.fenced?.length ?? 0) * MOVES_PER_REPLACEMENT;
-  if ((wanted.replaceAfterMs ?? null) === null || (observed.ownMoves ?? 0) >= movesMax) return null;
   const voters = votersOf(view);
   const domain = findCriticalDomain(view, voters);
-  const member = domain?.members.findLast((one) => one !== leader);
-  if (domain === null || member?.claims[0]?.isKept === undefined) return null;
+  if (domain === null) return null;
+  const followers = domain.members.filter((one) => one !== view.leader);
+  const mayRestart = !view.observed.hasJustSpread && !view.wanted.allowsMajorityInOnePlace;
+  const mobile = followers.findLast((one) => mayRestart && one.canLeave?.includes(domain.kind));
+  const member = mobile ?? followers.findLast((one) => mayMove(view, one));
+  if (!member?.pod) return null;
   // Nothing suggests that the cluster has another zone.
   if (domain.kind === "zone" && domain.members.length === voters.length) return null;
   const probing = probingFor(view, member, domain);
   if (member.probe?.question !== probing.question) return { ...idle, action: probing };
   if (!hasCapacity(member, probing)) return null;
-  const { sid } = member;
+  const { sid, pod } = member;
   const reason =
     `The quorum depends on ${domain.kind} ${domain.place}, and ` +
     `${nameMembers(view, [sid]).toLowerCase()} can be scheduled elsewhere`;
-  return { action: { kind: "requestMove", sid }, reason, progress: "Healing" };
+  const restart = { kind: "deletePod", sid, uid: pod.uid, reason: "VotersColocated" } as const;
+  return { action: mobile ? restart : { kind: "requestMove", sid }, reason, progress: "Healing" };
+}
+
+function mayMove({ wanted, observed, leader }: EnsembleView, { claims }: ObservedMember): boolean {
+  // Each replacement has left a fence.
+  const movesMax = (leader?.report?.fenced?.length ?? 0) * MOVES_PER_REPLACEMENT;
+  const isAllowed = (wanted.replaceAfterMs ?? null) !== null && (observed.ownMoves ?? 0) < movesMax;
+  return isAllowed && claims[0]?.isKept !== undefined;
 }

@@ -7,11 +7,13 @@ import { SecretCache } from "../certificates/secret-cache.ts";
 import { FailedHandOvers, MembershipCache } from "../members/index.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
-import type { ChildError, DeferredChild } from "./children/child-error.ts";
+import type { DeferredChild } from "./children/child-error.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import { KeptVolumes } from "./children/kept-volumes.ts";
+import { FailedActions } from "./failed-actions.ts";
 import type { ImportLogin } from "./observe/import-secret.ts";
 import { FileCheckCache } from "./observe/file-check-cache.ts";
+import { SpecGate } from "./spec-gate.ts";
 
 export interface EnsembleMemory {
   /** The uid of the object that this memory is about. */
@@ -50,8 +52,14 @@ export interface EnsembleMemory {
   readonly deferred: Map<string, DeferredChild>;
   /** The other operator that manages the ensemble; null if this operator does. */
   managedBy: string | null;
-  /** The reason why a child that members need could not be created or changed. */
-  blockingError: ChildError | null;
+  readonly gate: SpecGate;
+  readonly failedActions: FailedActions;
+  /** The generation that was last reconciled. */
+  generation: unknown;
+  /** The last restart to spread the voters, and the pause after it; null once they are spread. */
+  spread: { readonly atMs: number; readonly pauseMs: number } | null;
+  /** Until when the installed CRD is assumed to lack the newest status fields. */
+  oldCrdUntilMs: number;
 }
 
 /** The memories of all ensembles, by key. */
@@ -84,7 +92,11 @@ export class EnsembleMemories {
       labelledWith: null,
       deferred: new Map(),
       managedBy: null,
-      blockingError: null,
+      gate: new SpecGate(),
+      failedActions: new FailedActions(),
+      generation: null,
+      spread: null,
+      oldCrdUntilMs: -Infinity,
     };
     this.#byKey.set(key, memory);
     return memory;

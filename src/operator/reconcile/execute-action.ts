@@ -195,8 +195,7 @@ async function changeVolumes(
     claims.some((claim) => volumeNameOf(claim) === object.metadata.name);
   for (const volume of kept.filter((one) => one.sid === sid)) {
     if (kind === "recallVolumes" && !isInUse(volume)) await recallVolume(client, volume);
-    if (kind === "outdateVolumes" && !isInUse(volume))
-      await outdateVolume(client, ensemble, volume);
+    if (kind === "outdateVolumes" && !isInUse(volume)) await outdateVolume(client, volume);
     if (kind === "releaseVolumes") await releaseVolume(client, volume);
   }
 }

@@ -8,7 +8,7 @@ import type { Logger } from "../../base/index.ts";
 import { KubeError, nameOf, type EventNote } from "../../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject, WorkResult } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
-import { readEnsemble, readFields, type Ensemble } from "../api/index.ts";
+import type { Ensemble } from "../api/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
@@ -16,17 +16,18 @@ import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
+import type { ActionName } from "../plan/ensemble-observed.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { planEnsemble } from "../plan/index.ts";
+import { describeTolerance } from "../plan/node-conditions.ts";
 import { isCopy, readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
-import type { ChildError } from "./children/child-error.ts";
+import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
 import { syncOptional } from "./children/optional-children.ts";
-import { markPods } from "./children/pod-marks.ts";
 import { labelCopies } from "./children/volumes.ts";
 import { releaseWithNamespace } from "./terminating-namespace.ts";
 import {
@@ -42,7 +43,6 @@ import { observe, type Observation, type ObserveOptions } from "./observe/observ
 import { OtherOperators } from "./observe/other-operators.ts";
 import { describeAction, describeFailure } from "./status/action-events.ts";
 import { StatusWriter } from "./status/status-writer.ts";
-import { findUnsupported } from "./unsupported.ts";
 import { wantedOf } from "./wanted.ts";
 
 /** Delay after an action, to see its result. The watches report most results immediately. */
@@ -54,7 +54,7 @@ const AFTER_CONFLICT_MS = 500;
 /** Delay while a name is taken. Foreign objects are not watched, so nothing reports a free name. */
 const AFTER_TAKEN_MS = 10_000;
 
-/** Delay after members refused a request. */
+/** Delay after an action has failed. */
 const AFTER_REFUSAL_MS = 2_000;
 
 /** Delay while waiting for something that only members can report; longer if it takes long. */
@@ -64,6 +64,16 @@ const FAST_POLL_WINDOW_MS = 120_000;
 
 /** Delay while everything is as wanted. Each check asks the members, but not the API server. */
 const IDLE_MS = 15_000;
+
+/** The scheduler may choose the same node again, so each restart quadruples this pause. */
+const SPREAD_PAUSE_MS = 60_000;
+
+/** The actions, and reasons to delete a pod, that would put a spec into effect. */
+const SPEC_CHANGES: ReadonlySet<string> = new Set([
+  ...["applyChildren", "resizeStatefulSet", "orphanPods", "growClaim", "OutOfDate"],
+  ...["recordSizes", "recordTls", "recordSasl", "recordStaging", "recordRecovery"],
+  ...["addMember", "removeMember", "takeOver"],
+]);
 
 /** The dependencies and settings of a reconciler. */
 export interface ReconcilerOptions {
@@ -122,6 +132,9 @@ export class Reconciler {
       const other = await this.#others.find(object);
       if (other !== null) return this.#leaveTo(other, object, memory);
       memory.managedBy = null;
+      memory.gate.expire(this.#options.timers.monotonicMs());
+      if (memory.generation !== object.metadata["generation"]) memory.failedActions.prune(Infinity);
+      memory.generation = object.metadata["generation"];
       return await this.#reconcileOnce(object, memory, signal);
     } catch (error) {
       if (isTaken(error) || isRefused(error)) return this.#stall(object, error, memory);
@@ -152,22 +165,41 @@ export class Reconciler {
     memory: EnsembleMemory,
     signal: AbortSignal,
   ): Promise<WorkResult> {
-    let ensemble: Ensemble;
+    const { client, timers, clusterDomain = null } = this.#options;
+    const startMs = timers.monotonicMs();
+    let chosen: Pick<Subject, "ensemble" | "rejection">;
     try {
-      ensemble = readSpec(object, this.#options);
+      chosen = memory.gate.choose(object, clusterDomain);
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
       await this.#statuses.refuse(object, error.problems.join("; "), memory);
       return {};
     }
-    const subject = await this.#prepare(object, ensemble, memory);
-    let observation = await this.#observe(subject, memory, false, signal);
+    const subject = await this.#prepare(object, chosen, memory);
+    let observation = await this.#observe(subject, memory, { isFresh: false, startMs }, signal);
     let step = planEnsemble(wantedOf(subject), observation.observed);
-    if (step.action.kind !== "none" && step.action.kind !== "wait") {
+    if (step.action.kind === "none" || step.action.kind === "wait") {
+      memory.failedActions.prune(startMs);
+    } else {
       const now = await this.#readAgain(subject, memory);
-      observation = await this.#observe(now, memory, true, signal);
+      observation = await this.#observe(now, memory, { isFresh: true, startMs }, signal);
       step = planEnsemble(wantedOf(now), observation.observed);
     }
+    const tools = { client, applied: memory.applied };
+    const now = (): number => timers.monotonicMs();
+    if (isManaged(observation) && !(await memory.gate.admit(observation, tools, now))) {
+      return this.#reconcileOnce(observation.object, memory, signal);
+    }
+    return this.#reportAndAct(observation, step, memory, signal);
+  }
+
+  async #reportAndAct(
+    observation: Observation,
+    step: EnsembleStep,
+    memory: EnsembleMemory,
+    signal: AbortSignal,
+  ): Promise<WorkResult> {
+    const { object, ensemble } = observation;
     const isBeginning = observation.observed.recorded.phase === null;
     if (isBeginning && step.action.kind.startsWith("record")) {
       const owner = { ensemble, uid: object.metadata.uid };
@@ -180,12 +212,13 @@ export class Reconciler {
       // This also happens while the leadership changes: no reason to act or to raise an alarm.
       return { requeueAfterMs: AFTER_CONFLICT_MS };
     }
-    if (!ensemble.spec.paused && !isBeingDeleted(object)) {
+    const isCrowded = describeTolerance(view).reason.startsWith("Majority");
+    if (step.progress === "AsWanted" && !isCrowded) memory.spread = null;
+    if (isManaged(observation)) {
       this.#assertLeader();
       if (step.action.kind === "recordRecovery" && isCopy(step.action)) {
         await labelCopies(ensemble, observation.observed.members, this.#options.client);
       }
-      await markPods(observation, this.#options.client, this.#options.timers.wallMs());
       await syncOptional(observation, memory, this.#options);
     }
     await this.#statuses.write(observation, step, memory);
@@ -193,7 +226,12 @@ export class Reconciler {
   }
 
   /** Provides what everything else needs: the finalizer, if it is wanted, and the password. */
-  async #prepare(object: KubeObject, ensemble: Ensemble, memory: EnsembleMemory): Promise<Subject> {
+  async #prepare(
+    object: KubeObject,
+    chosen: Pick<Subject, "ensemble" | "rejection">,
+    memory: EnsembleMemory,
+  ): Promise<Subject> {
+    const { ensemble } = chosen;
     const { paused, storage } = ensemble.spec;
     const isDeleted = isBeingDeleted(object);
     // Members that have joined other servers must leave them before they end.
@@ -214,7 +252,14 @@ export class Reconciler {
     const { adminPassword, importLogin } = memory;
     const { restoreOf, defaultImage } = this.#options;
     const restore = (await restoreOf?.(newest, false)) ?? null;
-    const subject = { object: newest, ensemble, adminPassword, importLogin, restore, defaultImage };
+    const subject = {
+      ...chosen,
+      object: newest,
+      adminPassword,
+      importLogin,
+      restore,
+      defaultImage,
+    };
     return this.#withSecrets(subject, memory);
   }
 
@@ -229,18 +274,24 @@ export class Reconciler {
     return { ...subject, tlsSecrets: await known.read(owner, options) };
   }
 
-  /** @param isFresh - whether to read the current state, and rely on nothing remembered. */
+  /** Backoffs are compared with `startMs`, so that a slow observation does not use them up. */
   async #observe(
     subject: Subject,
     memory: EnsembleMemory,
-    isFresh: boolean,
+    { isFresh, startMs }: { readonly isFresh: boolean; readonly startMs: number },
     signal: AbortSignal,
   ): Promise<Observation> {
     const { cached, fresh, timers } = this.#options;
-    const { failedHandOvers, applied, refusals, keptVolumes, ownMoves } = memory;
+    const { failedHandOvers, applied, refusals, keptVolumes, ownMoves, spread } = memory;
+    const hasJustSpread = spread !== null && startMs - spread.atMs < spread.pauseMs;
+    const { allowsOnlyRepairs = false } = subject.rejection ?? {};
+    const isBlocked = (action: ActionName): boolean =>
+      memory.failedActions.isBlocked(action, startMs) ||
+      (allowsOnlyRepairs && SPEC_CHANGES.has(action.reason ?? action.kind));
     const options: ObserveOptions = {
       ...this.#options,
-      ...{ applied, refusals, keptVolumes, ownMoves },
+      ...{ applied, refusals, keptVolumes },
+      history: { ownMoves, hasJustSpread, isBlocked },
       reader: isFresh ? fresh : cached,
       nodes: this.#nodes,
       isFresh,
@@ -305,25 +356,27 @@ export class Reconciler {
     try {
       const options = { ...memory, client, members, wallMs: timers.wallMs() };
       await executeAction(action, observation, options, signal);
-      if (action.kind === "requestMove") memory.ownMoves += 1;
-      memory.blockingError = null;
     } catch (error) {
       if (action.kind === "transferLeadership") memory.failedHandOvers.note(action.from);
-      const isRefusal = error instanceof OperatorError;
-      const isOver = isConflict(error) || (error instanceof KubeError && error.retriable);
-      if (isOver || !(error instanceof Error)) throw error;
-      if (isTaken(error)) {
-        memory.blockingError = this.#recordWarning(observation.object, error);
-        return { requeueAfterMs: AFTER_TAKEN_MS };
-      }
-      if (error instanceof KubeError) {
-        memory.blockingError = { reason: "ObjectRefused", message: error.said };
-      }
-      this.#record(observation.object, describeFailure(step, error));
-      if (!isRefusal) throw error;
-      logger.warn("Action refused", { action, error });
+      if (!(error instanceof KubeError || error instanceof OperatorError)) throw error;
+      if (error.code === "CANCELLED") throw error;
+      const isRetriable = error instanceof KubeError && error.retriable;
+      memory.failedActions.add(action, problemOf(error), isRetriable, timers.monotonicMs());
+      if (isConflict(error) || error.code === "NOT_FOUND")
+        return { requeueAfterMs: AFTER_CONFLICT_MS };
+      if (isTaken(error)) this.#recordWarning(observation.object, error);
+      else if (!isRetriable) this.#record(observation.object, describeFailure(step, error));
+      logger.warn("Action failed", { action, error });
       memory.importLogin = null;
+      // These errors would fail any other action too.
+      if (error instanceof KubeError && TRANSIENT.has(error.code)) throw error;
       return { requeueAfterMs: AFTER_REFUSAL_MS };
+    }
+    memory.failedActions.delete(action);
+    if (action.kind === "requestMove") memory.ownMoves += 1;
+    if (action.kind === "deletePod" && action.reason === "VotersColocated") {
+      const pauseMs = memory.spread === null ? SPREAD_PAUSE_MS : memory.spread.pauseMs * 4;
+      memory.spread = { atMs: timers.monotonicMs(), pauseMs };
     }
     this.#record(observation.object, describeAction(observation.ensemble, step));
     return { requeueAfterMs: AFTER_ACTION_MS };
@@ -356,10 +409,10 @@ export class Reconciler {
       throw new KubeError("CONFLICT", "The ensemble is gone");
     }
     memory.tlsSecrets.expire();
-    const ensemble = readSpec(now, this.#options);
+    const { ensemble, rejection } = memory.gate.choose(now, this.#options.clusterDomain ?? null);
     const isRestoring = before.restore !== null || ensemble.status?.staging !== undefined;
     const restore = isRestoring ? ((await this.#options.restoreOf?.(now, true)) ?? null) : null;
-    return this.#withSecrets({ ...before, object: now, ensemble, restore }, memory);
+    return this.#withSecrets({ ...before, object: now, ensemble, rejection, restore }, memory);
   }
 
   #pollMs(memory: EnsembleMemory): number {
@@ -388,14 +441,15 @@ function isReloading(observation: Observation): boolean {
   return membersToReload(viewEnsemble(wantedOf(observation), observation.observed)).length > 0;
 }
 
-/** Reads the spec. If the object is being deleted, problems with it no longer matter. */
-function readSpec(object: KubeObject, { clusterDomain = null }: ReconcilerOptions): Ensemble {
-  const { name } = object.metadata;
-  if (isBeingDeleted(object)) return readFields(object, name);
-  const ensemble = readEnsemble(object, name);
-  const problems = findUnsupported(ensemble, clusterDomain);
-  if (problems.length > 0) throw new OperatorError("UNSUPPORTED_CHANGE", problems);
-  return ensemble;
+function isManaged({ ensemble, object }: Subject): boolean {
+  return !ensemble.spec.paused && !isBeingDeleted(object);
+}
+
+/** Returns what the status says about a failed action; null if Kubernetes rejected nothing. */
+function problemOf(error: KubeError | OperatorError): ChildError | null {
+  if (error.code === "NAME_TAKEN") return { reason: "NameTaken", message: error.message };
+  if (!(error instanceof KubeError) || error.code === "NOT_FOUND") return null;
+  return TRANSIENT.has(error.code) ? null : { reason: "ObjectRefused", message: error.said };
 }
 
 function isImporting(ensemble: Ensemble): boolean {

@@ -2,8 +2,10 @@
 import type { Ensemble } from "../api/index.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import { RESERVED_IN_MEMBERS } from "../desired/pod-template.ts";
+import { millisOf } from "../desired/quantity.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
-import { SASL_STEP_KEYS, saslStepOf } from "../login-settings.ts";
+import { SASL_STEP_KEYS } from "../login-settings.ts";
+import { isYes, readSettings } from "../member-settings.ts";
 import { hasFreeIds } from "../plan/import.ts";
 import { readRecord } from "../plan/record.ts";
 import { ConfigError } from "../../config/index.ts";
@@ -20,11 +22,19 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
       (problem) => `spec.podTemplate.${problem}`,
     ),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
+    ...findResourceProblems(ensemble),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),
   ];
+}
+
+function findResourceProblems({ spec }: Ensemble): string[] {
+  const { requests, limits } = spec.resources;
+  return Object.entries(limits)
+    .filter(([name, limit]) => millisOf(String(requests[name] ?? 0)) > millisOf(String(limit)))
+    .map(([name, limit]) => `spec.resources.requests.${name}: must not exceed the limit, ${limit}`);
 }
 
 /** Reads the Java flags that are written in the spec, as a member would. */
@@ -76,14 +86,10 @@ function findImportProblems(ensemble: Ensemble): string[] {
   if (!hasFreeIds(firstSid, replicas)) {
     problems.push(`spec.replicas: expected at most ${100 - firstSid}, because ids end at 99`);
   }
-  if (phase !== "Running" && phase !== "Recovering" && saslStepOf(config) > 0) {
-    const [key] = SASL_STEP_KEYS;
-    problems.push(`spec.config.${key}: must not be set before the old servers have left`);
-  }
-  // Its operations are written to the log, and ZooKeeper servers could not read them.
-  const key = "ensemble.clickhouse";
-  const value = config[key] ?? config[`zookeeper.${key}`] ?? "false";
-  if (phase !== "Running" && value.trim().toLowerCase() !== "false") {
+  if (phase === "Running" || phase === "Recovering") return problems;
+  // ClickHouse's operations are written to the log, and ZooKeeper servers could not read them.
+  for (const key of [SASL_STEP_KEYS[0], "ensemble.clickhouse"]) {
+    if (!isYes(readSettings(config)[key])) continue;
     problems.push(`spec.config.${key}: must not be set before the old servers have left`);
   }
   return problems;

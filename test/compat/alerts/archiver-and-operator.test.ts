@@ -112,6 +112,22 @@ describeWithPrometheus("Alerts beside the servers", () => {
     await recording.replay();
   });
 
+  test("report an Ensemble with a rejected spec", async () => {
+    const { api, port, until } = await startOperator();
+    const metadata = { name: "zk", namespace: "default" };
+    const spec = { config: { maxClientCnxn: 200 } };
+    api.create("ensembles", { apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata, spec });
+    await until(
+      'ensemble_operator_condition{controller="ensemble",object="default/zk",' +
+        'type="Stalled",status="True",reason="SpecRefused"}',
+      (value) => value === 1,
+    );
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
+    await recording.hold(16);
+    recording.expectFiring("EnsembleStalled");
+    await recording.replay();
+  });
+
   test("report an Ensemble with two of three voters on one node", async () => {
     const { api, port, until } = await startOperator();
     const labels = { "app.kubernetes.io/name": "ensemble", "app.kubernetes.io/instance": "zk" };

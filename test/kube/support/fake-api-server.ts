@@ -336,7 +336,8 @@ export class FakeApiServer {
       sendStatus(response, ...refusal);
       return;
     }
-    this.#keep(response, target, object);
+    if (request.query.has("dryRun")) sendJson(response, 200, object);
+    else this.#keep(response, target, object);
   }
 
   #patch(

@@ -24,6 +24,7 @@ export function unguardedWrites(requests: readonly SeenRequest[], versioned?: Re
     // Tests play other controllers under other field managers, and events have their own.
     const isOperators = query.get("fieldManager")?.startsWith("ensemble-operator") ?? true;
     if (!isOperators || !["PUT", "PATCH", "DELETE"].includes(verb)) return [];
+    if (query.has("dryRun")) return [];
     const needsVersion =
       verb === "DELETE"
         ? versioned?.test(path) === true

@@ -39,11 +39,6 @@ export const RULE_EXAMPLES: Readonly<Record<string, RuleExample>> = {
     accepted: { storage: { size: "1" } },
     refused: { storage: { size: "0Gi" } },
   },
-  "spec.storage: storageClassName": {
-    before: { storage: { storageClassName: "fast" } },
-    accepted: { storage: { storageClassName: "fast", size: "11Gi" } },
-    refused: { storage: {} },
-  },
   "spec.storage: logVolume": {
     before: { storage: {} },
     accepted: { storage: { size: "11Gi" } },
@@ -57,11 +52,6 @@ export const RULE_EXAMPLES: Readonly<Record<string, RuleExample>> = {
   "spec.storage.logVolume: size to be more": {
     accepted: { storage: { logVolume: { size: "1Gi" } } },
     refused: { storage: { logVolume: { size: "0" } } },
-  },
-  "spec.storage.logVolume: storageClassName": {
-    before: { storage: { logVolume: { size: "2Gi" } } },
-    accepted: { storage: { logVolume: { size: "2Gi" } } },
-    refused: { storage: { logVolume: { size: "2Gi", storageClassName: "fast" } } },
   },
   "spec.podTemplate.labels: no key": {
     accepted: { podTemplate: { labels: { team: "a", "app.kubernetes.io/part-of": "shop" } } },

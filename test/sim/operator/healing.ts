@@ -7,6 +7,7 @@
  * failed before that volume had the data, and the member is being replaced in turn.
  */
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
+import { planEnsemble } from "../../../src/operator/plan/index.ts";
 import { Violation } from "../violation.ts";
 import { ANSWER_TICKS, type Node } from "./node-model.ts";
 import { nodeOptionsOf } from "./node-options.ts";
@@ -99,8 +100,11 @@ function open(request: RunRequest, replaceAfterTicks: number | null): Stage {
   const fixed = { zoneCount, apart, replaceAfterTicks, lastUnfitRevision: 0, canKeepVolumes: true };
   const nodes = { ...drawn, ...fixed };
   const override: Partial<SimOptions> = { replicas, observers: 0, oldServers: 0, nodes };
+  const { planner = planEnsemble } = request;
   const stage = openStage({
     ...request,
+    // A restart would often spread the voters before a move, which is the riskier step.
+    planner: (wanted, observed) => planner(wanted, { ...observed, hasJustSpread: true }),
     override: { ...override, operatorChance: 0.8, delayChance: 0 },
   });
   stage.kube.nodes.apart = apart;

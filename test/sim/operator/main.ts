@@ -4,12 +4,14 @@
  *     node test/sim/operator/main.ts --seed 42 [--verbose] [--defect <name>]
  *     node test/sim/operator/main.ts --count 1000 [--from 1]
  *
- * `--healing` compares healing with waiting instead (`healing.ts`).
+ * `--healing` compares healing with waiting instead (`healing.ts`). `--rejections` also runs the real
+ * reconciler with invalid specs (`rejections.ts`), as every 100th seed does by default.
  */
 import { parseArgs } from "node:util";
 import { Violation } from "../violation.ts";
 import { defects } from "./defects.ts";
 import { compareWithWaiting } from "./healing.ts";
+import { runRejections } from "./rejections.ts";
 import { runSimulation } from "./simulation.ts";
 
 const { values } = parseArgs({
@@ -19,6 +21,7 @@ const { values } = parseArgs({
     count: { type: "string", default: "1000" },
     defect: { type: "string" },
     healing: { type: "boolean", default: false },
+    rejections: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
@@ -33,7 +36,8 @@ for (let seed = first; seed < first + count; seed += 1) {
   try {
     const request = { seed, ...defect, ...(print && { print }) };
     const counts = values.healing ? compareWithWaiting(request) : runSimulation(request).actions;
-    for (const [kind, times] of Object.entries(counts)) {
+    const troubles = values.rejections || seed % 100 === 0 ? await runRejections(seed) : {};
+    for (const [kind, times] of Object.entries({ ...counts, ...troubles })) {
       actions[kind] = (actions[kind] ?? 0) + times;
     }
   } catch (error) {

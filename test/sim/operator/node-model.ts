@@ -88,6 +88,8 @@ export class NodeModel {
   readonly moving = new WeakSet<Claim>();
   readonly kept = new Map<number, Kept>();
   readonly probes = new Map<number, Probe>();
+  /** The kinds of action that a policy denies, and that the operator backs off from. */
+  readonly deniedKinds = new Set<string>();
   /** The place that no two voters may share now. */
   apart: NodeOptions["apart"] = null;
   readonly #kube: KubeObjects;

@@ -29,6 +29,8 @@ export interface NodeOptions {
   readonly allowsMajorityInOnePlace: boolean;
   /** True if the operator has the right to change volumes. */
   readonly canKeepVolumes: boolean;
+  /** A node is drained, or a policy changes. */
+  readonly maintenanceChance: number;
 }
 
 export function nodeOptionsOf(seed: number): NodeOptions {
@@ -50,5 +52,6 @@ export function nodeOptionsOf(seed: number): NodeOptions {
     fullChance: isTroubled && random.next() < 0.5 ? upTo(0.05) : 0,
     allowsMajorityInOnePlace: random.next() < 0.5,
     canKeepVolumes: random.next() < 0.85,
+    maintenanceChance: random.next() < 0.3 ? upTo(0.04) : 0,
   };
 }

@@ -2,6 +2,7 @@
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { Claim, KubeModel } from "./kube-model.ts";
 import type { Failure, NodeModel } from "./node-model.ts";
+import { ADMITTED } from "./operator-model.ts";
 
 const FAILURES: readonly Failure[] = ["dead", "cut", "mute"];
 
@@ -23,11 +24,27 @@ export function troubleNodes({ nodes, claims }: KubeModel): void {
   if (claim !== undefined && random.next() < moveChance) nodes.moving.add(claim);
 }
 
+/** Drains and uncordons nodes, and lets policies deny some kinds of action for a while. */
+export function drainAndDeny(kube: KubeModel, tick: number): void {
+  const { nodes, pods } = kube;
+  const { random, deniedKinds, options } = nodes;
+  if (options.maintenanceChance === 0) return;
+  const node = pick(nodes, nodes.all);
+  if (node !== undefined && random.next() < options.maintenanceChance) {
+    for (const other of nodes.all) other.isFull = other === node;
+    for (const [sid, pod] of pods) if (nodes.nodeOf(pod) === node) kube.endPod(tick, sid);
+  }
+  if (random.next() >= options.maintenanceChance) return;
+  deniedKinds.clear();
+  for (const kind of ADMITTED) if (random.next() < 0.25) deniedKinds.add(kind);
+}
+
 /** Brings all nodes back, with room for any number of members. */
 export function repairNodes({ nodes }: KubeModel): void {
   for (const node of nodes.all) if (node.failure !== null) nodes.repair(node);
   for (const node of nodes.all) node.isFull = false;
   nodes.apart = null;
+  nodes.deniedKinds.clear();
 }
 
 /**

@@ -28,17 +28,20 @@ export function takeSnapshot(kube: KubeModel): Snapshot {
   const claims = [...kube.claims].map(
     ([sid, claim]) => [sid, observeClaim(kube, sid, claim)] as const,
   );
+  const hasCurrentOrders =
+    !kube.lacksConfigMap &&
+    children.recovery?.uid === recoveredUid &&
+    children.staging === (recorded.staging?.ensembleUid ?? null) &&
+    children.isRecovering === (recorded.phase === "Recovering");
   return {
     spec,
     recorded,
     children: {
       isCurrent:
-        !kube.lacksConfigMap &&
+        hasCurrentOrders &&
         children.revision === spec.revision &&
-        children.tlsStage === (recorded.tls?.stage ?? "Off") &&
-        children.recovery?.uid === recoveredUid &&
-        children.staging === (recorded.staging?.ensembleUid ?? null) &&
-        children.isRecovering === (recorded.phase === "Recovering"),
+        children.tlsStage === (recorded.tls?.stage ?? "Off"),
+      hasCurrentOrders,
       isSettled: seen === children,
       isFounding: children.isFounding,
       sizes: children.sizes,
@@ -107,6 +110,7 @@ export function observe(
         pod: pods.get(sid) ?? null,
         claims: claim === undefined ? [] : [claim],
         node: snapshot.nodes.get(sid),
+        canLeave: kube.nodes.options.areVolumesLocal ? [] : (["node", "zone"] as const),
         ...snapshot.moves.get(sid),
         report: report && { ...report, tls: kube.tls.reportOf(sid) },
       };

@@ -36,6 +36,9 @@ export interface Manners {
   readonly propagation: "Orphan" | "Background";
 }
 
+/** Stands for the growing pause between restarts that spread the voters. */
+const SPREADS_MAX = 4;
+
 export class OperatorModel {
   readonly #planner: Planner;
   readonly #world: OperatorWorld;
@@ -43,6 +46,7 @@ export class OperatorModel {
   readonly #propagation: Manners["propagation"];
   #failedHandOvers = new FailedHandOvers();
   #ownMoves = 0;
+  #spreads = 0;
   #lastUid = 0;
 
   constructor(planner: Planner, world: OperatorWorld, { isCareful, propagation }: Manners) {
@@ -57,7 +61,10 @@ export class OperatorModel {
     const { ensemble } = this.#world;
     const failedHandOvers = this.#failedHandOvers.under(ensemble.leaderSid);
     const ownMoves = this.#ownMoves;
-    const observed = { ...observe(snapshot, this.#world, failedHandOvers), ownMoves };
+    const { deniedKinds } = this.#world.kube.nodes;
+    const isBlocked = ({ kind }: { kind: string }): boolean => deniedKinds.has(kind);
+    const history = { ownMoves, isBlocked, hasJustSpread: this.#spreads >= SPREADS_MAX };
+    const observed = { ...observe(snapshot, this.#world, failedHandOvers), ...history };
     return { ...this.#planner(snapshot.spec.wanted, observed), snapshot };
   }
 
@@ -76,6 +83,7 @@ export class OperatorModel {
   restart(): void {
     this.#failedHandOvers = new FailedHandOvers();
     this.#ownMoves = 0;
+    this.#spreads = 0;
   }
 
   /** Carries out an action that was decided on the basis of `snapshot`. */
@@ -124,6 +132,7 @@ export class OperatorModel {
         return;
       }
       case "deletePod":
+        if (action.reason === "VotersColocated") this.#spreads += 1;
         if (kube.pods.get(action.sid)?.uid === action.uid) kube.endPod(tick, action.sid);
         return;
       case "fencePod":
@@ -275,7 +284,7 @@ export class OperatorModel {
 }
 
 /** Actions that quotas, policies and webhooks can refuse. */
-const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
+export const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
   "applyChildren",
   "resizeStatefulSet",
   "deletePod",

@@ -8,7 +8,7 @@ import type { Random } from "../../../src/base/index.ts";
 import { Disk } from "./disk.ts";
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { KubeModel } from "./kube-model.ts";
-import { repairNodes, troubleNodes } from "./node-troubles.ts";
+import { drainAndDeny, repairNodes, troubleNodes } from "./node-troubles.ts";
 import type { OldServers } from "./old-servers.ts";
 import type { SimOptions } from "./options.ts";
 
@@ -57,6 +57,7 @@ export class Troubles {
       else if (this.#isTime(0.1)) this.#kube.refused.delete(what);
     }
     troubleNodes(this.#kube);
+    drainAndDeny(this.#kube, tick);
     if (this.#old.sids.length > 0) this.#troubleOldServers(tick);
     if (this.#isTime(options.handChance)) this.#meddle();
     if (this.#isTime(options.editChance)) this.#edit();

@@ -19,7 +19,7 @@ export interface DeferredChild extends ChildError {
  * Errors that say nothing about the child: somebody else was faster, the namespace is being
  * deleted, or the API server is unreachable or busy.
  */
-const TRANSIENT: ReadonlySet<KubeError["code"]> = new Set([
+export const TRANSIENT: ReadonlySet<KubeError["code"]> = new Set([
   "CONFLICT",
   "ALREADY_EXISTS",
   "NAMESPACE_TERMINATING",

@@ -3,6 +3,7 @@
  * reclaim policy Retain, a label by which it is found, and an annotation with what it had before.
  */
 import { KubeError, VOLUME, type KubeClient, type KubeObject } from "../../../kube/index.ts";
+import type { PatchStep } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { hashOf } from "../../objects/applied-children.ts";
@@ -11,6 +12,7 @@ import { FIELD_MANAGER } from "../../objects/resources.ts";
 
 const KEPT_FOR = "ensemble.dev/kept-for";
 const KEPT = "ensemble.dev/kept";
+const NOTE_PATH = `/metadata/annotations/${KEPT.replace("/", "~1")}`;
 
 const APPLY = { fieldManager: FIELD_MANAGER, force: true };
 
@@ -33,11 +35,28 @@ export interface KeptVolume extends Note {
 interface VolumeSpec {
   readonly persistentVolumeReclaimPolicy: string;
   readonly claimRef?: { readonly uid?: string };
+  readonly nodeAffinity?: {
+    readonly required?: { nodeSelectorTerms: { matchExpressions?: { key: string }[] }[] };
+  };
 }
 
 export class KeptVolumes {
   /** Undefined if there may be any. */
   #known: readonly [] | null | undefined;
+  /** The node labels that each volume is tied to, by volume name. */
+  readonly #topologyKeys = new Map<string, readonly string[]>();
+
+  /** Returns the kinds of domain that these claims' volumes can leave. Unreadable ones may. */
+  async mobilityOf(client: KubeClient, claims: readonly KubeObject[]) {
+    const keys: string[] = [];
+    for (const name of claims.map(volumeNameOf).filter((one) => one !== "")) {
+      const own = this.#topologyKeys.get(name) ?? (await readTopologyKeys(client, name));
+      this.#topologyKeys.set(name, own);
+      keys.push(...own.filter((key) => !key.endsWith("region")));
+    }
+    if (keys.length === 0) return ["node", "zone"] as const;
+    return keys.every((key) => key.endsWith("zone")) ? (["node"] as const) : [];
+  }
 
   /**
    * Returns null if the operator has no access to volumes. A list of all volumes is expensive, so
@@ -70,7 +89,23 @@ export class KeptVolumes {
     const volume = await client.get(VOLUME, { name: volumeNameOf(claim) });
     const policy = specOf(volume).persistentVolumeReclaimPolicy;
     const note: Note = { ...place, claimUid: claim.metadata.uid, policy };
-    await setPolicy(client, volume, "Retain", marksOf(ensemble, note));
+    const { name, uid, resourceVersion } = volume.metadata;
+    const labels = { [KEPT_FOR]: labelOf(ensemble) };
+    const annotations = { [KEPT]: JSON.stringify(note) };
+    const metadata = { name, uid, resourceVersion, labels, annotations };
+    const spec = { persistentVolumeReclaimPolicy: "Retain" };
+    await client.apply(VOLUME, { apiVersion: "v1", kind: VOLUME.kind, metadata, spec }, APPLY);
+  }
+}
+
+async function readTopologyKeys(client: KubeClient, name: string): Promise<string[]> {
+  try {
+    const { nodeAffinity } = specOf(await client.get(VOLUME, { name }));
+    const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
+    return terms.flatMap((term) => term.matchExpressions?.map(({ key }) => key) ?? "name");
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.retriable) throw error;
+    return [];
   }
 }
 
@@ -84,46 +119,35 @@ export async function recallVolume(client: KubeClient, { object }: KeptVolume): 
   ]);
 }
 
-export async function outdateVolume(
-  client: KubeClient,
-  ensemble: Ensemble,
-  volume: KeptVolume,
-): Promise<void> {
+export async function outdateVolume(client: KubeClient, volume: KeptVolume): Promise<void> {
   const { sid, node, claimUid, policy } = volume;
-  const marks = marksOf(ensemble, { sid, node, claimUid, policy, isOutdated: true });
-  await setPolicy(client, await undoRecall(client, volume), "Retain", marks);
+  const value = JSON.stringify({ sid, node, claimUid, policy, isOutdated: true });
+  await undoRecall(client, volume, [{ op: "add", path: NOTE_PATH, value }]);
 }
 
 export async function releaseVolume(client: KubeClient, volume: KeptVolume): Promise<void> {
-  await setPolicy(client, await undoRecall(client, volume), volume.policy, {});
-}
-
-/** A volume that names a claim that is gone gets no other one. Only then can it be reclaimed. */
-async function undoRecall(client: KubeClient, volume: KeptVolume): Promise<KubeObject> {
-  const { object, isRecalled, claimUid } = volume;
-  if (!isRecalled) return object;
-  return client.patch(VOLUME, object.metadata, [
-    { op: "test", path: "/metadata/resourceVersion", value: object.metadata.resourceVersion },
-    { op: "add", path: "/spec/claimRef/uid", value: claimUid },
+  await undoRecall(client, volume, [
+    { op: "add", path: "/spec/persistentVolumeReclaimPolicy", value: volume.policy },
+    { op: "remove", path: `/metadata/labels/${KEPT_FOR.replace("/", "~1")}` },
+    { op: "remove", path: NOTE_PATH },
   ]);
 }
 
-function marksOf(ensemble: Ensemble, note: Note): object {
-  return {
-    labels: { [KEPT_FOR]: labelOf(ensemble) },
-    annotations: { [KEPT]: JSON.stringify(note) },
-  };
+/**
+ * A volume that names a claim that is gone gets no other one. Only then can it be reclaimed.
+ * Kubernetes reacts by changing its phase, so `steps` would conflict in a second write.
+ */
+function undoRecall(client: KubeClient, volume: KeptVolume, steps: readonly PatchStep[]) {
+  const { object, isRecalled, claimUid } = volume;
+  return client.patch(VOLUME, object.metadata, [
+    { op: "test", path: "/metadata/resourceVersion", value: object.metadata.resourceVersion },
+    ...(isRecalled ? [{ op: "add", path: "/spec/claimRef/uid", value: claimUid } as const] : []),
+    ...steps,
+  ]);
 }
 
 export function volumeNameOf(claim: KubeObject): string {
   return (claim["spec"] as { readonly volumeName?: string } | undefined)?.volumeName ?? "";
-}
-
-function setPolicy(client: KubeClient, volume: KubeObject, policy: string, marks: object) {
-  const { name, uid, resourceVersion } = volume.metadata;
-  const metadata = { name, uid, resourceVersion, ...marks };
-  const spec = { persistentVolumeReclaimPolicy: policy };
-  return client.apply(VOLUME, { apiVersion: "v1", kind: VOLUME.kind, metadata, spec }, APPLY);
 }
 
 function specOf(volume: KubeObject): VolumeSpec {

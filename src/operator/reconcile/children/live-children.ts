@@ -4,6 +4,7 @@
  */
 import { CONFIG_MAP, STATEFUL_SET } from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest, ResourceType } from "../../../kube/index.ts";
+import type { ConditionFact } from "../../api/conditions.ts";
 import type { Ensemble } from "../../api/index.ts";
 import type { TlsSecrets } from "../../certificates/read-secrets.ts";
 import { formatCertificates } from "../../certificates/stores.ts";
@@ -12,6 +13,7 @@ import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
+import { canonicalJson } from "../../objects/canonical-json.ts";
 import { assertOurs, findByName, isOurs, isOwnedBy } from "../../objects/child-writer.ts";
 import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
 import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
@@ -24,10 +26,21 @@ import type { ImportLogin } from "../observe/import-secret.ts";
 import { observeSet } from "../observe/observe-pods.ts";
 import { buildChildren, isFoundingMap, type LiveSets } from "./desired-children.ts";
 
+/** Why the latest spec is not in effect. The cause of `Waiting` may end by itself. */
+export interface Rejection {
+  readonly reason: "SpecRefused" | "ObjectRefused" | "Waiting";
+  readonly message: string;
+  readonly degraded?: ConditionFact<"Degraded">;
+  /** True if no valid spec is on record, so that nothing may be built from the spec. */
+  readonly allowsOnlyRepairs?: boolean;
+}
+
 /** An ensemble as the API server has it, with the operator's logins. */
 export interface Subject {
   readonly object: KubeObject;
+  /** After a rejection, it has the last accepted spec. */
   readonly ensemble: Ensemble;
+  readonly rejection: Rejection | null;
   /** The operator's password; null only before anything was created. */
   readonly adminPassword: string | null;
   /** The login for the servers of an imported ensemble; null if none is needed. */
@@ -186,4 +199,12 @@ export function areCurrent(
   return wanted
     .filter((child) => isRequired(child, ensemble))
     .every((child) => applied.isApplied(child, liveOf(live, child)));
+}
+
+/** Whether the members' ConfigMap is up to date, apart from the settings. */
+export function hasCurrentOrders({ wanted }: ComparedChildren, live: LiveChildren): boolean {
+  const ordersOf = ({ data }: Manifest) => canonicalJson({ ...(data as object), "zoo.cfg": "" });
+  const { configMap } = live;
+  const child = configMap && wanted.find((one) => liveOf(live, one) === configMap);
+  return configMap !== undefined && child !== undefined && ordersOf(child) === ordersOf(configMap);
 }

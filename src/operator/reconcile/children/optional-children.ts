@@ -1,7 +1,7 @@
 /**
  * Maintains the objects that members can do without: Services for clients, policies, the disruption
- * budget, and the objects for the Prometheus operator. Nothing waits for them. If one cannot be
- * created or changed, the operator reports that and tries again later.
+ * budget, the marks on pods, and the objects for the Prometheus operator. Nothing waits for them.
+ * If one cannot be created or changed, the operator reports that and tries again later.
  */
 import { ENDPOINT_SLICE, KubeError, SECRET, type KubeObject } from "../../../kube/index.ts";
 import type { EventRecorder, KubeClient, Manifest } from "../../../kube/index.ts";
@@ -20,6 +20,7 @@ import { nameOf, childErrorOf } from "./child-error.ts";
 import { hasAdded, putAdded } from "./common-metadata.ts";
 import { buildMonitoring } from "./desired-children.ts";
 import { isRequired, liveOf } from "./live-children.ts";
+import { buildPodMarks, markPod } from "./pod-marks.ts";
 
 /** The tools to maintain optional children with. */
 export interface OptionalOptions {
@@ -37,70 +38,79 @@ export async function syncOptional(
   memory: EnsembleMemory,
   options: OptionalOptions,
 ): Promise<void> {
-  const { live, object, ensemble } = observation;
-  const { wanted, surplus } = observation.compared;
-  const owner = { ensemble, uid: object.metadata.uid };
-  const tools = { client: options.client, applied: memory.applied };
-  const optional = wanted.filter((child) => !isRequired(child, ensemble));
-  const attempts = optional.map(async (child) => {
-    const there = liveOf(live, child);
-    const isDone = memory.applied.isApplied(child, there);
-    await attempt(child, isDone, () => putChild(child, there, tools));
-  });
-  const removals = surplus.map((child) => attempt(child, false, () => deleteChild(child, tools)));
-  const slices = buildSlices(observation);
-  const unwatched = [...buildMonitoring(owner), ...slices];
-  const hasSlice =
-    slices.length > 0 || memory.unwatched.has(ENDPOINT_SLICE.kind) || surplus.some(isForPodAliases);
-  const reports = (hasSlice ? UNWATCHED : MONITORING).map(async ({ kind, group, version }) => {
-    const { name, namespace = "" } = object.metadata;
-    const manifest = unwatched.find((child) => child.kind === kind);
-    const text = manifest === undefined ? null : JSON.stringify(manifest);
-    const before = memory.unwatched.get(kind);
-    const isDone = before === text;
-    const apiVersion = `${group}/${version}`;
-    const child = manifest ?? { apiVersion, kind, metadata: { name, namespace } };
-    await attempt(child, isDone, async () => {
-      if (manifest !== undefined) await putChild(manifest, undefined, tools);
-      else await deleteUnwatched(child, owner.uid, tools);
-      memory.unwatched.set(kind, text);
-    });
-  });
-  const added = addedMetadata(ensemble.spec.commonMetadata);
-  const others = [...observation.claims, ...(await readOwnSecrets(observation, memory, options))];
-  const unlabelled = others.filter((one) => !hasAdded(one.metadata, added) && !isBeingDeleted(one));
-  const labellings = unlabelled.map((one) =>
-    attempt({ ...one, added }, false, async () => {
-      await putAdded(one, added, options.client);
-      if (one.kind === SECRET.kind) memory.tlsSecrets.expire();
-    }),
-  );
-  await Promise.all([...attempts, ...removals, ...reports, ...labellings]);
-  if (unlabelled.length === 0) memory.labelledWith = JSON.stringify(added);
-  const names = new Set([...optional, ...surplus, ...unwatched, ...unlabelled].map(nameOf));
+  const marks = buildPodMarks(observation, options.timers.wallMs());
+  const writes = marks.map((one): Write => [one, () => markPod(one, options.client)]);
+  if (!observation.rejection?.allowsOnlyRepairs) {
+    writes.push(...(await findWrites(observation, memory, options)));
+  }
+  // No write may outlive the reconcile, even if another one fails.
+  const results = await Promise.allSettled(writes.map(attempt));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+  const names = new Set(writes.map(([child]) => nameOf(child)));
   for (const name of memory.deferred.keys()) if (!names.has(name)) memory.deferred.delete(name);
 
-  async function attempt(
-    child: Manifest,
-    isDone: boolean,
-    act: () => Promise<void>,
-  ): Promise<void> {
+  async function attempt([child, write]: Write): Promise<void> {
     const name = nameOf(child);
     const text = JSON.stringify(child);
     const before = memory.deferred.get(name);
     const nowMs = options.timers.monotonicMs();
-    if (!isDone && before?.wanted === text && nowMs < before.untilMs) return;
+    if (before?.wanted === text && nowMs < before.untilMs) return;
     try {
-      if (!isDone) await act();
+      await write();
       memory.deferred.delete(name);
     } catch (error) {
       const problem = childErrorOf(child, error);
       if (problem === null) return;
       memory.deferred.set(name, { ...problem, wanted: text, untilMs: nowMs + RETRY_MS });
       const { reason, message: note } = problem;
-      recordEvent(options.events, object, { type: "Warning", reason, action: "ApplyChild", note });
+      const event = { type: "Warning", reason, action: "ApplyChild", note } as const;
+      recordEvent(options.events, observation.object, event);
     }
   }
+}
+
+type Write = readonly [child: Manifest, write: () => Promise<void>];
+
+async function findWrites(
+  observation: Observation,
+  memory: EnsembleMemory,
+  options: OptionalOptions,
+): Promise<Write[]> {
+  const { live, object, ensemble } = observation;
+  const { wanted, surplus } = observation.compared;
+  const owner = { ensemble, uid: object.metadata.uid };
+  const tools = { client: options.client, applied: memory.applied };
+  const updates = wanted
+    .filter((one) => !isRequired(one, ensemble) && !tools.applied.isApplied(one, liveOf(live, one)))
+    .map((child): Write => [child, () => putChild(child, liveOf(live, child), tools)]);
+  const removals = surplus.map((child): Write => [child, () => deleteChild(child, tools)]);
+  const slices = buildSlices(observation);
+  const unwatched = [...buildMonitoring(owner), ...slices];
+  const hasSlice =
+    slices.length > 0 || memory.unwatched.has(ENDPOINT_SLICE.kind) || surplus.some(isForPodAliases);
+  const reports = (hasSlice ? UNWATCHED : MONITORING).flatMap(({ kind, group, version }) => {
+    const { name, namespace = "" } = object.metadata;
+    const manifest = unwatched.find((child) => child.kind === kind);
+    const text = manifest === undefined ? null : JSON.stringify(manifest);
+    const apiVersion = `${group}/${version}`;
+    const child = manifest ?? { apiVersion, kind, metadata: { name, namespace } };
+    const write = async (): Promise<void> => {
+      if (manifest !== undefined) await putChild(manifest, undefined, tools);
+      else await deleteUnwatched(child, owner.uid, tools);
+      memory.unwatched.set(kind, text);
+    };
+    return memory.unwatched.get(kind) === text ? [] : [[child, write] as const];
+  });
+  const added = addedMetadata(ensemble.spec.commonMetadata);
+  const others = [...observation.claims, ...(await readOwnSecrets(observation, memory, options))];
+  const unlabelled = others.filter((one) => !hasAdded(one.metadata, added) && !isBeingDeleted(one));
+  const label = async (one: KubeObject): Promise<void> => {
+    await putAdded(one, added, options.client);
+    if (one.kind === SECRET.kind) memory.tlsSecrets.expire();
+  };
+  const labellings = unlabelled.map((one): Write => [{ ...one, added }, () => label(one)]);
+  if (unlabelled.length === 0) memory.labelledWith = JSON.stringify(added);
+  return [...updates, ...removals, ...reports, ...labellings];
 }
 
 /** Returns the operator's Secrets, unless they are known to have the wanted `commonMetadata`. */

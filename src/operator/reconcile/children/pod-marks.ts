@@ -5,7 +5,7 @@
  * members get new settings at once. Without a quorum, the roles stay as they are.
  */
 import { hashText } from "../../../base/index.ts";
-import { KubeError, POD, type KubeClient } from "../../../kube/index.ts";
+import { POD, type KubeClient, type Manifest } from "../../../kube/index.ts";
 import { ROLE_LABEL } from "../../desired/child.ts";
 import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
@@ -15,19 +15,15 @@ import type { Observation } from "../observe/observe.ts";
 
 const REFRESH_MS = 2000;
 
-/** Updates the marks of the pods on which they are out of date. */
-export async function markPods(
-  observation: Observation,
-  client: KubeClient,
-  wallMs: number,
-): Promise<void> {
+/** Returns the marks to apply, for the pods on which they are out of date. */
+export function buildPodMarks(observation: Observation, wallMs: number): Manifest[] {
   const { committed } = observation.observed;
-  for (const [sid, pod] of observation.pods) {
+  return [...observation.pods].flatMap(([sid, pod]) => {
     const role = committed === null ? labelsOf(pod.metadata)[ROLE_LABEL] : roleOf(committed, sid);
     const settings = mountedSettings(observation, refreshNonceOf(observation, sid, wallMs));
     const isTrue =
       labelsOf(pod.metadata)[ROLE_LABEL] === role && annotationsOf(pod)[SETTINGS] === settings;
-    if (isBeingDeleted(pod) || isTrue) continue;
+    if (isBeingDeleted(pod) || isTrue) return [];
     const { name, namespace, uid } = pod.metadata;
     const metadata = {
       name,
@@ -36,18 +32,12 @@ export async function markPods(
       ...(typeof role === "string" ? { labels: { [ROLE_LABEL]: role } } : {}),
       ...(settings === undefined ? {} : { annotations: { [SETTINGS]: settings } }),
     };
-    try {
-      await client.apply(
-        POD,
-        { apiVersion: "v1", kind: "Pod", metadata },
-        { fieldManager: FIELD_MANAGER, force: true },
-      );
-    } catch (error) {
-      // The pod was deleted meanwhile.
-      const isGone = error instanceof KubeError && error.code === "CONFLICT";
-      if (!isGone) throw error;
-    }
-  }
+    return { apiVersion: "v1", kind: POD.kind, metadata };
+  });
+}
+
+export async function markPod(marks: Manifest, client: KubeClient): Promise<void> {
+  await client.apply(POD, marks, { fieldManager: FIELD_MANAGER, force: true });
 }
 
 /**
@@ -59,8 +49,10 @@ export async function refreshMounts(
   client: KubeClient,
   wallMs: number,
 ): Promise<void> {
-  if (isSwitching(observation.observed.recorded))
-    await markPods(observation, client, wallMs + REFRESH_MS);
+  if (!isSwitching(observation.observed.recorded)) return;
+  const marks = buildPodMarks(observation, wallMs + REFRESH_MS);
+  // The next reconcile retries and reports a failure.
+  await Promise.allSettled(marks.map((one) => markPod(one, client)));
 }
 
 function isSwitching({ phase, recovery }: Recorded): boolean {

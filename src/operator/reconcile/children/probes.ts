@@ -39,9 +39,13 @@ export async function readProbe(
 
 /** Creates a probe in place of an earlier one. */
 export async function placeProbe(subject: Subject, probing: Probing, tools: WriterTools) {
+  await deleteProbe(subject, probing.sid, tools);
+  await putChild(buildProbe(subject, probing), undefined, tools);
+}
+
+export function buildProbe(subject: Subject, probing: Omit<Probing, "kind">): Manifest {
   const { ensemble, object, defaultImage } = subject;
   const { sid, question } = probing;
-  await deleteProbe(subject, sid, tools);
   const job: object = buildProbeJob(
     { ensemble, uid: object.metadata.uid },
     {
@@ -52,7 +56,7 @@ export async function placeProbe(subject: Subject, probing: Probing, tools: Writ
       image: imageOf(ensemble, defaultImage),
     },
   );
-  await putChild(job as Manifest, undefined, tools);
+  return job as Manifest;
 }
 
 export async function deleteProbe(subject: Subject, sid: number, tools: WriterTools) {

@@ -11,16 +11,18 @@ import { addedMetadata } from "../../desired/child.ts";
 import { isLess } from "../../desired/index.ts";
 import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
-import { volumesOf, type VolumeSizes } from "../../desired/stateful-set.ts";
+import { CLASSES, classesOf, volumesOf, type VolumeSizes } from "../../desired/stateful-set.ts";
+import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER } from "../../objects/resources.ts";
 import { OperatorError } from "../../operator-error.ts";
-import type { ClaimGrowth, ObservedMember } from "../../plan/ensemble-observed.ts";
+import type { ClaimGrowth, ObservedClaim, ObservedMember } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { hasAdded } from "./common-metadata.ts";
 import type { GrowthRefusals } from "./growth-refusals.ts";
 
 interface ClaimFields {
   readonly spec?: {
+    readonly storageClassName?: string;
     readonly resources?: { readonly requests?: { readonly storage?: string } };
   };
   readonly status?: {
@@ -37,8 +39,9 @@ interface ClaimFields {
 /** The facts that determine the growth of a claim, apart from the claim itself. */
 export interface GrowthContext {
   readonly ensemble: Ensemble;
-  /** The pod that uses the claim. */
+  /** The pod that uses the claim, and its StatefulSet. */
   readonly pod: KubeObject | undefined;
+  readonly set?: KubeObject | undefined;
   /** The wall-clock time. */
   readonly wallMs: number;
   readonly refusals: GrowthRefusals;
@@ -85,6 +88,7 @@ export function growthOf(claim: KubeObject, context: GrowthContext): ClaimGrowth
 export function claimTemplatesOf(set: KubeObject | undefined): {
   readonly volumeSizes: VolumeSizes;
   readonly claimMetadata: CommonMetadata | undefined;
+  readonly classes: string | undefined;
 } {
   const { volumeClaimTemplates = [] } = (set?.["spec"] ?? {}) as {
     readonly volumeClaimTemplates?: readonly (ClaimFields & {
@@ -97,7 +101,28 @@ export function claimTemplatesOf(set: KubeObject | undefined): {
   });
   const { labels, annotations } = volumeClaimTemplates[0]?.metadata ?? {};
   const claimMetadata = set && { ...(labels && { labels }), ...(annotations && { annotations }) };
-  return { volumeSizes: Object.fromEntries(entries), claimMetadata };
+  const inTemplates = volumeClaimTemplates.map(({ spec }) => spec?.storageClassName).join();
+  const classes = set && (annotationsOf(set)[CLASSES] ?? inTemplates);
+  return { volumeSizes: Object.fromEntries(entries), claimMetadata, classes };
+}
+
+/** The fields by which a claim has data, or asks for existing data. */
+const DATA_FIELDS = ["volumeName", "dataSource", "dataSourceRef", "selector"];
+
+/** Compares the storage class of a claim with the wanted one. */
+export function classOf(
+  claim: KubeObject,
+  { ensemble, set }: GrowthContext,
+): Pick<ObservedClaim, "otherClass" | "isObsolete"> {
+  const { spec = {} } = claim as ClaimFields;
+  const wanted = volumesOf(ensemble)[volumeOf(claim)]?.storageClassName;
+  if (set === undefined || spec.storageClassName === wanted) return {};
+  // A claim from the present templates would get the same class again, such as the default one.
+  const leadMs = createdMsOf(set) - createdMsOf(claim);
+  const isOlder = wanted === undefined ? leadMs > 0 : leadMs >= 0;
+  const isEmpty = DATA_FIELDS.every((field) => !(field in spec));
+  const isObsolete = isEmpty && isOlder && !hasStaleTemplates(set, ensemble);
+  return { otherClass: wanted && spec.storageClassName, isObsolete };
 }
 
 /** Returns the sizes of the largest existing volumes, by volume name. */
@@ -130,12 +155,13 @@ export function isOutgrown(set: KubeObject | undefined, ensemble: Ensemble): boo
   });
 }
 
-/** True if a StatefulSet creates claims with another `commonMetadata` than is wanted. */
-export function isMislabelled(set: KubeObject | undefined, { spec }: Ensemble): boolean {
-  const { claimMetadata } = claimTemplatesOf(set);
+/** True if a StatefulSet creates claims with another class or `commonMetadata` than is wanted. */
+export function hasStaleTemplates(set: KubeObject | undefined, ensemble: Ensemble): boolean {
+  const { claimMetadata, classes } = claimTemplatesOf(set);
+  if (claimMetadata === undefined) return false;
   // What a webhook has added does not count, because it would be added again.
-  const wanted = addedMetadata(spec.commonMetadata);
-  return claimMetadata !== undefined && !hasAdded(claimMetadata, wanted);
+  const wanted = addedMetadata(ensemble.spec.commonMetadata);
+  return classes !== classesOf(ensemble) || !hasAdded(claimMetadata, wanted);
 }
 
 /**

@@ -4,7 +4,7 @@ import { exposesPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
 import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
 import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
-import { volumeNameOf, type KeptVolume } from "../children/kept-volumes.ts";
+import { volumeNameOf, type KeptVolume, type KeptVolumes } from "../children/kept-volumes.ts";
 import type { Subject } from "../children/live-children.ts";
 import { readProbe } from "../children/probes.ts";
 import { NODE_AGE_MS_MAX, type NodeCache } from "./node-cache.ts";
@@ -26,6 +26,7 @@ export interface NodeContext extends Subject {
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly claims: readonly KubeObject[];
   readonly nodes: NodeCache;
+  readonly keptVolumes: KeptVolumes;
   /** Null if the operator cannot keep volumes. */
   readonly kept: readonly KeptVolume[] | null;
   /** Whether an action may follow, so that the nodes of troubled members are read again. */
@@ -45,9 +46,8 @@ export function withNodes(
   const images = new Set(fencing.map(({ sid }) => imageOf(sid)));
   const volumeCount = Object.keys(volumesOf(context.ensemble)).length;
   const { conditions = [] } = context.ensemble.status ?? {};
-  const isCrowded =
-    conditions.some(({ reason }) => reason.startsWith("Majority")) &&
-    members.some(({ report }) => report?.fenced?.length);
+  const isCrowded = conditions.some(({ reason }) => reason.startsWith("Majority"));
+  const hasFences = members.some(({ report }) => report?.fenced?.length);
   // A member that has left may have nothing but a kept volume.
   const known = new Set(members.map(({ sid }) => sid));
   const gone = new Set(context.kept?.flatMap(({ sid }) => (known.has(sid) ? [] : sid)));
@@ -64,10 +64,15 @@ export function withNodes(
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
       const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);
-      const mayHaveProbe = node?.state === "lost" || isCrowded;
+      const own = context.claims.filter((one) =>
+        claims.some(({ uid }) => uid === one.metadata.uid),
+      );
+      const canLeave = isCrowded ? await context.keptVolumes.mobilityOf(context.client, own) : [];
+      const mayHaveProbe =
+        node?.state === "lost" || canLeave.length > 0 || (isCrowded && hasFences);
       const probe = mayHaveProbe ? await readProbe(context.client, context, sid) : undefined;
       const facts = { canBeFenced, lacksClaim, unplacedForMs };
-      return { ...member, pod: pod && { ...pod, ...facts }, node, probe };
+      return { ...member, pod: pod && { ...pod, ...facts }, node, probe, canLeave };
     }),
   );
 }

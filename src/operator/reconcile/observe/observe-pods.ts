@@ -13,7 +13,7 @@ import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { HOME, MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodProblem } from "../../plan/ensemble-observed.ts";
-import { growthOf, type GrowthContext } from "../children/volumes.ts";
+import { classOf, growthOf, type GrowthContext } from "../children/volumes.ts";
 import { readMarks } from "./claim-marks.ts";
 
 const IMAGE_REASONS: ReadonlySet<string> = new Set([
@@ -116,6 +116,7 @@ export function observeClaim(claim: KubeObject, context: GrowthContext): Observe
     growth: growthOf(claim, context),
     lacksHome: annotationsOf(claim)[HOME] !== homeOf(context.ensemble.metadata),
     isToMove: annotationsOf(claim)[MOVE] === "true",
+    ...classOf(claim, context),
     ...readMarks(claim),
   };
 }

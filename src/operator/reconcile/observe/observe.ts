@@ -25,9 +25,14 @@ import { readRecord } from "../../plan/record.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
 import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
-import { areCurrent, compareAtRest, readChildren } from "../children/live-children.ts";
+import {
+  areCurrent,
+  compareAtRest,
+  hasCurrentOrders,
+  readChildren,
+} from "../children/live-children.ts";
 import type { ComparedChildren, LiveChildren, Subject } from "../children/live-children.ts";
-import { isMislabelled, isOutgrown, type GrowthContext } from "../children/volumes.ts";
+import { hasStaleTemplates, isOutgrown, type GrowthContext } from "../children/volumes.ts";
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
@@ -53,7 +58,8 @@ export interface ObserveOptions {
   readonly client: KubeClient;
   readonly nodes: NodeCache;
   readonly keptVolumes: KeptVolumes;
-  readonly ownMoves: number;
+  /** What the operator remembers of its own actions. */
+  readonly history: Pick<EnsembleObserved, "ownMoves" | "hasJustSpread" | "isBlocked">;
   readonly applied: AppliedChildren;
   /** Whether to read the current state of everything, and rely on nothing that is remembered. */
   readonly isFresh: boolean;
@@ -127,6 +133,7 @@ export async function observe(
     recorded,
     children: {
       isCurrent: areCurrent(compared, live, ensemble, applied),
+      hasCurrentOrders: hasCurrentOrders(compared, live),
       isSettled: sets.members?.isSettled === true && sets.observers?.isSettled === true,
       isFounding: isFoundingMap(live.configMap),
       sizes: {
@@ -134,14 +141,14 @@ export async function observe(
         observers: sets.observers?.replicas ?? null,
       },
       outgrown: COMPONENTS.filter((component) => isOutgrown(live.sets[component], ensemble)),
-      mislabelled: COMPONENTS.filter((one) => isMislabelled(live.sets[one], ensemble)),
+      staleTemplates: COMPONENTS.filter((one) => hasStaleTemplates(live.sets[one], ensemble)),
     },
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
     isDownForLong: isDownForLong(ensemble.status, wallMs),
     failedHandOvers: options.failedHandOvers(leader),
-    ownMoves: options.ownMoves,
+    ...options.history,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
     fileProblems: isBeingDeleted(subject.object)
@@ -307,7 +314,8 @@ function joinMembers({
       const pod = pods.get(sid);
       const component = componentOf(sid);
       const revision = sets[component]?.revision ?? null;
-      const own = (claimsOf.get(sid) ?? []).map((claim) => observeClaim(claim, { ...growth, pod }));
+      const context = { ...growth, pod, set: liveSets[component] };
+      const own = (claimsOf.get(sid) ?? []).map((claim) => observeClaim(claim, context));
       return {
         sid,
         pod: pod === undefined ? null : observePod(pod, liveSets[component], revision),

@@ -35,12 +35,14 @@ export async function findPodCauses(
   client: KubeClient,
   wallMs: number,
 ): Promise<PodCause[]> {
-  const causes = observed.members.flatMap(({ sid, pod }): PodCause[] => {
+  const causes = observed.members.flatMap(({ sid, pod, claims }): PodCause[] => {
     const object = pods.get(sid);
     if (object === undefined || pod === null) return [];
     const { name } = object.metadata;
     if (pod.trouble === "unschedulable") {
-      return [{ reason: "PodUnschedulable", pod: name, detail: whyUnscheduled(object) }];
+      const unbound = claims.find(({ state }) => state === "pending");
+      const hint = unbound ? ` Claim ${unbound.name} is unbound: check its storage class` : "";
+      return [{ reason: "PodUnschedulable", pod: name, detail: whyUnscheduled(object) + hint }];
     }
     if (wasOomKilled(object, wallMs - KILLED_MS)) {
       const limit = memberContainerOf(object)?.resources?.limits?.memory;

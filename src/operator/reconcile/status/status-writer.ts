@@ -23,6 +23,7 @@ import {
   buildRefusedStatus,
   buildStalledStatus,
   buildStatus,
+  buildUnobservedStatus,
   differs,
   differsMaterially,
 } from "./status.ts";
@@ -30,14 +31,16 @@ import {
 /** Minimum time between two writes of a status in which only the members' zxids and lags differ. */
 const ZXID_REFRESH_MS = 600_000;
 
-/** After failures for so long, the status must not look current any more. */
+/** After an older CRD has rejected the newest status fields, they are left out for this long. */
+const OLD_CRD_MS = 600_000;
+
+/** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
+const UNOBSERVED_MS = 30_000;
 const FAILING_MS = 300_000;
 
 const FAILS = {
   reason: "OperatorFails",
-  message:
-    "Reconciliation keeps failing, so the other conditions may be stale. See 'ensemble runbook " +
-    "EnsembleOperatorFails'",
+  message: "Reconciliation keeps failing. See 'ensemble runbook EnsembleOperatorFails'",
 } as const;
 
 /** The tools and settings to maintain statuses with. */
@@ -75,7 +78,8 @@ export class StatusWriter {
       step,
       recorded: recordAfter(observed.recorded, step.action, makeUid),
       image: imageOf(ensemble, defaultImage),
-      blockingError: isAboutChildren(step) ? memory.blockingError : null,
+      blockingError: memory.failedActions.error,
+      acceptedSpec: memory.gate.acceptedSpec(observation),
       childErrors: [...memory.deferred.values()],
       podCauses,
       healthy,
@@ -86,28 +90,29 @@ export class StatusWriter {
     memory.failingSinceMs = null;
   }
 
-  /**
-   * Records a failed reconcile, and reports it once none has produced a status for `FAILING_MS`.
-   */
+  /** Records a failed reconcile, and reports it once none has produced a status for a while. */
   async noteFailure(object: KubeObject, memory: EnsembleMemory): Promise<void> {
     const nowMs = this.#options.timers.monotonicMs();
     memory.failingSinceMs ??= nowMs;
-    if (nowMs - memory.failingSinceMs < FAILING_MS) return;
-    const next = buildStalledStatus(statusOf(object), FAILS, this.#context(object));
+    if (nowMs - memory.failingSinceMs < UNOBSERVED_MS) return;
+    const next =
+      nowMs - memory.failingSinceMs < FAILING_MS
+        ? buildUnobservedStatus(statusOf(object), this.#context(object), [])
+        : buildStalledStatus(statusOf(object), FAILS, this.#context(object));
     await this.#save(object, next, memory).catch((error: unknown) => {
       // The caller reports the first failure, which may well be the cause of this one.
       if (!(error instanceof KubeError)) throw error;
     });
   }
 
-  /** Reports that the spec is refused, and leaves everything else as it was. */
+  /** Reports that the spec is refused, and that there is no other to continue with. */
   async refuse(object: KubeObject, problem: string, memory: EnsembleMemory): Promise<void> {
     const next = buildRefusedStatus(statusOf(object), problem, this.#context(object));
     await this.#save(object, next, memory);
     memory.failingSinceMs = null;
   }
 
-  /** Reports why nothing can be done at the moment, and leaves everything else as it was. */
+  /** Reports why nothing can be done at the moment. */
   async stall(object: KubeObject, problem: ChildError, memory: EnsembleMemory): Promise<void> {
     const next = buildStalledStatus(statusOf(object), problem, this.#context(object));
     await this.#save(object, next, memory);
@@ -115,6 +120,19 @@ export class StatusWriter {
   }
 
   async #save(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
+    const nowMs = this.#options.timers.monotonicMs();
+    const { acceptedSpec: _spec, resourceDefaults: _defaults, ...forOldCrd } = status;
+    try {
+      await this.#apply(object, nowMs < memory.oldCrdUntilMs ? forOldCrd : status, memory);
+    } catch (error) {
+      // Server-side apply does not prune unknown fields.
+      if (!(error instanceof KubeError) || !error.isSchemaViolation) throw error;
+      memory.oldCrdUntilMs = nowMs + OLD_CRD_MS;
+      await this.#apply(object, forOldCrd, memory);
+    }
+  }
+
+  async #apply(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
     const { client, timers, lease, mayAct } = this.#options;
     const next = { ...status, operator: lease ?? undefined };
     const before = statusOf(object);
@@ -176,10 +194,6 @@ export class StatusWriter {
       now: now.replace(/\.[0-9]{3}Z$/u, "Z"),
     };
   }
-}
-
-function isAboutChildren({ action }: EnsembleStep): boolean {
-  return action.kind === "applyChildren" || action.kind === "resizeStatefulSet";
 }
 
 function statusOf(object: KubeObject): EnsembleStatus | null {

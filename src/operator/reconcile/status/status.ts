@@ -10,6 +10,7 @@ import type {
   ConditionFact,
   ConditionType,
 } from "../../api/conditions.ts";
+import { CONDITIONS } from "../../api/conditions.ts";
 import { buildCondition, mergeConditions } from "../../api/index.ts";
 import type { EnsembleStatus, TargetStatus } from "../../api/status-schema.ts";
 import { podName } from "../../desired/member-names.ts";
@@ -34,7 +35,7 @@ import { largestVolumes } from "../children/volumes.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import type { Observation } from "../observe/observe.ts";
 import { withCauses, type PodCause } from "../observe/pod-causes.ts";
-import { hasPlacementDefaults } from "../placement-defaults.ts";
+import { hasPlacementDefaults, hasResourceDefaults } from "../placement-defaults.ts";
 import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
 
@@ -45,7 +46,8 @@ export interface StatusParts {
   /** The operator's record after this step. */
   readonly recorded: Recorded;
   readonly image: string;
-  /** The problems with children: the one that members need, if any, and the optional ones. */
+  readonly acceptedSpec: string | undefined;
+  /** What Kubernetes has rejected: an action, if any, and optional children. */
   readonly blockingError: ChildError | null;
   readonly childErrors: readonly ChildError[];
   /** The causes that keep pods from running. */
@@ -55,16 +57,19 @@ export interface StatusParts {
 }
 
 export function buildStatus(parts: StatusParts): EnsembleStatus {
-  const { observation, wanted, step, recorded, healthy, context } = parts;
-  const { ensemble, observed } = observation;
+  const { observation, wanted, recorded, healthy, acceptedSpec, context } = parts;
+  const { ensemble, observed, rejection } = observation;
   const { members, leaderSid, ...counts } = describeMembers(wanted, observed);
-  const facts = describeConditions(wanted, observed, step);
+  const facts = describeFacts(parts);
   const build = <T extends ConditionType>(type: T, fact: ConditionFact<T>): Condition =>
     buildCondition(type, fact.reason, fact.message, context);
   const target = buildTarget(parts);
   const volumeSizes = largestVolumes(observation.claims);
   const progress = buildProgress(parts, target);
-  const progressing = withDeadline(parts, parts.blockingError ?? facts.Progressing, progress);
+  const progressing =
+    rejection && rejection.reason !== "Waiting"
+      ? rejection
+      : withDeadline(parts, parts.blockingError ?? facts.Progressing, progress);
   const noticed = withoutOwnSteps(facts.Degraded, ensemble.status ?? null, context.now);
   const explained = withFault(withCauses(noticed, parts.podCauses), healthy);
   const degraded = withChildErrors(explained, parts.childErrors);
@@ -79,6 +84,8 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...buildRecovery(recorded),
     ...(recorded.tls === undefined ? {} : { tls: recorded.tls }),
     ...(hasPlacementDefaults(observation) ? { placementDefaults: true } : {}),
+    ...(hasResourceDefaults(observation) ? { resourceDefaults: true } : {}),
+    ...(acceptedSpec === undefined ? {} : { acceptedSpec }),
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...counts,
     selector: Object.entries(componentLabels(ensemble, "member"))
@@ -91,7 +98,11 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...(progress === null ? {} : { progress }),
     members: members.map((member) => ({ ...member, name: podName(ensemble, member.id) })),
     conditions: mergeConditions(ensemble.status?.conditions ?? [], [
-      build("Ready", facts.Ready),
+      // `kubectl wait` must not mistake readiness with an earlier spec for success.
+      {
+        ...build("Ready", facts.Ready),
+        ...(facts.Ready.reason === "AsWanted" && { observedGeneration: target.generation }),
+      },
       build("Progressing", progressing),
       build("Stalled", describeStall(progressing)),
       build("Degraded", degraded),
@@ -106,6 +117,26 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),
   };
+}
+
+/** Returns the step to report. An ensemble is not at rest while its latest spec waits. */
+function reportedStep({ step, observation: { rejection } }: StatusParts): EnsembleStep {
+  if (rejection?.reason !== "Waiting" || step.action.kind !== "none") return step;
+  return { action: { kind: "wait" }, reason: rejection.message, progress: "Waiting" };
+}
+
+/** Returns the planner's facts about the spec in effect, and adds why the latest one is not. */
+function describeFacts(parts: StatusParts): ReturnType<typeof describeConditions> {
+  const { observed, rejection } = parts.observation;
+  const facts = { ...describeConditions(parts.wanted, observed, reportedStep(parts)) };
+  if (rejection === null) return facts;
+  const { message, degraded } = rejection;
+  const isWaiting = rejection.reason === "Waiting";
+  if (isWaiting && facts.Ready.reason === "AsWanted")
+    facts.Ready = { reason: "PodsDiffer", message };
+  if (degraded && facts.Degraded.reason === "AsExpected") facts.Degraded = degraded;
+  const reason = isWaiting ? "RestartPending" : "ConfigurationRefused";
+  return { ...facts, ConfigurationInSync: { reason, message } };
 }
 
 /** Returns the fields of an imported ensemble, without its servers if the object was recreated. */
@@ -129,41 +160,49 @@ function buildRecovery(recorded: Recorded): Pick<EnsembleStatus, "recovery" | "s
   return { ...(recovery && { recovery: formatRecovery(recovery) }), ...(staging && { staging }) };
 }
 
-/** Returns the status for a refused spec. The other fields stay as they were. */
+/** Returns the status for a refused spec. */
 export function buildRefusedStatus(
   before: EnsembleStatus | null,
   problem: string,
   context: ConditionContext,
 ): EnsembleStatus {
-  return withConditions(before, context, [
+  return buildUnobservedStatus(before, context, [
     buildCondition("Progressing", "SpecRefused", problem, context),
     buildCondition("Stalled", "SpecRefused", problem, context),
     buildCondition("ConfigurationInSync", "ConfigurationRefused", problem, context),
   ]);
 }
 
-/** Returns the status of a stalled ensemble. The other fields stay as they were. */
+/** Returns the status of a stalled ensemble. */
 export function buildStalledStatus(
   before: EnsembleStatus | null,
   { reason, message }: ConditionFact<"Progressing"> & ConditionFact<"Stalled">,
   context: ConditionContext,
 ): EnsembleStatus {
-  return withConditions(before, context, [
+  return buildUnobservedStatus(before, context, [
     buildCondition("Progressing", reason, message, context),
     buildCondition("Stalled", reason, message, context),
   ]);
 }
 
-/** Returns a status with some conditions updated, and everything else as it was. */
-function withConditions(
+/** Returns a status with some conditions updated. Those that need an observation become Unknown. */
+export function buildUnobservedStatus(
   before: EnsembleStatus | null,
-  { generation }: ConditionContext,
+  context: ConditionContext,
   changed: readonly Condition[],
 ): EnsembleStatus {
   const conditions = before?.conditions ?? [];
   const others = conditions.filter(({ type }) => changed.every((one) => one.type !== type));
-  const merged = mergeConditions(conditions, changed);
-  return { ...before, observedGeneration: generation, conditions: [...others, ...merged] };
+  const message = "The operator cannot reconcile the ensemble";
+  const unknown = others.map((one) =>
+    Object.hasOwn(CONDITIONS, one.type) && "NotObserved" in CONDITIONS[one.type].reasons
+      ? { ...buildCondition("Ready", "NotObserved", message, context), type: one.type }
+      : one,
+  );
+  const merged = mergeConditions(conditions, [...unknown, ...changed]);
+  // Helm and Flux take a current generation without Ready or Stalled for success.
+  const seen = changed.length > 0 && { observedGeneration: context.generation };
+  return { ...before, ...seen, conditions: merged };
 }
 
 /** Describes whether somebody else must do something, for Helm, Flux and Argo CD. */
@@ -175,6 +214,7 @@ function describeStall({
     case "DeadlineExceeded":
     case "NameTaken":
     case "ObjectRefused":
+    case "SpecRefused":
       return { reason, message };
     default:
       return { reason: "NotStalled", message: "The operator can continue" };
@@ -206,7 +246,9 @@ function versionOf(pods: readonly KubeObject[]): string {
 function buildTarget({ observation, image, context }: StatusParts): TargetStatus {
   const { spec, status } = observation.ensemble;
   const { replicas, observers } = spec;
-  const { generation, now } = context;
+  const { now } = context;
+  const isRejected = observation.rejection !== null;
+  const { generation } = isRejected ? (status?.target ?? context) : context;
   const target: TargetStatus = { generation, replicas, observers, image, latchedAt: now };
   const before = status?.target;
   if (before === undefined) return target;
@@ -216,11 +258,11 @@ function buildTarget({ observation, image, context }: StatusParts): TargetStatus
 
 /** Returns the progress towards a target. A new target starts from the beginning. */
 function buildProgress(parts: StatusParts, target: TargetStatus): Progress | null {
-  const { observation, wanted, step, context } = parts;
+  const { observation, wanted, context } = parts;
   const { status } = observation.ensemble;
   const before = target === status?.target ? (status.progress ?? null) : null;
   const { observed } = observation;
-  return followProgress({ wanted, observed, step, now: context.now }, before);
+  return followProgress({ wanted, observed, step: reportedStep(parts), now: context.now }, before);
 }
 
 /** Returns the fact for Progressing, unless there has been no progress for too long. */

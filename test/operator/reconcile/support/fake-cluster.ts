@@ -46,6 +46,8 @@ export class FakeCluster {
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
   /** True if a node takes the pod of a probe. */
   hasRoom = true;
+  /** The node label that new volumes are tied to; null if they can follow their pods anywhere. */
+  volumeTopologyKey: string | null = "kubernetes.io/hostname";
   #addresses = 0;
   #volumes = 0;
 
@@ -212,9 +214,12 @@ export class FakeCluster {
         status,
       });
       const claimRef = { name, uid: claim.metadata.uid };
+      const key = this.volumeTopologyKey;
+      const nodeSelectorTerms = key === null ? [] : [{ matchExpressions: [{ key }] }];
+      const nodeAffinity = { required: { nodeSelectorTerms } };
       this.#server.create("persistentvolumes", {
         metadata: { name: volumeName, namespace: "" },
-        spec: { claimRef, persistentVolumeReclaimPolicy: "Delete" },
+        spec: { claimRef, nodeAffinity, persistentVolumeReclaimPolicy: "Delete" },
       });
     }
   }

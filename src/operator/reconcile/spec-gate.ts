@@ -1,0 +1,121 @@
+/**
+ * Decides which spec an ensemble is reconciled with. A new spec takes effect only if it is valid,
+ * its files exist, and the API server accepts its objects in a dry run. Until then the operator
+ * continues with `status.acceptedSpec`.
+ */
+import { JOB, KubeError, type KubeObject } from "../../kube/index.ts";
+import { readAccepted, readEnsemble, readFields, withAcceptedSpec } from "../api/index.ts";
+import type { Ensemble } from "../api/index.ts";
+import type { WriterTools } from "../objects/child-writer.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import { FIELD_MANAGER, childType } from "../objects/resources.ts";
+import { OperatorError } from "../operator-error.ts";
+import { viewEnsemble } from "../plan/ensemble-view.ts";
+import { describeHold } from "../plan/hold.ts";
+import { planSaslBootstrap } from "../plan/sasl-steps.ts";
+import { childErrorOf } from "./children/child-error.ts";
+import { isRequired, liveOf, type Rejection, type Subject } from "./children/live-children.ts";
+import { buildProbe } from "./children/probes.ts";
+import type { Observation } from "./observe/observe.ts";
+import { findUnsupported } from "./unsupported.ts";
+import { wantedOf } from "./wanted.ts";
+
+/** A policy or a Secret can change without a change of the spec. */
+const RECHECK_MS = 10_000;
+
+/** No member has this id, so no real probe has its name. */
+const SAMPLE_PROBE = { sid: 100, question: "", nodes: [], zones: [] };
+
+export class SpecGate {
+  #verdict: { spec: string; rejection: Rejection | null; atMs: number } | null = null;
+
+  /** Forgets a rejection that is due for another check. */
+  expire(nowMs: number): void {
+    if (this.#verdict?.rejection && nowMs - this.#verdict.atMs >= RECHECK_MS) this.#verdict = null;
+  }
+
+  /** @throws OperatorError if the spec is invalid, and there is nothing to continue with. */
+  choose(object: KubeObject, domain: string | null): Pick<Subject, "ensemble" | "rejection"> {
+    if (isBeingDeleted(object)) return { ensemble: readAccepted(object), rejection: null };
+    const latest = validate(object, domain);
+    if (!(latest instanceof OperatorError)) {
+      const rejection = this.#verdict?.spec === specOf(object) ? this.#verdict.rejection : null;
+      const accepted = rejection === null ? latest : validate(withAcceptedSpec(object), domain);
+      return { ensemble: accepted instanceof OperatorError ? latest : accepted, rejection };
+    }
+    const rejection = { reason: "SpecRefused", message: latest.problems.join("; ") } as const;
+    const accepted = validate(withAcceptedSpec(object), domain);
+    if (!(accepted instanceof OperatorError)) return { ensemble: accepted, rejection };
+    const ensemble = readFields(object, object.metadata.name);
+    if (ensemble.status?.phase === undefined) throw latest;
+    return { ensemble, rejection: { ...rejection, allowsOnlyRepairs: true } };
+  }
+
+  /** Checks the spec of an observation if it is new. After false, `choose()` returns another. */
+  async admit(observation: Observation, tools: WriterTools, now: () => number): Promise<boolean> {
+    const { object, compared } = observation;
+    const spec = specOf(object);
+    const isDecided = observation.rejection !== null || spec === this.acceptedSpec(observation);
+    if (isDecided || compared.wanted.length === 0) return true;
+    const rejection = findMissingFiles(observation) ?? (await dryRun(observation, tools));
+    this.#verdict = { spec, rejection, atMs: now() };
+    return rejection === null;
+  }
+
+  /** Returns the value for `status.acceptedSpec`. */
+  acceptedSpec({ object, ensemble }: Subject): string | undefined {
+    const isAccepted = this.#verdict?.spec === specOf(object) && this.#verdict.rejection === null;
+    return isAccepted ? specOf(object) : ensemble.status?.acceptedSpec;
+  }
+}
+
+function specOf(object: KubeObject): string {
+  return JSON.stringify(object["spec"] ?? {});
+}
+
+function validate(object: KubeObject, domain: string | null): Ensemble | OperatorError {
+  try {
+    const ensemble = readEnsemble(object, object.metadata.name);
+    const problems = findUnsupported(ensemble, domain);
+    return problems.length === 0 ? ensemble : new OperatorError("UNSUPPORTED_CHANGE", problems);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    return error;
+  }
+}
+
+function findMissingFiles(observation: Observation): Rejection | null {
+  const view = viewEnsemble(wantedOf(observation), observation.observed);
+  // These SASL steps are taken during a hold, and may end the need for the files.
+  const isLeavingSasl = view.observed.recorded.saslStep === 1 && view.wanted.saslStep === 0;
+  if (isLeavingSasl || planSaslBootstrap(view) !== null) return null;
+  const degraded = describeHold(view);
+  return degraded && { reason: "Waiting", message: degraded.message, degraded };
+}
+
+async function dryRun(observation: Observation, tools: WriterTools): Promise<Rejection | null> {
+  const { ensemble, compared, live } = observation;
+  const changed = compared.wanted.filter(
+    (child) => isRequired(child, ensemble) && !tools.applied.isApplied(child, liveOf(live, child)),
+  );
+  if (changed.length === 0) return null;
+  for (const child of changed) {
+    try {
+      await tools.client.dryRun("apply", childType(child), child, FIELD_MANAGER);
+    } catch (error) {
+      const problem = childErrorOf(child, error);
+      if (problem === null) throw error;
+      const isRefusal = error instanceof KubeError && error.isRefusal;
+      return { ...problem, reason: isRefusal ? "ObjectRefused" : "Waiting" };
+    }
+  }
+  try {
+    // Before 1.34, Kubernetes validates the pod template of a Job, but not of a StatefulSet.
+    await tools.client.dryRun("create", JOB, buildProbe(observation, SAMPLE_PROBE), FIELD_MANAGER);
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    const message = `The pod template was rejected: ${error.said}`;
+    if (error.field?.startsWith("spec.template.")) return { reason: "ObjectRefused", message };
+  }
+  return null;
+}

@@ -1,0 +1,37 @@
+/** Specs that the CRD accepts but that cannot work, and the API server's answers to their objects. */
+import type { Refusal, SeenRequest } from "../../../kube/support/fake-api-server.ts";
+
+/** `reason` is that of Progressing, and `quote` a part of its message. */
+export const INVALID_SPECS = [
+  { reason: "SpecRefused", quote: "maxClientCnxn", spec: { config: { maxClientCnxn: 200 } } },
+  {
+    reason: "SpecRefused",
+    quote: "requests.cpu",
+    spec: { resources: { requests: { cpu: "500m" }, limits: { cpu: "0.2" } } },
+  },
+  {
+    reason: "ObjectRefused",
+    quote: "podAntiAfinity",
+    spec: { podTemplate: { affinity: { podAntiAfinity: {} } } },
+  },
+  {
+    reason: "ObjectRefused",
+    quote: "bad key",
+    spec: { podTemplate: { nodeSelector: { "bad key": "a" } } },
+  },
+  { reason: "Waiting", quote: "absent", spec: { podTemplate: { secrets: [{ name: "absent" }] } } },
+] as const;
+
+export function unknownField(field: string): Refusal {
+  const message = `failed to create typed patch object: .${field}: field not declared in schema`;
+  return { code: 500, reason: "", message };
+}
+
+export function rejectInvalid({ path, body }: SeenRequest): Refusal | null {
+  const has = (kind: string, text: string) =>
+    path.includes(kind) && JSON.stringify(body).includes(text);
+  if (has("/statefulsets/", "podAntiAfinity")) return unknownField("podAntiAfinity");
+  if (!has("/jobs", "bad key")) return null;
+  const details = { causes: [{ field: "spec.template.spec.nodeSelector" }] };
+  return { code: 422, reason: "Invalid", message: 'Invalid value: "bad key"', details };
+}
