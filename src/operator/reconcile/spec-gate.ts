@@ -53,10 +53,11 @@ export class SpecGate {
 
   /** Checks the spec of an observation if it is new. After false, `choose()` returns another. */
   async admit(observation: Observation, tools: WriterTools, now: () => number): Promise<boolean> {
-    const { object, compared } = observation;
+    const { object, observed } = observation;
     const spec = specOf(object);
     const isDecided = observation.rejection !== null || spec === this.acceptedSpec(observation);
-    if (isDecided || compared.wanted.length === 0) return true;
+    // The members' objects cannot be built before the ensemble has an identity.
+    if (isDecided || observed.recorded.ensembleUid === null) return true;
     const rejection = findMissingFiles(observation) ?? (await dryRun(observation, tools));
     this.#verdict = { spec, rejection, atMs: now() };
     return rejection === null;
