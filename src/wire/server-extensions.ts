@@ -68,6 +68,10 @@ export interface ServerExtensions {
   readonly leastFrameBytes?: number | undefined;
   /** Sent with a PING: the checksum of `ensemble.acl.inherit`, for each voter that has the key. */
   readonly inheritance?: readonly (readonly [sid: bigint, checksum: number])[] | undefined;
+  /** Sent by a leader: all leaders from this epoch on have logged session moves. */
+  readonly movesLoggedSince?: number | undefined;
+  /** Sent by a learner: a snapshot would disconnect its waiting clients. @default false */
+  readonly retainsClients?: boolean;
   /**
    * Sent with a heartbeat: the answers to this many of the newest PINGs are unconfirmed. In
    * LEADERINFO, 0 announces such heartbeats.
@@ -109,6 +113,9 @@ const TTL_NODES_BIT = 32_768;
 const LEAST_FRAME_BYTES_BIT = 65_536;
 /** An int follows, and so many pairs of a long and an int: server id, and checksum. */
 const INHERITANCE_BIT = 131_072;
+/** An int follows: an epoch. */
+const MOVES_LOGGED_BIT = 1_048_576;
+const RETAINS_CLIENTS_BIT = 2_097_152;
 /** An int follows: the number of PINGs. */
 const UNCONFIRMED_PINGS_BIT = 2 ** 24;
 const ISOLATED_BIT = 2 ** 25;
@@ -120,6 +127,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
   const { proposedConfig, standing, hasKeeperOps, hasTtlNodes, leastFrameBytes } = extensions;
   const { inheritance, unconfirmedPings, isIsolated, suspectsLeader } = extensions;
+  const { movesLoggedSince, retainsClients } = extensions;
   const mask =
     (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
     (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
@@ -139,6 +147,8 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
     (hasTtlNodes === true ? TTL_NODES_BIT : 0) |
     (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT) |
     (inheritance === undefined ? 0 : INHERITANCE_BIT) |
+    (movesLoggedSince === undefined ? 0 : MOVES_LOGGED_BIT) |
+    (retainsClients === true ? RETAINS_CLIENTS_BIT : 0) |
     (unconfirmedPings === undefined ? 0 : UNCONFIRMED_PINGS_BIT) |
     (isIsolated === true ? ISOLATED_BIT : 0) |
     (suspectsLeader === true ? SUSPECTS_LEADER_BIT : 0);
@@ -166,6 +176,7 @@ export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions
   if (standing !== undefined) writer.writeString(formatStanding(standing));
   if (leastFrameBytes !== undefined) writer.writeInt(leastFrameBytes);
   if (inheritance !== undefined) writePairs(writer, inheritance);
+  if (movesLoggedSince !== undefined) writer.writeInt(movesLoggedSince);
   if (unconfirmedPings !== undefined) writer.writeInt(unconfirmedPings);
 }
 
@@ -205,6 +216,8 @@ export function readExtensions(reader: JuteReader): ServerExtensions {
     ...((mask & TTL_NODES_BIT) === 0 ? {} : { hasTtlNodes: true }),
     ...((mask & LEAST_FRAME_BYTES_BIT) === 0 ? {} : { leastFrameBytes: readFrameLimit(reader) }),
     ...((mask & INHERITANCE_BIT) === 0 ? {} : { inheritance: readPairs(reader) }),
+    ...((mask & MOVES_LOGGED_BIT) === 0 ? {} : { movesLoggedSince: reader.readInt() }),
+    ...((mask & RETAINS_CLIENTS_BIT) === 0 ? {} : { retainsClients: true }),
     ...((mask & UNCONFIRMED_PINGS_BIT) === 0 ? {} : { unconfirmedPings: reader.readInt() }),
     ...((mask & ISOLATED_BIT) === 0 ? {} : { isIsolated: true }),
     ...((mask & SUSPECTS_LEADER_BIT) === 0 ? {} : { suspectsLeader: true }),

@@ -55,6 +55,8 @@ export interface PeerContext {
   acceptedEpoch: number;
   /** The epoch whose initial history this server holds, even if that is not durable yet. */
   currentEpoch: number;
+  /** Every leader that served from this epoch up to `currentEpoch` has logged session moves. */
+  movesLoggedSince: number;
   /** See `PeerDisk.shownEpoch`; 0 once a leader has answered. */
   shownEpoch: number;
   /** The volume metadata, even if it is not durable yet. */
@@ -73,6 +75,8 @@ export interface PeerContext {
   rejection: Rejection | undefined;
   /** Whether learners can connect to this server. */
   isReachable: boolean;
+  /** Whether clients wait for the next leader, and would not survive a snapshot transfer. */
+  retainsClients: boolean;
   /** Returns why its disk or its tree makes this server ineligible for leadership. */
   findIneligibility: () => Ineligibility | undefined;
   /** Limits how often this server, as a leader, steps down for a server of a later epoch. */

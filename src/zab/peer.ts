@@ -147,6 +147,16 @@ export class Peer {
     return this.#context.currentEpoch;
   }
 
+  /** See `PeerContext.movesLoggedSince`. */
+  get movesLoggedSince(): number {
+    return this.#context.movesLoggedSince;
+  }
+
+  /** Whether the leader logs session moves. ZooKeeper and releases before 0.4.0 do not. */
+  get logsMoves(): boolean {
+    return this.movesLoggedSince <= this.currentEpoch;
+  }
+
   get acceptedEpoch(): number {
     return this.#context.acceptedEpoch;
   }
@@ -212,6 +222,10 @@ export class Peer {
   /** Whether learners can connect to this server; if not, it does not stand for election. */
   set isReachable(isReachable: boolean) {
     this.#context.isReachable = isReachable;
+  }
+
+  set retainsClients(retainsClients: boolean) {
+    this.#context.retainsClients = retainsClients;
   }
 
   /** Sets how to ask the driver whether its disk or its tree make this server unfit to lead. */
@@ -517,6 +531,7 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
     history: new History(options.historyLimits, disk.lastZxid, recent),
     acceptedEpoch: disk.acceptedEpoch,
     currentEpoch: disk.currentEpoch,
+    movesLoggedSince: disk.currentEpoch + 1,
     shownEpoch: disk.shownEpoch ?? 0,
     volume,
     committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
@@ -527,6 +542,7 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
     newHistoryId: options.newHistoryId,
     rejection: undefined,
     isReachable: true,
+    retainsClients: false,
     findIneligibility: () => undefined,
     renewals: new RenewalLimiter(),
     nowMs: 0,

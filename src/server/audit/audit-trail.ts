@@ -72,6 +72,8 @@ export class AuditTrail {
   readonly #serverUser: string;
   /** Requests whose transactions were not applied yet, by session, oldest first. */
   readonly #pending = new Map<bigint, Entry[]>();
+  /** The records of transactions that may still be truncated; undefined while there can be none. */
+  #withheld: AuditRecord[] | undefined;
 
   /** @param serverUser name of the user who runs the server. */
   constructor(sink: AuditSink, serverUser: string, access = new AccessAudit(true)) {
@@ -122,9 +124,20 @@ export class AuditTrail {
     else this.#record(entry, entry, { path: pathOf(txn) ?? entry.path, err });
   }
 
+  /** Withholds the outcomes of transactions until `resume`. */
+  suspend(): void {
+    this.#withheld = [];
+  }
+
+  resume(): void {
+    for (const record of this.#withheld ?? []) this.#sink.write(record);
+    this.#withheld = undefined;
+  }
+
   /** Drops the pending requests, because this server can no longer see their outcome. */
   reset(): void {
     this.#pending.clear();
+    this.#withheld = undefined;
   }
 
   /** Resolves when everything is written. Must be called last. */
@@ -164,7 +177,7 @@ export class AuditTrail {
   #sessionClosed(sessionId: bigint, paths: readonly string[]): void {
     this.#pending.delete(sessionId);
     for (const znode of paths) {
-      this.#sink.write({
+      this.#writeOutcome({
         session: formatHex(sessionId),
         user: this.#serverUser,
         operation: "ephemeralZNodeDeletionOnSessionCloseOrExpire",
@@ -180,7 +193,12 @@ export class AuditTrail {
     { path, err }: { readonly path: string | undefined; readonly err: number },
   ): void {
     const result = err === 0 ? "success" : "failure";
-    this.#sink.write({ session, user, ip, operation, znode: path, znodeType, acl, result });
+    this.#writeOutcome({ session, user, ip, operation, znode: path, znodeType, acl, result });
+  }
+
+  #writeOutcome(record: AuditRecord): void {
+    if (this.#withheld === undefined) this.#sink.write(record);
+    else this.#withheld.push(record);
   }
 
   #serverEvent(operation: string, result: AuditRecord["result"]): void {

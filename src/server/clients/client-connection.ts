@@ -25,7 +25,7 @@ import { ConnectionLease } from "../sessions/connection-lease.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
-import { PendingRequests } from "./pending-requests.ts";
+import { PendingRequests, type PendingRequest } from "./pending-requests.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
 
@@ -60,6 +60,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   askedTimeoutMs = 0;
   /** Transactions up to this zxid belong to earlier connections of the session. */
   answersAfterZxid = 0n;
+  /** The zxid of the move record that gave it the session; -1 without one. */
+  moveZxid = -1n;
   /**
    * Whether the client's ConnectRequest had the readOnly field, and so expects it in the answer.
    */
@@ -185,6 +187,22 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** Returns the oldest request, if it waits for this transaction of the session. */
   waitingFor(header: TxnHeader): WaitingRequest | undefined {
     return this.#pending.waitingFor(header);
+  }
+
+  pendingRequests(): PendingRequest[] {
+    return this.#pending.all();
+  }
+
+  /**
+   * Answers the syncs and reads ahead of the write that this transaction is about to apply. Their
+   * leader is gone, but the write's commit proves as much as its answer would (decision 0006).
+   */
+  answerAheadOf(header: TxnHeader): void {
+    for (const request of this.#pending.aheadOf(header)) {
+      request.round = null;
+      if (request.syncPath === null) this.drain();
+      else this.synced(request.syncPath);
+    }
   }
 
   /** Answers the request that `waitingFor` has returned, if it still waits. */
@@ -372,11 +390,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (route === "write") {
       const body = reader.readRest();
       const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok }, body);
-      const hasCreate2 = added.plainCreates !== null;
-      added.counted = this.#gate.submit(this, { xid, type, body, hasCreate2 });
+      this.#gate.submit(this, added, body);
     } else if (route === "sync") {
-      this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
-      this.#gate.sync(this, readPathRequest(reader));
+      const added = this.#pending.add({ xid, type, body: null, bytes, err: ErrorCode.ok });
+      added.syncPath = readPathRequest(reader);
+      this.#gate.sync(this, added.syncPath);
     } else {
       const added = this.#pending.add({ xid, type, body: reader.readRest(), bytes, err: 0 });
       if (route === "round") added.round = this.#gate.readRounds?.join(this) ?? null;
@@ -412,7 +430,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** After the reply to closeSession: closes the connection, unless it becomes a feed. */
   #leaveSession(): void {
     this.#stage = "closing";
-    if (this.#gate.feeds?.adopt(this) !== true) this.end();
+    if (this.frames.isHeld(PauseReason.corked) || this.#gate.feeds?.adopt(this) !== true)
+      this.end();
   }
 
   #answerRead(xid: number, type: number, reader: JuteReader): void {

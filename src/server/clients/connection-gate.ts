@@ -11,11 +11,11 @@ import type { ClientAuthenticator } from "../auth/index.ts";
 import type { Feeds } from "../feeds/index.ts";
 import type { BulkRequests } from "./bulk-requests.ts";
 import type { WordOutcome } from "./framed-socket.ts";
-import type { ReadRound } from "./pending-requests.ts";
+import type { PendingRequest, ReadRound } from "./pending-requests.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
-import type { Counted, Traffic } from "../traffic/index.ts";
+import type { Traffic } from "../traffic/index.ts";
 
 /** A client's certificate and port. */
 export interface AcceptedClient {
@@ -54,7 +54,7 @@ export interface ConnectionGate<Connection> {
   /** Handles the first frame of the connection. */
   connect(connection: Connection, request: ConnectRequest): void;
   /** Submits a write or a closeSession; the connection gets the transaction when it is applied. */
-  submit(connection: Connection, request: ClientRequest): Counted | null;
+  submit(connection: Connection, request: PendingRequest, body: Buffer): void;
   /** Ends the client's session without waiting for a transaction: a local or a refused one. */
   endLocal(connection: Connection): void;
   sync(connection: Connection, path: string): void;
@@ -87,14 +87,4 @@ interface LongReply {
   readonly path: string;
   /** Its length in bytes, without the length field. */
   readonly bytes: number;
-}
-
-/** A request that is replicated. */
-export interface ClientRequest {
-  readonly xid: number;
-  readonly type: number;
-  /** Valid during the call only. */
-  readonly body: Buffer;
-  /** Whether it is a multi with a create2. */
-  readonly hasCreate2: boolean;
 }

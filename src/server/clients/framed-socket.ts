@@ -31,6 +31,8 @@ export const PauseReason = {
   result: 32,
   /** The server closes the connection when its requests are answered. */
   closing: 64,
+  /** The server is between two leaders, and withholds output too. See `cork`. */
+  corked: 128,
 } as const;
 
 export type PauseReason = (typeof PauseReason)[keyof typeof PauseReason];
@@ -61,7 +63,7 @@ export interface FrameReceiver {
   checkLength(length: number): void;
   /** Called when the received bytes are not valid frames; the socket is being closed. */
   refused(error: WireError): void;
-  /** Asks for a flush. The owner decides when, because output waits during a hand-over. */
+  /** Asks for a flush at the end of the turn. */
   markDirty(): void;
   /** Called when the socket is closed. */
   socketClosed(): void;
@@ -78,6 +80,8 @@ export class FramedSocket {
   #holds = 0;
   /** Frames received while frames are held back. */
   readonly #held = new Fifo<Buffer>();
+  /** What waits for `uncork`; undefined unless the socket is corked. */
+  #deferred: (() => void)[] | undefined;
   #isDelivering = false;
   #isPaused = false;
   #isEnded = false;
@@ -138,6 +142,21 @@ export class FramedSocket {
     this.#holds |= reason;
   }
 
+  /** Stops input and output until `uncork`. Only `destroy` takes effect meanwhile. */
+  cork(): void {
+    this.#deferred = [];
+    this.hold(PauseReason.corked);
+  }
+
+  uncork(): void {
+    const deferred = this.#deferred ?? [];
+    this.#deferred = undefined;
+    if (this.socket.destroyed) return;
+    for (const action of deferred) action();
+    if (this.out.length > 0) this.#receiver.markDirty();
+    this.release(PauseReason.corked);
+  }
+
   /** Passes a result to `use`. Frames wait for a promised one; it is dropped if the socket ends. */
   after<T>(result: T | Promise<T>, use: (result: T) => void): void {
     if (!(result instanceof Promise)) {
@@ -182,18 +201,19 @@ export class FramedSocket {
 
   /** Completes the last frame in `out` over several turns. Later output waits behind it. */
   sendRest(rest: ReplyRest): void {
-    this.#long ??= new LongReplies(this.socket, () => {
+    const done = (): void => {
       if (this.#isEnded) this.end();
       else this.#receiver.markDirty();
       this.#deliverHeld();
-    });
+    };
+    this.#long ??= new LongReplies(this.socket, done, (write) => this.#whenUncorked(write));
     this.#long.add(this.out.takeCopy(), rest);
   }
 
   /** Sends what is in `out`. */
   flush(): void {
     this.#isYielding = this.#hasFlushedEarly = false;
-    if (this.#long?.isSending === true) return;
+    if (this.#deferred !== undefined || this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
     // No "drain" follows when the system takes the bytes at once.
@@ -205,13 +225,15 @@ export class FramedSocket {
 
   /** Sends pending output, then closes. */
   end(): void {
-    this.flush();
     this.#isEnded = true;
     // The client may never close its side.
     if (this.#isIdleAllowed && this.#idleTimeout !== undefined) {
       this.setIdleTimeout(this.#idleTimeout.timeoutMs, this.#idleTimeout.expired);
     }
-    if (this.#long?.isSending !== true) this.socket.end();
+    this.#whenUncorked(() => {
+      this.flush();
+      if (this.#long?.isSending !== true) this.socket.end();
+    });
   }
 
   /** Leaves the socket open and its input to another reader. Pending output is still flushed. */
@@ -227,6 +249,11 @@ export class FramedSocket {
     this.socket.destroy();
   }
 
+  #whenUncorked(action: () => void): void {
+    if (this.#deferred === undefined) action();
+    else this.#deferred.push(action);
+  }
+
   #receive(chunk: Buffer): void {
     if (this.#isEnded) return;
     try {
@@ -236,7 +263,6 @@ export class FramedSocket {
       this.#refuse(error);
     }
     this.#pauseOrResume();
-    // Between turns, only a leadership transfer withholds output, and it pauses the socket.
     if (this.out.length < EARLY_FLUSH_BYTES || this.#isPaused || this.#hasFlushedEarly) return;
     this.flush();
     this.#hasFlushedEarly = true;

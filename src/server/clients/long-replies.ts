@@ -15,12 +15,14 @@ export class LongReplies {
   readonly #socket: Output;
   readonly #done: () => void;
   readonly #parts = new Fifo<Buffer | ReplyRest>();
+  readonly #whenWritable: (write: () => void) => void;
   #bytesLeft = 0;
   /** The part of `bytesLeft` that is in memory. */
   heldBytes = 0;
 
   /** @param done called whenever the socket has got the last byte. */
-  constructor(socket: Output, done: () => void) {
+  constructor(socket: Output, done: () => void, whenWritable = (write: () => void) => write()) {
+    this.#whenWritable = whenWritable;
     this.#socket = socket;
     this.#done = done;
     socket.once("close", () => this.#cancel());
@@ -46,7 +48,7 @@ export class LongReplies {
   #schedule(): void {
     setImmediate(() => {
       if (this.#socket.destroyed) this.#cancel();
-      else this.#sendPiece();
+      else this.#whenWritable(() => this.#sendPiece());
     });
   }
 

@@ -7,7 +7,7 @@
  */
 import { Fifo } from "../../base/index.ts";
 import type { ReadService } from "../../tree/index.ts";
-import { ErrorCode, OpCode, isKeeperWrite, type TxnHeader } from "../../wire/index.ts";
+import { ErrorCode, OpCode, isKeeperWrite, type Id, type TxnHeader } from "../../wire/index.ts";
 import type { Identity } from "../auth/index.ts";
 import { BACKLOG_BYTES_MAX, type LimitedConnection, type RequestLimits } from "../limits/index.ts";
 import type { Counted } from "../traffic/index.ts";
@@ -27,6 +27,15 @@ export interface ReadRound {
   readonly isDone: boolean;
 }
 
+/** A request on its way into the log. */
+export interface Submission {
+  readonly sessionId: bigint;
+  readonly cxid: number;
+  readonly type: number;
+  readonly body: Buffer;
+  readonly authInfo: readonly Id[];
+}
+
 export interface PendingRequest {
   readonly xid: number;
   readonly type: number;
@@ -44,12 +53,12 @@ export interface PendingRequest {
   /** Set if a write is among the samples of the traffic. */
   counted: Counted | null;
   round: ReadRound | null;
+  /** A write as it went to the leader, in case the next leader needs it. Its body is no copy. */
+  submission: Submission | null;
+  syncPath: string | null;
 }
 
-type NewRequest = Omit<
-  PendingRequest,
-  "receivedAtMs" | "expectedBytes" | "plainCreates" | "counted" | "round"
->;
+type NewRequest = Pick<PendingRequest, "xid" | "type" | "body" | "bytes" | "err">;
 
 interface Connection extends LimitedConnection {
   readonly sessionId: bigint;
@@ -100,6 +109,8 @@ export class PendingRequests {
       plainCreates,
       counted: null,
       round: null,
+      submission: null,
+      syncPath: null,
     };
     this.#requests.push(request);
     this.#connection.frames.expectedBytes += expectedBytes;
@@ -118,9 +129,21 @@ export class PendingRequests {
     return this.#requests.peek();
   }
 
-  /** Returns the oldest request, if it waits for this transaction of the session. */
-  waitingFor({ type, cxid, zxid }: TxnHeader): PendingRequest | undefined {
-    const head = this.peek();
+  all(): PendingRequest[] {
+    return this.#requests.slice();
+  }
+
+  /** Returns the requests ahead of the oldest write, if that waits for this transaction. */
+  aheadOf(header: TxnHeader): PendingRequest[] {
+    let count = 0;
+    while (this.#requests.at(count)?.submission === null) count += 1;
+    const write = this.waitingFor(header, count);
+    return write === undefined ? [] : this.#requests.slice(0, count);
+  }
+
+  /** Returns the request at `index`, if it waits for this transaction of the session. */
+  waitingFor({ type, cxid, zxid }: TxnHeader, index = 0): PendingRequest | undefined {
+    const head = this.#requests.at(index);
     // The transaction may belong to another connection of the session, which may use the same xids.
     if (head?.body !== null || head.xid !== cxid) return undefined;
     if (zxid <= this.#connection.answersAfterZxid) return undefined;

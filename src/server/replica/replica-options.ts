@@ -16,8 +16,12 @@ import type { SnapshotInterval } from "./snapshot-interval.ts";
 export interface ReplicaListener extends WaitingClients {
   readonly treeListener: TreeListener;
   event(event: PeerEvent): void;
-  /** Called when a transaction was applied to the tree. */
+  /** Called when a committed transaction was applied to the tree. */
   applied(applied: AppliedTxn): void;
+  /** Called before each transaction that may still be truncated, even ahead of the role event. */
+  suspend(): void;
+  /** Called after such a transaction. */
+  appliedUndecided(applied: AppliedTxn): void;
   /** Called when a sync can be answered; `token` is the one that was passed to the core for it. */
   synced(token: unknown): void;
   /** Called at the end of a turn, to send the gathered output to clients. */

@@ -253,7 +253,7 @@ export class Replica {
   #processReady(ready: Ready): void {
     this.#disk.push(ready.disk);
     // Transactions delivered at the end of a role may still be truncated. So they go into no
-    // snapshot, and clients do not hear of them.
+    // snapshot, and clients do not hear of them yet.
     const isOnlyVoting = ready.disk.length + ready.deliver.length + ready.events.length === 0;
     if (!this.peer.isServing && !isOnlyVoting) this.#snapshots.cancel();
     this.#deliverAll(ready);
@@ -327,8 +327,10 @@ export class Replica {
   }
 
   #deliver(bytes: Buffer, start: number, end: number, wallMs: number): void {
+    if (!this.peer.isServing) this.#listener.suspend();
     const applied = this.#state.apply(bytes, start, end, this.#listener);
     if (!this.peer.isServing) {
+      this.#listener.appliedUndecided(applied);
       this.#snapshots.logged(1, end - start);
       return;
     }

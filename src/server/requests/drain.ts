@@ -59,8 +59,9 @@ export class Drain {
       void this.#finishRequests().then(leave);
       return;
     }
-    // A leader that a reconfiguration replaces has proposed nothing after it.
-    for (const connection of connections) closer.closeNow(connection);
+    // A leader that a reconfiguration replaces has proposed nothing after it. So clients that
+    // cannot be retained get all their answers.
+    if (!replica.peer.logsMoves) for (const connection of connections) closer.closeNow(connection);
     leave();
   }
 

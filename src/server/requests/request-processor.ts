@@ -19,11 +19,12 @@ import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientPause } from "../clients/client-pause.ts";
 import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts";
-import type { ClientRequest, LongOutput } from "../clients/connection-gate.ts";
+import type { LongOutput } from "../clients/connection-gate.ts";
 import { DueOutput } from "../clients/due-output.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GracefulClose } from "../clients/graceful-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
+import type { PendingRequest } from "../clients/pending-requests.ts";
 import { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
 import { ClientMemory } from "../memory/index.ts";
@@ -36,8 +37,9 @@ import type { AppliedTxn } from "../replica/replicated-tree.ts";
 import { Inheritance } from "../safety/index.ts";
 import { closingCost } from "../sessions/closing-cost.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
-import { SessionService } from "../sessions/session-service.ts";
-import { Traffic, type Counted } from "../traffic/index.ts";
+import { MOVE_CXID, SessionService } from "../sessions/session-service.ts";
+import { Traffic } from "../traffic/index.ts";
+import { ClientRetention } from "./client-retention.ts";
 import { Drain } from "./drain.ts";
 import { createsEphemeral } from "./ephemeral-request.ts";
 import { renewKeeperOffer, takesKeeperWrites } from "./keeper-offer.ts";
@@ -84,6 +86,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly replica: Replica;
   readonly #router: RequestRouter;
   readonly #rounds: ReadRounds;
+  readonly #retention: ClientRetention;
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
@@ -138,7 +141,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const router = new RequestRouter({ ...options, replica, sessions, inheritance, clientMemory });
     const catchUp = (synced: () => void): void => router.catchUp(synced);
     this.#router = router;
-    this.#rounds = new ReadRounds({ catchUp, schedule: () => replica.schedule() });
+    const rounds = new ReadRounds({ catchUp, schedule: () => replica.schedule() });
+    this.#rounds = rounds;
+    this.#retention = new ClientRetention({ replica, router, rounds, closer, connections });
     this.leadership = new Leadership({ replica, router, hold: this.#hold, clock, logger });
     this.drain = new Drain({ replica, router, closer, connections });
     this.feeds = new Feeds({ config, replica, logger, limitedLog, audit, catchUp });
@@ -200,7 +205,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const { isReadOnly, lastZxid } = this;
-    const state = { isServing: this.#mayServe(), isReadOnly, lastZxid };
+    const state = { isServing: this.#isRoleReady && this.#mayServe(), isReadOnly, lastZxid };
     if (this.drain.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
@@ -209,21 +214,22 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.connect(connection, request);
   }
 
-  submit(connection: ClientConnection, request: ClientRequest): Counted | null {
+  submit(connection: ClientConnection, request: PendingRequest, written: Buffer): void {
     if (connection.isMovedAway) {
       connection.destroy();
-      return null;
+      return;
     }
     this.#rounds.sendBefore(connection);
-    this.#options.audit?.submitted(connection, request);
+    const { xid, type, plainCreates } = request;
+    this.#options.audit?.submitted(connection, { xid, type, body: written });
     const { localSessionsUpgradingEnabled, multiCreate2 } = this.#options.config;
     const { sessionId, authInfo, isLocal } = connection;
-    const { xid: cxid, type, hasCreate2 } = request;
     const mayUpgrade = isLocal && localSessionsUpgradingEnabled;
-    if (mayUpgrade && createsEphemeral(type, request.body)) this.sessions.upgrade(connection);
-    const body = hasCreate2 && multiCreate2 !== true ? withoutCreate2(request.body) : request.body;
-    this.#router.route({ sessionId, cxid, type, body, authInfo });
-    return this.traffic.write(connection, type, body);
+    if (mayUpgrade && createsEphemeral(type, written)) this.sessions.upgrade(connection);
+    const body = plainCreates !== null && multiCreate2 !== true ? withoutCreate2(written) : written;
+    request.submission = { sessionId, cxid: xid, type, body, authInfo };
+    this.#router.route(request.submission);
+    request.counted = this.traffic.write(connection, type, body);
   }
 
   endLocal(connection: ClientConnection): void {
@@ -275,16 +281,41 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   waitingFor(header: TxnHeader): WaitingRequest | undefined {
     this.#requester = this.sessions.connectionOf(header.clientId);
+    if (this.#retention.isOn) this.#requester?.answerAheadOf(header);
     return this.#requester?.waitingFor(header);
   }
 
-  applied({ txn, err, reply, isOwn }: AppliedTxn): void {
-    const requester = this.#requester;
-    this.#requester = undefined;
+  applied(applied: AppliedTxn): void {
+    const { txn, isOwn } = applied;
     this.feeds.applied(txn);
-    this.#options.audit?.applied(txn.decode(), err);
     this.metrics.namespaces.applied(txn);
     if (isOwn) this.#router.appliedOwn(txn);
+    this.#tellClients(applied);
+  }
+
+  appliedUndecided(applied: AppliedTxn): void {
+    if (this.#retention.isOn) this.#tellClients(applied);
+  }
+
+  /** Stops serving, and retains the clients for the next leader if that is safe. */
+  suspend(isHandOver = false): void {
+    if (!this.#isRoleReady) return;
+    this.#isRoleReady = false;
+    this.feeds.changes.reset();
+    this.#output.flush(Infinity);
+    this.sessions.suspend();
+    this.#options.audit?.suspend();
+    this.#retention.begin(this.nowMs(), isHandOver);
+    if (!this.#retention.isOn) this.#dropClients();
+  }
+
+  #tellClients({ txn, err, reply }: AppliedTxn): void {
+    const requester = this.#requester;
+    this.#requester = undefined;
+    this.#options.audit?.applied(txn.decode(), err);
+    if (txn.type === OpCode.error && txn.cxid === MOVE_CXID) {
+      this.sessions.moved(txn.clientId, txn.zxid);
+    }
     if (txn.type === OpCode.createSession) this.sessions.created(txn.clientId);
     else if (reply !== undefined) requester?.applied(txn, reply, err);
     if (txn.type !== OpCode.closeSession) return;
@@ -315,10 +346,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   flush(): void {
     this.sessions.enforceLeases(this.turnMs());
-    const overdue = this.#hold.overdue(this.turnMs());
-    if (overdue === "kept") this.#dropClients();
-    else if (overdue === "held") this.#hold.release();
+    this.#hold.tick(this.turnMs());
+    if (this.#retention.isOverdue(this.turnMs())) this.#dropClients();
     if (this.#readOnly.isDue(this.replica, this.turnMs())) {
+      if (this.#retention.isOn) this.#dropClients();
       this.#options.logger.warn("Serving reads without a quorum");
       this.sessions.begin(true);
     }
@@ -327,10 +358,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.bulk.tick();
     if (this.#watches.sweep()) this.replica.schedule();
-    if (!this.#hold.isKeeping) {
-      this.#output.flush();
-      this.closer.tick();
-    }
+    this.#output.flush();
+    if (!this.#retention.isOn) this.closer.tick();
     this.leadership.tick(this.turnMs());
     this.feeds.flush(this.turnMs());
     this.#rounds.send();
@@ -354,8 +383,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   /** Whether this server accepts clients in its current role. */
   #mayServe(): boolean {
     const { replicated, leaderServes } = this.#options.config;
-    const isBusyLeading = replicated && !leaderServes && this.replica.peer.role === "leading";
-    return this.#isRoleReady && this.replica.isServing && !isBusyLeading;
+    if (!this.replica.isServing) return false;
+    const isLeading = replicated && this.replica.peer.role === "leading";
+    return !isLeading || (leaderServes && this.#router.canPropose);
   }
 
   #createSessions(): SessionService {
@@ -370,6 +400,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
           this.#router.route({ sessionId, cxid: 0, type, body, authInfo: [] });
         },
         askLeader: (sessionId, timeoutMs) => this.#router.revalidate(sessionId, timeoutMs),
+        logMove: (sessionId) => (config.replicated ? this.#router.logMove(sessionId) : -1n),
         sessionMoved: (id, owner, before) => this.#router.sessionMoved(id, owner, before),
       },
     );
@@ -389,37 +420,34 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.metrics.roles.changed(event, this.nowMs());
     this.#options.events.addRole(event);
     this.#options.logger.info("Role changed", { role, serving, epoch, leader });
-    if (!serving) {
-      this.#isRoleReady = false;
-      this.feeds.changes.reset();
-      this.#readOnly.roleChanged(role, this.nowMs());
-      if (isHandOver) this.#keepClients();
-      else if (role === "looking" || !this.#hold.isKeeping) this.#dropClients();
+    if (serving) {
+      // The role may have ended again in the same turn.
+      if (this.replica.isServing) this.#serve(event);
       return;
     }
-    if (this.#hold.isStaleAt(epoch)) this.#dropClients();
+    this.#readOnly.roleChanged(role, this.nowMs());
+    this.suspend(isHandOver);
+    if (!this.#retention.isOn) this.#dropClients();
+    // Connects wait only for a leader that is already chosen.
+    else if (isHandOver) this.#hold.hold(this.nowMs());
+    else if (role === "looking") this.#hold.release();
+  }
+
+  #serve({ role, epoch }: Extract<PeerEvent, { kind: "role" }>): void {
+    const canResume = this.#retention.canResumeIn(epoch) && this.#mayServe();
+    if (this.#retention.isOn && !canResume) this.#dropClients();
     this.sessions.begin(false);
     if (role === "leading") this.sessions.lead(this.replica.tree.globalSessions);
     this.sessions.resume();
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.#isRoleReady = true;
+    this.#options.audit?.resume();
+    this.#retention.resume(epoch);
     this.#hold.release();
   }
 
-  /**
-   * After a hand-over: keeps the clients without pending requests, which wait for the next leader.
-   */
-  #keepClients(): void {
-    this.#output.flush(Infinity);
-    this.#hold.keep(this.nowMs(), this.replica.peer.currentEpoch);
-    for (const connection of this.#connections) {
-      if (!connection.isOpen || connection.pendingCount > 0) this.closer.closeNow(connection);
-    }
-    this.sessions.suspend();
-    this.#options.audit?.reset();
-  }
-
   #dropClients(): void {
+    this.#retention.abort();
     for (const connection of this.#connections) this.closer.drop(connection);
     this.#hold.release();
     this.sessions.reset();

@@ -19,12 +19,18 @@ import {
 import { isWriteOp, type Id, type QuorumPacket, type TxnView } from "../../wire/index.ts";
 import type { LinkId, PeerEvent } from "../../zab/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import type { Submission } from "../clients/pending-requests.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ClientMemory } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Inheritance } from "../safety/index.ts";
-import { HERE, type PlainPacket, type SessionService } from "../sessions/session-service.ts";
+import {
+  HERE,
+  MOVE_CXID,
+  type PlainPacket,
+  type SessionService,
+} from "../sessions/session-service.ts";
 import { ObserverRelay } from "./observer-relay.ts";
 import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
 
@@ -38,15 +44,6 @@ export interface RequestRouterOptions {
   /** Log for warnings that clients can cause at will. */
   readonly limitedLog: RateLimitedLog;
   readonly metrics: ServerMetrics;
-}
-
-/** A request on its way into the log. */
-export interface Submission {
-  readonly sessionId: bigint;
-  readonly cxid: number;
-  readonly type: number;
-  readonly body: Buffer;
-  readonly authInfo: readonly Id[];
 }
 
 /** Bytes of xid and type. */
@@ -83,6 +80,20 @@ export class RequestRouter {
       replay: (link, packet) => this.#receivePacket(link, packet),
       forward: (request, authInfo) => this.#forward({ ...request, authInfo }),
     });
+  }
+
+  /** Whether this server leads, and no reconfiguration is about to replace it. */
+  get canPropose(): boolean {
+    return this.#options.replica.peer.leader?.isBeingReplaced === false;
+  }
+
+  /** Proposes a session's move record, and returns its zxid. Requires `canPropose`. */
+  logMove(sessionId: bigint): bigint {
+    const { replica, clock } = this.#options;
+    const zxid = replica.peer.newestZxid + 1n;
+    const header = { sessionId, cxid: MOVE_CXID, type: OpCode.error, zxid, timeMs: clock.wallMs() };
+    replica.propose({ ...header, body: Buffer.alloc(0), authInfo: [] }, ErrorCode.sessionMoved);
+    return zxid;
   }
 
   /** Takes a request of a client here to the leader, which may be this server. */
@@ -136,7 +147,6 @@ export class RequestRouter {
   sendToLeader(packet: PlainPacket, authInfo: readonly Id[] | null = null): void {
     const { replica } = this.#options;
     const link = this.#leaderLink();
-    // Without a leader, all clients are being disconnected, and will ask another server.
     if (link === undefined) return;
     replica.links.send([link], { ...packet, authInfo });
     replica.schedule();
@@ -190,11 +200,11 @@ export class RequestRouter {
 
   /** Handles the leader's answer to a revalidation. */
   #revalidated(packet: QuorumPacket): void {
-    const { data } = packet;
+    const { data, zxid } = packet;
     const link = this.#leaderLink();
     if (data === null || link === undefined) return;
     try {
-      if (!this.relay.answered(packet, data)) this.#options.sessions.revalidated(data);
+      if (!this.relay.answered(packet, data)) this.#options.sessions.revalidated(data, zxid);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       this.#closeLink(link, error);
@@ -298,6 +308,8 @@ export class RequestRouter {
     if (packet.data === null) return;
     const { replica, sessions, metrics } = this.#options;
     if (packet.type === PacketType.revalidate) {
+      // The learner refuses the client when this role ends.
+      if (!this.canPropose) return;
       metrics.revalidations += 1;
       const answer = sessions.revalidate(packet.data, link);
       replica.links.send([link], { ...answer, authInfo: null });

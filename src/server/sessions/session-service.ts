@@ -43,6 +43,8 @@ export interface SessionHost {
   submitSession(sessionId: bigint, type: number, body: Buffer): void;
   /** Asks the leader whether a session may be resumed here. */
   askLeader(sessionId: bigint, timeoutMs: number): void;
+  /** On a leader: proposes a move record and returns its zxid, or -1 on a standalone server. */
+  logMove(sessionId: bigint): bigint;
   /** On a leader: notifies servers that a session has moved to `owner`, from `before` if known. */
   sessionMoved(sessionId: bigint, owner: SessionOwner, before: SessionOwner | undefined): void;
 }
@@ -66,6 +68,12 @@ export interface SessionServiceOptions {
 /** Owner of sessions whose clients are connected to this server. */
 export const HERE = 0;
 
+/**
+ * The cxid of a move record: an error transaction that the leader logs when a session is resumed.
+ * It fences the session's earlier connections on all servers, under all later leaders.
+ */
+export const MOVE_CXID = -118;
+
 /** The most local sessions that one turn ends. After an election, dead ones expire together. */
 const EXPIRED_PER_TURN_MAX = 250;
 const LEASE_CHECK_EVERY_MS = 50;
@@ -82,8 +90,8 @@ export class SessionService {
   readonly #serving = new Map<bigint, ClientConnection>();
   /** Connections that wait for their new session. */
   readonly #opening = new Map<bigint, ClientConnection>();
-  /** Connections that wait for the leader's answer about their session. */
-  readonly #revalidating = new Map<bigint, ClientConnection>();
+  /** Connections that wait for the leader's answer about their session, one per question. */
+  readonly #revalidating = new Map<bigint, ClientConnection[]>();
   readonly #touches = new SessionTouches();
   #isReadOnly = false;
   #hasLocalOverdue = false;
@@ -134,12 +142,12 @@ export class SessionService {
     this.#touches.clearRelayed();
   }
 
-  /** After `suspend`: disconnects the clients whose sessions have ended meanwhile. */
+  /** After `suspend`: repeats the upgrades of local sessions that the last leader has lost. */
   resume(): void {
     for (const [sessionId, connection] of this.#serving) {
-      if (!connection.isLocal && !this.#host.isGlobal(sessionId)) connection.destroy();
-      else if (connection.lease.dropPending(this.#host.contact.confirmedAtMs))
-        this.touch(connection);
+      const isUpgrading = !connection.isLocal && !this.#host.isGlobal(sessionId);
+      if (isUpgrading && connection.isOpen) this.#submitCreation(connection);
+      if (connection.lease.dropPending(this.#host.contact.confirmedAtMs)) this.touch(connection);
     }
   }
 
@@ -153,7 +161,8 @@ export class SessionService {
       const { isLocal, lease, timeoutMs } = connection;
       if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)) this.#evict(connection);
     }
-    for (const connection of [...this.#opening.values(), ...this.#revalidating.values()]) {
+    for (const connection of [...this.#opening.values(), ...this.#revalidating.values()].flat()) {
+      if (!connection.isConnecting) continue;
       if (isContactLost(this.#unconfirmedMs(), connection.timeoutMs)) this.#evict(connection);
     }
   }
@@ -236,6 +245,11 @@ export class SessionService {
     connection.sendConnectResponse(sessionId, connection.timeoutMs);
   }
 
+  /** Handles a move record that was applied. */
+  moved(sessionId: bigint, zxid: bigint): void {
+    if (zxid > (this.#serving.get(sessionId)?.moveZxid ?? zxid)) this.movedAway(sessionId);
+  }
+
   /** Handles a closeSession transaction that was applied. */
   ended(sessionId: bigint): void {
     this.#leading?.remove(sessionId);
@@ -250,7 +264,7 @@ export class SessionService {
   /** Forgets a connection that is gone; its session lives on. */
   disconnected(connection: ClientConnection): void {
     const { sessionId } = connection;
-    for (const table of [this.#serving, this.#opening, this.#revalidating]) {
+    for (const table of [this.#serving, this.#opening]) {
       if (table.get(sessionId) === connection) table.delete(sessionId);
     }
   }
@@ -320,11 +334,11 @@ export class SessionService {
   revalidate(data: Buffer, owner: number): PlainPacket {
     const reader = new JuteReader(data);
     const sessionId = reader.readLong();
-    const isValid = this.#move(sessionId, reader.readInt(), owner);
+    const moveZxid = this.#move(sessionId, reader.readInt(), owner);
     const answer = new JuteWriter(16);
     answer.writeLong(sessionId);
-    answer.writeBool(isValid);
-    return { type: PacketType.revalidate, zxid: -1n, data: answer.take() };
+    answer.writeBool(moveZxid !== undefined);
+    return { type: PacketType.revalidate, zxid: moveZxid ?? -1n, data: answer.take() };
   }
 
   /**
@@ -336,19 +350,21 @@ export class SessionService {
    */
   movedAway(sessionId: bigint): void {
     const connection = this.#serving.get(sessionId);
-    if (connection === undefined) return;
+    if (connection === undefined || connection.isMovedAway) return;
     connection.isMovedAway = true;
     if (connection.pendingCount > 0) connection.destroy();
     else connection.frames.setIdleTimeout(connection.timeoutMs, () => connection.destroy());
   }
 
   /** On a learner: handles the leader's answer to a revalidation. */
-  revalidated(data: Buffer): void {
+  revalidated(data: Buffer, moveZxid: bigint): void {
     const reader = new JuteReader(data);
     const sessionId = reader.readLong();
-    const connection = this.#revalidating.get(sessionId);
-    this.#revalidating.delete(sessionId);
-    if (connection !== undefined) this.#finishReopen(connection, reader.readBool());
+    const waiting = this.#revalidating.get(sessionId) ?? [];
+    const connection = waiting.shift();
+    if (waiting.length === 0) this.#revalidating.delete(sessionId);
+    if (connection?.isConnecting !== true) return;
+    this.#finishReopen(connection, reader.readBool() ? moveZxid : undefined);
   }
 
   #reopen(connection: ClientConnection, { sessionId, password }: ConnectRequest): void {
@@ -364,7 +380,7 @@ export class SessionService {
     }
     connection.sessionId = sessionId;
     if (this.#local.touch(sessionId, connection.timeoutMs)) {
-      this.#finishReopen(connection, true);
+      this.#finishReopen(connection, -1n);
       return;
     }
     if (this.#isReadOnly) {
@@ -377,38 +393,40 @@ export class SessionService {
       return;
     }
     if (this.#leading !== undefined) {
-      const isValid = this.#move(sessionId, connection.timeoutMs, HERE);
-      this.#finishReopen(connection, isValid);
+      this.#finishReopen(connection, this.#move(sessionId, connection.timeoutMs, HERE));
       return;
     }
-    this.#revalidating.get(sessionId)?.destroy();
-    this.#revalidating.set(sessionId, connection);
+    const waiting = this.#revalidating.get(sessionId) ?? [];
+    waiting.at(-1)?.destroy();
+    waiting.push(connection);
+    this.#revalidating.set(sessionId, waiting);
     this.#host.askLeader(sessionId, connection.timeoutMs);
   }
 
   /**
    * On a leader: moves a session to `owner`, if there is such a session. The server of the old
    * connection is notified. That connection must write no more, not even under a new leader, which
-   * does not know the owners.
+   * does not know the owners. Returns the result of `logMove`, or undefined without a session.
    */
-  #move(sessionId: bigint, timeoutMs: number, owner: SessionOwner): boolean {
+  #move(sessionId: bigint, timeoutMs: number, owner: SessionOwner): bigint | undefined {
     const before = this.#leading?.ownerOf(sessionId);
-    if (this.#leading?.reopen(sessionId, timeoutMs, owner) !== true) return false;
+    if (this.#leading?.reopen(sessionId, timeoutMs, owner) !== true) return undefined;
     if (owner !== HERE) this.movedAway(sessionId);
     if (before !== owner) this.#host.sessionMoved(sessionId, owner, before);
-    return true;
+    return this.#host.logMove(sessionId);
   }
 
-  #finishReopen(connection: ClientConnection, isValid: boolean): void {
+  #finishReopen(connection: ClientConnection, moveZxid: bigint | undefined): void {
     const { sessionId } = connection;
-    if (!isValid) {
+    if (moveZxid === undefined) {
       // A deposed leader does not know the sessions of its successor.
       if (this.#mayHaveStaleLeader()) this.#evict(connection);
       else connection.sendConnectResponse(0n, 0);
       return;
     }
     // The leader sends its consent after everything that it proposed for the session before.
-    connection.answersAfterZxid = this.#host.newestZxid();
+    connection.answersAfterZxid = moveZxid > 0n ? moveZxid : this.#host.newestZxid();
+    connection.moveZxid = moveZxid;
     const earlier = this.#serving.get(sessionId);
     if (this.#local.has(sessionId)) {
       this.#serveLocal(connection);

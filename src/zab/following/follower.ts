@@ -379,6 +379,7 @@ export class Follower implements RoleMachine {
     if (this.#endsAtGap(packet.zxid)) return;
     this.#phase = "new-leader";
     this.#reconfig.receiveNewLeader(packet.data);
+    this.#context.movesLoggedSince = this.#handshake.movesLoggedSince ?? this.epoch + 1;
     adoptIdentity(this.#context, this.#handshake.ensembleId);
     adoptHistory(this.#context, this.#handshake.history);
     if (zxidEpoch(this.newestZxid) === this.epoch) settleHistory(this.#context);

@@ -37,6 +37,8 @@ function laterHistory(currentEpoch: number, leaderEpoch: number): Rejection {
 }
 
 export class JoinHandshake {
+  /** As reported by the leader. */
+  movesLoggedSince: number | undefined;
   /** Whether the leader sends frequent heartbeats with confirmations. */
   hasHeartbeats = false;
   readonly #context: PeerContext;
@@ -94,6 +96,7 @@ export class JoinHandshake {
       configVersion: configs.active.version,
       ensembleId: volume.isIdSettled ? (volume.ensembleId ?? undefined) : undefined,
       knowsHandOver: true,
+      retainsClients: this.#context.retainsClients,
       history: volume.isIncomplete ? undefined : { currentEpoch, lastZxid: history.last },
       frameBytesMax: frameLimits.own === Infinity ? undefined : frameLimits.own,
       hasKeeperOps: this.#context.features.own.hasKeeperOps === true,
@@ -121,6 +124,7 @@ export class JoinHandshake {
     this.#takesProgress = info.takesProgress === true;
     this.hasHeartbeats = info.unconfirmedPings !== undefined;
     this.#ensembleId = info.ensembleId;
+    this.movesLoggedSince = info.movesLoggedSince;
     const { standing } = info;
     this.#history = { historyId: info.historyId, branch: standing?.branch };
     this.#context.frameLimits.follow(info);

@@ -65,7 +65,8 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   learner.comparesTrees = info.comparesTrees === true;
   learner.history = info.history;
   learner.standing = info.standing;
-  learner.wantsLog = isArchiver;
+  const isRejoining = context.hasServed && info.history?.currentEpoch === context.currentEpoch;
+  learner.wantsLog = isArchiver || (info.retainsClients === true && !isRejoining);
   context.frameLimits.admit(sid, info);
   context.features.admit(info);
   context.memoryLimits.admit(sid, info, context.voters);

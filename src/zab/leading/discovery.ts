@@ -26,6 +26,7 @@ export function sendEpoch(learner: Learner, epoch: number, context: PeerContext)
   learner.stage = "informed";
   const body = encodeLeaderInfo({
     takesProgress: true,
+    movesLoggedSince: context.movesLoggedSince,
     unconfirmedPings: confirms ? 0 : undefined,
     ensembleId: volume.ensembleId ?? undefined,
     frameBytesMax: frameLimits.advertised,

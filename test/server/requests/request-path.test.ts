@@ -114,7 +114,7 @@ test("a connect is refused when the core serves but its role event is still queu
 
 test.each([
   [2, "session"],
-  [3, "closed"],
+  [1, "closed"],
 ])("a connect that waits through a leadership transfer to epoch %i gets: %s", (epoch, outcome) => {
   const server = new ScriptedServer();
   const { sessionId } = server.clientWithSession();

@@ -12,7 +12,7 @@ import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { EventRing } from "../../../src/server/history/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
-import { ReplicatedTree } from "../../../src/server/replica/replicated-tree.ts";
+import { ReplicatedTree, type AppliedTxn } from "../../../src/server/replica/replicated-tree.ts";
 import { RequestProcessor } from "../../../src/server/requests/request-processor.ts";
 import type { RequestProcessorOptions } from "../../../src/server/requests/request-processor.ts";
 import { DataTree } from "../../../src/tree/index.ts";
@@ -118,6 +118,22 @@ export class ScriptedServer {
 
   /** The leader commits the oldest request that it was sent; this server applies it. */
   commit(): void {
+    this.processor.applied(this.#applyNext());
+    this.processor.flush();
+  }
+
+  /** The leader fails. This server has logged so many of its requests, and the others are lost. */
+  loseLeader(loggedCount = 0): void {
+    for (let left = loggedCount; left > 0; left--) {
+      this.processor.suspend();
+      this.processor.appliedUndecided(this.#applyNext());
+    }
+    this.#requests.length = this.#syncs.length = 0;
+    this.changeRole({ role: "looking", serving: false });
+    this.processor.flush();
+  }
+
+  #applyNext(): AppliedTxn {
     const request = this.#requests.shift();
     if (request === undefined) throw new Error("The leader has no request to commit");
     this.#lastZxid += 1n;
@@ -125,8 +141,7 @@ export class ScriptedServer {
     const out = new JuteWriter();
     this.#state.prepare({ ...request, ...context }, ErrorCode.ok, out);
     const payload = out.take();
-    this.processor.applied(this.#state.apply(payload, 0, payload.length, this.processor));
-    this.processor.flush();
+    return this.#state.apply(payload, 0, payload.length, this.processor);
   }
 
   /** The leader answers the oldest sync. */
@@ -136,11 +151,11 @@ export class ScriptedServer {
   }
 
   /** The leader answers the question whether a session may be resumed here. */
-  answerRevalidation(sessionId: bigint, isValid: boolean): void {
+  answerRevalidation(sessionId: bigint, isValid: boolean, zxid = -1n): void {
     const data = new JuteWriter(16);
     data.writeLong(sessionId);
     data.writeBool(isValid);
-    const packet = { type: PacketType.revalidate, zxid: -1n, data: data.take(), authInfo: null };
+    const packet = { type: PacketType.revalidate, zxid, data: data.take(), authInfo: null };
     this.processor.event({ kind: "revalidated", packet });
     this.processor.flush();
   }
@@ -158,12 +173,15 @@ export class ScriptedServer {
       leader: undefined,
       leaderLink: LEADER_LINK,
       currentEpoch: 1,
+      movesLoggedSince: 1,
+      logsMoves: true,
       observerMaster: { learnerOf: (link: number) => ({ link }), links: () => [] },
       features: { hasKeeperOps: true },
       membership: { voters: [1n, 2n, 3n] },
       syncSent: ({ token }: { token: unknown }) => this.#syncs.push(token),
     };
     Object.defineProperty(peer, "newestZxid", { get: () => this.#lastZxid });
+    Object.defineProperty(peer, "lastZxid", { get: () => this.#lastZxid });
     const links = {
       close: (link: number) => this.closedLinks.push(link),
       send: (_links: readonly number[], packet: QuorumPacket) => {

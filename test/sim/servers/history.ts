@@ -7,9 +7,10 @@
  * Checks that prefixes agree, that nothing decided is lost, that each epoch has one leader, and
  * that each transaction is a client's request that was done once.
  */
+import { MOVE_CXID } from "../../../src/server/sessions/session-service.ts";
 import type { DataTree } from "../../../src/tree/index.ts";
 import { ErrorCode, JuteWriter, OpCode, formatHex, writeTxn } from "../../../src/wire/index.ts";
-import type { Txn, TxnHeader } from "../../../src/wire/index.ts";
+import { zxidCounter, type Txn, type TxnHeader } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import { ModelMembers, votersOf } from "./model-members.ts";
 import { ModelTree, type Outcome } from "./model-tree.ts";
@@ -63,6 +64,8 @@ export class History {
   readonly #lastXids = new Map<bigint, number>();
   /** xid of each session's newest request that was refused because the session had moved. */
   readonly #refusedXids = new Map<bigint, number>();
+  /** xid of each session's newest answered sync. No earlier write may take effect afterwards. */
+  readonly #syncedXids = new Map<bigint, number>();
   readonly #writer = new JuteWriter(1024);
 
   /** @param first the members at the start. */
@@ -91,6 +94,16 @@ export class History {
       this.#asked.set(sessionId, requests);
     }
     requests.set(xid, asked);
+  }
+
+  synced(sessionId: bigint, xid: number): void {
+    this.#syncedXids.set(sessionId, xid);
+  }
+
+  /** @throws Violation unless a reply or an event may have this zxid. */
+  shown(zxid: bigint, who: string): void {
+    if (zxid < 0n || zxidCounter(zxid) === 0 || this.#decided.has(zxid)) return;
+    throw new Violation("clients see only decided transactions", `${who} sees ${formatHex(zxid)}`);
   }
 
   outcomeOf(zxid: bigint): Outcome | undefined {
@@ -191,8 +204,10 @@ export class History {
       this.model.openSession(clientId);
       this.#lastXids.delete(clientId);
       this.#refusedXids.delete(clientId);
+      this.#syncedXids.delete(clientId);
       return;
     }
+    if (cxid === MOVE_CXID && errorOf(txn) === ErrorCode.sessionMoved) return;
     const asked = this.#asked.get(clientId)?.get(cxid);
     const request = asked?.request;
     if (txn.type === OpCode.closeSession && request?.kind !== "close") {
@@ -244,6 +259,9 @@ export class History {
     const text = `${who} does request ${cxid} of ${formatHex(clientId)} as ${formatHex(zxid)}, after ${before}`;
     if (cxid === before) throw new Violation("requests are done once", text);
     if (cxid < before) throw new Violation("requests are done in order", text);
+    if (cxid < (this.#syncedXids.get(clientId) ?? 0)) {
+      throw new Violation("a sync settles all earlier writes", text);
+    }
     if (afterXid <= Math.max(before, this.#refusedXids.get(clientId) ?? 0)) return;
     throw new Violation("no request is left out", `${text}, without ${afterXid}`);
   }

@@ -10,6 +10,7 @@ import { RequestProcessor } from "../../../src/server/requests/request-processor
 import { decodeTxn } from "../../../src/wire/index.ts";
 import { Peer, type DiskOp, type PeerEvent, type Ready } from "../../../src/zab/index.ts";
 import { runningProcess } from "../machine/process.ts";
+import { RetentionChecker } from "./retention-checker.ts";
 import type { Server, World } from "./world.ts";
 
 const SPELLS_OUT_CHANCE = 0.25;
@@ -68,6 +69,31 @@ export function installObserver(): void {
     };
   });
   installDiskObserver();
+  installRetentionChecker();
+}
+
+function installRetentionChecker(): void {
+  const checkers = new WeakMap<RequestProcessor, RetentionChecker>();
+  const checkerOf = (server: RequestProcessor): RetentionChecker => {
+    const checker = checkers.get(server) ?? new RetentionChecker(server);
+    checkers.set(server, checker);
+    return checker;
+  };
+  wrap(RequestProcessor.prototype, "suspend", (suspend) => {
+    return function (this: RequestProcessor, isHandOver): void {
+      checkerOf(this).watch(() => suspend.call(this, isHandOver));
+    };
+  });
+  wrap(RequestProcessor.prototype, "event", (event) => {
+    return function (this: RequestProcessor, one: PeerEvent): void {
+      if (one.kind !== "role") {
+        event.call(this, one);
+        return;
+      }
+      checkerOf(this).watch(() => event.call(this, one));
+      if (one.serving && this.replica.isServing) checkerOf(this).serves(one.epoch);
+    };
+  });
 }
 
 /** Reports what each peer knows to be on its disk. */

@@ -276,6 +276,7 @@ export class SimClient {
       err: reader.readInt(),
       body: reader,
     };
+    this.#world.history.shown(reply.zxid, `client ${this.#id}`);
     if (reply.xid === Xid.notification) {
       this.watches.told(
         reader.readInt() as EventType,
@@ -331,6 +332,7 @@ export class SimClient {
     }
     if (pending.kind === "write") this.#checkWrite(pending, reply);
     else if (pending.kind === "read") this.#checkRead(pending, reply);
+    else this.#world.history.synced(this.#sessionId, reply.xid);
   }
 
   #checkWrite(pending: Extract<Pending, { kind: "write" }>, reply: Reply): void {

@@ -325,3 +325,31 @@ export const lateRounds: Partial<SimOptions> = {
   disk: { syncMinMs: 0, syncMaxMs: 2 },
   network: { delayMinMs: 0, delayMaxMs: 1, spikeChance: 0.02, spikeMs: 100 },
 };
+
+/** Leaders crash with requests in flight. Nothing else fails, so no client may wait in vain. */
+export const crashingLeaders: Partial<SimOptions> = {
+  ...busy,
+  isFaultless: true,
+  faultyMs: 4_000,
+  sessionTimeoutMs: 6_000,
+  writeShare: 0.5,
+  syncShare: 0.25,
+  network: { delayMinMs: 2, delayMaxMs: 10, spikeChance: 0, spikeMs: 0 },
+  disk: { syncMinMs: 1, syncMaxMs: 8 },
+  faults: { ...noFaults, leaderBias: 1, crashEveryMs: 700, powerChance: 0 },
+};
+
+/** Clients leave partitioned servers unnoticed, and the leader that knew of it is replaced. */
+export const missedMoves: Partial<SimOptions> = {
+  ...handOvers,
+  clients: 8,
+  syncShare: 0.3,
+  commitLogCount: 5_000,
+  faults: {
+    ...noFaults,
+    leaderBias: 0,
+    partitionEveryMs: 600,
+    partitionMaxMs: 2_500,
+    clientsToo: 1,
+  },
+};

@@ -5,48 +5,8 @@ import type { Mutation } from "./mutation.ts";
 const handOver = "src/zab/leading/hand-over.ts";
 const sessions = "src/server/sessions/session-service.ts";
 const processor = "src/server/requests/request-processor.ts";
-const hold = "src/server/clients/client-pause.ts";
 
 export const handOverMutations: readonly Mutation[] = [
-  {
-    name: "moved-untold",
-    defect: "servers are not told that a session has left them",
-    seenIn: "decision 0007",
-    override: handOvers,
-    edits: [
-      {
-        file: sessions,
-        find: "    if (before !== owner) this.#host.sessionMoved(sessionId, owner, before);\n",
-        replace: "    void before;\n",
-      },
-    ],
-  },
-  {
-    name: "moved-untold-at-first",
-    defect: "only a known former server is told that a session has left it",
-    seenIn: "decision 0007",
-    override: handOvers,
-    edits: [
-      {
-        file: "src/server/requests/request-router.ts",
-        find: "before === undefined ? link !== owner : link === before",
-        replace: "link === before",
-      },
-    ],
-  },
-  {
-    name: "owed-kept",
-    defect: "clients to whom an answer is owed are kept as well",
-    seenIn: "decision 0007",
-    override: failingHandOvers,
-    edits: [
-      {
-        file: "src/server/requests/request-processor.ts",
-        find: "!connection.isOpen || connection.pendingCount > 0",
-        replace: "!connection.isOpen",
-      },
-    ],
-  },
   {
     name: "parked-lost",
     defect: "requests that waited for a hand-over are lost when nothing comes of it",
@@ -68,9 +28,9 @@ export const handOverMutations: readonly Mutation[] = [
     edits: [
       {
         file: processor,
-        find: "    this.sessions.suspend();\n    this.#options.audit?.reset();\n",
+        find: "    this.sessions.suspend();\n",
         replace:
-          "    this.sessions.suspend();\n    this.#options.audit?.reset();\n" +
+          "    this.sessions.suspend();\n" +
           "    this.#watches = new WatchTable();\n" +
           "    this.#reads = this.#createReads();\n",
       },
@@ -93,34 +53,6 @@ export const handOverMutations: readonly Mutation[] = [
           "    const known = self.last;\n" +
           "    known.trackAll(new Map([...sessions].filter(([id]) => !known.has(id))));\n" +
           "    this.#leading = known;\n",
-      },
-    ],
-  },
-  {
-    name: "taken-while-kept",
-    defect: "requests are taken while nobody leads",
-    seenIn: "decision 0007",
-    override: failingHandOvers,
-    edits: [
-      {
-        file: hold,
-        find: '    this.#enter("kept", nowMs);\n',
-        replace:
-          '    this.#enter("kept", nowMs);\n' +
-          "    for (const connection of this.#connections) connection.frames.release(HoldReason.handOver);\n",
-      },
-    ],
-  },
-  {
-    name: "late-untold",
-    defect: "a server that comes late to a new leader is not told which sessions have left it",
-    seenIn: "this server, found here",
-    override: handOvers,
-    edits: [
-      {
-        file: "src/server/requests/request-router.ts",
-        find: "this.#notifyMovedSessions(event);",
-        replace: "void this.#notifyMovedSessions;",
       },
     ],
   },

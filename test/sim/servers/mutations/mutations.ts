@@ -5,6 +5,7 @@ import { memberMutations } from "./members.ts";
 import type { Mutation } from "./mutation.ts";
 import { readMutations } from "./reads.ts";
 import { replicationMutations } from "./replication.ts";
+import { retentionMutations } from "./retention.ts";
 import { runMutations } from "./runs.ts";
 import { sessionMutations } from "./sessions.ts";
 import { storageMutations } from "./storage.ts";
@@ -15,6 +16,7 @@ export const mutations: readonly Mutation[] = [
   ...readMutations,
   ...memberMutations,
   ...handOverMutations,
+  ...retentionMutations,
   ...storageMutations,
   ...sessionMutations,
   ...detectionMutations,

@@ -1,0 +1,109 @@
+/** What the clients of a follower see of a leader change. */
+import { expect, test } from "vitest";
+import { OpCode } from "../../../src/wire/index.ts";
+import { ScriptedServer } from "./scripted-server.ts";
+
+const PATH = "/zookeeper/quota";
+
+/** Returns a server without a leader, whose client has one write logged and another one lost. */
+function inElection(server = new ScriptedServer()) {
+  const client = server.clientWithSession();
+  client.getData(1, PATH, true);
+  client.sync(2, "/");
+  client.setData(3, PATH, "logged");
+  client.setData(4, PATH, "lost");
+  client.received.length = server.sent.length = 0;
+  server.loseLeader(1);
+  return { server, client };
+}
+
+test.each([2, 4])("requests in flight are answered once and in order in epoch %i", (epoch) => {
+  const { server, client } = inElection();
+  client.getData(5, PATH);
+  expect(client.received).toEqual([]);
+  server.changeRole({ epoch });
+  expect(server.sent).toEqual(["request setData"]);
+  server.commit();
+  const event = `event nodeDataChanged ${PATH}`;
+  expect(client.received).toEqual(["reply 2", event, "reply 3", "reply 4", "reply 5"]);
+  expect(server.tree.getNode(PATH)?.version).toBe(2);
+});
+
+test.each<[string, (server: ScriptedServer) => void]>([
+  ["a truncation", (server) => server.processor.treeReplaced()],
+  ["a return to the same leader", (server) => server.changeRole({ epoch: 1 })],
+  [
+    "an epoch whose session moves are unknown",
+    (server) => {
+      Object.assign(server.processor.replica.peer, { movesLoggedSince: 3 });
+      server.changeRole({ epoch: 3 });
+    },
+  ],
+])("%s disconnects the client, and shows it nothing", (_, happen) => {
+  const { server, client } = inElection();
+  happen(server);
+  server.processor.flush();
+  expect([client.received, server.sent]).toEqual([["closed"], []]);
+});
+
+test("clients wait 3 s for a leader, however many elections fail", () => {
+  let nowMs = 0;
+  const { server, client } = inElection(new ScriptedServer(() => nowMs));
+  nowMs = 2900;
+  server.loseLeader();
+  expect(client.received).toEqual([]);
+  nowMs = 3100;
+  server.processor.flush();
+  expect(client.received).toEqual(["closed"]);
+});
+
+test("the loss of a leader that logs no session moves disconnects at once", () => {
+  const server = new ScriptedServer();
+  Object.assign(server.processor.replica.peer, { logsMoves: false });
+  server.changeRole({});
+  expect(inElection(server).client.received).toEqual(["closed"]);
+});
+
+test("nothing is submitted again to such a leader", () => {
+  const { server, client } = inElection();
+  Object.assign(server.processor.replica.peer, { logsMoves: false });
+  server.changeRole({ epoch: 2 });
+  expect([client.received.slice(-2), server.sent]).toEqual([["reply 3", "closed"], []]);
+});
+
+test("the reply to closeSession waits for the next leader too", () => {
+  const server = new ScriptedServer();
+  const client = server.clientWithSession();
+  client.request(1, OpCode.closeSession, () => undefined);
+  server.loseLeader(1);
+  expect(client.received).toEqual(["session"]);
+  server.changeRole({ epoch: 2 });
+  expect(client.received).toEqual(["session", "reply 1", "closed"]);
+});
+
+test("a resumed session is not retained without its move record", () => {
+  const server = new ScriptedServer();
+  const { sessionId } = server.clientWithSession();
+  const client = server.client();
+  client.connect(sessionId);
+  server.answerRevalidation(sessionId, true, server.tree.lastProcessedZxid + 1n);
+  server.loseLeader();
+  expect(client.received).toEqual(["session", "closed"]);
+});
+
+test("a connect is refused at once in every phase of an election", () => {
+  const server = new ScriptedServer();
+  const { sessionId } = server.clientWithSession();
+  const connect = (): string[][] =>
+    [0n, sessionId].map((id) => {
+      const client = server.client();
+      client.connect(id);
+      return client.received;
+    });
+  const received = connect();
+  server.loseLeader();
+  received.push(...connect());
+  server.changeRole({ role: "leading", serving: false });
+  received.push(...connect());
+  expect(received).toEqual(Array.from({ length: 6 }, () => ["closed"]));
+});
