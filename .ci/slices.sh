@@ -45,7 +45,7 @@ slice all-options "${vitest[@]}" test/integration/all-options.test.ts
 
 # Apache ZooKeeper and other programs
 slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
-  test/compat/{branches,range-ends,zookeeper-3-10}.test.ts
+  test/compat/{branches,leader-latch,range-ends,zookeeper-3-10}.test.ts
 slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \

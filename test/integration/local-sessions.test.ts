@@ -87,7 +87,8 @@ describe("A local session", () => {
     const [survivor = 0] = followers;
     const { client, session } = await open(survivor);
     await ensemble.kill(leader);
-    await client.closed;
+    expect(await create(client, "/in-election", CreateMode.persistent)).toBe(ErrorCode.ok);
+    await client.destroy();
     await ensemble.startServer(leader);
     await ensemble.whenServing();
     leader = await ensemble.whenLed();

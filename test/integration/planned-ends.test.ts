@@ -37,28 +37,31 @@ test.for([0, 2])(
     const group = await start(4, { "ensemble.clientWorkers": workers });
     let members = group.ids;
     /** The change is asked at the server that it concerns, so its own answer counts too. */
-    const change = async (id: number, next: MembershipChange, closedMin: number): Promise<void> => {
+    const change = async (id: number, next: MembershipChange, closed: number): Promise<void> => {
       const writers = await CountingWriters.start(group, members);
       const client = await group.client(id);
       await client.reconfigure(next);
       await client.close();
-      await eventually("the connections end", () => writers.closedCount >= closedMin);
-      await writers.expectAllAnswered(members);
+      await eventually("the connections end", () => writers.closedCount >= closed);
       await group.whenLed(members);
+      expect(writers.closedCount).toBe(closed);
+      await writers.expectAllAnswered(members);
     };
     const follower = (await group.followers())[0]!;
     const asObserver = { add: [group.serverLine(follower, "observer")] };
     await change(follower, asObserver, 6);
     await change(follower, { add: [group.serverLine(follower, "participant")] }, 6);
     const first = await group.whenLed();
-    await change(first, { add: [group.serverLine(first, "observer")] }, 24);
+    await change(first, { add: [group.serverLine(first, "observer")] }, 0);
     await change(first, { remove: [first] }, 6);
     members = members.filter((id) => id !== first);
     const second = await group.whenLed(members);
     const writers = await CountingWriters.start(group, members);
     await (await group.client(second)).reconfigure({ remove: [second] });
-    await eventually("the connections end", () => writers.closedCount === 18);
-    await writers.expectAllAnswered(members.filter((id) => id !== second));
+    members = members.filter((id) => id !== second);
+    await group.whenLed(members);
+    expect(writers.closedCount).toBe(0);
+    await writers.expectAllAnswered(members);
   },
 );
 

@@ -55,7 +55,7 @@ test("handshake: LEADERINFO waits until this server's own acceptance is durable"
   const peer = electedLeader().accepted(2).receive(2, "followerInfo", 0n, learnerInfo(1));
   expect(peer.sent).toEqual([]);
   expect(peer.persist().sent).toEqual(["LEADERINFO 0x100000000 on 2"]);
-  expect(peer.sentData).toEqual(["00010000454e534d00000004"]);
+  expect(peer.sentData).toEqual(["00010000454e534d0010000400000001"]);
 });
 
 test("handshake: an observer takes no part in choosing the epoch", () => {

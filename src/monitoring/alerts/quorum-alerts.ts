@@ -138,7 +138,7 @@ const leaderFlaps: Alert = {
   meaning:
     "The leader changes frequently. A rolling restart changes it once or twice, so several " +
     "rolling restarts in a row also fire this alert.",
-  impact: "Each election briefly disconnects all clients. Leadership transfers do not.",
+  impact: "Each election pauses all requests, and may disconnect the old leader's clients.",
   diagnosis: [
     { text: "Find what triggered the elections.", ...searchAllLogs("Looking for a leader") },
     { text: "Check disks, memory and timeouts.", ...doctor },

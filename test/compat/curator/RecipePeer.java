@@ -18,10 +18,12 @@ public class RecipePeer {
   static final RetryForever RETRY = new RetryForever(10);
   static final Map<String, AutoCloseable> held = new ConcurrentHashMap<>();
   static final Map<String, List<String>> consumed = new ConcurrentHashMap<>();
+  static final List<ConnectionState> states = new CopyOnWriteArrayList<>();
 
   public static void main(String[] args) throws Exception {
     int timeoutMs = Integer.parseInt(args[1]);
     client = CuratorFrameworkFactory.newClient(args[0], timeoutMs, timeoutMs, RETRY);
+    client.getConnectionStateListenable().addListener((c, state) -> states.add(state));
     client.start();
     // Curator's locks belong to a thread, so each path has one.
     Map<String, ExecutorService> threads = new HashMap<>();
@@ -41,6 +43,11 @@ public class RecipePeer {
   static Object run(String path, String verb, String[] words) throws Exception {
     switch (verb) {
       case "acquire" -> { return acquire(path, words[2]); }
+      case "states" -> { return states; }
+      case "leads" -> {
+        var latch = (LeaderLatch) held.get(path);
+        return latch.hasLeadership() ? latch.getOurPath() : "no";
+      }
       case "release" -> held.remove(path).close();
       case "put" -> put(path, words[2], words[3], Integer.parseInt(words[4]));
       case "poll" -> { return new String(new SimpleDistributedQueue(client, path).take()); }

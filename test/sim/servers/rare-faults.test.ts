@@ -1,15 +1,18 @@
 /** Simulates whole servers under faults that ordinary seeds seldom draw. */
 import { expect, test } from "vitest";
 import {
+  crashingLeaders,
   deletedFiles,
   deposedReaders,
   expiringOwners,
   halfKnownChanges,
+  missedMoves,
 } from "./mutations/circumstances.ts";
 import { runSeeds } from "./run-seeds.ts";
 
 const EXPIRY_SEEDS = 20;
 const DELETION_SEEDS = 60;
+const FAILOVER_SEEDS = 20;
 const READ_SEEDS = 50;
 const BLACKOUT_SEEDS = 150;
 
@@ -48,4 +51,15 @@ test("linearizable reads show all acknowledged writes, also at deposed leaders",
   );
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
+});
+
+test.each([
+  ["leader crashes", crashingLeaders],
+  ["crashes in a row", { ...crashingLeaders, voters: 5, observers: 1, isLinearizable: true }],
+  ["unnoticed session moves", missedMoves],
+])("requests in flight get their true answers through %s", async (_name, override) => {
+  const seeds = Array.from({ length: FAILOVER_SEEDS }, (_, index) => index + 1);
+  const results = await runSeeds({ seeds, override });
+  expect(results.flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
+  expect(results.reduce((sum, { epochs }) => sum + epochs, 0)).toBeGreaterThan(seeds.length * 3);
 });

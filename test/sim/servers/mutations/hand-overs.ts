@@ -5,8 +5,38 @@ import type { Mutation } from "./mutation.ts";
 const handOver = "src/zab/leading/hand-over.ts";
 const sessions = "src/server/sessions/session-service.ts";
 const processor = "src/server/requests/request-processor.ts";
+/** Servers before 0.4.0 ignore move records, and depend on SESSION MOVED. */
+const asOldRelease = { file: processor, find: "txn.cxid === MOVE_CXID", replace: "false" };
 
 export const handOverMutations: readonly Mutation[] = [
+  {
+    name: "moved-untold",
+    defect: "servers are not told that a session has left them",
+    seenIn: "decision 0007",
+    override: handOvers,
+    edits: [
+      asOldRelease,
+      {
+        file: sessions,
+        find: "    if (before !== owner) this.#host.sessionMoved(sessionId, owner, before);\n",
+        replace: "    void before;\n",
+      },
+    ],
+  },
+  {
+    name: "moved-untold-at-first",
+    defect: "only a known former server is told that a session has left it",
+    seenIn: "decision 0007",
+    override: handOvers,
+    edits: [
+      asOldRelease,
+      {
+        file: "src/server/requests/request-router.ts",
+        find: "before === undefined ? link !== owner : link === before",
+        replace: "link === before",
+      },
+    ],
+  },
   {
     name: "parked-lost",
     defect: "requests that waited for a hand-over are lost when nothing comes of it",
@@ -53,6 +83,20 @@ export const handOverMutations: readonly Mutation[] = [
           "    const known = self.last;\n" +
           "    known.trackAll(new Map([...sessions].filter(([id]) => !known.has(id))));\n" +
           "    this.#leading = known;\n",
+      },
+    ],
+  },
+  {
+    name: "late-untold",
+    defect: "a server that comes late to a new leader is not told which sessions have left it",
+    seenIn: "this server, found here",
+    override: handOvers,
+    edits: [
+      asOldRelease,
+      {
+        file: "src/server/requests/request-router.ts",
+        find: "this.#notifyMovedSessions(event);",
+        replace: "void this.#notifyMovedSessions;",
       },
     ],
   },
