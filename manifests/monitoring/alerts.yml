@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: '{{ $labels.ensemble }} has had {{ $value }} leader changes in 30 minutes'
           description: |-
-            Each election briefly disconnects all clients. Leadership transfers do not.
+            Each election pauses all requests, and may disconnect the old leader's clients.
             First step: Find what triggered the elections.
               grep -E 'Looking for a leader' $LOG | tail
             Runbook: ensemble runbook EnsembleLeaderFlaps{{ with $labels.servers }} -s {{ . }}{{ end }}
