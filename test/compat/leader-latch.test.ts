@@ -28,14 +28,16 @@ await describeWithPeers("Curator's LeaderLatch on a follower", [recipePrograms.c
       }
       const leader = await group.whenLed();
       expect(leader).not.toBe(FOLLOWER);
+      await group.whenServing();
       const survivors = group.ids.filter((id) => id !== leader);
       const writers = await CountingWriters.start(group, survivors, 2);
       await group.kill(leader);
       await group.whenLed(survivors);
+      await group.whenServing(survivors);
       expect(writers.closedCount).toBe(0);
       await writers.expectAllAnswered(survivors);
       expect(await curator.ask("/latch", "leads")).toBe(node);
-      await group.startServer(leader);
+      await group.start("ensemble", leader);
     }
     expect(await curator.ask("/latch", "states")).toBe("[CONNECTED]");
   });

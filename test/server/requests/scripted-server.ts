@@ -177,6 +177,7 @@ export class ScriptedServer {
       logsMoves: true,
       observerMaster: { learnerOf: (link: number) => ({ link }), links: () => [] },
       features: { hasKeeperOps: true },
+      contact: { confirmedAtMs: Infinity, servingSinceMs: 0, isIsolated: false },
       membership: { voters: [1n, 2n, 3n] },
       syncSent: ({ token }: { token: unknown }) => this.#syncs.push(token),
     };
