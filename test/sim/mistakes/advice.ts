@@ -47,6 +47,12 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     correctLines,
   ],
   ["correct lines", /^stop .* for former voters: set the leader's/u, correctLines],
+  // Here, only a server that was started alone has closed ports.
+  [
+    "correct lines",
+    /^open the quorum and election ports of .* to the other servers/u,
+    correctLines,
+  ],
   [
     "empty folder",
     /^put .* back; or move this one away, which discards any data that only it has/u,
