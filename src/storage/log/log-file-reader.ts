@@ -110,7 +110,9 @@ async function scanRecords(file: string, view: FileWindow, visit: RecordVisitor)
     }
     if (await view.isZeroFrom(offset)) return scan(null);
     const reason = reasonOf(verdict);
-    if (await view.isTornAt(offset)) return scan(reason);
+    const isTorn = await view.isTornAt(offset);
+    if (await view.hasRecordNow(offset)) continue;
+    if (isTorn) return scan(reason);
     throw corruptLogError(file, offset, reason);
   }
 }
@@ -217,6 +219,16 @@ export class FileWindow {
     const isBegun =
       written.length > 0 && ENCRYPTED_MAGIC.log.startsWith(written.toString("latin1"));
     return isBegun && this.isZeroFrom(written.length);
+  }
+
+  /** Whether a running server has written a record at `offset` since it was read. */
+  async hasRecordNow(offset: number): Promise<boolean> {
+    await this.moveTo(offset, WINDOW_BYTES);
+    const verdict = decodeRecord(this.bytes, 0, this.bytes.length);
+    if (verdict.kind !== "incomplete") return verdict.kind === "record";
+    if (offset + verdict.bytes > this.fileBytes) return false;
+    await this.moveTo(offset, verdict.bytes);
+    return decodeRecord(this.bytes, 0, this.bytes.length).kind === "record";
   }
 
   /** Whether the file has only zeros from `offset` to its end. */

@@ -83,20 +83,10 @@ async function inspectRecords(
       continue;
     }
     const bytes = (await lastByte(view, offset)) - offset;
-    const isEnd = bytes === 0 || (await hasRecordNow(view, offset));
+    const isEnd = bytes === 0 || (await view.hasRecordNow(offset));
     const unreadable = isEnd ? null : { bytes, reason: reasonOf(verdict) };
     return { recordCount, unprovenCount, endOffset: offset, unreadable };
   }
-}
-
-/** Whether a running server has written a record at `offset` since it was read. */
-async function hasRecordNow(view: FileWindow, offset: number): Promise<boolean> {
-  await view.moveTo(offset, WINDOW_BYTES);
-  const verdict = decodeRecord(view.bytes, 0, view.bytes.length);
-  if (verdict.kind !== "incomplete") return verdict.kind === "record";
-  if (offset + verdict.bytes > view.fileBytes) return false;
-  await view.moveTo(offset, verdict.bytes);
-  return decodeRecord(view.bytes, 0, view.bytes.length).kind === "record";
 }
 
 /** Returns the offset after the last byte that is not zero; at least `from`. */
