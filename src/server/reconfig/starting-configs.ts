@@ -1,8 +1,9 @@
 /**
  * Chooses the configuration that a server starts with: the newest of those in its files and its
- * data directory. The files are easily outdated (a ConfigMap, a template, a backup).
+ * data directory. The files are easily outdated (a ConfigMap, a template, a backup). But if the two
+ * share no address, the data was copied or moved, and its members may be another ensemble's.
  */
-import type { Logger } from "../../base/index.ts";
+import { isWildcard, type Logger } from "../../base/index.ts";
 import { ConfigError } from "../../config/index.ts";
 import {
   QuorumConfigError,
@@ -28,7 +29,8 @@ export interface FoundConfigs {
 /**
  * Returns the configuration in force, as far as this server knows.
  *
- * @throws ConfigError when the recorded configuration cannot be read.
+ * @throws ConfigError when the recorded configuration cannot be read, or shares no address with the
+ * file and has other voters.
  */
 export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig {
   const { stated, recorded, file, recordFile } = found;
@@ -43,14 +45,31 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   }
   if (stated.version > remembered.version) return stated;
   const text = (config: QuorumConfig): string => formatQuorumConfig({ ...config, version: 0n });
-  if (text(stated) !== text(remembered)) {
-    logger.warn("Ignoring outdated members in the configuration file: using the saved membership", {
-      file,
-      version: formatHex(remembered.version),
-      members: [...remembered.servers.keys()],
-    });
+  if (text(stated) === text(remembered)) return remembered;
+  const { version } = remembered;
+  const fields = { file, version: formatHex(version), members: [...remembered.servers.keys()] };
+  if (addressesOf(stated).some((address) => addressesOf(remembered).includes(address))) {
+    const message = "Ignoring outdated members in the configuration file";
+    logger.warn(`${message}: using the saved membership`, fields);
+    return remembered;
   }
-  return remembered;
+  const votersOf = (config: QuorumConfig) => participantsOf(config).map(({ sid }) => sid);
+  // An outdated file could otherwise form a second quorum.
+  if (votersOf(stated).sort().join() !== votersOf(remembered).sort().join()) {
+    const expected =
+      `an address or the voters of the membership in '${recordFile}'. If the data was copied ` +
+      "or moved, delete that file. Otherwise, use its server.N lines";
+    throw new ConfigError({ file, expected });
+  }
+  logger.warn("All addresses have changed: using the members in the configuration file", fields);
+  // With this version, it also overrides the reconfigurations in the log.
+  return { ...stated, version };
+}
+
+function addressesOf({ servers }: QuorumConfig): string[] {
+  return [...servers.values()]
+    .flatMap(({ addresses }) => addresses.filter(({ host }) => !isWildcard(host)))
+    .map(({ host, electionPort }) => `${host.toLowerCase()}:${electionPort}`);
 }
 
 /**

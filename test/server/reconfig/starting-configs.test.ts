@@ -5,7 +5,7 @@ import { EnsembleView, chooseActive, findLastSeen } from "../../../src/server/re
 import { formatQuorumConfig, parseQuorumConfig } from "../../../src/wire/index.ts";
 
 const text = (version: string, host = "h"): string =>
-  `server.1=${host}:1:2:participant;0.0.0.0:3\nserver.2=${host}2:1:2:observer\nversion=${version}`;
+  `server.1=${host}:1:2:participant;0.0.0.0:3\nserver.2=h2:1:2:observer\nversion=${version}`;
 
 interface Sources {
   readonly stated: string;
@@ -33,6 +33,19 @@ describe("chooseActive() and findLastSeen()", () => {
   test("prefer the recorded configuration to outdated files, and log a warning", () => {
     const chosen = choose({ stated: text("0", "old"), recorded: text("100000005") });
     expect(chosen).toEqual({ active: text("100000005"), seen: undefined, warned: true });
+  });
+
+  test.each(["0", "5"])("use a file of version %s that shares only a wildcard", (version) => {
+    const at = (host: string, of: string) => text(of, "0.0.0.0").replace("h2", host);
+    const recorded = at("production", "5");
+    const chosen = choose({ stated: at("staging", version), recorded, inState: recorded });
+    expect(chosen).toEqual({ active: at("staging", "5"), seen: undefined, warned: true });
+  });
+
+  test("name the remedy if the file has other addresses and other voters", () => {
+    expect(() => choose({ stated: "server.7=staging:1:2", recorded: text("5") })).toThrow(
+      "'activeConfig'. If the data was copied or moved, delete that file",
+    );
   });
 
   test("log no warning when the files differ only in the version", () => {
