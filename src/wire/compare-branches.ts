@@ -2,7 +2,7 @@
  * Compares the histories of two servers by their branches (decision 0032). Epochs and zxids rank
  * the servers of one history; between two histories they mean nothing.
  */
-import type { BranchOrigin, Standing } from "./branch.ts";
+import { UNRECORDED_KEY, type BranchOrigin, type Standing } from "./branch.ts";
 
 /** Whether the votes of two servers count for each other. */
 export function mayVoteTogether(a: Standing, b: Standing): boolean {
@@ -30,10 +30,13 @@ export function isLater(a: Standing, b: Standing): boolean {
 }
 
 /** Whether `own` was restored with the voters that have begun the branch of `leader` without it. */
-export function isLatecomer(own: Standing, { historyId = "", branch }: Standing): boolean {
+export function isLatecomer(own: Standing, leader: Standing): boolean {
   const origin = newOrigin(own);
-  if (origin === undefined || origin.key !== branch?.origin?.key) return false;
-  return !origin.replaces.includes(historyId);
+  if (origin === undefined || origin.replaces.includes(leader.historyId ?? "")) return false;
+  const key = leader.branch?.origin?.key;
+  // 0.2.0 and ZooKeeper leaders keep no record of a restore, so only the epoch shows it.
+  if (key === undefined) return origin.key !== UNRECORDED_KEY && leader.currentEpoch > origin.epoch;
+  return key === origin.key || key === UNRECORDED_KEY;
 }
 
 /** Whether an administrator discarded `own` by creating the branch of `leader`. */

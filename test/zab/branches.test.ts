@@ -105,6 +105,16 @@ describe("a restored voter", () => {
     ]);
   });
 
+  test("joins late if a ZooKeeper server completes the quorum", () => {
+    const vote = { leader: 3, zxid: begun.lastZxid, epoch: 1025, state: PeerState.following };
+    expect(hearLeader(peerWith(restored).vote(2, vote), begun).peer.historyId).toBe("new");
+  });
+
+  test.each([origin({ key: "unrecorded" }), undefined])("joins a restore by 0.2.0", (from) => {
+    const leader = { ...begun, branch: { isSettled: true, origin: from } };
+    expect(hearLeader(peerWith(restored), leader, 2).peer.historyId).toBe("new");
+  });
+
   test("stays out of a branch of its moment that it was restored from", () => {
     const peer = hearLeader(peerWith(restoredTo({ replaces: ["old", "new"] })), begun, 2);
     expect([peer.peer.rejection?.code, peer.disk]).toEqual(["other-branch", []]);

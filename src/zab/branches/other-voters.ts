@@ -19,6 +19,8 @@ import { yieldHistory, joinLate, standingOf } from "./naming.ts";
 interface Heard {
   readonly standing: Standing;
   readonly state: PeerState;
+  /** The server that it votes for, or follows. */
+  readonly leader: bigint;
 }
 
 export class OtherVoters {
@@ -39,10 +41,10 @@ export class OtherVoters {
   }
 
   /** Notes the sender of a vote, and returns whether its vote counts. */
-  hear(from: bigint, { standing: told, state, zxid, peerEpoch }: Notification): boolean {
+  hear(from: bigint, { standing: told, state, leader, zxid, peerEpoch }: Notification): boolean {
     // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
-    const heard = { standing, state };
+    const heard = { standing, state, leader };
     if (this.#context.configs.isMember(from)) this.#heard.set(from, heard);
     return this.#isCompatible(heard);
   }
@@ -93,11 +95,14 @@ export class OtherVoters {
       yieldHistory(context);
       return true;
     }
-    const leader = this.otherLeader?.standing;
+    const { sid, standing: leader } = this.otherLeader ?? {};
     if (leader === undefined) return false;
     const own = standingOf(context);
-    const serves = ({ standing, state }: Heard): boolean =>
-      standing.historyId === leader.historyId && state !== PeerState.observing;
+    // ZooKeeper followers name only their leader.
+    const serves = ({ standing, state, leader: followed }: Heard): boolean =>
+      standing.historyId === undefined
+        ? state === PeerState.following && followed === sid
+        : standing.historyId === leader.historyId && state !== PeerState.observing;
     const isServed = leader.branch?.isSettled === true && this.#isQuorum(serves, false);
     if (isServed && isLatecomer(own, leader)) joinLate(context, leader);
     else if (isServed && isReplaced(own, leader)) {
