@@ -53,12 +53,12 @@ export class OtherHistoryError extends Error {
 /** A snapshot transfer started, but the base backup was not stored. */
 export class FailedBaseError extends Error {
   override readonly name = "FailedBaseError";
-  /** The history to prune. A full store aborts verification, so then an unverified one counts. */
+  /** The history to prune; undefined unless the ensemble is proven to continue it. */
   readonly ensemble: string | undefined;
 
-  constructor(cause: Error, { ensemble, proof }: ArchivePosition) {
+  constructor(cause: Error, ensemble: string | undefined) {
     super(cause.message, { cause });
-    this.ensemble = proof === undefined || isStoreFull(cause) ? ensemble : undefined;
+    this.ensemble = ensemble;
   }
 }
 
@@ -76,6 +76,10 @@ export class ArchiveLink implements TailReceiver {
   readonly #tools: LinkDeps;
   readonly #ready = Promise.withResolvers<Manifest | null>();
   #baseWriter: BaseWriter | undefined;
+  #isProven: boolean;
+  /** The error of a full store. The snapshot is still read, because pruning needs its proof. */
+  #deferred: Error | undefined;
+  #resumeSnapshot: (() => void) | undefined;
   #segments: SegmentWriter | undefined;
   /** PINGs since the ensemble was touched; -1 before. */
   #pingCount = -1;
@@ -91,6 +95,7 @@ export class ArchiveLink implements TailReceiver {
     this.leader = tail.leader;
     this.ended = tail.ended;
     this.ready = this.#ready.promise;
+    this.#isProven = place.proof === undefined;
     this.#tail = tail;
     this.#tools = tools;
     void tail.ended.then((reason) => {
@@ -146,7 +151,13 @@ export class ArchiveLink implements TailReceiver {
     } else {
       const begin = { ensemble, zxid, beginMs: this.#tools.clock.wallMs(), lineage };
       this.#baseWriter = new BaseWriter(store, { ...begin, earlier: proof?.earlier ?? null });
-      this.#baseWriter.written.catch((error: unknown) => this.close(toError(error)));
+      this.#baseWriter.written.catch((error: unknown) => {
+        if (this.#isProven || !isStoreFull(error)) this.close(toError(error));
+        else {
+          this.#deferred = toError(error);
+          this.#resumeSnapshot?.();
+        }
+      });
       const count = (): void => void (this.#pingCount = 0);
       this.#tools.touch().then(count, count);
     }
@@ -158,14 +169,19 @@ export class ArchiveLink implements TailReceiver {
     if (writer === undefined)
       return { write: () => true, onDrain: ignore, node: ignore, end: ignore };
     return {
-      write: (chunk) => writer.write(chunk),
-      onDrain: (resume) => writer.onDrain(resume),
+      write: (chunk) => this.#deferred !== undefined || writer.write(chunk),
+      onDrain: (resume) => {
+        this.#resumeSnapshot = resume;
+        writer.onDrain(resume);
+      },
       node: (node) => writer.node(node),
       end: () => {
         // A snapshot that never ends is not stored.
         const reason = this.place.proof?.evaluate(writer.stamps) ?? null;
-        if (reason === null) writer.end();
-        else this.close(new OtherHistoryError(reason));
+        this.#isProven = reason === null;
+        const error = reason === null ? this.#deferred : new OtherHistoryError(reason);
+        if (error === undefined) writer.end();
+        else this.close(error);
       },
     };
   }
@@ -219,6 +235,7 @@ export class ArchiveLink implements TailReceiver {
     const writer = this.#baseWriter;
     writer?.abandon(reason);
     const isBase = writer !== undefined && !(reason instanceof OtherHistoryError);
-    this.#ready.reject(isBase ? new FailedBaseError(reason, this.place) : reason);
+    const proven = this.#isProven ? this.place.ensemble : undefined;
+    this.#ready.reject(isBase ? new FailedBaseError(reason, proven) : reason);
   }
 }

@@ -301,3 +301,29 @@ test("a new history never reuses a directory whose only manifest is corrupt", as
   await createBase(options);
   expect(await store.listFolders()).toEqual(["zk", "zk~2"]);
 });
+
+test.each([
+  [null, "zk"],
+  ["The ensemble diverged", undefined],
+])("a full store is pruned only after the snapshot's proof: %s", async (reason, pruned) => {
+  const { store, source, options } = setUp();
+  store.create = () => Promise.reject(forbidden("QuotaExceeded"));
+  const tail = { ...(await source.open()), follow: ignore };
+  const lineage = { origin: tail.leader, follows: 0n, latestMs: 0 };
+  const earlier = { zxid: 0n, stamps: null, end: { zxid: 0n, timeMs: 0 }, latestMs: 0 };
+  const proof = { earlier, evaluate: () => reason };
+  const tools = { ...options, touch: () => Promise.resolve() };
+  const link = new ArchiveLink(
+    tail,
+    { store, ensemble: "zk", lastZxid: null, lineage, proof },
+    tools,
+  );
+  const failure = link.ready.catch((error: unknown) => error as { ensemble?: string });
+  link.started("snapshot", 1n);
+  const [body, resume] = [link.snapshot(), vi.fn()];
+  body.onDrain(resume);
+  await new Promise(setImmediate);
+  body.end();
+  expect({ ensemble: undefined, ...(await failure) }).toMatchObject({ ensemble: pruned });
+  expect(resume).toHaveBeenCalled();
+});
