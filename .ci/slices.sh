@@ -113,6 +113,7 @@ slice pods-rejected-specs "${vitest[@]}" test/cluster/rejected-specs.test.ts
 slice pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
 slice pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
+slice pods-disasters "${vitest[@]}" test/cluster/disasters.test.ts
 slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts
 slice pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
@@ -199,6 +200,7 @@ usual pods-rejected-specs not measured
 usual pods-platform not measured
 usual pods-ipv6 not measured
 usual pods-restores not measured
+usual pods-disasters not measured
 usual pods-copies not measured
 usual pods-security not measured
 usual pods-adopt 24m40s

@@ -364,7 +364,8 @@ spec:
                       maxLength: 253
                       description: >-
                         The pods' service account. Defaults to one without permissions. Its token is
-                        mounted only if an ensemble.jwt setting refers to its files.
+                        mounted only if an ensemble.jwt setting refers to its files, or by a
+                        projected volume.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     terminationGracePeriodSeconds:
                       type: integer
@@ -1156,7 +1157,7 @@ spec:
                   properties:
                     empty:
                       type: object
-                      description: Start empty.
+                      description: Start empty, unless restore is set.
                     restore:
                       type: object
                       properties:
@@ -1202,7 +1203,15 @@ spec:
                             A Secret whose entry 'identity' is the private key of an encrypted
                             archive.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Start from a backup.
+                        allowEmpty:
+                          type: boolean
+                          description: >-
+                            Whether to start empty if the store is readable and has no archive of
+                            this namespace and name. Ignored if a backup, an archive or a recovery
+                            target is set.
+                      description: >-
+                        Start from a backup: by default, the store's newest archive of this
+                        namespace and name.
                       x-kubernetes-validations:
                         - rule: has(self.backup) != has(self.store)
                           message: Expected either a backup or a store
@@ -1242,17 +1251,10 @@ spec:
                       description: >-
                         Take over a running ensemble. The condition Imported reports when its
                         servers can be stopped.
-                  description: 'How the ensemble starts: exactly one of these. It cannot be changed later.'
+                  description: 'How the ensemble starts: empty and restore have no effect once it has started.'
                   x-kubernetes-validations:
-                    - rule: '[has(self.empty), has(self.restore), has(self.__import__)].exists_one(x, x)'
-                      message: Expected exactly one of empty, restore and import
-                    - rule: >-
-                        has(self.empty) == has(oldSelf.empty) && has(self.__import__) ==
-                        has(oldSelf.__import__) && (!has(self.restore) || !has(oldSelf.restore) ||
-                        self.restore == oldSelf.restore)
-                      message: >-
-                        Expected bootstrap to be of the same kind as before, because an ensemble
-                        starts only once
+                    - rule: '!has(self.__import__) || !has(self.empty) && !has(self.restore)'
+                      message: Expected neither empty nor restore with import
                   default:
                     empty: {}
                 progressDeadlineSeconds:
@@ -1813,6 +1815,11 @@ spec:
                 Expected spec.storage.logVolume.size to be at least its previous value or the actual
                 size (status.volumeSizes.log), because volumes cannot shrink
             - rule: >-
+                has(self.spec.bootstrap.__import__) == has(oldSelf.spec.bootstrap.__import__) ||
+                !has(self.spec.bootstrap.__import__) && has(oldSelf.status) &&
+                has(oldSelf.status.phase) && oldSelf.status.phase == 'Running'
+              message: Expected spec.bootstrap.import not to be added, nor removed before the import ends
+            - rule: >-
                 size(self.metadata.name) <= 40 &&
                 self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: >-
@@ -2367,7 +2374,7 @@ spec:
                   maxItems: 8
                   description: >-
                     The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
-                    tools.
+                    tools. A schedule also has OrphanedArchive.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -2601,7 +2608,7 @@ spec:
                   maxItems: 8
                   description: >-
                     The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
-                    tools.
+                    tools. A schedule also has OrphanedArchive.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -2765,7 +2772,7 @@ spec:
                   maxItems: 8
                   description: >-
                     The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
-                    tools.
+                    tools. A schedule also has OrphanedArchive.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -2983,7 +2990,7 @@ spec:
                   maxItems: 8
                   description: >-
                     The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
-                    tools.
+                    tools. A schedule also has OrphanedArchive.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -3022,7 +3029,7 @@ metadata:
     app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 ---
-# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+# For users of any console, including the plugin's. Not aggregated into view, edit or admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -3040,7 +3047,7 @@ rules:
   resources: [ensembles/data]
   verbs: [get, update]
 ---
-# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+# For users of any console, including the plugin's. Not aggregated into view, edit or admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -3055,7 +3062,7 @@ rules:
   resources: [ensembles, ensemblebackupstores, ensemblebackupschedules, ensemblebackups]
   verbs: [get, list]
 ---
-# For people in any console, also one that the plugin runs. It is not part of view, edit or admin.
+# For users of any console, including the plugin's. Not aggregated into view, edit or admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -3083,15 +3090,15 @@ metadata:
     app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
-# Read and watch what is wanted; "patch" is for the finalizer of those whose data is to go too.
+# Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
 - apiGroups: [ensemble.dev]
   resources: [ensembles]
   verbs: [get, list, watch, patch]
-# Say what is there.
+# Write their status.
 - apiGroups: [ensemble.dev]
   resources: [ensembles/status]
   verbs: [patch]
-# Own children that keep their Ensemble from going first, where the API server asks who may.
+# Set blockOwnerDeletion on children, where the API server enforces owner reference permissions.
 - apiGroups: [ensemble.dev]
   resources: [ensembles/finalizers]
   verbs: [update]
@@ -3100,12 +3107,12 @@ rules:
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get, list, watch, create, patch, delete]
-# "delete" is for one that makes smaller volumes than are wanted, which cannot be changed: it goes
-# without its pods, and the next one adopts them.
+# "delete" is for volume expansion: claim templates are immutable, so the StatefulSet is deleted
+# without its pods, and its replacement adopts them.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]
-# Those that an Ensemble may have no use for any more.
+# Optional children, which are deleted when no longer needed.
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [list, watch, create, patch, delete]
@@ -3124,19 +3131,19 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, watch, patch, delete]
-# Let volumes grow, and write on them which ensemble's data they have; delete those of members that
+# Expand claims, and annotate them with their ensemble's identity; delete those of members that
 # were removed, where the spec says so, and of those that move to another node.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, patch, delete]
-# Backups: what is wanted, what is there, and the restore with which a new Ensemble begins.
+# Backups: watch the resources, write their status, and create or replace the restore for a bootstrap.
 # A restore gets a finalizer while stopped members wait for its data.
 - apiGroups: [ensemble.dev]
   resources: [ensemblebackupstores, ensemblebackupschedules, ensemblebackups, ensemblerestores]
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
-  verbs: [create, patch]
+  verbs: [create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/status
@@ -3144,7 +3151,7 @@ rules:
   - ensemblebackups/status
   - ensemblerestores/status
   verbs: [patch]
-# Own children, where the API server asks who may.
+# Set blockOwnerDeletion on their children.
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/finalizers
@@ -3156,15 +3163,15 @@ rules:
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [list, watch, create, patch, delete]
-# "delete" is for a Job whose node is lost: it begins again. Jobs also find room for members.
+# "delete" is for retrying a Job whose node is lost. Jobs also probe for node capacity.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
-# Say what was done.
+# Record Events.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-# Say who refuses a pod: only Events of StatefulSets do.
+# Find out why a pod was rejected, which only Events show.
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
@@ -3172,7 +3179,7 @@ rules:
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [get, create, patch, delete]
-# What an Ensemble may have made for the Prometheus operator.
+# Optional objects for the Prometheus operator.
 - apiGroups: [monitoring.coreos.com]
   resources: [servicemonitors, prometheusrules]
   verbs: [get, create, patch, delete]
@@ -3189,7 +3196,7 @@ rules:
   resources: [persistentvolumes]
   verbs: [get, list, patch]
 ---
-# For people: who may look at a namespace, or change what is in it, may do so with its Ensembles.
+# Extends the permissions of users who may view or edit a namespace to its Ensembles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -3248,10 +3255,9 @@ subjects:
   name: ensemble-operator
   namespace: ensemble-system
 ---
-# In its own namespace: the lease by which one of the release's pods leads. No other can be written:
-# in an upgrade from the first build of 0.1.0, where every release had the lease
-# "ensemble-operator", the old pods lead no more once this is there, and the new ones read it to
-# wait for their end.
+# The leader election lease, in the release's namespace. No other lease can be written. In an
+# upgrade from the first build of 0.1.0, where every release used the lease "ensemble-operator",
+# this ends the old pods' leadership. The new pods read that lease to wait for them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -3329,7 +3335,7 @@ spec:
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: ensemble-operator
-      # Longer than the work at hand may take: a leader that stops gives its lease back.
+      # Long enough to finish running reconciles and release the lease.
       terminationGracePeriodSeconds: 30
       enableServiceLinks: false
       securityContext:
@@ -3351,8 +3357,8 @@ spec:
       - name: operator
         image: "ensemble:0.4.0"
         imagePullPolicy: IfNotPresent
-        # What it looks after is small and changes rarely: room for much garbage, as servers have
-        # it, would be most of its memory.
+        # The operator's state is small and changes rarely. With the servers' heap settings,
+        # garbage would take most of its memory.
         command:
         - node
         - --max-semi-space-size=1
@@ -3367,7 +3373,7 @@ spec:
           valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.name } }
         - name: POD_NAMESPACE
           valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } }
-        # Of the C library, which takes memory for each thread otherwise.
+        # Otherwise glibc allocates a malloc arena for each thread.
         - { name: MALLOC_ARENA_MAX, value: "2" }
         ports:
         - { name: http, containerPort: 8080, protocol: TCP }
@@ -3414,10 +3420,10 @@ spec:
       resources: [ensembles]
   validations:
   - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
-    message: Expected spec.deletionProtection to be false, to delete it with all that it has
+    message: Deletion protection is on. Set spec.deletionProtection to false to delete this Ensemble
 ---
-# What holds the data: a namespace, whose deletion takes volumes first and asks for each object only
-# later, and the volumes' claims. It is asked about each Ensemble of the namespace.
+# Protects the volume claims and the namespace, whose deletion would remove the volumes before it
+# reaches the Ensemble. Evaluated for each Ensemble in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -3428,7 +3434,7 @@ metadata:
     app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
-  # Without the definition there is no Ensemble to ask about, and namespaces can still be deleted.
+  # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
   failurePolicy: Ignore
   paramKind: { apiVersion: ensemble.dev/v1, kind: Ensemble }
   matchConstraints:
@@ -3458,10 +3464,10 @@ spec:
       !has(params.spec.deletionProtection) || !params.spec.deletionProtection ||
       !variables.hasItsData
     messageExpression: >-
-      'Expected spec.deletionProtection of the Ensemble ' + params.metadata.name +
-      ' to be false, to delete its data'
+      'Deletion protection is on. Set spec.deletionProtection of the Ensemble ' +
+      params.metadata.name + ' to false to delete its data'
 ---
-# The API server asks nobody about the Ensembles that go with the definition: it has to stay.
+# Deleting the CRD deletes all Ensembles without admission checks, so it is protected too.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -3482,7 +3488,7 @@ spec:
       resourceNames: [ensembles.ensemble.dev]
   validations:
   - expression: "false"
-    message: Expected the operator to be uninstalled first, as every Ensemble goes with its definition
+    message: Deleting this CRD would delete every Ensemble. Uninstall the operator first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -3511,7 +3517,7 @@ spec:
     expression: >-
       params.metadata.?annotations['ensemble.dev/fields-in-use'].orValue('').split(' ')
       .filter(word, word.startsWith(object.spec.names.kind + ':')).map(word, word.split(':')[1])
-  # The fields that the former and the new definition have
+  # The fields of the old and the new CRD
   - name: known
     expression: >-
       [oldObject, object].map(crd, variables.used.filter(path,
@@ -3525,9 +3531,9 @@ spec:
   validations:
   - expression: size(variables.dropped) == 0
     messageExpression: >-
-      'Expected a definition with all fields in use, but this one would drop spec.' +
+      'This CRD lacks fields that are in use, and would drop spec.' +
       variables.dropped.join(', spec.') + ' from each ' + object.spec.names.kind +
-      '. Go forward again and remove these fields first. To drop them anyway, run: ' +
+      '. Upgrade again and remove these fields first. To drop them anyway, run: ' +
       'kubectl delete validatingadmissionpolicybinding fields.ensemble-operator.ensemble-system.ensemble.dev'
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -7,3 +7,12 @@ annotations: {}
 # Ensemble and keeps its volumes, unless spec.storage.retention.whenDeleted is Delete.
 spec:
   replicas: 3
+  # Disaster recovery: start from the newest archive of this namespace and name, if there is one.
+  # bootstrap:
+  #   restore: { store: NAME, allowEmpty: true }
+
+# Continuous backup. The store and the schedule get the name of the Ensemble.
+# For example: { s3: { bucket: example-backups, credentialsSecretName: s3-login } }
+backupStore: {}
+# For example: { retention: { all: 7d, daily: 30 } }
+backupSchedule: {}

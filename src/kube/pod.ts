@@ -60,7 +60,10 @@ export function podSpecOf(pod: object | undefined): PodSpec {
 
 /** Returns the template of a StatefulSet, a Deployment or a Job; empty for other objects. */
 export function templateOf(owner: object | undefined): {
-  readonly metadata?: { readonly annotations?: object; readonly labels?: Record<string, string> };
+  readonly metadata?: {
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly labels?: Record<string, string>;
+  };
 } {
   return (owner as { readonly spec?: { readonly template?: object } })?.spec?.template ?? {};
 }

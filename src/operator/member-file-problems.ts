@@ -42,6 +42,14 @@ export function findFileProblems(config: Settings, needs: MemberNeeds, find: Fil
   ];
 }
 
+/** Returns the content of the files that a server reads only at startup. */
+export function readStartupFiles(config: Settings, find: FileFinder): string[] {
+  const settings = readSettings(config);
+  const { [JAAS_KEY]: jaas, "java.security.krb5.conf": krb5 = "/etc/krb5.conf" } = settings;
+  const files = jaas === undefined ? [] : [find(jaas), find(krb5)];
+  return files.flatMap((file) => (file.kind === "found" ? file.text : []));
+}
+
 function findKeyFileProblems(
   path: string | undefined,
   { diskKeys }: MemberNeeds,

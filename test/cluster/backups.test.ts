@@ -32,12 +32,12 @@ const BASE = {
 };
 
 /**
- * Calls that the operator has no reason to make here: no schedule changes, no node is lost under a
- * Job, no stopped member waits for a restore (which then gets a finalizer), and the API server does
+ * Calls that the operator has no reason to make here: no schedule changes, nor does a bootstrap
+ * restore, no stopped member waits for a restore (which then gets a finalizer), and the API server does
  * not check who may block the deletion of an owner.
  */
 const RARE =
-  /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^delete batch\/jobs$|\/finalizers$/u;
+  /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^delete ensemble\.dev\/ensemblerestores$|\/finalizers$/u;
 
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
 const backups = new BackupObjects(NAMESPACE, PATIENCE_MS);

@@ -3,10 +3,11 @@
  * generated from them. The manifest installs the operator without Helm.
  * `vitest run --project cluster charts -u` regenerates it.
  */
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { crdsAsYaml } from "../../scripts/generate/crds-as-yaml.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { installDefinitions } from "./support/definitions.ts";
 import { eventually } from "./support/eventually.ts";
 import { apply, kubectl, must, run, type Ran } from "./support/kubectl.ts";
@@ -47,6 +48,17 @@ describe("The charts", () => {
     const { code, stdout } = await run("helm", ["lint", "--strict", `charts/${chart}`]);
     expect(stdout).not.toMatch(/WARNING|ERROR/u);
     expect(code).toBe(0);
+  });
+
+  test.each(["ensemble-operator", "ensemble"])("%s works as a subchart", async (name) => {
+    const parent = temporaryFolder();
+    cpSync(`charts/${name}`, `${parent}/charts/${name}`, { recursive: true });
+    const dependencies = [{ name, version: "*", alias: "zk", condition: "zk.enabled" }];
+    const chart = { apiVersion: "v2", name: "shop", version: "1.0.0", dependencies };
+    writeFileSync(`${parent}/Chart.yaml`, JSON.stringify(chart));
+    const renderWith = (values: string) => must("helm", ["template", parent, "--set", values]);
+    expect(await renderWith("zk.enabled=true,global.team=a")).toContain("kind:");
+    expect(await renderWith("zk.enabled=false")).not.toContain("kind:");
   });
 
   test("manifests/install.yaml is what the chart makes", async () => {

@@ -5,7 +5,11 @@ import { expect, test } from "vitest";
 import { FolderStore } from "../../src/backup/index.ts";
 import type { KubeObject } from "../../src/kube/index.ts";
 import { findRefusal } from "../../src/operator/backup/refused-restores.ts";
-import { formatListing, parseListing } from "../../src/operator/backup/store-listing.ts";
+import {
+  findNewestOf,
+  formatListing,
+  parseListing,
+} from "../../src/operator/backup/store-listing.ts";
 import { ArchivedHistory, START_MS } from "../backup/support/archived-history.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
@@ -130,4 +134,29 @@ test("a time that an archiver is about to reach is waited for", async () => {
   await newest.addSegment(6, 6);
   await run.match(/^Offering \d+ nodes of after/mu);
   expect(existsSync(path.join(folder, "report"))).toBe(false);
+});
+
+test("a new Ensemble gets the newest archive of its name, or learns that there is none", async () => {
+  const { folder } = await layOut();
+  await offer(folder, "--newest-of", "zk-1").match(/^Offering \d+ nodes of after/mu);
+  await offer(folder, "--newest-of", "zk-1", "--time", "2026-12-01T00:03:00Z").match(
+    /^Offering \d+ nodes of before/mu,
+  );
+  await offer(folder, "--newest-of", "zk", "--own-only").exit;
+  const listing = parseListing(readFileSync(path.join(folder, "report"), "utf8"));
+  expect(listing?.refusal?.isAbsent).toBe(true);
+});
+
+test("an unreadable, corrupt or anonymous archive never counts as none", () => {
+  const old = { name: "old", members: [hostOf("zk", "shop")], spans: [[0, 1]] as const, endMs: 1 };
+  const find = (other: object, warnings: string[] = []) =>
+    findNewestOf(
+      "shop/zk",
+      { histories: [old, { ...old, name: "new", endMs: 2, ...other }], warnings },
+      { kind: "latest" },
+    );
+  expect(() => find({}, ["HTTP 503"])).toThrow("HTTP 503");
+  expect(find({ spans: [] })).toBe("new");
+  expect(find({ members: [] })).toBeUndefined();
+  expect(find({ members: [hostOf("zk", "staging")] })).toBe("old");
 });

@@ -8,7 +8,7 @@ const FILES = ["manifests/quickstart.yaml", ...globSync("manifests/examples/*.ya
 );
 
 test.each(FILES)("%s is a valid Ensemble that starts with a comment", (file) => {
-  const text = readFileSync(file, "utf8");
+  const [text = ""] = readFileSync(file, "utf8").split("\n---\n");
   expect(text).toMatch(/^# [A-Z]/u);
   expect(() => parseEnsemble(text, file)).not.toThrow();
 });

@@ -542,7 +542,7 @@ spec:
                   maxItems: 8
                   description: >-
                     The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps
-                    tools.
+                    tools. A schedule also has OrphanedArchive.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -354,7 +354,8 @@ spec:
                       maxLength: 253
                       description: >-
                         The pods' service account. Defaults to one without permissions. Its token is
-                        mounted only if an ensemble.jwt setting refers to its files.
+                        mounted only if an ensemble.jwt setting refers to its files, or by a
+                        projected volume.
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     terminationGracePeriodSeconds:
                       type: integer
@@ -1146,7 +1147,7 @@ spec:
                   properties:
                     empty:
                       type: object
-                      description: Start empty.
+                      description: Start empty, unless restore is set.
                     restore:
                       type: object
                       properties:
@@ -1192,7 +1193,15 @@ spec:
                             A Secret whose entry 'identity' is the private key of an encrypted
                             archive.
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Start from a backup.
+                        allowEmpty:
+                          type: boolean
+                          description: >-
+                            Whether to start empty if the store is readable and has no archive of
+                            this namespace and name. Ignored if a backup, an archive or a recovery
+                            target is set.
+                      description: >-
+                        Start from a backup: by default, the store's newest archive of this
+                        namespace and name.
                       x-kubernetes-validations:
                         - rule: has(self.backup) != has(self.store)
                           message: Expected either a backup or a store
@@ -1232,17 +1241,10 @@ spec:
                       description: >-
                         Take over a running ensemble. The condition Imported reports when its
                         servers can be stopped.
-                  description: 'How the ensemble starts: exactly one of these. It cannot be changed later.'
+                  description: 'How the ensemble starts: empty and restore have no effect once it has started.'
                   x-kubernetes-validations:
-                    - rule: '[has(self.empty), has(self.restore), has(self.__import__)].exists_one(x, x)'
-                      message: Expected exactly one of empty, restore and import
-                    - rule: >-
-                        has(self.empty) == has(oldSelf.empty) && has(self.__import__) ==
-                        has(oldSelf.__import__) && (!has(self.restore) || !has(oldSelf.restore) ||
-                        self.restore == oldSelf.restore)
-                      message: >-
-                        Expected bootstrap to be of the same kind as before, because an ensemble
-                        starts only once
+                    - rule: '!has(self.__import__) || !has(self.empty) && !has(self.restore)'
+                      message: Expected neither empty nor restore with import
                   default:
                     empty: {}
                 progressDeadlineSeconds:
@@ -1802,6 +1804,11 @@ spec:
               message: >-
                 Expected spec.storage.logVolume.size to be at least its previous value or the actual
                 size (status.volumeSizes.log), because volumes cannot shrink
+            - rule: >-
+                has(self.spec.bootstrap.__import__) == has(oldSelf.spec.bootstrap.__import__) ||
+                !has(self.spec.bootstrap.__import__) && has(oldSelf.status) &&
+                has(oldSelf.status.phase) && oldSelf.status.phase == 'Running'
+              message: Expected spec.bootstrap.import not to be added, nor removed before the import ends
             - rule: >-
                 size(self.metadata.name) <= 40 &&
                 self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')

@@ -1,19 +1,19 @@
 {{/* The name of the chart's objects. */}}
-{{- define "operator.name" -}}
+{{- define "ensemble-operator.name" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 52 | trimSuffix "-" -}}
 {{- else -}}
-{{- printf "%s-%s" .Release.Name .Chart.Name | trunc 52 | trimSuffix "-" -}}
+{{- printf "%s-%s" .Release.Name .Chart.Name | lower | trunc 52 | trimSuffix "-" -}}
 {{- end -}}
 {{- end -}}
 
 {{/* The same for cluster-scoped objects, where releases with the same name could collide. */}}
-{{- define "operator.clusterName" -}}
-{{ include "operator.name" . }}.{{ .Release.Namespace }}.ensemble.dev
+{{- define "ensemble-operator.clusterName" -}}
+{{ include "ensemble-operator.name" . }}.{{ .Release.Namespace }}.ensemble.dev
 {{- end -}}
 
 {{/* The admission policies' selector for the managed namespaces. */}}
-{{- define "operator.watched" -}}
+{{- define "ensemble-operator.watched" -}}
 {{- with .Values.watchNamespaces -}}
 namespaceSelector:
   matchExpressions:
@@ -22,33 +22,33 @@ namespaceSelector:
 {{- end -}}
 
 {{/* Selector labels of the operator's pods; members' network policies let these in. */}}
-{{- define "operator.selector" -}}
+{{- define "ensemble-operator.selector" -}}
 app.kubernetes.io/name: ensemble-operator
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{- define "operator.labels" -}}
-{{ include "operator.selector" . }}
+{{- define "ensemble-operator.labels" -}}
+{{ include "ensemble-operator.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
-{{- define "operator.serviceAccount" -}}
+{{- define "ensemble-operator.serviceAccount" -}}
 {{- if .Values.serviceAccount.name -}}
 {{- .Values.serviceAccount.name -}}
 {{- else if .Values.serviceAccount.create -}}
-{{- include "operator.name" . -}}
+{{- include "ensemble-operator.name" . -}}
 {{- else -}}
 default
 {{- end -}}
 {{- end -}}
 
-{{- define "operator.image" -}}
+{{- define "ensemble-operator.image" -}}
 {{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
 {{- end -}}
 
 {{/* The parts of a pod's spec that the operator and the console share. */}}
-{{- define "operator.podSettings" -}}
+{{- define "ensemble-operator.podSettings" -}}
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
@@ -70,18 +70,18 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
 
-{{- define "console.name" -}}
-{{ include "operator.name" . }}-console
+{{- define "ensemble-console.name" -}}
+{{ include "ensemble-operator.name" . }}-console
 {{- end -}}
 
 {{/* Selector labels of the console's pod; members' network policies let it in. */}}
-{{- define "console.selector" -}}
+{{- define "ensemble-console.selector" -}}
 app.kubernetes.io/name: ensemble-console
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{- define "console.labels" -}}
-{{ include "console.selector" . }}
+{{- define "ensemble-console.labels" -}}
+{{ include "ensemble-console.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{- define "console.rules" -}}
+{{- define "ensemble-console.rules" -}}
 # Find the Ensembles and their members.
 - apiGroups: [ensemble.dev]
   resources: [ensembles]
@@ -13,9 +13,9 @@
 {{- end -}}
 
 {{- if .Values.rbac.create }}
-{{- $labels := include "console.labels" . }}
-{{- $name := include "console.name" . }}
-{{- $clusterName := include "operator.clusterName" . }}
+{{- $labels := include "ensemble-console.labels" . }}
+{{- $name := include "ensemble-console.name" . }}
+{{- $clusterName := include "ensemble-operator.clusterName" . }}
 {{- range $role, $verbs := dict "look" list "read" (list "get") "edit" (list "get" "update") }}
 ---
 # For users of any console, including the plugin's. Not aggregated into view, edit or admin.
@@ -51,7 +51,7 @@ rules:
   resources: [subjectaccessreviews]
   verbs: [create]
 {{- if not .Values.watchNamespaces }}
-{{ include "console.rules" . }}
+{{ include "ensemble-console.rules" . }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -70,7 +70,7 @@ metadata:
   namespace: {{ . }}
   labels: {{- $labels | nindent 4 }}
 rules:
-{{ include "console.rules" $ }}
+{{ include "ensemble-console.rules" $ }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

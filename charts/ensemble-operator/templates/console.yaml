@@ -1,35 +1,35 @@
 {{- /* An upgrade with --reuse-values from a version without a console has no such values. */}}
 {{- if (.Values.console).enabled }}
-{{- $name := include "console.name" . }}
+{{- $name := include "ensemble-console.name" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "console.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-console.labels" . | nindent 4 }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "console.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-console.labels" . | nindent 4 }}
 spec:
   # Login sessions are kept in memory.
   replicas: 1
   selector:
-    matchLabels: {{- include "console.selector" . | nindent 6 }}
+    matchLabels: {{- include "ensemble-console.selector" . | nindent 6 }}
   template:
     metadata:
       labels:
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-        {{- include "console.labels" . | nindent 8 }}
+        {{- include "ensemble-console.labels" . | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
-      {{- include "operator.podSettings" . | nindent 6 }}
+      {{- include "ensemble-operator.podSettings" . | nindent 6 }}
       containers:
       - name: console
-        image: {{ include "operator.image" . | quote }}
+        image: {{ include "ensemble-operator.image" . | quote }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         args:
         - console
@@ -68,9 +68,9 @@ kind: Service
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "console.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-console.labels" . | nindent 4 }}
 spec:
-  selector: {{- include "console.selector" . | nindent 4 }}
+  selector: {{- include "ensemble-console.selector" . | nindent 4 }}
   ports:
   - { name: http, port: 2180, targetPort: http, protocol: TCP }
 {{- if (.Values.console.networkPolicy).enabled }}
@@ -80,10 +80,10 @@ kind: NetworkPolicy
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "console.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-console.labels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{- include "console.selector" . | nindent 6 }}
+    matchLabels: {{- include "ensemble-console.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
   # No selector can name the API server, through which 'kubectl ensemble console' comes.

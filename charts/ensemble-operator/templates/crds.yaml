@@ -2,7 +2,7 @@
 {{- if .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/*.yaml" }}
 {{- $crd := $.Files.Get $path | fromYaml }}
-{{- $labels := include "operator.labels" $ | fromYaml }}
+{{- $labels := include "ensemble-operator.labels" $ | fromYaml }}
 {{- $_ := set $crd.metadata "labels" $labels }}
 {{- if $.Values.crds.keep }}
 {{- $_ := set $crd.metadata "annotations" (dict "helm.sh/resource-policy" "keep") }}

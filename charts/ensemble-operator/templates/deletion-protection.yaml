@@ -1,11 +1,11 @@
 {{- /* Enforces spec.deletionProtection in the API server, so it works even if no operator
 runs, and ends when the chart is uninstalled. */}}
-{{- $name := include "operator.clusterName" . }}
+{{- $name := include "ensemble-operator.clusterName" . }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -14,7 +14,7 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [ensembles]
-    {{- with include "operator.watched" . }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "ensemble-operator.watched" . }}{{ . | nindent 4 }}{{ end }}
   validations:
   - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
     message: Deletion protection is on. Set spec.deletionProtection to false to delete this Ensemble
@@ -23,7 +23,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   policyName: {{ $name }}
   validationActions: [Deny]
@@ -34,7 +34,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: data.{{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
   failurePolicy: Ignore
@@ -45,13 +45,13 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [namespaces, persistentvolumeclaims]
-    {{- with include "operator.watched" . }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "ensemble-operator.watched" . }}{{ . | nindent 4 }}{{ end }}
   matchConditions:
   # It deletes the claims of members that were removed, where the spec says so.
   - name: not-by-the-operator
     expression: >-
       request.userInfo.username !=
-      'system:serviceaccount:{{ .Release.Namespace }}:{{ include "operator.serviceAccount" . }}'
+      'system:serviceaccount:{{ .Release.Namespace }}:{{ include "ensemble-operator.serviceAccount" . }}'
   variables:
   - name: labels
     expression: "has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
@@ -74,7 +74,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: data.{{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   policyName: data.{{ $name }}
   paramRef: { selector: {}, parameterNotFoundAction: Allow }
@@ -86,7 +86,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: definition.{{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -104,7 +104,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: definition.{{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   policyName: definition.{{ $name }}
   validationActions: [Deny]

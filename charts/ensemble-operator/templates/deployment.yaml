@@ -1,30 +1,30 @@
-{{- $image := include "operator.image" . }}
+{{- $image := include "ensemble-operator.image" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "operator.name" . }}
+  name: {{ include "ensemble-operator.name" . }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
   selector:
-    matchLabels: {{- include "operator.selector" . | nindent 6 }}
+    matchLabels: {{- include "ensemble-operator.selector" . | nindent 6 }}
   template:
     metadata:
       labels:
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-        {{- include "operator.labels" . | nindent 8 }}
+        {{- include "ensemble-operator.labels" . | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ include "operator.serviceAccount" . }}
+      serviceAccountName: {{ include "ensemble-operator.serviceAccount" . }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
       # Long enough to finish running reconciles and release the lease.
       terminationGracePeriodSeconds: 30
-      {{- include "operator.podSettings" . | nindent 6 }}
+      {{- include "ensemble-operator.podSettings" . | nindent 6 }}
       affinity:
         {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ else }}
         podAntiAffinity:
@@ -33,7 +33,7 @@ spec:
             podAffinityTerm:
               topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "operator.selector" . | nindent 18 }}
+                matchLabels: {{- include "ensemble-operator.selector" . | nindent 18 }}
         {{- end }}
       containers:
       - name: operator
@@ -50,8 +50,8 @@ spec:
         - operator
         - --image={{ $image }}
         - --log-level={{ .Values.logLevel }}
-        {{- if ne (include "operator.name" .) "ensemble-operator" }}
-        - --lease-name={{ include "operator.name" . }}
+        {{- if ne (include "ensemble-operator.name" .) "ensemble-operator" }}
+        - --lease-name={{ include "ensemble-operator.name" . }}
         {{- end }}
         {{- range .Values.watchNamespaces }}
         - --namespace={{ . }}

@@ -3,12 +3,12 @@ operator names the fields in use on its lease.
 
 Both objects stay as the CRDs do. An API server that has once had no such policy shows later ones
 an old lease, until it restarts. */}}
-{{- $name := printf "fields.%s" (include "operator.clusterName" .) }}
+{{- $name := printf "fields.%s" (include "ensemble-operator.clusterName" .) }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
   {{- if .Values.crds.keep }}
   annotations: { helm.sh/resource-policy: keep }
   {{- end }}
@@ -52,14 +52,14 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $name }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
   {{- if .Values.crds.keep }}
   annotations: { helm.sh/resource-policy: keep }
   {{- end }}
 spec:
   policyName: {{ $name }}
   paramRef:
-    name: {{ include "operator.name" . }}
+    name: {{ include "ensemble-operator.name" . }}
     namespace: {{ .Release.Namespace }}
     parameterNotFoundAction: Allow
   validationActions: [Deny]

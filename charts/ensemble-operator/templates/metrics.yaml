@@ -1,13 +1,13 @@
-{{- $selected := merge (include "operator.labels" . | fromYaml) (.Values.metrics.labels | default dict) }}
+{{- $selected := merge (include "ensemble-operator.labels" . | fromYaml) (.Values.metrics.labels | default dict) }}
 {{- if .Values.metrics.service }}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "operator.name" . }}
+  name: {{ include "ensemble-operator.name" . }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "operator.labels" . | nindent 4 }}
+  labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
-  selector: {{- include "operator.selector" . | nindent 4 }}
+  selector: {{- include "ensemble-operator.selector" . | nindent 4 }}
   ports:
   - { name: http, port: 8080, targetPort: http, protocol: TCP }
 {{- if .Values.metrics.serviceMonitor }}
@@ -15,12 +15,12 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "operator.name" . }}
+  name: {{ include "ensemble-operator.name" . }}
   namespace: {{ .Release.Namespace }}
   labels: {{- toYaml $selected | nindent 4 }}
 spec:
   selector:
-    matchLabels: {{- include "operator.selector" . | nindent 6 }}
+    matchLabels: {{- include "ensemble-operator.selector" . | nindent 6 }}
   endpoints:
   - { port: http, path: /metrics }
 {{- end }}
@@ -30,9 +30,9 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "operator.name" . }}
+  name: {{ include "ensemble-operator.name" . }}
   namespace: {{ .Release.Namespace }}
   labels: {{- toYaml $selected | nindent 4 }}
-{{- $own := printf "{namespace=%q,service=%q," .Release.Namespace (include "operator.name" .) }}
+{{- $own := printf "{namespace=%q,service=%q," .Release.Namespace (include "ensemble-operator.name" .) }}
 spec: {{- .Files.Get "rules/operator.yaml" | replace "{controller=" (print $own "controller=") | nindent 2 }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- define "operator.rules" -}}
+{{- define "ensemble-operator.rules" -}}
 # Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
 - apiGroups: [ensemble.dev]
   resources: [ensembles]
@@ -45,14 +45,14 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, patch, delete]
-# Backups: watch the resources, write their status, and create the restore for a bootstrap.
+# Backups: watch the resources, write their status, and create or replace the restore for a bootstrap.
 # A restore gets a finalizer while stopped members wait for its data.
 - apiGroups: [ensemble.dev]
   resources: [ensemblebackupstores, ensemblebackupschedules, ensemblebackups, ensemblerestores]
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
-  verbs: [create, patch]
+  verbs: [create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/status
@@ -98,21 +98,21 @@
 {{- end }}
 {{- end -}}
 
-{{- define "operator.otherLeases" -}}
+{{- define "ensemble-operator.otherLeases" -}}
 # See whether an Ensemble is another operator's.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get]
 {{- end -}}
 
-{{- define "operator.nodes" -}}
+{{- define "ensemble-operator.nodes" -}}
 # See whether the node of a member is lost, and which zone it is in.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get]
 {{- end -}}
 
-{{- define "operator.volumes" -}}
+{{- define "ensemble-operator.volumes" -}}
 # Keep the volume of a member that is replaced, until the new one has all data.
 - apiGroups: [""]
   resources: [persistentvolumes]
@@ -120,10 +120,10 @@
 {{- end -}}
 
 {{- if .Values.rbac.create }}
-{{- $subject := dict "kind" "ServiceAccount" "name" (include "operator.serviceAccount" .) "namespace" .Release.Namespace }}
-{{- $labels := include "operator.labels" . }}
-{{- $name := include "operator.name" . }}
-{{- $clusterName := include "operator.clusterName" . }}
+{{- $subject := dict "kind" "ServiceAccount" "name" (include "ensemble-operator.serviceAccount" .) "namespace" .Release.Namespace }}
+{{- $labels := include "ensemble-operator.labels" . }}
+{{- $name := include "ensemble-operator.name" . }}
+{{- $clusterName := include "ensemble-operator.clusterName" . }}
 {{- if not .Values.watchNamespaces }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -131,10 +131,10 @@ metadata:
   name: {{ $name }}
   labels: {{- $labels | nindent 4 }}
 rules:
-{{ include "operator.rules" . }}
-{{ include "operator.otherLeases" . }}
-{{ include "operator.nodes" . }}
-{{ include "operator.volumes" . }}
+{{ include "ensemble-operator.rules" . }}
+{{ include "ensemble-operator.otherLeases" . }}
+{{ include "ensemble-operator.nodes" . }}
+{{ include "ensemble-operator.volumes" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -161,12 +161,12 @@ rules:
   resources: [namespaces]
   resourceNames: {{ toJson .Values.watchNamespaces }}
   verbs: [get]
-{{ include "operator.otherLeases" . }}
+{{ include "ensemble-operator.otherLeases" . }}
 {{- if .Values.rbac.nodes }}
-{{ include "operator.nodes" . }}
+{{ include "ensemble-operator.nodes" . }}
 {{- end }}
 {{- if .Values.rbac.volumes }}
-{{ include "operator.volumes" . }}
+{{ include "ensemble-operator.volumes" . }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -187,7 +187,7 @@ metadata:
   namespace: {{ . }}
   labels: {{- $labels | nindent 4 }}
 rules:
-{{ include "operator.rules" $ }}
+{{ include "ensemble-operator.rules" $ }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

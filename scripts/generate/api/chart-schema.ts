@@ -30,6 +30,19 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
       labels: { ...texts, description: "Labels of the Ensemble." },
       annotations: { ...texts, description: "Annotations of the Ensemble." },
       spec: withTexts(toPlainSchema(toJsonSchema(SPEC_SCHEMA)), textKeys),
+      backupStore: {
+        type: "object",
+        description:
+          "The spec of an EnsembleBackupStore. If set, the chart adds it and a schedule.",
+      },
+      backupSchedule: {
+        type: "object",
+        description: "The spec of that EnsembleBackupSchedule, without ensemble and store.",
+      },
+      enabled: {
+        type: "boolean",
+        description: "For a parent chart's dependency condition; not used by this chart.",
+      },
       global: { type: "object", description: "Values that Helm shares between charts; not used." },
     },
   };

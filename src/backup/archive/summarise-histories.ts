@@ -2,9 +2,10 @@
 import { toError } from "../../base/index.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Archive } from "./archive.ts";
+import { findOrigin } from "./find-origin.ts";
 import { listHistories, membersOfFamily } from "./histories.ts";
 import { openArchive } from "./open-archive.ts";
-import { findRanges } from "./recovery-ranges.ts";
+import { findKnownPoints, findRanges } from "./recovery-ranges.ts";
 
 export interface HistorySummary {
   /** The name that chooses it. The first of several under one name ends with `~1`. */
@@ -13,6 +14,8 @@ export interface HistorySummary {
   readonly members: readonly string[];
   /** The first and the last time of each unbroken range, in ms. */
   readonly spans: readonly (readonly [number, number])[];
+  /** The time of its last known transaction, restorable or not. */
+  readonly endMs?: number | undefined;
 }
 
 /** The warnings name the directories that cannot be read. @throws if the store cannot be listed. */
@@ -26,8 +29,9 @@ export async function summariseHistories(
     try {
       const archive = await openArchive(store, folder);
       const name = membersOfFamily(names, folder).length > 1 ? `${folder}~1` : folder;
-      const members = archive.bases.at(-1)?.lineage?.origin.members ?? [];
-      histories.push({ name, members, spans: findSpans(archive) });
+      const { members } = await findOrigin(store, archive);
+      const endMs = findKnownPoints(archive).at(-1)?.timeMs;
+      histories.push({ name, members, spans: findSpans(archive), endMs });
     } catch (error) {
       warnings.push(`${folder}: ${toError(error).message}`);
     }

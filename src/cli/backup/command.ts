@@ -178,6 +178,8 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     .requiredOption("--token <token>", "the data is at http://<host>:<port>/<token>/")
     .option("--port <port>", "port to listen on", "8080")
     .option("--last-zxid <zxid>", "last transaction of the ensemble that the data replaces")
+    .option("--newest-of <name>", "prefer the newest history of this Ensemble in the namespace")
+    .option("--own-only", "with --newest-of, never read another Ensemble's history")
     .option("--report <file>", "write the cause of a permanent failure to this file")
     .option(...NAMESPACE_OPTION)
     .action(async (archive: string, folder: string, flags: OfferFlags) => {

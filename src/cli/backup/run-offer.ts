@@ -5,12 +5,16 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
 import {
+  BackupError,
   awaitTarget,
   isPermanent,
   offerRestored,
   portOf,
   readForRestore,
   restore,
+  summariseHistories,
+  type ArchiveStore,
+  type RecoveryTarget,
 } from "../../backup/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
@@ -24,8 +28,28 @@ export interface OfferFlags extends RecoveryTargetFlags {
   readonly token: string;
   readonly port: string;
   readonly lastZxid?: string;
+  readonly newestOf?: string;
+  readonly ownOnly?: boolean;
   readonly report?: string;
   readonly namespace: string;
+}
+
+class NoOwnArchiveError extends BackupError {}
+
+/** Returns the history that the flags select; undefined for the only one. @throws BackupError */
+async function findWanted(
+  store: ArchiveStore,
+  { ensemble, namespace, newestOf, ownOnly }: OfferFlags,
+  target: RecoveryTarget,
+): Promise<string | undefined> {
+  if (newestOf === undefined) return ensemble;
+  const { findNewestOf } = await import("../../operator/index.ts");
+  const home = `${namespace}/${newestOf}`;
+  const newest = findNewestOf(home, await summariseHistories(store), target);
+  if (typeof newest === "string" || ownOnly !== true) return newest ?? undefined;
+  throw newest === null
+    ? new NoOwnArchiveError("not-found", `The store has no archive of ${home}`)
+    : new BackupError("ambiguous", `An archive of unknown origin may be that of ${home}`);
 }
 
 /** Resolves after a requested stop. */
@@ -47,15 +71,15 @@ export async function runOffer(
     const { report, namespace } = flags;
     if (report !== undefined && isPermanent(error)) {
       const { writeSummary } = await import("./run-summary.ts");
-      const refusal = { archive: ensemble, message: error.message };
+      const isAbsent = error instanceof NoOwnArchiveError;
+      const refusal = { archive: ensemble, message: error.message, isAbsent };
       await writeSummary(store, { report, namespace }, refusal);
     }
     throw error;
   };
+  const wanted = await findWanted(store, flags, target).catch(refuse(null));
   // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
-  const choice = chooseEnsemble(store, flags.ensemble, output, {
-    isStrict: target.kind !== "zxid",
-  });
+  const choice = chooseEnsemble(store, wanted, output, { isStrict: target.kind !== "zxid" });
   const ensemble = await choice.catch(refuse(null));
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
   const dataDir = await mkdtemp(path.join(folder, "restored-"));

@@ -29,7 +29,8 @@ function statusOf<Fields extends Entries>(phases: string, fields: Fields) {
     observedGeneration: int64("The observed metadata.generation."),
     ...fields,
     conditions: keyedList(
-      "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools.",
+      "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools. " +
+        "A schedule also has OrphanedArchive.",
       CONDITION,
       8,
       "type",

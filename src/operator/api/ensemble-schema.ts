@@ -19,6 +19,13 @@ const RULES = [
   ...SIZE_RULES,
   {
     rule:
+      "has(self.spec.bootstrap.__import__) == has(oldSelf.spec.bootstrap.__import__) || " +
+      "!has(self.spec.bootstrap.__import__) && has(oldSelf.status) && " +
+      "has(oldSelf.status.phase) && oldSelf.status.phase == 'Running'",
+    message: "Expected spec.bootstrap.import not to be added, nor removed before the import ends",
+  },
+  {
+    rule:
       "size(self.metadata.name) <= 40 && " +
       "self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",
     message:

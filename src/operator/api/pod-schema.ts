@@ -147,7 +147,7 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   schedulerName: objectName("The scheduler of the pods. Default: the cluster's default."),
   serviceAccountName: objectName(
     "The pods' service account. Defaults to one without permissions. Its token is mounted only " +
-      "if an ensemble.jwt setting refers to its files.",
+      "if an ensemble.jwt setting refers to its files, or by a projected volume.",
   ),
   terminationGracePeriodSeconds: withDefault(
     intRange("Seconds for graceful shutdown. A leader transfers leadership first.", [5, 3600]),

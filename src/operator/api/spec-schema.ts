@@ -49,7 +49,17 @@ const CONFIG = mapOf(
   { maxEntries: 200, expected: "keys and values of a ZooKeeper configuration file" },
 );
 
-const RESTORE = strictObject("Start from a backup.", RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES);
+const RESTORE = strictObject(
+  "Start from a backup: by default, the store's newest archive of this namespace and name.",
+  {
+    ...RECOVERY_TARGET_FIELDS,
+    allowEmpty: flag(
+      "Whether to start empty if the store is readable and has no archive of this namespace and " +
+        "name. Ignored if a backup, an archive or a recovery target is set.",
+    ),
+  },
+  RECOVERY_TARGET_RULES,
+);
 
 const SERVER = matching("A name or address and a port, such as zk-0.example.com:2181.", 259, {
   pattern: String.raw`^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5}$`,
@@ -81,25 +91,17 @@ const IMPORT = strictObject(
 
 const BOOTSTRAP = withDefault(
   strictObject(
-    "How the ensemble starts: exactly one of these. It cannot be changed later.",
+    "How the ensemble starts: empty and restore have no effect once it has started.",
     {
-      empty: strictObject("Start empty.", {}),
+      empty: strictObject("Start empty, unless restore is set.", {}),
       restore: RESTORE,
       import: IMPORT,
     },
     [
       {
-        rule: "[has(self.empty), has(self.restore), has(self.__import__)].exists_one(x, x)",
-        message: "Expected exactly one of empty, restore and import",
-      },
-      {
-        rule:
-          "has(self.empty) == has(oldSelf.empty) && has(self.__import__) == " +
-          "has(oldSelf.__import__) && (!has(self.restore) || !has(oldSelf.restore) || " +
-          "self.restore == oldSelf.restore)",
-        message:
-          "Expected bootstrap to be of the same kind as before, because an ensemble starts " +
-          "only once",
+        // An apply that adds restore keeps the defaulted field empty, so the two may coexist.
+        rule: "!has(self.__import__) || !has(self.empty) && !has(self.restore)",
+        message: "Expected neither empty nor restore with import",
       },
     ],
   ),

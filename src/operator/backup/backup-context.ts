@@ -3,13 +3,15 @@ import { JOB, type KubeObject, type Manifest, type ObjectCache } from "../../kub
 import type { Timers } from "../../system/index.ts";
 import type { BackupSpec, StoreSpec } from "../api/backup-schemas.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
+import type { PodAdditions } from "../api/pod-additions.ts";
 import type { RecoveryTargetSpec } from "../api/spec-schema.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
 import type { BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
 import { WITHOUT_GROUP, listingName } from "../desired/listing-job.ts";
+import { readAddedSources, type AddedSources } from "../objects/added-sources.ts";
 import { deleteChild, isOurs, putChild, type WriterTools } from "../objects/child-writer.ts";
-import { annotationsOf } from "../objects/cluster-reader.ts";
+import { FreshReader, annotationsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE, childType } from "../objects/resources.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
 import { BACKUP, STORE } from "./resources.ts";
@@ -42,6 +44,17 @@ export async function syncChild(
   const live = tools.cache.get(childType(child), child.metadata);
   if (isWanted) await putChild(child, live, tools);
   else if (live !== undefined && isOurs(live, child)) await deleteChild(live, tools);
+}
+
+/** Reads a Secret, and the Secrets and ConfigMaps of a pod's additions. @throws KubeError */
+export function readSources(
+  { client }: BackupTools,
+  namespace: string,
+  name: string | undefined,
+  additions: PodAdditions = {},
+): Promise<AddedSources> {
+  const secrets = [...(additions.secrets ?? []), ...(name === undefined ? [] : [{ name }])];
+  return readAddedSources(namespace, { ...additions, secrets }, new FreshReader(client));
 }
 
 /** Returns the ensemble that an object names. @throws Refusal */

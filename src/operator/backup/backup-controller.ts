@@ -15,8 +15,8 @@ import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
 import { readOwner, repeatedReport, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
-import { createBootstrapRestore, bootstrappedBy } from "./bootstrap-restore.ts";
-import { abandonLostPods } from "./lost-pods.ts";
+import { bootstrappedBy, syncBootstrapRestore } from "./bootstrap-restore.ts";
+import { abandonLostPods, replaceStrandedPods } from "./lost-pods.ts";
 import { reconcileBackup } from "./reconcile-backup.ts";
 import { syncFinalizer, reconcileRestore } from "./reconcile-restore.ts";
 import { reconcileSchedule } from "./reconcile-schedule.ts";
@@ -62,7 +62,10 @@ export class BackupController extends ControllerBase {
   }
 
   /** Returns the archived data that is ready for an `Ensemble`; null if there is none. */
-  async restoreOf(ensemble: KubeObject, isFresh: boolean): Promise<OfferedRestore | null> {
+  async restoreOf(
+    ensemble: KubeObject,
+    isFresh: boolean,
+  ): Promise<OfferedRestore | "empty" | null> {
     if (!isFresh) return findWantedRestore(ensemble, this.cache.all(RESTORE));
     const { namespace = "" } = ensemble.metadata;
     try {
@@ -118,13 +121,14 @@ export class BackupController extends ControllerBase {
     const object = this.cache.get(type, name);
     if (object === undefined || !this.#options.mayAct()) return {};
     if (type === ENSEMBLE) {
-      await createBootstrapRestore(object, this.#tools);
+      await syncBootstrapRestore(object, this.#tools);
       return {};
     }
     const reconcile = RECONCILERS.get(type);
     if (type === RESTORE) await syncFinalizer(object, this.#tools);
     if (reconcile === undefined || isBeingDeleted(object)) return {};
     const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "");
+    await replaceStrandedPods(this.#tools, name.namespace ?? "");
     const { report: next, ...result } = await this.#try(reconcile, object);
     const { client, events, timers } = this.#options;
     const current = repeatedReport(object) ?? next;

@@ -14,6 +14,15 @@ export interface Report {
   readonly facts?: object;
   /** Whether it is worth an Event. @default true for Refused, Failed and NotListed */
   readonly isWarning?: boolean;
+  /** A condition that is independent of the phase. If left out, it stays as it was. */
+  readonly condition?: ReportedCondition;
+}
+
+export interface ReportedCondition {
+  readonly type: string;
+  readonly status: ConditionStatus;
+  readonly reason: string;
+  readonly message: string;
 }
 
 /** The condition of each kind, and the phases in which it is true. */
@@ -59,7 +68,14 @@ export async function report(
   client: KubeClient,
   type: ResourceType,
   object: KubeObject,
-  { phase, message, facts = {}, isWarning, wallMs }: Report & { readonly wallMs: number },
+  {
+    phase,
+    message,
+    facts = {},
+    isWarning,
+    condition,
+    wallMs,
+  }: Report & { readonly wallMs: number },
 ): Promise<void> {
   const { conditions = [], ...before } = readStatus(object);
   const [conditionType = "", ...truePhases] = CONDITION_OF[object.kind] ?? [];
@@ -70,19 +86,21 @@ export async function report(
     Ready: READY.includes(phase),
     Stalled: STALLED.includes(phase) || (phase === "NotArchiving" && isWarning === true),
   };
-  const built = Object.entries(truths).map(([type, isTrue]) => {
-    const status: ConditionStatus = isTrue ? "True" : "False";
-    const old = conditions.find((one) => one.type === type && one.status === status);
+  const stamp = (one: ReportedCondition) => {
+    const old = conditions.find(({ type, status }) => type === one.type && status === one.status);
     const lastTransitionTime = old?.lastTransitionTime ?? now;
-    const observedGeneration = generation ?? 0;
-    return { type, status, observedGeneration, lastTransitionTime, reason: phase, message };
-  });
+    return { ...one, observedGeneration: generation ?? 0, lastTransitionTime };
+  };
+  const built = Object.entries(truths).map(([type, isTrue]) =>
+    stamp({ type, status: isTrue ? "True" : "False", reason: phase, message }),
+  );
+  const others = condition ? [stamp(condition)] : conditions.filter((one) => !(one.type in truths));
   const next = {
     ...before,
     ...facts,
     phase,
     observedGeneration: generation ?? 0,
-    conditions: built,
+    conditions: [...built, ...others],
   };
   if (canonicalJson(object["status"]) === canonicalJson(next)) return;
   const { apiVersion, kind, metadata } = object;

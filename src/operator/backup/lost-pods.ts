@@ -4,11 +4,12 @@
  * ties new pods to them. Force-deleting them is safe: several writers may share an archive.
  */
 import { JOB, KubeError, POD, type KubeObject } from "../../kube/index.ts";
+import { nodeNameOf, statusOf, unscheduledOf } from "../../kube/index.ts";
 import { STORE_LABEL } from "../desired/backup-pods.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { isAbandoned, isBeingDeleted, labelsOf } from "../objects/cluster-reader.ts";
 import type { BackupTools } from "./backup-context.ts";
-import { isUnschedulable, lostNodeOf } from "./backup-pods.ts";
+import { lostNodeOf } from "./backup-pods.ts";
 
 /**
  * Removes the pods of a namespace that should have ended on a lost node. Returns the milliseconds
@@ -29,20 +30,27 @@ export async function abandonLostPods(tools: BackupTools, namespace: string): Pr
       continue;
     }
     await unlessGone(client.delete(POD, metadata, { uid: metadata.uid, gracePeriodSeconds: 0 }));
-    await restartWaiting(tools, pod);
   }
   return nextMs;
 }
 
 /**
- * Replaces the pods that were unschedulable because of their affinity to a removed one. The
- * scheduler would retry them only after five minutes.
+ * Replaces the pods that are unschedulable because of their affinity to a pod that has since ended,
+ * as after a drain. The scheduler would retry them only after five minutes.
  */
-async function restartWaiting({ cache, client }: BackupTools, removed: KubeObject): Promise<void> {
-  const placeOf = ({ metadata }: KubeObject): string =>
-    `${metadata.namespace ?? ""}/${String(labelsOf(metadata)[STORE_LABEL])}`;
-  for (const pod of cache.all(POD)) {
-    if (placeOf(pod) !== placeOf(removed) || !isUnschedulable(pod)) continue;
+export async function replaceStrandedPods(
+  { cache, client }: BackupTools,
+  namespace: string,
+): Promise<void> {
+  const storeOf = ({ metadata }: KubeObject): unknown => labelsOf(metadata)[STORE_LABEL];
+  const isOnNode = (pod: KubeObject): boolean =>
+    nodeNameOf(pod) !== null && !["Succeeded", "Failed"].includes(statusOf(pod).phase ?? "");
+  const pods = cache.all(POD).filter(({ metadata }) => metadata.namespace === namespace);
+  const pinned = new Set(pods.filter(isOnNode).map(storeOf));
+  for (const pod of pods) {
+    // The scheduler has no code for the cause. With any other, a replacement would wait too.
+    const awaitsPeer = unscheduledOf(pod)?.message?.includes("pod affinity") === true;
+    if (!awaitsPeer || pinned.has(storeOf(pod)) || isBeingDeleted(pod)) continue;
     // A Job fails with its pod. Its backup gets another Job instead.
     const job = cache.all(JOB).find(({ metadata }) => isOwnedBy(pod, metadata.uid));
     const { metadata } = job ?? pod;
@@ -52,7 +60,7 @@ async function restartWaiting({ cache, client }: BackupTools, removed: KubeObjec
 }
 
 /** Another worker may have deleted the object, and another one may have its name. */
-async function unlessGone(deletion: Promise<void>): Promise<void> {
+export async function unlessGone(deletion: Promise<void>): Promise<void> {
   try {
     await deletion;
   } catch (error) {

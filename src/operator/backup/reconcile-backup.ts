@@ -2,7 +2,12 @@
 import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
 import type { BackupSpec } from "../api/backup-schemas.ts";
 import type { RecoveryPointStatus } from "../api/backup-status.ts";
-import { buildBackupJob, withCommon } from "../desired/backup-children.ts";
+import {
+  backupJobName,
+  buildBackupJob,
+  metadataOf,
+  withCommon,
+} from "../desired/backup-children.ts";
 import { deleteChild } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { isBeingCreated } from "../objects/pod-failures.ts";
@@ -21,8 +26,13 @@ export async function reconcileBackup(
   tools: BackupTools,
 ): Promise<WorkResult & { readonly report: Report | null }> {
   const { phase } = readStatus(object);
-  if (phase === "Complete" || phase === "Failed") return { report: null };
   const owner = readOwner<BackupSpec>(object);
+  if (phase === "Complete" || phase === "Failed") {
+    // Even a finished pod blocks the deletion of the store's claim.
+    const metadata = metadataOf(owner, backupJobName(owner.name));
+    await syncChild(tools, { kind: JOB.kind, metadata }, false);
+    return { report: null };
+  }
   const { namespace, spec } = owner;
   const { ensemble } = findEnsemble(tools, owner);
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };

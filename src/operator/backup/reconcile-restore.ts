@@ -12,7 +12,7 @@ import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { readFields, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
-import { metadataOf, type BackupOwner } from "../desired/backup-children.ts";
+import { metadataOf, serviceName, type BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isFormer } from "../desired/member-orders.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
@@ -23,9 +23,10 @@ import { ENSEMBLE } from "../objects/resources.ts";
 import type { Recorded } from "../plan/ensemble-observed.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-context.ts";
-import type { BackupTools } from "./backup-context.ts";
+import { readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, problemOf } from "./backup-pods.ts";
+import { allowsEmpty } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
@@ -34,6 +35,8 @@ import { hasConsent } from "./wanted-restore.ts";
 
 /** Poll interval during a restore. */
 const POLL_MS = 2000;
+/** Poll interval for the key of a refused restore. Secrets are not watched. */
+const KEY_POLL_MS = 15_000;
 
 const ENDED = ["Complete", "Failed"];
 
@@ -108,17 +111,25 @@ async function prepare(
   { ensemble, object }: { readonly ensemble: Ensemble; readonly object: KubeObject },
   tools: BackupTools,
 ): Promise<Result> {
-  const { namespace, spec, uid, name } = owner;
-  const { ask, cache, image, timers } = tools;
+  const { namespace, spec, name } = owner;
+  const { cache, image, timers } = tools;
   const { store, archive, zxid } = resolveTarget(tools, spec, namespace);
   const recorded = readRecord(ensemble);
-  const ensembleUid = awaitsFirstData(recorded) ? null : recorded.ensembleUid;
   const facts = { archive: archive ?? archiveOf(recorded), zxid, lastZxid: lastEpochOf(ensemble) };
-  const attempt = { object, store, archive: facts.archive };
-  if (isRefused(attempt)) return withdraw(owner, tools).then(() => ({ report: null }));
+  const isOwnOnly = allowsEmpty(spec, ensemble);
+  const mayBeEmpty = isOwnOnly && recorded.phase === null;
+  const { digest: keyDigest } = await readSources(tools, namespace, spec.identitySecretName);
+  const attempt = { object, store, archive: facts.archive, keyDigest, mayBeEmpty };
+  if (isRefused(attempt)) {
+    await withdraw(owner, tools);
+    return { report: null, requeueAfterMs: KEY_POLL_MS };
+  }
   if (isBeingListed(tools, store.name, namespace)) return { report: null, requeueAfterMs: 1000 };
   const context = { ensemble, store, image };
-  const offer = buildOffer(withCommon(owner, context), context, facts) as Manifest[];
+  const offer = buildOffer(withCommon(owner, context), context, {
+    ...facts,
+    isOwnOnly,
+  }) as Manifest[];
   for (const child of offer) await syncChild(tools, child);
   const instance = offerName(name);
   const policy = buildBackupPolicy(withCommon(owner, context), instance, ensemble, "members");
@@ -147,6 +158,15 @@ async function prepare(
     }
     return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
   }
+  return pollOffer(owner, ensemble, pod, tools);
+}
+
+async function pollOffer(
+  { spec, uid }: BackupOwner<RestoreSpec>,
+  ensemble: Ensemble,
+  pod: KubeObject | undefined,
+  { ask }: BackupTools,
+): Promise<Result> {
   const read = (await ask(pod, `/${uid}/`).catch(() => null)) as Offer | null;
   if (read === null) {
     const message = "The operator cannot reach the restore pod";
@@ -160,7 +180,7 @@ async function prepare(
     checksum: read.checksum,
   };
   if (!hasConsent(spec, ensemble)) {
-    const message = describeConsent(spec, ensembleUid, read);
+    const message = describeConsent(spec, readRecord(ensemble), read);
     return { report: { phase: "AwaitsConsent", message, facts: point }, requeueAfterMs: POLL_MS };
   }
   const message = progressOf(ensemble) ?? "The data is ready for the members";
@@ -168,9 +188,10 @@ async function prepare(
 }
 
 async function withdraw(owner: BackupOwner<RestoreSpec>, tools: BackupTools): Promise<void> {
-  const metadata = metadataOf(owner, offerName(owner.name));
+  const instance = offerName(owner.name);
   for (const { kind } of [DEPLOYMENT, SERVICE, NETWORK_POLICY]) {
-    await syncChild(tools, { kind, metadata }, false);
+    const name = kind === SERVICE.kind ? serviceName(instance) : instance;
+    await syncChild(tools, { kind, metadata: { ...metadataOf(owner, instance), name } }, false);
   }
 }
 
@@ -188,11 +209,8 @@ function lastEpochOf({ status }: Ensemble): string {
   return formatHex(makeZxid(Math.ceil(Math.max(0, ...epochs) / EPOCH_STEP) * EPOCH_STEP, 0));
 }
 
-function describeConsent(
-  spec: RestoreSpec,
-  ensembleUid: string | null,
-  { zxid, time }: Offer,
-): string {
+function describeConsent(spec: RestoreSpec, recorded: Recorded, { zxid, time }: Offer): string {
+  const ensembleUid = awaitsFirstData(recorded) ? null : recorded.ensembleUid;
   if (ensembleUid === null) return "The Ensemble has no data to replace: remove spec.ensembleUid";
   const consent = `To replace all data with that of ${time} (${zxid}), set spec.ensembleUid to`;
   const isOld = spec.ensembleUid !== undefined;

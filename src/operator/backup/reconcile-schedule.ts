@@ -1,23 +1,22 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
-import { DEPLOYMENT, KubeError, isPodReady } from "../../kube/index.ts";
+import { DEPLOYMENT, KubeError, isPodReady, templateOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
+import type { Ensemble } from "../api/index.ts";
+import { SOURCES_DIGEST } from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { OperatorError } from "../operator-error.ts";
-import {
-  findEnsemble,
-  findStore,
-  isBeingListed,
-  syncChild,
-  type BackupTools,
-} from "./backup-context.ts";
+import { awaitsFirstData, readRecord } from "../plan/record.ts";
+import { findEnsemble, findStore, isBeingListed, syncChild } from "./backup-context.ts";
+import { readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
 import { findPod, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
+import { describeOrphanedArchive } from "./orphaned-archive.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
 
@@ -51,31 +50,40 @@ export async function reconcileSchedule(
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
-  await syncChild(tools, buildArchiver(owner, context));
+  const { s3, podTemplate } = context.store.spec;
+  const sources = await readSources(tools, namespace, s3?.credentialsSecretName, podTemplate);
+  // While a Secret is missing, the archiver keeps running: its replacement could not start.
+  const { metadata } = templateOf(tools.cache.get(DEPLOYMENT, { namespace, name }));
+  const digest =
+    sources.problems.length > 0 ? metadata?.annotations?.[SOURCES_DIGEST] : sources.digest;
+  await syncChild(tools, buildArchiver(owner, context, digest));
   await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble)) {
     await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
-  if (spec.suspended) {
-    return { report: { phase: "Suspended", message: "spec.suspended is true" } };
-  }
+  const report = spec.suspended
+    ? { phase: "Suspended", message: "spec.suspended is true" }
+    : await inspectArchiver(name, ensemble, tools);
+  const condition = describeOrphanedArchive(object, ensemble, tools.cache);
+  return { report: { ...report, condition }, requeueAfterMs: POLL_MS };
+}
+
+async function inspectArchiver(
+  name: string,
+  ensemble: Ensemble,
+  tools: BackupTools,
+): Promise<Report> {
+  const { namespace } = ensemble.metadata;
   const pod = findPod(tools.cache, { namespace, instance: name });
-  const refusal = refusalOfDeployment(tools.cache.get(DEPLOYMENT, { namespace, name }));
-  if (pod === undefined && refusal !== null) {
-    const report = { phase: "NotArchiving", message: refusal, isWarning: true };
-    return { report, requeueAfterMs: POLL_MS };
-  }
-  const failure = await findMountFailure(tools.client, pod, tools.timers.wallMs());
-  if (failure !== null) {
-    const report = { phase: "NotArchiving", message: failure, isWarning: true };
-    return { report, requeueAfterMs: POLL_MS };
-  }
-  return {
-    report: await pollArchiver(pod, tools, ensemble.status?.phase === "Forming"),
-    requeueAfterMs: POLL_MS,
-  };
+  const failure =
+    pod === undefined
+      ? refusalOfDeployment(tools.cache.get(DEPLOYMENT, { namespace, name }))
+      : await findMountFailure(tools.client, pod, tools.timers.wallMs());
+  if (failure !== null) return { phase: "NotArchiving", message: failure, isWarning: true };
+  const recorded = readRecord(ensemble);
+  return pollArchiver(pod, tools, recorded.phase === "Forming" || awaitsFirstData(recorded));
 }
 
 /** The Prometheus operator may not be installed. Each form of its objects is applied once. */

@@ -1,6 +1,6 @@
 /**
  * Restores that have failed permanently. They are `Refused` with a message that names spec fields,
- * and have no pod. They are retried only after the restore or its store has changed.
+ * and have no pod. They are retried only after the restore, its store or its key has changed.
  */
 import { folderOf } from "../../backup/index.ts";
 import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
@@ -18,8 +18,12 @@ import { parseListing, type PodRefusal, type StoreListing } from "./store-listin
 export interface Attempt {
   readonly object: KubeObject;
   readonly store: ResolvedTarget["store"];
-  /** Null for the only one in the store. */
+  /** Null if the pod chooses. */
   readonly archive: string | null;
+  /** A digest of the Secret with the private key. */
+  readonly keyDigest?: string | undefined;
+  /** Whether the absence of an archive completes the restore. */
+  readonly mayBeEmpty?: boolean;
 }
 
 /** Translates command-line flags in a message to spec fields. */
@@ -36,7 +40,9 @@ const LISTED_MAX = 10;
 /** Whether this very attempt was refused before. */
 export function isRefused(attempt: Attempt): boolean {
   const { phase, refusedFor } = readStatus(attempt.object);
-  return phase === "Refused" && refusedFor === digestOf(attempt);
+  // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
+  const digests = [attempt, { ...attempt, keyDigest: undefined }].map(digestOf);
+  return phase === "Refused" && digests.includes(refusedFor ?? "");
 }
 
 /**
@@ -59,6 +65,10 @@ export function findRefusal(attempt: Attempt, pod: KubeObject | undefined): Repo
   if (listing?.refusal === undefined) return null;
   const { name, namespace, spec } = readOwner<RestoreSpec>(attempt.object);
   const { refusal } = listing;
+  const hadData = readStatus(attempt.object).zxid !== undefined;
+  if (refusal.isAbsent === true && attempt.mayBeEmpty === true && !hadData) {
+    return { phase: "Complete", message: `${refusal.message}, so the Ensemble starts empty` };
+  }
   const lines = [
     ...(refusal.archive === null
       ? explainChoice(attempt, listing)
@@ -74,7 +84,8 @@ function explainChoice({ store, archive }: Attempt, { archives, omitted }: Store
   const subject = `EnsembleBackupStore ${store.name}`;
   if (archives.length === 0) return [`${subject} has no archive: check its location`];
   const isOneOfSeveral = archive === null || archives.some((one) => one.archive === `${archive}~1`);
-  const problem = isOneOfSeveral ? "has several archives" : `has no archive ${archive}`;
+  const unclear = archives.length > 1 ? "has several archives" : "has no archive of this Ensemble";
+  const problem = isOneOfSeveral ? unclear : `has no archive ${archive}`;
   return [`${subject} ${problem}. Set spec.archive to one of these:`, ...list(archives, omitted)];
 }
 
@@ -106,8 +117,8 @@ function list(archives: readonly ArchiveStatus[], omitted: number): string[] {
   return more === 0 ? lines : [...lines, `  and ${more} more: see the status of the store`];
 }
 
-function digestOf({ object, store, archive }: Attempt): string {
-  return hashOf([object.metadata["generation"], store.spec, archive]);
+function digestOf({ object, store, archive, keyDigest = "" }: Attempt): string {
+  return hashOf([object.metadata["generation"], store.spec, archive]) + keyDigest;
 }
 
 function argsOf(pod: object): string {

@@ -2,7 +2,7 @@
  * What a pod tells the operator about the histories in a store. It travels as the pod's termination
  * message, of which Kubernetes keeps only 4096 bytes.
  */
-import type { HistorySummary } from "../../backup/index.ts";
+import { BackupError, type HistorySummary, type RecoveryTarget } from "../../backup/index.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { ensembleOfHost } from "../desired/member-names.ts";
 
@@ -11,6 +11,8 @@ export interface PodRefusal {
   /** The history that it has read; null if it could not choose one. */
   readonly archive: string | null;
   readonly message: string;
+  /** True if the whole store was read, and has no archive of the ensemble. */
+  readonly isAbsent?: boolean;
 }
 
 export interface StoreListing {
@@ -36,11 +38,38 @@ const WARNING_LENGTH_MAX = 250;
 /** The most ranges of one history; these are the newest. */
 const RANGES_MAX = 10;
 
-export function formatListing(
-  found: { readonly histories: readonly HistorySummary[]; readonly warnings: readonly string[] },
-  namespace: string,
-  refusal?: PodRefusal,
-): string {
+interface Found {
+  readonly histories: readonly HistorySummary[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Returns the newest history of `namespace/name`, preferring one that covers the target time. A
+ * corrupt one is not skipped. Null means that there is none; undefined, that it is uncertain.
+ *
+ * @throws BackupError `unavailable` if a part of the store cannot be read.
+ */
+export function findNewestOf(
+  home: string,
+  { histories, warnings }: Found,
+  target: RecoveryTarget,
+): string | null | undefined {
+  if (warnings.length > 0) {
+    const problem = `Cannot find the newest archive of ${home}: ${warnings.join("; ")}`;
+    throw new BackupError("unavailable", `${problem}. Fix the store, or set spec.archive`);
+  }
+  const timeMs = target.kind === "time" ? target.timeMs : Infinity;
+  const candidates = histories
+    .filter((history) => history.members.length === 0 || toEntry(history)[1] === home)
+    .sort((left, right) => (right.endMs ?? Infinity) - (left.endMs ?? Infinity));
+  const covers = ({ spans }: HistorySummary): boolean =>
+    spans.some(([fromMs, toMs]) => fromMs <= timeMs && timeMs <= toMs);
+  const newest = candidates.find(covers) ?? candidates[0];
+  if (newest === undefined) return null;
+  return newest.members.length === 0 ? undefined : newest.name;
+}
+
+export function formatListing(found: Found, namespace: string, refusal?: PodRefusal): string {
   const isNear = ([, owner]: Entry): number => Number(owner.startsWith(`${namespace}/`));
   const endOf = ([, , spans]: Entry): number => spans.at(-1)?.[1] ?? 0;
   const all = found.histories

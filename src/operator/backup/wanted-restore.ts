@@ -11,12 +11,16 @@ import { isBeingDeleted, ownersOf } from "../objects/cluster-reader.ts";
 import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
+import { isSuperseded } from "./bootstrap-restore.ts";
 
-/** Returns the data of the oldest restore that has read its archive and has the user's consent. */
+/**
+ * Returns the data of the oldest restore that has read its archive and has the user's consent;
+ * `empty` if the bootstrap restore of a new ensemble has completed without finding an archive.
+ */
 export function findWantedRestore(
   object: KubeObject,
   restores: readonly KubeObject[],
-): OfferedRestore | null {
+): OfferedRestore | "empty" | null {
   const { name, namespace, uid } = object.metadata;
   const ensemble = readFields(object, name);
   const age = ({ metadata }: KubeObject): string =>
@@ -25,6 +29,10 @@ export function findWantedRestore(
     const owner = readOwner<RestoreSpec>(restore);
     if (owner.namespace !== namespace || owner.spec.ensemble !== name) continue;
     const { phase, observedGeneration, zxid, checksum } = readStatus(restore);
+    const isOwn = isOwnedBy(restore, uid);
+    if (isOwn && isSuperseded(restore, ensemble)) continue;
+    const isNew = ensemble.status?.phase === undefined;
+    if (isOwn && isNew && phase === "Complete" && zxid === undefined) return "empty";
     const isReady = phase === "Restoring" && observedGeneration === generationOf(restore);
     if (!isReady || zxid === undefined || checksum === undefined) continue;
     if (isBeingDeleted(restore) || isOfFormerObject(restore, uid)) continue;

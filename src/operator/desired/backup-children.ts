@@ -2,13 +2,16 @@
  * The objects behind the backup resources: a Deployment that archives, a Job for a single backup,
  * and a Deployment with a Service that offers restored data to members.
  */
+import { hashText } from "../../base/index.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
 import { observerPortOf } from "../member-settings.ts";
+import { NO_IDENTITY } from "../plan/record.ts";
 import {
   BACKUP_PORT,
   REPORT_ARGS,
+  WORK,
   WORK_FOLDER,
   backupLabels,
   buildBackupPod,
@@ -16,9 +19,13 @@ import {
   recipientArgs,
 } from "./backup-pods.ts";
 import { childMetadata, type Labels, type Parent } from "./child.ts";
+import { LOCAL_VOLUMES } from "./pod-template.ts";
 import { archiverTlsArgs, dialsTls } from "./tls.ts";
 
 const BACKUP_WAIT_SECONDS_MAX = 60;
+
+/** Annotation that restarts an archiver when its store's Secrets or ConfigMaps change. */
+export const SOURCES_DIGEST = "ensemble.dev/sources-digest";
 
 /** An object for backups that owns others. */
 export interface BackupOwner<Spec> extends Parent {
@@ -53,6 +60,7 @@ export function archiverName(schedule: string): string {
 export function buildArchiver(
   owner: BackupOwner<ScheduleSpec>,
   { ensemble, store, image }: BackupContext,
+  sourcesDigest?: string,
 ): object {
   const { spec } = owner;
   const { all, daily, weekly, monthly } = spec.retention;
@@ -84,6 +92,11 @@ export function buildArchiver(
   const replicas = spec.suspended ? 0 : 1;
   return buildDeployment(owner, instance, replicas, {
     ...pod,
+    annotations: {
+      [LOCAL_VOLUMES]: WORK.name,
+      ...store.spec.podTemplate?.annotations,
+      ...(sourcesDigest !== undefined && { [SOURCES_DIGEST]: sourcesDigest }),
+    },
     restartPolicy: "Always",
     isServing: true,
   });
@@ -95,11 +108,19 @@ export function buildArchiver(
  */
 function formerArchives({ retention }: ScheduleSpec, { status }: Ensemble): string[] {
   if (retention.all === undefined) return [];
-  const { lostEnsembleUid = "", earlierEnsembleUids = [], copiedFrom } = status?.recovery ?? {};
-  const own = [lostEnsembleUid, ...earlierEnsembleUids].filter((archive) => archive !== "");
+  const {
+    lostEnsembleUid = NO_IDENTITY,
+    earlierEnsembleUids = [],
+    copiedFrom,
+  } = status?.recovery ?? {};
+  const own = [lostEnsembleUid, ...earlierEnsembleUids].filter((uid) => uid !== NO_IDENTITY);
   if (copiedFrom === undefined) return [...own, ...(retention.formerArchives ?? [])];
   const count = own.indexOf(copiedFrom.ensembleUid);
   return count === -1 ? own : own.slice(0, count);
+}
+
+export function backupJobName(backup: string): string {
+  return `${backup}-backup`;
 }
 
 /** Returns the Job that takes a single backup. */
@@ -107,7 +128,7 @@ export function buildBackupJob(
   owner: BackupOwner<BackupSpec>,
   { ensemble, store, image }: BackupContext,
 ): object {
-  const instance = `${owner.name}-backup`;
+  const instance = backupJobName(owner.name);
   const { deadlineSeconds, resources } = owner.spec;
   const args = (location: string): string[] => [
     ...["backup", "create", location, "--server", clientAddress(ensemble)],
@@ -133,8 +154,10 @@ export function buildBackupJob(
 
 /** What a restore needs to know besides its spec. */
 export interface RestoreFacts {
-  /** The archive's name in the store; null if the store has only one. */
+  /** The archive's name in the store; null for the ensemble's newest, or else the only one. */
   readonly archive: string | null;
+  /** Whether the only archive is ignored if it is another ensemble's. */
+  readonly isOwnOnly: boolean;
   /** The transaction up to which to restore, if the spec names a backup. */
   readonly zxid: string | null;
   /** The last known transaction of the ensemble whose data is replaced. */
@@ -145,14 +168,15 @@ export interface RestoreFacts {
 export function buildOffer(
   owner: BackupOwner<RestoreSpec>,
   { ensemble, store, image }: BackupContext,
-  { archive, zxid, lastZxid }: RestoreFacts,
+  { archive, isOwnOnly, zxid, lastZxid }: RestoreFacts,
 ): object[] {
   const { spec } = owner;
   const instance = offerName(owner.name);
   const args = (location: string): string[] => [
     ...["backup", "offer", location, WORK_FOLDER],
     ...["--port", String(BACKUP_PORT), "--token", owner.uid, "--last-zxid", lastZxid],
-    ...(archive === null ? [] : ["--ensemble", archive]),
+    ...(archive === null ? ["--newest-of", spec.ensemble] : ["--ensemble", archive]),
+    ...(isOwnOnly ? ["--own-only"] : []),
     ...(spec.time === undefined ? [] : ["--time", spec.time]),
     ...(spec.before === undefined ? [] : ["--before", spec.before]),
     ...zxidArgs(zxid ?? spec.zxid),
@@ -166,7 +190,7 @@ export function buildOffer(
     {
       apiVersion: "v1",
       kind: "Service",
-      metadata: metadataOf(owner, instance),
+      metadata: { ...metadataOf(owner, instance), name: serviceName(instance) },
       spec: {
         selector: backupLabels(instance),
         ports: [{ name: "http", port: BACKUP_PORT, targetPort: "http", protocol: "TCP" }],
@@ -175,14 +199,19 @@ export function buildOffer(
   ];
 }
 
-/** Returns the name of the Service that offers the data of a restore. */
+/** Unlike other names, that of a Service has no dots and begins with a letter. */
+export function serviceName(instance: string): string {
+  return /^[a-z][^.]*$/u.test(instance) ? instance : `backup-${hashText(instance)}`;
+}
+
+/** Returns the name of the Deployment that offers the data of a restore. */
 export function offerName(restore: string): string {
   return `${restore}-restored`;
 }
 
 /** Returns the address at which members get the data of a restore. */
 export function offerAddress({ name, namespace, uid }: BackupOwner<unknown>): string {
-  return `http://${offerName(name)}.${namespace}.svc:${BACKUP_PORT}/${uid}/`;
+  return `http://${serviceName(offerName(name))}.${namespace}.svc:${BACKUP_PORT}/${uid}/`;
 }
 
 /**

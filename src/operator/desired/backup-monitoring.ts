@@ -5,7 +5,7 @@
 import { buildRules, serviceScope } from "../../monitoring/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
-import { archiverName, metadataOf, type BackupOwner } from "./backup-children.ts";
+import { archiverName, metadataOf, serviceName, type BackupOwner } from "./backup-children.ts";
 import { BACKUP_PORT, backupLabels } from "./backup-pods.ts";
 import type { Labels } from "./child.ts";
 import { MONITORING_API } from "./monitoring.ts";
@@ -16,7 +16,7 @@ export function buildArchiverService(owner: BackupOwner<ScheduleSpec>): object {
   return {
     apiVersion: "v1",
     kind: "Service",
-    metadata: metadataOf(owner, name),
+    metadata: { ...metadataOf(owner, name), name: serviceName(name) },
     spec: {
       clusterIP: "None",
       selector: backupLabels(name),
@@ -49,7 +49,10 @@ export function buildArchiverMonitoring(
   };
   // What was stopped on purpose is no reason for an alarm.
   const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated;
-  const scope = serviceScope({ namespace: owner.namespace, name: owner.spec.ensemble }, name);
+  const scope = serviceScope(
+    { namespace: owner.namespace, name: owner.spec.ensemble },
+    serviceName(name),
+  );
   const alerts = buildRules("archiver", scope, rules);
   return [
     build("ServiceMonitor", serviceMonitor, {

@@ -5,7 +5,7 @@
 import type { StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import type { ReservedNames } from "./addition-problems.ts";
-import { MANAGED_BY } from "./child.ts";
+import { MANAGED_BY, type Labels } from "./child.ts";
 import { OPERATOR_USER, adminSecretName } from "./identity.ts";
 import { buildPod, present, type PodParts } from "./pod.ts";
 import { bytesOf } from "./quantity.ts";
@@ -55,6 +55,7 @@ export interface BackupPodOptions {
   /** The command after `ensemble`. `location` is where the store is in the pod. */
   readonly args: (location: string) => readonly string[];
   readonly restartPolicy: "Always" | "Never";
+  readonly annotations?: Labels;
   readonly resources?: object | undefined;
   /** The Secret with the private key of an encrypted archive. */
   readonly identitySecretName?: string | undefined;
@@ -82,7 +83,7 @@ export function buildBackupPod(given: BackupPodOptions): object {
       [ARCHIVES_LABEL]: ensemble.metadata.name,
       [STORE_LABEL]: store.name,
     },
-    annotations: {},
+    annotations: options.annotations ?? {},
     spec: {
       // Some ways to reach a bucket need a token for the service account.
       automountServiceAccountToken: serviceAccountName !== undefined,
@@ -119,7 +120,7 @@ function withStoreSettings({ ensemble, store }: BackupPodOptions): Ensemble {
   return { ...ensemble, spec: { ...ensemble.spec, podTemplate, image: { ...image, pullSecrets } } };
 }
 
-const WORK = { name: "work", emptyDir: {} };
+export const WORK = { name: "work", emptyDir: {} };
 
 function buildContainer(options: BackupPodOptions): PodParts["container"] {
   const { store, image, args, isServing, resources } = options;

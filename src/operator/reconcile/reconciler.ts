@@ -18,7 +18,6 @@ import { OperatorError } from "../operator-error.ts";
 import type { EnsembleStep } from "../plan/ensemble-action.ts";
 import type { ActionName } from "../plan/ensemble-observed.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
-import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
 import { planEnsemble } from "../plan/index.ts";
 import { describeTolerance } from "../plan/node-conditions.ts";
 import { isCopy, readRecord } from "../plan/record.ts";
@@ -97,7 +96,7 @@ export interface ReconcilerOptions {
   /** Whether this operator may write at this moment. */
   readonly mayAct: () => boolean;
   /** Returns the archived data that is ready for an `Ensemble`. @default none */
-  readonly restoreOf?: (ensemble: KubeObject, isFresh: boolean) => Promise<OfferedRestore | null>;
+  readonly restoreOf?: (ensemble: KubeObject, isFresh: boolean) => Promise<Subject["restore"]>;
 }
 
 /** Reconciles ensembles. */
@@ -297,9 +296,9 @@ export class Reconciler {
       isFresh,
       knownMembership: (reports) => memory.membership.recall(reports),
       failedHandOvers: (leader) => failedHandOvers.under(leader),
-      fileProblems: (needs) => {
+      checkFiles: (needs) => {
         const reading = { fresh, isFresh, nowMs: timers.monotonicMs() };
-        return memory.files.problemsOf(subject.ensemble, needs, reading);
+        return memory.files.check(subject.ensemble, needs, reading);
       },
       wallMs: timers.wallMs(),
     };

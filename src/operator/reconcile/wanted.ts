@@ -48,8 +48,9 @@ function memberName(ensemble: Ensemble, sid: number): string {
 /** A new ensemble that begins with a backup waits for its data, whatever else is offered. */
 function wantedRestore(
   { spec, status }: Ensemble,
-  offered: OfferedRestore | null,
+  offered: Subject["restore"],
 ): OfferedRestore | "awaited" | null {
+  if (offered === "empty") return null;
   const isBeginning = spec.bootstrap.restore !== undefined && status?.phase === undefined;
   return !isBeginning || offered?.ensembleUid === null ? offered : "awaited";
 }

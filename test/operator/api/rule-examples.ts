@@ -100,9 +100,9 @@ export const RULE_EXAMPLES: Readonly<Record<string, RuleExample>> = {
     accepted: { clusterDomain: "a.example" },
     refused: {},
   },
-  "spec.bootstrap: exactly one": {
+  "spec.bootstrap: neither": {
     accepted: { bootstrap: { import: { servers: ["zk-0.example:2181"] } } },
-    refused: { bootstrap: { empty: {}, restore: { backup: "monday" } } },
+    refused: { bootstrap: { empty: {}, import: { servers: ["zk-0.example:2181"] } } },
   },
   "spec.bootstrap.restore: either": {
     accepted: { bootstrap: { restore: { store: "offsite", time: "2026-12-18T14:00:00Z" } } },
@@ -112,7 +112,7 @@ export const RULE_EXAMPLES: Readonly<Record<string, RuleExample>> = {
     accepted: { bootstrap: { restore: { store: "offsite", before: "0x100000005" } } },
     refused: { bootstrap: { restore: { store: "offsite", before: "0x5", zxid: "0x4" } } },
   },
-  "spec.bootstrap: bootstrap": {
+  "spec.bootstrap.import not to be added, nor removed": {
     before: { bootstrap: { import: { servers: ["zk-0.example:2181"] } } },
     accepted: { bootstrap: { import: { servers: ["zk-0.example:2181"], takeOver: false } } },
     refused: { bootstrap: { restore: { backup: "tuesday" } } },

@@ -13,6 +13,7 @@ import type { FakeApiServer, Json, Stored } from "../../kube/support/fake-api-se
 import { openFixture, type Fixture } from "../../kube/support/fixture.ts";
 import { settle } from "../../support/fake-timers.ts";
 import { unguardedWrites } from "../../kube/support/preconditions.ts";
+import { POD_REFERENCES } from "../api/pod-references.ts";
 
 const API = "ensemble.dev/v1";
 const OFFER = {
@@ -120,6 +121,11 @@ function run(instance: string, status: Json): void {
 
 const READY = { podIP: "10.0.0.9", conditions: [{ type: "Ready", status: "True" }] };
 
+const unschedulable = (message: string) => ({
+  conditions: [{ type: "PodScheduled", status: "False", message }],
+});
+const STRANDED = unschedulable("2 node(s) didn't match pod affinity rules");
+
 const SPEC = { ensemble: "zk", store: "offsite", deadlineSeconds: 60 };
 
 /** Creates the restore "undo", and lets its pod read the archive. */
@@ -148,7 +154,7 @@ test("a backup is a Job whose result becomes the status, and never runs again", 
     archive: "uid-1",
     nodeCount: 7,
   });
-  server.remove("jobs", "monday-backup");
+  await until(() => server.get("jobs", "monday-backup") === undefined);
   await until(() => true);
   expect(server.get("jobs", "monday-backup")).toBeUndefined();
 });
@@ -439,16 +445,19 @@ test("pods that could not join one on a lost node are replaced when it is remove
   create("EnsembleBackupSchedule", "always", SCHEDULE);
   create("EnsembleBackup", "monday", { ensemble: "zk", store: "offsite", deadlineSeconds: 600 });
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
-  const unschedulable = { conditions: [{ type: "PodScheduled", status: "False" }] };
   create("EnsembleBackupSchedule", "other", SCHEDULE);
   await until(() => phaseOf("ensemblebackupschedules", "other") === "Starting");
-  run("other-archiver", unschedulable);
-  run("monday-backup", unschedulable);
   const deleted: string[] = [];
   server.onDelete = (_, name) => deleted.push(name);
   runOnLostNode("always-archiver", get("deployments", "always-archiver"));
-  await until(() => deleted.length === 3);
-  expect(deleted).toEqual(["always-archiver-abcde", "other-archiver-abcde", "monday-backup"]);
+  run("other-archiver", STRANDED);
+  run("monday-backup", STRANDED);
+  await until(() => deleted.length >= 3);
+  expect(deleted.slice(0, 3)).toEqual([
+    "always-archiver-abcde",
+    "other-archiver-abcde",
+    "monday-backup",
+  ]);
   await until(() => server.get("jobs", "monday-backup") !== undefined);
 });
 
@@ -714,4 +723,125 @@ test("a stale cache neither revives a failed restore nor leaks its pod", async (
   expect(phaseOf("ensemblerestores", "undo")).toBe("Failed");
   await until(() => server.all("deployments").length + server.all("services").length === 0);
   expect(phases).not.toContain("Preparing");
+});
+
+async function pass(seconds: number): Promise<void> {
+  const endMs = fixture.timers.wallMs() + seconds * 1000;
+  await until(() => (fixture.timers.advanceSync(900), fixture.timers.wallMs() > endMs));
+}
+
+test("after a drain, only a pod that waited for the evicted one is replaced", async () => {
+  const server = await open();
+  for (const name of ["old", "new", "big"]) create("EnsembleBackupSchedule", name, SCHEDULE);
+  await until(() => server.all("deployments").length === 3);
+  run("old-archiver", READY);
+  server.patch("pods", get("pods", "old-archiver-abcde"), { spec: { nodeName: "node-1" } });
+  run("new-archiver", STRANDED);
+  run("big-archiver", unschedulable("3 Insufficient memory"));
+  await pass(20);
+  expect(server.all("pods")).toHaveLength(3);
+  server.remove("pods", "old-archiver-abcde");
+  await pass(20);
+  expect(server.all("pods").map(({ metadata }) => metadata.name)).toEqual(["big-archiver-abcde"]);
+});
+
+test.each<[string, string, Json]>([
+  ["s3.credentialsSecretName", "secrets", { s3: { bucket: "b", credentialsSecretName: "source" } }],
+  ...POD_REFERENCES.map(({ field, plural, podTemplate }): [string, string, Json] => [
+    field,
+    plural,
+    { podTemplate },
+  ]),
+])("an archiver restarts when the content of %s changes", async (_, plural, spec) => {
+  const server = await open();
+  const put = (text: string) => server.put(plural, "source", { data: { entry: btoa(text) } });
+  const template = () => JSON.stringify(get("deployments", "zk-archiver")["spec"]);
+  put("old");
+  create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [], ...spec });
+  create("EnsembleBackupSchedule", "zk", { ...SCHEDULE, store: "far" });
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  const first = template();
+  put("new");
+  await pass(20);
+  const second = template();
+  expect(second).not.toBe(first);
+  server.remove(plural, "source");
+  await pass(20);
+  expect(template()).toBe(second);
+});
+
+/** Lets the pod of a restore fail permanently. */
+async function refuse(restore: string, isAbsent: boolean): Promise<void> {
+  await until(() => phaseOf("ensemblerestores", restore) === "Preparing");
+  const refusal = { archive: null, message: "No", isAbsent };
+  const message = formatListing({ histories: [], warnings: [] }, "default", refusal);
+  const lastState = { terminated: { exitCode: 1, message } };
+  run(`${restore}-restored`, { containerStatuses: [{ name: "backup", lastState }] });
+  await until(() => fixture.server.get("deployments", `${restore}-restored`) === undefined);
+  fixture.server.remove("pods", `${restore}-restored-abcde`);
+}
+
+test("a refused restore is retried when its key changes", async () => {
+  const server = await open();
+  server.put("secrets", "key", { data: { identity: btoa("wrong") } });
+  create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [] });
+  create("EnsembleRestore", "undo", { ...SPEC, store: "far", identitySecretName: "key" });
+  await refuse("undo", false);
+  await pass(20);
+  expect(phaseOf("ensemblerestores", "undo")).toBe("Refused");
+  server.put("secrets", "key", { data: { identity: btoa("right") } });
+  await until(() => phaseOf("ensemblerestores", "undo") === "Preparing");
+});
+
+test.each([
+  [{ allowEmpty: true }, true, "empty"],
+  [{ allowEmpty: true }, false, null],
+  [{ allowEmpty: true, zxid: "0x5" }, true, null],
+  [{}, true, null],
+])("a bootstrap with %o, proven absence %s, gets %s", async (fields, isAbsent, expected) => {
+  await open();
+  create("Ensemble", "next", { bootstrap: { restore: { store: "offsite", ...fields } } });
+  await refuse("next-bootstrap", isAbsent);
+  expect(offerFor("next")).toBe(expected);
+});
+
+test("bootstrap.restore can be corrected before the start, and has no effect after it", async () => {
+  const server = await open();
+  create("Ensemble", "next", { bootstrap: { restore: { store: "typo" } } });
+  await until(() => phaseOf("ensemblerestores", "next-bootstrap") === "Refused");
+  const spec = { bootstrap: { restore: { store: "offsite" } } };
+  for (const name of ["zk", "next"]) server.patch("ensembles", get("ensembles", name), { spec });
+  await until(() => phaseOf("ensemblerestores", "next-bootstrap") === "Preparing");
+  server.patch("ensembles", get("ensembles", "next"), { spec: {} });
+  await until(() => server.all("ensemblerestores").length === 0);
+});
+
+test("a schedule reports an earlier archive of its name until that is restored", async () => {
+  const server = await open();
+  create("EnsembleBackupSchedule", "zk", { ...SCHEDULE, retention: { all: "1d" } });
+  const members = ["zk-0.zk-members.default.svc.cluster.local:2888"];
+  const histories = [HISTORY, ...["uid-1", "lost"].map((name) => ({ ...HISTORY, name, members }))];
+  await endListing(0, formatListing({ histories, warnings: [] }, "default"));
+  const status = () => JSON.stringify(get("ensemblebackupschedules", "zk"));
+  await until(() => status().includes("does not continue archive lost"));
+  expect(JSON.stringify(get("deployments", "zk-archiver"))).not.toContain("--former");
+  create("EnsembleRestore", "undo", SPEC);
+  server.patch("ensemblerestores", get("ensemblerestores", "undo"), {
+    status: { phase: "Complete", archive: "lost" },
+  });
+  await pass(20);
+  server.remove("ensemblerestores", "undo");
+  await pass(20);
+  expect(status()).toContain("restored from archive lost");
+});
+
+test.each(["to-v1.2.3", "2026"])("the name %s gives valid Service names", async (name) => {
+  const server = await open();
+  create("EnsembleRestore", name, SPEC);
+  create("EnsembleBackupSchedule", name, SCHEDULE);
+  await until(() => server.all("services").length === 2);
+  for (const { metadata } of server.all("services"))
+    expect(metadata.name).toMatch(/^[a-z][-a-z0-9]+$/u);
+  await refuse(name, false);
+  await until(() => server.all("services").length === 1);
 });

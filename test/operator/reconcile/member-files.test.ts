@@ -7,6 +7,7 @@ import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts"
 import { parseKeys } from "../../../src/storage/index.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { digestJaas, kerberosJaas } from "../../support/quorum-jaas.ts";
+import { POD_REFERENCES } from "../api/pod-references.ts";
 import { World } from "./support/world.ts";
 
 const FOLDER = "/etc/ensemble-secrets/zk-files";
@@ -238,5 +239,34 @@ describe("SASL between the members", () => {
     world.apply({ hibernated: false });
     await untilReady();
     expect(world.members().starts).toBe(6);
+  });
+});
+
+describe("Rotation", () => {
+  async function countRestarts(rotate: () => unknown): Promise<number> {
+    await untilReady();
+    await steps(5);
+    rotate();
+    world.skip(61_000);
+    await steps(15);
+    await untilReady();
+    expect(world.members().quorumLosses).toBe(0);
+    return world.members().starts - 3;
+  }
+
+  test.each(POD_REFERENCES)("of $field restarts members: $restartsMembers", async (row) => {
+    const put = (text: string) =>
+      world.server.put(row.plural, "source", { data: { entry: btoa(text) } });
+    await start({ podTemplate: row.podTemplate });
+    put("old");
+    expect(await countRestarts(() => put("new"))).toBe(row.restartsMembers ? 3 : 0);
+  });
+
+  test.each([
+    ["jaas", `${digestJaas()}\n`, 3],
+    ["keys", `${NEW_KEY}\n${OLD_KEY}`, 0],
+  ])("of the file %s restarts members only if they do not reload it", async (name, text, count) => {
+    await start({ config: { ...JAAS, ...ENCRYPTED } });
+    expect(await countRestarts(() => putFiles({ [name]: text }))).toBe(count);
   });
 });

@@ -61,11 +61,7 @@ export const defects: readonly Defect[] = [
     name: "any-snapshot-continues",
     rules: ["mixed"],
     edits: [
-      edit(
-        "archiver/archive-link",
-        "if (reason === null) writer.end();",
-        "if (true) writer.end();",
-      ),
+      edit("archiver/archive-link", "this.place.proof?.evaluate(writer.stamps) ?? null", "null"),
     ],
   },
   {

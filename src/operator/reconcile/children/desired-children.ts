@@ -27,6 +27,7 @@ import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
 import { LOCAL_VOLUMES, type PodOptions } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
+import { hashOf } from "../../objects/applied-children.ts";
 import type {
   ImportedServer,
   Membership,
@@ -48,6 +49,7 @@ export interface LiveSets {
 export interface ChildDecisions {
   readonly ensembleUid: string;
   readonly adminPassword: string;
+  readonly startupDigest: string | undefined;
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
   readonly sizes: Sizes;
@@ -79,7 +81,7 @@ export interface ChildDecisions {
 /** Returns the children that every cluster supports, in the order in which they are applied. */
 export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest[] {
   const { ensemble } = owner;
-  const { ensembleUid, adminPassword, clientPort, recovery, sizes } = decisions;
+  const { ensembleUid, adminPassword, clientPort, recovery, sizes, startupDigest } = decisions;
   const settings = renderMemberSettings(ensemble, {
     ensembleUid,
     operatorDigest: operatorDigest(adminPassword),
@@ -88,7 +90,9 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     image: imageOf(ensemble, decisions.defaultImage),
     args: recovery === null ? ["member"] : ["member", "--recovery", ensembleUid],
     configMapName: configMapName(ensemble),
-    configHash: settings.restartHash,
+    // The password is a salt: those who can read pods must not be able to guess a Secret.
+    configHash:
+      settings.restartHash + (startupDigest ? hashOf([adminPassword, startupDigest]) : ""),
     clientPort,
   };
   const { founders, clientCas } = decisions;

@@ -9,6 +9,7 @@ import type { Ensemble } from "../../api/index.ts";
 import type { TlsSecrets } from "../../certificates/read-secrets.ts";
 import { formatCertificates } from "../../certificates/stores.ts";
 import { membersServiceName, type Owner } from "../../desired/child.ts";
+import { buildEgressPolicies } from "../../desired/egress-policies.ts";
 import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
@@ -22,6 +23,7 @@ import { sidsOf } from "../../plan/ensemble-view.ts";
 import type { OfferedRestore } from "../../plan/ensemble-wanted.ts";
 import { readRecord } from "../../plan/record.ts";
 import { clientPortOf } from "../observe/client-port.ts";
+import type { FileCheck } from "../observe/file-check-cache.ts";
 import type { ImportLogin } from "../observe/import-secret.ts";
 import { observeSet } from "../observe/observe-pods.ts";
 import { buildChildren, isFoundingMap, type LiveSets } from "./desired-children.ts";
@@ -45,8 +47,10 @@ export interface Subject {
   readonly adminPassword: string | null;
   /** The login for the servers of an imported ensemble; null if none is needed. */
   readonly importLogin: ImportLogin | null;
-  /** Archived data that is ready for the members; null if there is none. */
-  readonly restore: OfferedRestore | null;
+  /** Archived data that is ready for the members; `empty` if they may start without any. */
+  readonly restore: OfferedRestore | "empty" | null;
+  /** Absent until the ensemble is observed. */
+  readonly files?: FileCheck;
   /** Null if the ensemble neither has TLS nor will get it. */
   readonly tlsSecrets: TlsSecrets | null;
   /** The image of members, unless the spec names one. */
@@ -133,13 +137,18 @@ export function compareChildren(
   const trusted = subject.tlsSecrets?.mounted?.client.trusted;
   const recorded = readRecord(ensemble);
   const { ensembleUid, founders, firstSid, phase, imported, recovery, staging = null } = recorded;
-  if (ensembleUid === null || adminPassword === null) return { wanted: [], surplus: [] };
+  if (ensembleUid === null || adminPassword === null) {
+    // The pod of a bootstrap restore must reach its store before there are any members.
+    const policies: object[] = buildEgressPolicies({ ensemble, uid: object.metadata.uid });
+    return { wanted: policies as Manifest[], surplus: [] };
+  }
   const wanted = buildChildren(
     { ensemble, uid: object.metadata.uid },
     {
       ensembleUid,
       adminPassword,
       defaultImage,
+      startupDigest: subject.files?.startupDigest,
       sizes: decisions.sizes,
       founders: decisions.isFounding ? founders : null,
       // Until the survivor is known to serve, the members that it admits do not matter here.

@@ -3,9 +3,14 @@
  * the user's Secrets. It keeps none of their content.
  */
 import type { Ensemble } from "../../api/index.ts";
-import { findFileProblems, type MemberNeeds } from "../../member-file-problems.ts";
+import {
+  findFileProblems,
+  readStartupFiles,
+  type MemberNeeds,
+} from "../../member-file-problems.ts";
+import { readAddedSources } from "../../objects/added-sources.ts";
+import { hashOf } from "../../objects/applied-children.ts";
 import type { ClusterReader } from "../../objects/cluster-reader.ts";
-import { readAddedSources } from "./added-sources.ts";
 
 /** Cache lifetimes: after a problem, and otherwise. */
 const PROBLEM_TTL_MS = 5_000;
@@ -18,27 +23,39 @@ export interface FileReading {
   readonly isFresh: boolean;
 }
 
+export interface FileCheck {
+  /** A sentence for each problem. */
+  readonly problems: readonly string[];
+  /** A digest of what members read only at startup; absent if there is no such content. */
+  readonly startupDigest?: string;
+}
+
 export class FileCheckCache {
-  #problems: readonly string[] = [];
+  #last: FileCheck = { problems: [] };
   #cacheKey = "";
   #readMs = -Infinity;
 
-  /** Returns a sentence for each problem. @throws KubeError */
-  async problemsOf(
+  /** @throws KubeError */
+  async check(
     ensemble: Ensemble,
     needs: MemberNeeds,
     { fresh, nowMs, isFresh }: FileReading,
-  ): Promise<readonly string[]> {
+  ): Promise<FileCheck> {
     const { config, podTemplate } = ensemble.spec;
     // The needs are part of it, because members may get a new key before the operator has seen it.
     const cacheKey = JSON.stringify([config, podTemplate, needs]);
-    const ageMsMax = this.#problems.length > 0 ? PROBLEM_TTL_MS : TTL_MS;
+    const ageMsMax = this.#last.problems.length > 0 ? PROBLEM_TTL_MS : TTL_MS;
     if (isFresh || cacheKey !== this.#cacheKey || nowMs - this.#readMs >= ageMsMax) {
-      const { problems, find } = await readAddedSources(ensemble, fresh);
-      this.#problems = problems.length > 0 ? problems : findFileProblems(config, needs, find);
+      const { namespace } = ensemble.metadata;
+      const { problems, find, frozen } = await readAddedSources(namespace, podTemplate, fresh);
+      const content = [...frozen, ...readStartupFiles(config, find)];
+      this.#last = {
+        problems: problems.length > 0 ? problems : findFileProblems(config, needs, find),
+        ...(content.length > 0 && { startupDigest: hashOf(content) }),
+      };
       this.#cacheKey = cacheKey;
       this.#readMs = nowMs;
     }
-    return this.#problems;
+    return this.#last;
   }
 }

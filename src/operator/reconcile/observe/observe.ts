@@ -36,6 +36,7 @@ import { hasStaleTemplates, isOutgrown, type GrowthContext } from "../children/v
 import { isDownForLong } from "../status/degraded.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
+import type { FileCheck } from "./file-check-cache.ts";
 import type { NodeCache } from "./node-cache.ts";
 import { withNodes } from "./observe-nodes.ts";
 import {
@@ -66,8 +67,8 @@ export interface ObserveOptions {
   /** Returns the membership if it is known well enough without asking for it. */
   readonly knownMembership: (reports: ReadonlyMap<number, ObservedReport>) => Membership | null;
   readonly failedHandOvers: (leader: number | null) => number;
-  /** Returns why members could not start with the Secrets and files of the spec. */
-  readonly fileProblems: (needs: MemberNeeds) => Promise<readonly string[]>;
+  /** Checks the Secrets and files of the spec. */
+  readonly checkFiles: (needs: MemberNeeds) => Promise<FileCheck>;
   /** The wall-clock time. */
   readonly wallMs: number;
   readonly refusals: GrowthRefusals;
@@ -127,7 +128,10 @@ export async function observe(
   const isUrgent = options.isFresh && mayLeave && recorded.phase === "Running";
   const kept = await options.keptVolumes.read(options.client, ensemble, isUrgent);
   const members = await withNodes(joined, { ...options, ...subject, pods, claims, kept });
-  const compared = compareAtRest(subject, { live, committed });
+  const files = isBeingDeleted(subject.object)
+    ? { problems: [] }
+    : await options.checkFiles(needsOf(recorded.saslStep, reports.values()));
+  const compared = compareAtRest({ ...subject, files }, { live, committed });
   const leader = members.find(({ report }) => report?.role === "leader")?.sid ?? null;
   const observed: EnsembleObserved = {
     recorded,
@@ -151,11 +155,9 @@ export async function observe(
     ...options.history,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
-    fileProblems: isBeingDeleted(subject.object)
-      ? []
-      : await options.fileProblems(needsOf(recorded.saslStep, reports.values())),
+    fileProblems: files.problems,
   };
-  return { ...subject, observed, target, pods, claims, kept: kept ?? [], live, compared };
+  return { ...subject, files, observed, target, pods, claims, kept: kept ?? [], live, compared };
 }
 
 /** Returns the members that can be asked, and how to ask them. */

@@ -57,6 +57,11 @@ export class World {
     this.#fixture.timers.originMs += byMs;
   }
 
+  /** Lets time pass in one leap, and calls the timers that are due. */
+  skip(ms: number): void {
+    this.#fixture.timers.advanceSync(ms);
+  }
+
   static async open(): Promise<World> {
     const fixture = await openFixture();
     fixture.server.honoursSelectors = true;

@@ -1,12 +1,13 @@
 /** Reads the Secrets and ConfigMaps that `spec.podTemplate` names, as a kubelet would. */
-import { toUtf8 } from "../../../base/index.ts";
-import { CONFIG_MAP, SECRET, type KubeObject, type ResourceType } from "../../../kube/index.ts";
-import type { Ensemble } from "../../api/index.ts";
-import { SECRETS_FOLDER, type AddedVariable, type AddedVolume } from "../../api/pod-additions.ts";
-import { isWithin, normalPath } from "../../desired/addition-problems.ts";
-import { addedFiles } from "../../desired/pod.ts";
-import type { FileFinder, MemberFile } from "../../member-file-problems.ts";
-import type { ClusterReader } from "../../objects/cluster-reader.ts";
+import { toUtf8 } from "../../base/index.ts";
+import { CONFIG_MAP, SECRET, type KubeObject, type ResourceType } from "../../kube/index.ts";
+import { SECRETS_FOLDER, type AddedVariable, type AddedVolume } from "../api/pod-additions.ts";
+import type { PodAdditions } from "../api/pod-additions.ts";
+import { isWithin, normalPath } from "../desired/addition-problems.ts";
+import { addedFiles } from "../desired/pod.ts";
+import type { FileFinder, MemberFile } from "../member-file-problems.ts";
+import { hashOf } from "./applied-children.ts";
+import type { ClusterReader } from "./cluster-reader.ts";
 
 /** A use of a Secret or a ConfigMap. */
 interface Reference {
@@ -26,20 +27,28 @@ export interface AddedSources {
   /** A sentence for each object or entry without which no pod starts. */
   readonly problems: readonly string[];
   readonly find: FileFinder;
+  /** A digest of all objects. Their uids salt it, so it can be published. */
+  readonly digest: string | undefined;
+  /** The content that a kubelet never updates in a running container: variables and subPaths. */
+  readonly frozen: readonly unknown[];
 }
 
 /** @throws KubeError */
 export async function readAddedSources(
-  { metadata: { namespace }, spec: { podTemplate } }: Ensemble,
+  namespace: string,
+  podTemplate: PodAdditions,
   reader: ClusterReader,
 ): Promise<AddedSources> {
   const { volumes, mounts } = addedFiles(podTemplate);
-  const references = [...volumes.flatMap(ofVolume), ...(podTemplate.env ?? []).flatMap(ofVariable)];
+  const variables = (podTemplate.env ?? []).flatMap(ofVariable);
+  const references = [...volumes.flatMap(ofVolume), ...variables];
+  const versions: unknown[] = [];
   const objects = new Map<string, Entries | undefined>();
   for (const reference of references) {
     if (objects.has(titleOf(reference))) continue;
     const object = await reader.get(reference.type, { namespace, name: reference.name });
     objects.set(titleOf(reference), object && entriesIn(object, reference.type));
+    versions.push([object?.metadata.uid, object?.["data"], object?.["binaryData"]]);
   }
   const entriesOf: EntriesOf = (reference) => objects.get(titleOf(reference));
   const find = (file: string): MemberFile => {
@@ -54,7 +63,17 @@ export async function readAddedSources(
     return findInVolume(volume, inside, entriesOf, path);
   };
   const problems = references.flatMap((reference) => findMissing(reference, entriesOf(reference)));
-  return { problems: [...new Set(problems)], find };
+  const itemsOf = (reference: Reference) =>
+    (reference.items ?? []).map(({ key }) => entriesOf(reference)?.get(String(key)));
+  const subPaths = mounts.flatMap(({ name, mountPath, subPath }) => {
+    if (subPath === undefined) return [];
+    const file = find(mountPath);
+    const sources = volumes.filter((volume) => volume.name === name).flatMap(ofVolume);
+    return file.kind === "found" ? file.text : sources.flatMap(itemsOf);
+  });
+  const frozen = [...variables.flatMap(itemsOf), ...subPaths];
+  const digest = versions.length === 0 ? undefined : hashOf(versions);
+  return { problems: [...new Set(problems)], find, digest, frozen };
 }
 
 function findMissing(reference: Reference, entries: Entries | undefined): string[] {
