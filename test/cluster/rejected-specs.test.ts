@@ -10,7 +10,7 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { CLUSTER_HOME, apply, kubectl } from "./support/kubectl.ts";
-import { NODES } from "./support/nodes.ts";
+import { NODES, repairNode } from "./support/nodes.ts";
 import { NAMESPACE, PATIENCE_MS, ensemble, podNamed } from "./support/on-three-nodes.ts";
 
 const POLL = { timeout: PATIENCE_MS, interval: 1000 };
@@ -77,7 +77,7 @@ test("voters spread after a drain, despite a rejected spec and a new operator", 
   await kubectl(`delete pod -l ${OPERATOR} -n ${OPERATOR_NAMESPACE} --wait=false`);
   const before = await volumeNames();
   const node = (await podNamed("demo-0"))!.spec.nodeName!;
-  onTestFinished(async () => void (await kubectl(`uncordon ${node}`)));
+  onTestFinished(() => repairNode(node));
   await kubectl(
     `drain ${node} --delete-emptydir-data --pod-selector=app.kubernetes.io/name=ensemble`,
   );

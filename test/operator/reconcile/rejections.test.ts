@@ -60,7 +60,7 @@ test.each([INVALID_SPECS[0], INVALID_SPECS[2]])(
     await form();
     await world.stopOperators();
     const before = setSpec();
-    const { acceptedSpec: _, ...earlier } = status();
+    const earlier = { ...status(), acceptedSpec: undefined };
     world.server.patch("ensembles", world.ensemble(), { status: earlier, spec });
     world.startOperator();
     await until("Stalled", `True/${reason}`);

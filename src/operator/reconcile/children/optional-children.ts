@@ -44,8 +44,9 @@ export async function syncOptional(
     writes.push(...(await findWrites(observation, memory, options)));
   }
   // No write may outlive the reconcile, even if another one fails.
-  const results = await Promise.allSettled(writes.map(attempt));
-  for (const result of results) if (result.status === "rejected") throw result.reason;
+  const attempts = writes.map(attempt);
+  await Promise.allSettled(attempts);
+  await Promise.all(attempts);
   const names = new Set(writes.map(([child]) => nameOf(child)));
   for (const name of memory.deferred.keys()) if (!names.has(name)) memory.deferred.delete(name);
 

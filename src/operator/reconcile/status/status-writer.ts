@@ -121,7 +121,9 @@ export class StatusWriter {
 
   async #save(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
     const nowMs = this.#options.timers.monotonicMs();
-    const { acceptedSpec: _spec, resourceDefaults: _defaults, ...forOldCrd } = status;
+    const forOldCrd = { ...status };
+    delete forOldCrd.acceptedSpec;
+    delete forOldCrd.resourceDefaults;
     try {
       await this.#apply(object, nowMs < memory.oldCrdUntilMs ? forOldCrd : status, memory);
     } catch (error) {
