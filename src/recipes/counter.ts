@@ -5,7 +5,7 @@ import { checkClientAndPath, signalOf } from "./checks.ts";
 import { commitWithReceipt } from "./commit-once.ts";
 import { withErrorContext } from "./error-context.ts";
 import { catchUp, ensureNode } from "./nodes.ts";
-import { inAnySession, requestOptions, orNull, pauseBeforeRetry } from "./retry.ts";
+import { inAnySession, requestOptions, orNull, pauseBeforeRetry, unlessAborted } from "./retry.ts";
 
 /**
  * How the number is stored. "int64": as by Curator's `DistributedAtomicLong`. "int32": as by its
@@ -24,6 +24,9 @@ const READ = "read the counter";
 const BYTES = { int64: 8, int32: 4 } as const;
 /** The maximum backoff after a version conflict. */
 const BACKOFF_MS_MAX = 100;
+
+/** By client and path, the end of the last queued update. Concurrent ones would only conflict. */
+const queueTails = new WeakMap<EnsembleClient, Map<string, Promise<void>>>();
 
 /** A counter. A node that is missing or empty stands for 0. */
 export class Counter {
@@ -58,7 +61,7 @@ export class Counter {
 
   /**
    * Replaces the value with the result of `change`, and returns that. `change` is called again when
-   * another client was faster.
+   * another client was faster. The updates of one client run in the order of the calls.
    *
    * @throws ZkError `badArguments` when the result overflows the format; `sessionExpired`
    *     with `outcomeUnknown` when both a reply and the session were lost.
@@ -66,6 +69,17 @@ export class Counter {
   async update(change: (value: bigint) => bigint, options: RequestOptions = {}): Promise<bigint> {
     checkArgument(CHANGE, "change", change, is.function);
     const signal = signalOf(CHANGE, options);
+    const { path } = this;
+    const tails = queueTails.get(this.#client) ?? new Map<string, Promise<void>>();
+    const updating = Promise.resolve(tails.get(path)).then(() => this.#update(change, signal));
+    const tail = Promise.allSettled([updating]).then(() => {
+      if (tails.get(path) === tail) tails.delete(path);
+    });
+    queueTails.set(this.#client, tails.set(path, tail));
+    return unlessAborted(signal, updating);
+  }
+
+  async #update(change: (value: bigint) => bigint, signal?: AbortSignal): Promise<bigint> {
     const { path } = this;
     for (let backoffMs = 1; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
       const found = await this.#read(signal);

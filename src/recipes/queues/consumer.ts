@@ -23,8 +23,6 @@ const SLEEP_MS_MAX = 60_000;
 export interface ConsumerParts {
   readonly place: QueueContext;
   readonly reader: ItemReader;
-  /** Whether the names of items tell when they are due. */
-  readonly hasDelays: boolean;
   /** Runs `attempt`, creating the parent nodes if they are missing. */
   readonly withFolders: <T>(attempt: () => Promise<T>) => Promise<T>;
   readonly signal: AbortSignal | undefined;
@@ -171,7 +169,7 @@ export class Consumer {
   }
 
   async #list(options: ReadOptions): Promise<QueueState> {
-    const { place, reader, hasDelays, withFolders } = this.#parts;
+    const { place, reader, withFolders } = this.#parts;
     const { client, items, claims } = place;
     const [all, { children: side }] = await withFolders(() =>
       Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),
@@ -191,7 +189,7 @@ export class Consumer {
     let waitMs = Infinity;
     for (const [name, ownMs] of dueMs) {
       if (taken.has(name) || this.#bad.has(name)) continue;
-      const leftMs = Math.max(ownMs, hasDelays ? dueMsOf(name) : 0) - nowMs;
+      const leftMs = Math.max(ownMs, dueMsOf(name)) - nowMs;
       if (leftMs <= 0) due.push(name);
       else waitMs = Math.min(waitMs, leftMs);
     }

@@ -74,7 +74,7 @@ export const queueLayouts: Readonly<Record<QueueLayoutName, QueueLayout>> = {
   "kazoo-simple": kazoo,
 };
 
-/** Returns when an item of a delay queue is due, in ms since 1970. */
+/** Returns when an item is due, in ms since 1970; 0 if it has no delay. */
 export function dueMsOf(name: string): number {
   return Number.parseInt(/\|([\dA-F]+)\|/u.exec(name)?.[1] ?? "0", 16);
 }

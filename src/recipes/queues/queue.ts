@@ -189,7 +189,6 @@ export class Queue {
     return new Consumer({
       place: this.#place,
       reader: this.#reader,
-      hasDelays: this.#order === "delay",
       withFolders: (attempt) => this.#withFolders(signal, attempt),
       signal,
     });

@@ -21,6 +21,30 @@ test("a counter gives out each value once", async () => {
   await untilChildren("/n", 0);
 });
 
+test("concurrent updates of one client run in order, without conflicts", async () => {
+  const first = await new Counter(steady, "/queued").add();
+  const { stat: before } = await steady.getData("/queued");
+  const adding = Array.from({ length: 200 }, () => new Counter(steady, "/queued").add());
+  expect(await Promise.all(adding)).toEqual(adding.map((_, at) => first + BigInt(at + 1)));
+  const { stat: after } = await steady.getData("/queued");
+  expect(after.mzxid - before.mzxid).toBeLessThanOrEqual(2n * 200n);
+});
+
+test("a queued update that is aborted or fails does not affect the others", async () => {
+  const counter = new Counter(shaky, "/aborted");
+  const stop = new AbortController();
+  cable.pullOut();
+  const first = counter.add();
+  const aborted = counter.add(10n, { signal: stop.signal });
+  const overflowing = counter.add(2n ** 63n);
+  const last = counter.add();
+  stop.abort(new Error("stop"));
+  await expect(aborted).rejects.toThrow("stop");
+  cable.plugIn();
+  await expect(overflowing).rejects.toMatchObject({ code: "badArguments" });
+  expect([await first, await last]).toEqual([1n, 2n]);
+});
+
 test("a change whose reply is lost counts once, also when others come between", async () => {
   const other = new Counter(steady, "/lost");
   const value = await loseReply(

@@ -54,6 +54,12 @@ test("a delayed item comes when it is due, also to a consumer that waits for a l
   expect([String(item.data), await queue.tryTake()]).toEqual(["soon", null]);
 });
 
+test.each(["fifo", "priority"] as const)("a consumer of order %s honours delays", async (order) => {
+  const producer = new Queue(steady, `/early-${order}`, { order: "delay" });
+  await producer.put("later", { delayMs: 86_400_000 });
+  expect(await new Queue(steady, producer.path, { order }).tryTake()).toBeNull();
+});
+
 test("put, take and done each count once when their replies are lost", async () => {
   const queue = new Queue(shaky, "/lost");
   expect(await queue.tryTake()).toBeNull();
