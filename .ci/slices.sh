@@ -29,7 +29,7 @@ slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-ce
   test/integration/{disk-*,known-holes,lost-log,other-tree,planned-ends,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
   test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),second-month,sessions,throttles,watches}.test.ts
-slice servers-features "${vitest[@]}" test/integration/{changes*,inherited-acls,linearizable-reads}.test.ts
+slice servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
 slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts
@@ -49,7 +49,7 @@ slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observ
 slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
-  test/compat/{differential,kazoo,other-clients,quotas,shared-recipes,support}.test.ts
+  test/compat/{differential,exactly-once,kazoo,other-clients,quotas,shared-recipes,support}.test.ts
 slice compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts

@@ -123,6 +123,7 @@ export const clientRules: Rules<Options.ClientOptions> = {
   connectTimeoutMs: atLeast(1),
   firstConnectTimeoutMs: atLeast(0),
   renewSession: is.boolean,
+  exactlyOnce: is.boolean,
   tightLease: is.boolean,
   readOnly: is.boolean,
   auth: is.listOf(having({ scheme: is.text, auth: is.bytes })),

@@ -401,6 +401,8 @@ function sessionOptionsOf(options: ClientOptions, serverCount: number): SessionO
     connectTimeoutMs: options.connectTimeoutMs ?? connectTimeoutMs,
     readOnly: options.readOnly ?? false,
     renewSession: options.renewSession ?? true,
+    // Two rounds, and some more for an address that leads to several servers.
+    recoveryAttemptsMax: options.exactlyOnce === true ? 2 * serverCount + 3 : undefined,
     pace: timingOf(options),
     auth: (options.auth ?? []).map(({ scheme, auth }) => authEntry(scheme, auth)),
     requestBytesMax: options.requestBytesMax ?? clientDefaults.requestBytesMax,

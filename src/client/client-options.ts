@@ -41,6 +41,13 @@ export interface ClientOptions {
    */
   readonly renewSession?: boolean;
   /**
+   * Whether writes survive a lost connection: each gets its original result, or is applied then.
+   * If no server knows the outcome, as with ZooKeeper, the write still fails with `outcomeUnknown`.
+   *
+   * @default false
+   */
+  readonly exactlyOnce?: boolean;
+  /**
    * Whether the client spends more requests to keep `sessionConfirmedMs` recent. It sends 30 syncs
    * in each session timeout, leaves a server that is silent for an eighth of it, and makes only
    * short pauses between attempts to connect.

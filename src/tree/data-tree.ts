@@ -30,6 +30,7 @@ import type { ZNode } from "./nodes/znode.ts";
 import type { Quotas } from "./quotas.ts";
 import { ownerOf } from "./writes/create-mode.ts";
 import type { Outcome, TxnReply } from "./writes/txn-reply.ts";
+import { WriteResults } from "./writes/write-results.ts";
 
 /** Path of the node that holds the text of the quorum configuration. */
 export const CONFIG_PATH = "/zookeeper/config";
@@ -57,6 +58,7 @@ export class DataTree implements SnapshotSource {
   lastProcessedZxid = 0n;
   /** Session timeouts in milliseconds by session id, as agreed when the sessions were created. */
   readonly globalSessions = new Map<bigint, number>();
+  readonly results = new WriteResults();
   readonly #reads353: boolean;
   /** The path of the present operation. */
   readonly #path = new PathKey();
@@ -241,7 +243,12 @@ export class DataTree implements SnapshotSource {
    * @returns 0 if all has taken effect. Else the logged error, or why replay found nothing to do.
    */
   applyView(txn: TxnView, reply?: TxnReply): number {
-    const err = txn.type === OpCode.multi ? this.#multi(txn, reply) : this.#single(txn, reply);
+    const isRecorded = txn.isKeyed && txn.cxid > 0;
+    const out = isRecorded ? (reply ?? this.results.begin(txn)) : reply;
+    const err = txn.type === OpCode.multi ? this.#multi(txn, out) : this.#single(txn, out);
+    if (isRecorded && out !== undefined && this.globalSessions.has(txn.clientId)) {
+      this.results.record(txn, out, err);
+    }
     const { zxid } = txn;
     if (zxid > this.lastProcessedZxid) this.lastProcessedZxid = zxid;
     return err;
@@ -323,6 +330,7 @@ export class DataTree implements SnapshotSource {
     for (const path of listed) this.#store.delete(key.setText(path), txn);
     for (const path of this.ephemeralsOf(clientId)) this.#store.delete(key.setText(path), txn);
     this.globalSessions.delete(clientId);
+    this.results.forget(clientId);
   }
 
   /** Part of `SnapshotSource`. */
@@ -385,6 +393,7 @@ export class DataTree implements SnapshotSource {
       store.acls.purgeUnused();
       store.quotas.restore();
       tree.#store = store;
+      tree.results.knownAfterZxid = lastProcessedZxid;
       tree.lastProcessedZxid = lastProcessedZxid;
       return tree;
     };

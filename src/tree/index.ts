@@ -31,3 +31,4 @@ export type { PrepareOptions, PrepareRequest, ReconfigGate } from "./writes/prep
 export { Preparer } from "./writes/prepare.ts";
 export { TxnReply, type WaitingRequest } from "./writes/txn-reply.ts";
 export { idBytes } from "./writes/txn-size.ts";
+export type { WriteResults } from "./writes/write-results.ts";

@@ -68,10 +68,12 @@ export class TreeRecovery {
   replay(bytes: Buffer, start = 0, end = bytes.length): void {
     const txn = this.#txn.read(bytes, start, end);
     this.#check.expect(txn);
+    const wasFuzzy = this.isSettling || this.mismatchCount > 0;
     this.tree.applyView(txn);
     this.replayedCount += 1;
     this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
+    if (wasFuzzy || !isRight) this.tree.results.exactAfterZxid = txn.zxid;
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
     if (isRight) this.gapBeforeZxid = undefined;
     else if (this.mismatchCount === 1 && zxidCounter(txn.zxid) === 1) this.gapBeforeZxid = txn.zxid;

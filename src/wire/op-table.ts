@@ -1,5 +1,6 @@
 /** Classifies every operation of the client protocol. An opcode without a row does not compile. */
 import { CHANGES_OP } from "./changes.ts";
+import { RESULT_OP } from "./exactly-once.ts";
 import { FEED_OP } from "./feed-offer.ts";
 import { KeeperOpCode, type KeeperOp } from "./keeper-ops.ts";
 import { OpCode } from "./protocol.ts";
@@ -31,7 +32,7 @@ export interface OpTraits {
   readonly untimed?: true;
 }
 
-const codes = { ...OpCode, ...KeeperOpCode, feed: FEED_OP, changes: CHANGES_OP };
+const codes = { ...OpCode, ...KeeperOpCode, feed: FEED_OP, changes: CHANGES_OP, result: RESULT_OP };
 
 const table: Readonly<Record<keyof typeof codes, OpTraits>> = {
   create: { kind: "write", short: "CREA", change: "create", audit: "create" },
@@ -81,6 +82,7 @@ const table: Readonly<Record<keyof typeof codes, OpTraits>> = {
   error: { kind: "other", untimed: true },
   feed: { kind: "other", untimed: true },
   changes: { kind: "other", untimed: true },
+  result: { kind: "other", untimed: true },
   checkNotExists: { kind: "keeperWrite" },
   createIfNotExists: { kind: "keeperWrite", audit: "create" },
   removeRecursive: { kind: "keeperWrite", audit: "delete" },

@@ -3,6 +3,9 @@
  * headers), authentication, and the re-registration of watches after a reconnect (ZooKeeper 3.9
  * `zookeeper.jute`, module `org.apache.zookeeper.proto`).
  */
+import { readRecoveryRequest, writeRecoveryRequest, type RecoveryRequest } from "./exactly-once.ts";
+import { readRecoveryResponse, writeRecoveryResponse } from "./exactly-once.ts";
+import type { RecoveryResponse } from "./exactly-once.ts";
 import { WireError } from "./wire-error.ts";
 import type { JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
@@ -20,6 +23,7 @@ export interface ConnectRequest {
   readonly password: Buffer | null;
   /** Whether the client accepts a read-only server; undefined if an old client omits the field. */
   readonly readOnly: boolean | undefined;
+  readonly recovery?: RecoveryRequest | undefined;
 }
 
 /** Reply to a ConnectRequest; `sessionId` 0 and `timeoutMs` 0 mean that the session is gone. */
@@ -30,6 +34,7 @@ export interface ConnectResponse {
   readonly password: Buffer;
   /** Undefined omits the field from the frame, as clients that did not send it require. */
   readonly readOnly: boolean | undefined;
+  readonly recovery?: RecoveryResponse | undefined;
 }
 
 /** Body of an `auth` request. */
@@ -57,6 +62,7 @@ export function readConnectRequest(reader: JuteReader): ConnectRequest {
     sessionId: reader.readLong(),
     password: reader.readBuffer(),
     readOnly: reader.remaining > 0 ? reader.readBool() : undefined,
+    recovery: readRecoveryRequest(reader),
   };
 }
 
@@ -67,6 +73,7 @@ export function writeConnectRequest(writer: JuteWriter, request: ConnectRequest)
   writer.writeLong(request.sessionId);
   writer.writeBuffer(request.password);
   if (request.readOnly !== undefined) writer.writeBool(request.readOnly);
+  if (request.recovery !== undefined) writeRecoveryRequest(writer, request.recovery);
 }
 
 export function readConnectResponse(reader: JuteReader): ConnectResponse {
@@ -76,6 +83,7 @@ export function readConnectResponse(reader: JuteReader): ConnectResponse {
     sessionId: reader.readLong(),
     password: reader.readBuffer() ?? Buffer.alloc(0),
     readOnly: reader.remaining > 0 ? reader.readBool() : undefined,
+    recovery: readRecoveryResponse(reader),
   };
 }
 
@@ -85,6 +93,7 @@ export function writeConnectResponse(writer: JuteWriter, response: ConnectRespon
   writer.writeLong(response.sessionId);
   writer.writeBuffer(response.password);
   if (response.readOnly !== undefined) writer.writeBool(response.readOnly);
+  if (response.recovery !== undefined) writeRecoveryResponse(writer, response.recovery);
 }
 
 export function readAuthPacket(reader: JuteReader): AuthPacket {

@@ -1,4 +1,5 @@
 /** A transaction, parsed in place. `txn.ts` has the format. */
+import { KEYED_MARK } from "./exactly-once.ts";
 import { JuteReader } from "./jute-reader.ts";
 import { Operations, type Operation } from "./operations.ts";
 import { OpCode } from "./protocol.ts";
@@ -19,6 +20,11 @@ export class TxnView extends Operations implements TxnHeader {
 
   get clientId(): bigint {
     return this.view.getBigInt64(this.#start);
+  }
+
+  /** `isKeyedSession(clientId)`, without allocating a bigint. */
+  get isKeyed(): boolean {
+    return this.view.getUint8(this.#start + 1) >> 5 === KEYED_MARK;
   }
 
   get cxid(): number {

@@ -3,6 +3,7 @@
  * is a number.
  */
 import { describe, expect, test } from "vitest";
+import { isXidAfter } from "../../src/client/session/request-queue.ts";
 import { timingOf } from "../../src/client/session/session-timing.ts";
 import type {
   SessionEffect,
@@ -12,8 +13,10 @@ import type {
 import { Session } from "../../src/client/session/session.ts";
 import type { WatchEvent, Watcher } from "../../src/client/session/watch-table.ts";
 import { ErrorCode, EventType, JuteReader, OpCode, readSetWatches } from "../../src/wire/index.ts";
+import { LastXid, RESULT_OP } from "../../src/wire/index.ts";
 import {
   accepted,
+  acceptedWithKey,
   connectRequestOf,
   expired,
   frame,
@@ -664,5 +667,73 @@ describe("any cut of the stream", () => {
       expect(outcomes.map((outcome) => outcome.slice(0, 2))).toEqual(["/1", "/2", "/3"]);
       expect([outcomes[0], outcomes[2]]).toEqual(["/1: ok", "/3: ok"]);
     }
+  });
+});
+
+describe("exactly-once writes", () => {
+  /** Returns a session that has sent two writes, with the xids 1 and 2. */
+  function withWrites(answer = acceptedWithKey()) {
+    const harness = new Harness({ recoveryAttemptsMax: 2 });
+    harness.connect(answer);
+    const writes = ["/a", "/b"].map((path) => new TestRequest(path, { op: OpCode.create }));
+    for (const write of writes) harness.submit(write);
+    return { harness, writes };
+  }
+  const failuresOf = ({ effects }: Harness) =>
+    effects.flatMap((effect) => (effect.type === "settled" ? [effect.failure] : []));
+  const unknown = { code: "connectionLoss", outcomeUnknown: true };
+
+  test("asks another server, fetches what was applied, and resends the rest", () => {
+    const { harness } = withWrites();
+    harness.lose();
+    expect(harness.connect(acceptedWithKey(LastXid.unknown))).toHaveLength(0);
+    expect(requestsOf(harness.connect(acceptedWithKey(1)))).toMatchObject([
+      { xid: 1, op: RESULT_OP },
+      { xid: 2, op: OpCode.create },
+    ]);
+    harness.receive(reply(1, { err: ErrorCode.connectionLoss }));
+    expect(failuresOf(harness)).toMatchObject([unknown]);
+  });
+
+  test.each([
+    ["lack the results", acceptedWithKey(LastXid.unknown)],
+    ["have another history", acceptedWithKey(LastXid.none, "restored")],
+    ["lack the extension", accepted()],
+  ])("repeats nothing if the servers %s", (_, answer) => {
+    const { harness } = withWrites();
+    harness.lose();
+    expect(Buffer.concat([harness.connect(answer), harness.connect(answer)])).toHaveLength(0);
+    expect(failuresOf(harness)).toMatchObject([unknown, unknown]);
+    expect(harness.session.state).toBe("connected");
+  });
+
+  test("fails at once on a connection without the extension", () => {
+    const { harness } = withWrites(accepted());
+    harness.lose();
+    expect(failuresOf(harness)).toMatchObject([unknown, unknown]);
+  });
+
+  test("gives up after a session timeout", () => {
+    const { harness } = withWrites();
+    harness.lose();
+    harness.tick(6000);
+    expect(failuresOf(harness)).toMatchObject([unknown, unknown]);
+  });
+
+  test("does not resend writes that were aborted before or after the loss", () => {
+    const { harness, writes } = withWrites();
+    harness.session.withdraw(writes[0]!);
+    harness.lose();
+    harness.session.withdraw(writes[1]!);
+    expect(harness.connect(acceptedWithKey())).toHaveLength(0);
+  });
+
+  test("orders xids across the wrap", () => {
+    const last = 0x7fffffff;
+    expect([isXidAfter(1, last), isXidAfter(last, 1), isXidAfter(5, 5)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 });

@@ -39,7 +39,7 @@ export async function runImport(
     allowsOpen: flags.allowOpen === true,
     raiseMax,
   };
-  const client = await connectByFlags(flags, deps.env);
+  const client = await connectByFlags(flags, deps.env, { exactlyOnce: true });
   const output = new Output(flags, deps);
   const { progress } = output;
   try {

@@ -5,11 +5,15 @@
 import type { SessionTiming } from "./session-timing.ts";
 import type { SessionLease } from "./session-lease.ts";
 
+/** A server recovers a write only if it knows all that followed the zxid last seen before it. */
+const RECOVERY_PING_MS = 1000;
+
 /** The heartbeat state of one session. */
 export class Heartbeat {
   readonly #pace: SessionTiming;
   readonly #lease: SessionLease;
   #timeoutMs: number;
+  #pingMsMax = Infinity;
   #lastHeardMs = 0;
   /** When each unanswered ping of this connection was sent. */
   #pingsMs: number[] = [];
@@ -26,7 +30,8 @@ export class Heartbeat {
   }
 
   /** The server has accepted the session. */
-  opened(timeoutMs: number): void {
+  opened(timeoutMs: number, recoversWrites: boolean): void {
+    this.#pingMsMax = recoversWrites ? RECOVERY_PING_MS : Infinity;
     this.#timeoutMs = timeoutMs;
     this.#pingsMs = [];
   }
@@ -51,7 +56,7 @@ export class Heartbeat {
 
   /** Returns when a ping is due, given when the client last sent something. */
   pingDueMs(lastWriteMs: number): number {
-    return lastWriteMs + this.#timeoutMs * this.#pace.ping;
+    return lastWriteMs + Math.min(this.#timeoutMs * this.#pace.ping, this.#pingMsMax);
   }
 
   /**

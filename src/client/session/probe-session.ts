@@ -36,7 +36,8 @@ export class ProbeSession {
   readonly #cancelTimer: () => void;
 
   constructor({ timers, random, transport, options }: ProbeSessionParts, server: ServerAddress) {
-    const session = new Session({ ...options(), readOnly: false, renewSession: false });
+    const plain = { readOnly: false, renewSession: false, recoveryAttemptsMax: undefined };
+    const session = new Session({ ...options(), ...plain });
     this.#session = session;
     this.#driver = new SessionDriver({
       timers,

@@ -2,10 +2,13 @@
  * Errors that the session itself creates, as opposed to errors in a server's reply. They show what
  * users need to know most: whether the request may have been carried out.
  */
-import { WireError, opTraits } from "../../wire/index.ts";
+import { WireError, isReadOp, opTraits } from "../../wire/index.ts";
 import { ZkError, type ZkErrorCode } from "../zk-error.ts";
 import type { RequestQueue } from "./request-queue.ts";
 import type { AuthEntry, SessionEffect, SessionRequest } from "./session-request.ts";
+
+/** Limits the retries of a read that breaks every connection. */
+const SENDS_MAX = 3;
 
 /** Whether a request changes nothing, so that it can be sent again. */
 function isRead(request: SessionRequest): boolean {
@@ -28,10 +31,11 @@ export interface SessionFailure {
 
 /** Creates the error of a request that was never sent, or whose reply could not be used. */
 export function failureOf(
-  { action, path }: Pick<SessionRequest, "action" | "path">,
+  { action, path, sent }: Pick<SessionRequest, "action" | "path" | "sent">,
   { code, cause }: SessionFailure,
-  outcomeUnknown = false,
+  mayBeDone = false,
 ): ZkError {
+  const outcomeUnknown = mayBeDone || sent !== undefined;
   if (cause === undefined) return ZkError.withCode(code, action, { path, outcomeUnknown });
   return ZkError.because(code, action, { path, cause, outcomeUnknown, reason: cause.message });
 }
@@ -43,12 +47,20 @@ export function wasLostInFlight(failure: ZkError): boolean {
   return lostInFlight.has(failure);
 }
 
-/** Fails the requests of a lost connection, except the reads that the next one can repeat. */
-export function failSent(queue: RequestQueue, cause: Error | null): SessionEffect[] {
+/** Fails the requests of a lost connection, except those that the next one can recover. */
+export function failSent(
+  queue: RequestQueue,
+  cause: Error | null,
+  recovers: boolean,
+): SessionEffect[] {
   // A reply that could not be read would end the next connection, too.
   const isUnreadable = cause instanceof ZkError && cause.cause instanceof WireError;
   return queue
-    .takeSent((request) => !isUnreadable && isRead(request))
+    .takeSent((request, sends) => {
+      if (isUnreadable) return false;
+      if (!recovers || request.isWithdrawn === true) return isRead(request) && sends < SENDS_MAX;
+      return isRead(request) || isReadOp(request.op) || request.sent !== undefined;
+    })
     .map((request) => {
       const { action, path } = request;
       const options = { path, cause: cause ?? undefined, outcomeUnknown: !isRead(request) };
@@ -93,13 +105,14 @@ function failed(request: SessionRequest, failure: ZkError): SessionEffect {
 
 /** Creates the error of a request that waited `waitedMs` for a connection. */
 export function overdueFailure(
-  { action, path }: SessionRequest,
+  { action, path, sent }: SessionRequest,
   waitedMs: number,
   cause: Error | null,
 ): ZkError {
   const last = cause === null ? "" : ` (last error: ${cause.message})`;
   const reason = `no server was reachable within ${waitedMs} ms${last}`;
-  return ZkError.because("connectionLoss", action, { path, reason, cause: cause ?? undefined });
+  const options = { path, reason, cause: cause ?? undefined, outcomeUnknown: sent !== undefined };
+  return ZkError.because("connectionLoss", action, options);
 }
 
 export function authFailure(entry: AuthEntry, why: SessionFailure): SessionEffect {

@@ -6,13 +6,10 @@
 import { formatAddress } from "../../base/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
 import { ZkError } from "../zk-error.ts";
-import { requestBytesOf } from "./request-queue.ts";
+import { SAFE_BYTES, requestBytesOf } from "./request-queue.ts";
 import type { ConnectionEnd } from "./session-driver.ts";
 import type { SessionRequest } from "./session-request.ts";
 import { ProbeSession, type ProbeSessionParts } from "./probe-session.ts";
-
-/** No server has a lower limit. */
-const SAFE_BYTES = 1024;
 
 /** A request that was lost with its connection, and how to tell its caller. */
 interface Loss {

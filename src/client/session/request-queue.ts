@@ -7,7 +7,7 @@
 import { Fifo } from "../../base/index.ts";
 import { WireError } from "../../wire/index.ts";
 import { ZkError } from "../zk-error.ts";
-import type { RequestQueueOptions, SessionRequest } from "./session-request.ts";
+import type { RequestQueueOptions, SentWrite, SessionRequest } from "./session-request.ts";
 
 /** A request, and what is known of it. Times are of the clock of `Session`. */
 interface Entry {
@@ -24,8 +24,13 @@ interface SentEntry extends Entry {
 
 export const REQUEST_HEADER_BYTES = 8;
 const XID_MAX = 0x7fffffff;
-/** Limits the retries of a request that breaks every connection. */
-const SENDS_MAX = 3;
+/** No server has a lower limit on the size of requests. */
+export const SAFE_BYTES = 1024;
+
+/** Compares two recent xids, which may have wrapped around. */
+export function isXidAfter(xid: number, other: number): boolean {
+  return (xid - other) << 1 > 0;
+}
 
 /** Returns the size of a request, as a server's limit counts it. */
 export function requestBytesOf({ body }: SessionRequest): number {
@@ -91,6 +96,15 @@ export class RequestQueue {
     return this.#sent.length > 0;
   }
 
+  /** The writes that lost their connection, in order. */
+  get writesInDoubt(): SentWrite[] {
+    return this.#waiting.flatMap(({ request }) => request.sent ?? []);
+  }
+
+  someSent(matches: (request: SessionRequest) => boolean): boolean {
+    return this.#sent.slice().some(({ request }) => matches(request));
+  }
+
   /** Returns when the first sent request was made; Infinity when no reply is due. */
   oldestSentMs(): number {
     return this.#sent.peek()?.submittedMs ?? Infinity;
@@ -118,14 +132,14 @@ export class RequestQueue {
   }
 
   /**
-   * Removes and returns the sent requests, in order. Those for which `mayRepeat` is true, and that
-   * were not sent too often, wait for the next connection instead.
+   * Removes and returns the sent requests, in order. Those for which `mayRepeat` is true wait for
+   * the next connection instead.
    */
-  takeSent(mayRepeat: (request: SessionRequest) => boolean): SessionRequest[] {
+  takeSent(mayRepeat: (request: SessionRequest, sends: number) => boolean): SessionRequest[] {
     const taken: SessionRequest[] = [];
     const repeated: Entry[] = [];
     for (let first = this.#sent.shift(); first !== undefined; first = this.#sent.shift()) {
-      if (first.sends < SENDS_MAX && mayRepeat(first.request)) repeated.push(first);
+      if (mayRepeat(first.request, first.sends)) repeated.push(first);
       else taken.push(first.request);
     }
     this.#waiting = [...repeated, ...this.#waiting];
@@ -133,10 +147,10 @@ export class RequestQueue {
     return taken;
   }
 
-  /** Removes and returns all waiting requests, in order. */
-  takeWaiting(): SessionRequest[] {
-    const taken = this.#waiting.map((entry) => entry.request);
-    this.#waiting = [];
+  /** Removes and returns the matching waiting requests, in order. */
+  takeWaiting(matches: (request: SessionRequest) => boolean = () => true): SessionRequest[] {
+    const taken = this.#waiting.map((entry) => entry.request).filter(matches);
+    this.#waiting = this.#waiting.filter((entry) => !matches(entry.request));
     this.#forget(taken);
     return taken;
   }
@@ -162,7 +176,7 @@ export class RequestQueue {
   }
 
   #keepSent({ request, submittedMs, sends }: Entry): number {
-    const xid = this.takeXid();
+    const xid = request.sent?.xid ?? this.takeXid();
     this.#sent.push({ request, submittedMs, sends: sends + 1, xid });
     return xid;
   }

@@ -23,6 +23,15 @@ export interface AuthEntry {
   readonly auth: Buffer;
 }
 
+/** A write that was sent, and whose result can be recovered on another connection. */
+export interface SentWrite {
+  readonly xid: number;
+  /** The last zxid that the client had seen before it first sent the write. */
+  readonly afterZxid: bigint;
+  /** Whether the server has its result, so that it must not be sent again. */
+  hasResult: boolean;
+}
+
 /** One request. The session returns it in a `settled` effect. */
 export interface SessionRequest {
   /** An `OpCode`. */
@@ -35,6 +44,9 @@ export interface SessionRequest {
    */
   readonly action: string;
   readonly path: string | undefined;
+  sent?: SentWrite;
+  /** Set when its caller no longer waits for it. */
+  isWithdrawn?: boolean;
   /**
    * Reads the body of a successful reply and keeps the result. Views of the reader's bytes are
    * valid only during the call.
@@ -89,6 +101,8 @@ export interface SessionOptions extends RequestQueueOptions {
   readonly readOnly: boolean;
   /** Whether to ask for a new session when the ensemble has ended this one. */
   readonly renewSession: boolean;
+  /** Enables exactly-once writes: how often to ask a server for lost results before giving up. */
+  readonly recoveryAttemptsMax?: number | undefined;
   readonly pace: SessionTiming;
   /** Credentials to present from the first connection on. */
   readonly auth: readonly AuthEntry[];

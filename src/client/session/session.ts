@@ -8,7 +8,7 @@
  * Invariants:
  * 1. Requests are sent in the order of `submit`, and replies settle them in that order. No request
  *    is settled twice. A read that lost its connection is sent again, before all later requests; a
- *    write is not.
+ *    write is not, unless `WriteRecovery` proves that it had no effect.
  * 2. Among the effects, a notification comes before the reply to any read that shows its change.
  * 3. After `expired`, `auth-failed` or `closed`, the session keeps, sends and awaits nothing.
  * 4. No request passes from an expired session to the next one; watches do.
@@ -18,6 +18,7 @@ import {
   ErrorCode,
   JuteReader,
   OpCode,
+  RESULT_OP,
   WireError,
   Xid,
   readConnectResponse,
@@ -39,6 +40,7 @@ import { SessionLease } from "./session-lease.ts";
 import type { AuthEntry, SessionEffect, SessionOptions } from "./session-request.ts";
 import type { SessionReady, SessionRequest, SessionState } from "./session-request.ts";
 import { SessionWatches } from "./session-watches.ts";
+import { WriteRecovery } from "./write-recovery.ts";
 
 /** `idle`: no connection; `handshake`: no answer to ConnectRequest yet; `ended`: final. */
 type Phase = "idle" | "handshake" | "active" | "closing" | "ended";
@@ -56,6 +58,7 @@ export class Session {
   readonly #reader = new JuteReader();
   readonly #writer = new RequestWriter();
   readonly #queue: RequestQueue;
+  readonly #recovery: WriteRecovery;
   readonly #heartbeat: Heartbeat;
   #frames: ReplyFrames | null = null;
   #phase: Phase = "idle";
@@ -80,6 +83,7 @@ export class Session {
     this.#heartbeat = new Heartbeat(options.sessionTimeoutMs, options.pace, this.lease);
     this.credentials = new Credentials(options.auth);
     this.#queue = new RequestQueue(options);
+    this.#recovery = new WriteRecovery(this.#queue, this.identity, options.recoveryAttemptsMax);
   }
 
   get state(): SessionState {
@@ -123,7 +127,8 @@ export class Session {
   opened(nowMs: number): void {
     if (this.#phase !== "handshake") return;
     this.#requestedMs = nowMs;
-    this.#writer.connect(this.identity.request(this.#options), nowMs);
+    const recovery = this.#recovery.request();
+    this.#writer.connect({ ...this.identity.request(this.#options), recovery }, nowMs);
   }
 
   /** Processes bytes from the current connection. The session keeps no view of `chunk`. */
@@ -140,7 +145,7 @@ export class Session {
   }
 
   /**
-   * Handles the end of the connection, or a failure to open it. Writes that were sent fail with
+   * Handles the end of the connection, or a failure to open it. Unrecoverable writes fail with
    * `connectionLoss`; the other requests wait for the next connection. A refused login is final.
    */
   closed(cause: Error | null): void {
@@ -155,7 +160,7 @@ export class Session {
     this.#lastCause = cause;
     const failures = this.refusals.closed()
       ? failRefused(this.#queue, this.refusals.lastErr)
-      : failSent(this.#queue, cause);
+      : failSent(this.#queue, cause, phase === "active" && this.#recovery.disconnected());
     this.#effects = this.#effects.concat(failures);
     if (phase === "closing") this.#end("closed");
     else if (isRefusedLogin(cause)) this.#end("auth-failed", cause ?? undefined);
@@ -175,6 +180,7 @@ export class Session {
    * Drops a request that waits for a connection; returns false when it has been sent or settled.
    */
   withdraw(request: SessionRequest): boolean {
+    request.isWithdrawn = true;
     return this.#queue.takeOneWaiting(request);
   }
 
@@ -293,8 +299,18 @@ export class Session {
       this.#expire();
       return;
     }
-    this.identity.accepted(response.sessionId, response.password);
-    this.#heartbeat.opened(response.timeoutMs);
+    const outcome = this.#recovery.connected(response.recovery);
+    if (outcome === "retry") {
+      this.#disconnect("the server lacks the results of the writes in flight");
+      return;
+    }
+    if (outcome === "unknown") {
+      for (const write of this.#queue.takeWaiting(({ sent }) => sent !== undefined)) {
+        this.#settle(write, failureOf(write, { code: "connectionLoss" }));
+      }
+    }
+    this.identity.accepted(response);
+    this.#heartbeat.opened(response.timeoutMs, this.#recovery.isActive);
     this.serverIsReadOnly = response.readOnly ?? false;
     if (this.serverIsReadOnly) this.lease.ended();
     else this.lease.opened(response.timeoutMs, this.#requestedMs);
@@ -357,19 +373,27 @@ export class Session {
     this.lease.answered(submittedMs, nowMs, isSync);
     const removal = this.watches.answered(request, header.err);
     if (removal !== null) this.#effects.push(removal);
-    if (header.err !== ErrorCode.ok) {
-      this.#settle(request, ZkError.fromReply(header.err, request.action, request.path));
-      return;
-    }
     try {
-      request.decode(this.#reader);
+      this.#settle(request, this.#readResult(request, header));
     } catch (error) {
       if (error instanceof WireError) {
         this.#settle(request, failureOf(request, { code: "marshallingError", cause: error }));
       }
       throw error;
     }
-    this.#settle(request, null);
+  }
+
+  /** Decodes the rest of a reply; returns the request's failure, if any. */
+  #readResult(request: SessionRequest, header: ReplyHeader): ZkError | null {
+    const isFetched = request.sent?.hasResult === true;
+    if (isFetched && header.err !== ErrorCode.ok) {
+      return failureOf(request, { code: "connectionLoss" });
+    }
+    const { zxid, err } = isFetched ? readReplyHeader(this.#reader) : header;
+    this.#recovery.answered(request, zxid, err === ErrorCode.ok);
+    if (err !== ErrorCode.ok) return ZkError.fromReply(err, request.action, request.path);
+    request.decode(this.#reader);
+    return null;
   }
 
   #sendAuth(entry: AuthEntry, nowMs: number): void {
@@ -381,8 +405,10 @@ export class Session {
     this.#write(request, this.#queue.addSent(request, nowMs), nowMs);
   }
 
-  #write({ op, body }: SessionRequest, xid: number, nowMs: number): void {
-    this.#writer.request({ xid, op }, body, nowMs);
+  #write(request: SessionRequest, xid: number, nowMs: number): void {
+    this.#recovery.sending(request, xid);
+    if (request.sent?.hasResult === true) this.#writer.request({ xid, op: RESULT_OP }, null, nowMs);
+    else this.#writer.request({ xid, op: request.op }, request.body, nowMs);
   }
 
   #settle(request: SessionRequest, failure: ZkError | null): void {

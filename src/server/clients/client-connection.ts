@@ -15,6 +15,8 @@ import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from ".
 import { isReadOp, isWriteOp, sessionPassword, writeConnectResponse } from "../../wire/index.ts";
 import { readChangesRequest, readSetWatches, writeChangesReply } from "../../wire/index.ts";
 import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
+import { LastXid, RESULT_OP, writeReplyHeader } from "../../wire/index.ts";
+import type { RecoveryRequest, RecoveryResponse } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
 import type { Identity, AuthReply } from "../auth/index.ts";
 import { RequestWait, type LimitedConnection } from "../limits/index.ts";
@@ -75,6 +77,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    * the connection.
    */
   isMovedAway = false;
+  /** Set if the client has the key of its keyed session. */
+  recovery: RecoveryRequest | undefined;
+  /** Whether it resumed a keyed session without the key. Its writes would pass for the owner's. */
+  lacksKey = false;
   readonly identity: Identity;
   /** Part of `ReadContext`: watch events go to this connection. */
   readonly watcher: Watcher = this;
@@ -171,6 +177,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       sessionId: timeoutMs > 0 ? sessionId : 0n,
       password: timeoutMs > 0 ? sessionPassword(sessionId) : Buffer.alloc(16),
       readOnly: this.hasReadOnlyField ? this.isReadOnly : undefined,
+      recovery: timeoutMs > 0 && this.hasReadOnlyField ? this.#recoveryResponse() : undefined,
     });
     out.patchLength(frame);
     this.#replies.countSent();
@@ -348,11 +355,18 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
       this.end();
     } else if (this.#wait.isTooLong(type)) {
-      if (this.#pending.length === 0) this.#reply(xid, this.#gate.lastZxid, ErrorCode.throttledOp);
-      else this.#pending.add({ xid, type, body: noBody, bytes: 0, err: ErrorCode.throttledOp });
+      this.#refuse(xid, type, ErrorCode.throttledOp);
+    } else if (this.lacksKey && isWriteOp(type, true) && type !== OpCode.closeSession) {
+      this.#refuse(xid, type, ErrorCode.noAuth);
     } else {
       this.#route(xid, type, reader, end - offset);
     }
+  }
+
+  /** Fails a request, after the replies to earlier ones. */
+  #refuse(xid: number, type: number, err: number): void {
+    if (this.#pending.length === 0) this.#reply(xid, this.#gate.lastZxid, err);
+    else this.#pending.add({ xid, type, body: noBody, bytes: 0, err });
   }
 
   /** Answers `auth` or `sasl`. Without an answer, the connection is closed at once. */
@@ -417,6 +431,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
       this.#leaveSession();
+    } else if (type === RESULT_OP) {
+      this.#answerResult(xid);
     } else if (type === FEED_OP && this.#gate.feeds !== undefined) {
       const frame = this.#replies.begin(xid, this.#gate.lastZxid, ErrorCode.ok);
       this.#gate.feeds.offer(this, this.#replies.out);
@@ -425,6 +441,28 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, -1n, ErrorCode.unimplemented);
       this.end();
     }
+  }
+
+  #recoveryResponse(): RecoveryResponse | undefined {
+    if (this.recovery === undefined) return undefined;
+    const { key, afterZxid } = this.recovery;
+    const { results, recoverableHistory: history = null, lastZxid: zxid } = this.#gate;
+    const lastXid = history === null ? undefined : results?.lastXid(this.sessionId, afterZxid);
+    return { key, history, zxid, lastXid: lastXid ?? LastXid.unknown };
+  }
+
+  /** Sends the reply to a write of an earlier connection. */
+  #answerResult(xid: number): void {
+    const { results, lastZxid } = this.#gate;
+    const result = this.recovery && results?.find(this.sessionId, xid, this.recovery.afterZxid);
+    if (result === undefined) {
+      this.#reply(xid, lastZxid, this.recovery ? ErrorCode.connectionLoss : ErrorCode.noAuth);
+      return;
+    }
+    const frame = this.#replies.begin(xid, lastZxid, ErrorCode.ok);
+    writeReplyHeader(this.#replies.out, { xid, zxid: result.zxid, err: result.err });
+    this.#replies.out.writeRaw(Buffer.from(result.body, "latin1"));
+    this.#endReply(frame);
   }
 
   /** After the reply to closeSession: closes the connection, unless it becomes a feed. */

@@ -3,7 +3,7 @@
  * session protocol and the order of replies. The server's side handles the replicated state, other
  * connections and the server as a whole.
  */
-import type { ReadService } from "../../tree/index.ts";
+import type { ReadService, WriteResults } from "../../tree/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../../wire/index.ts";
 import type { Accounts } from "../accounts/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
@@ -48,6 +48,10 @@ export interface ConnectionGate<Connection> {
   readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
   /** Undefined on a server whose sessions own nothing. */
   readonly bulk?: Pick<BulkRequests, "admit">;
+  /** Undefined on a server that takes no writes. */
+  readonly results?: WriteResults;
+  /** The history id; null under a leader that does not fence a session's earlier connections. */
+  readonly recoverableHistory?: string | null;
   nowMs(): number;
   /** Like `nowMs`, but cheaper: all inputs of a turn get one time, and so do all its replies. */
   turnMs(): number;

@@ -3,7 +3,7 @@
  * too much to do. Decides which of them are refused for it (ZooKeeper's `RequestThrottler`,
  * `zookeeper.throttled_op_wait_time`).
  */
-import { OpCode } from "../../wire/index.ts";
+import { OpCode, RESULT_OP } from "../../wire/index.ts";
 
 export class RequestWait {
   readonly #waitMsMax: number;
@@ -37,6 +37,6 @@ export class RequestWait {
     if (this.#waitedMs === 0 || this.#waitMsMax === 0 || this.#waitedMs <= this.#waitMsMax) {
       return false;
     }
-    return type !== OpCode.ping && type !== OpCode.closeSession;
+    return type !== OpCode.ping && type !== OpCode.closeSession && type !== RESULT_OP;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Estimates the memory used by each server's connections and watches. Only that server knows them,
- * so a learner reports its estimate to the leader with each PING.
+ * Estimates the memory used by each server's connections, watches and write results. Only that
+ * server knows them, so a learner reports its estimate to the leader with each PING.
  */
 import type { WatchTable } from "../../tree/index.ts";
 import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values.ts";
@@ -14,6 +14,7 @@ export const UNIT_BYTES = 64 * 1024;
 interface Clients {
   readonly connections: { readonly size: number };
   readonly watches: Pick<WatchTable, "watchCount" | "pathUnits">;
+  readonly results: { readonly footprintBytes: number };
 }
 
 export class ClientMemory {
@@ -26,10 +27,9 @@ export class ClientMemory {
   }
 
   get ownBytes(): number {
-    const { connections, watches } = this.#clients;
-    return (
-      connections.size * CONNECTION_BYTES + watches.watchCount * WATCH_BYTES + watches.pathUnits
-    );
+    const { connections, watches, results } = this.#clients;
+    const watchBytes = watches.watchCount * WATCH_BYTES + watches.pathUnits;
+    return connections.size * CONNECTION_BYTES + watchBytes + results.footprintBytes;
   }
 
   /** Prepends this server's estimate to a list of active sessions. */

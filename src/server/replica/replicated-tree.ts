@@ -135,7 +135,9 @@ export class ReplicatedTree {
 
   /** Marks the tree as caught up with its sender. */
   settled(): void {
-    if (this.#isSettling) this.#check = checkFrom(this.#tree);
+    if (!this.#isSettling) return;
+    this.#check = checkFrom(this.#tree);
+    this.#tree.results.exactAfterZxid = this.#tree.lastProcessedZxid;
     this.#isSettling = false;
   }
 

@@ -11,6 +11,7 @@ import {
   OpCode,
   PacketType,
   forwardedRequests,
+  isKeyedSession,
   type ForwardedRequest,
   type Id,
   type QuorumPacket,
@@ -40,6 +41,8 @@ export class ObserverRelay {
   readonly #options: ObserverRelayOptions;
   /** The observers' links, by the sessions that they serve. */
   readonly #owners = new Map<bigint, LinkId>();
+  /** Keyed sessions that were resumed through this server. Only their known owner may write. */
+  readonly #fenced = new Set<bigint>();
   /** Revalidations that the leader has not answered yet; it answers them in this order. */
   readonly #revalidations = new Fifo<Revalidation>();
   /** Packets that arrived while nothing may go to the leader; undefined when packets may. */
@@ -52,6 +55,7 @@ export class ObserverRelay {
   /** Clears everything, because this server no longer follows, or follows another leader. */
   reset(): void {
     this.#owners.clear();
+    this.#fenced.clear();
     this.#revalidations.clear();
     this.#parked = undefined;
   }
@@ -92,6 +96,12 @@ export class ObserverRelay {
   /** Notes that the leader was asked whether `owner`, a link or `here`, may resume a session. */
   asked(sessionId: bigint, owner: LinkId): void {
     this.#revalidations.push({ sessionId, owner });
+    if (!isKeyedSession(sessionId)) return;
+    // The leader will accept this server's writes again, also those of an earlier connection that
+    // the client has resent elsewhere since.
+    this.#fenced.add(sessionId);
+    this.#owners.delete(sessionId);
+    this.#options.sessions.movedAway(sessionId);
   }
 
   /**
@@ -103,6 +113,7 @@ export class ObserverRelay {
     const asked = this.#revalidations.shift();
     if (asked?.sessionId !== sessionId) return false;
     if (reader.readBool()) this.#move(sessionId, asked.owner);
+    else this.ended(sessionId);
     if (asked.owner === HERE) return false;
     this.#options.replica.links.send([asked.owner], packet);
     return true;
@@ -122,6 +133,7 @@ export class ObserverRelay {
   /** Forgets a session that has ended. */
   ended(sessionId: bigint): void {
     this.#owners.delete(sessionId);
+    this.#fenced.delete(sessionId);
   }
 
   #receiveRevalidation(link: LinkId, packet: QuorumPacket): void {
@@ -149,7 +161,7 @@ export class ObserverRelay {
   /** Whether no other owner of the session is known here. */
   #isOwner(link: LinkId, sessionId: bigint): boolean {
     const owner = this.#owners.get(sessionId);
-    if (owner !== undefined) return owner === link;
+    if (owner !== undefined || this.#fenced.has(sessionId)) return owner === link;
     return this.#options.sessions.connectionOf(sessionId) === undefined;
   }
 

@@ -7,7 +7,7 @@
 import type { Clock, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
-import type { TreeListener, WaitingRequest, DataTree } from "../../tree/index.ts";
+import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
 import { OpCode, Perms } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
@@ -173,6 +173,15 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   get readRounds(): ReadRounds | undefined {
     return this.#options.config.live.hasLinearizableReads ? this.#rounds : undefined;
+  }
+
+  get results(): WriteResults {
+    return this.replica.tree.results;
+  }
+
+  get recoverableHistory(): string | null {
+    const { role, logsMoves, historyId } = this.replica.peer;
+    return role === "leading" || logsMoves ? historyId : null;
   }
 
   get watches(): WatchTable {
@@ -399,6 +408,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
         submitSession: (sessionId, type, body) => {
           this.#router.route({ sessionId, cxid: 0, type, body, authInfo: [] });
         },
+        catchUp: (synced) => this.#router.catchUp(synced),
         askLeader: (sessionId, timeoutMs) => this.#router.revalidate(sessionId, timeoutMs),
         logMove: (sessionId) => (config.replicated ? this.#router.logMove(sessionId) : -1n),
         sessionMoved: (id, owner, before) => this.#router.sessionMoved(id, owner, before),

@@ -8,6 +8,8 @@
  * because they are skipped. If the ids of two servers have the same low byte, only the millisecond
  * of their start tells their sessions apart.
  */
+import { KEY_HASH_BITS, isKeyedSession } from "../../wire/index.ts";
+
 const COUNT_MASK = (1n << 56n) - 1n;
 
 export class SessionIds {
@@ -25,6 +27,7 @@ export class SessionIds {
   next(): bigint {
     for (;;) {
       this.#count = (this.#count + 1n) & COUNT_MASK;
+      if (isKeyedSession(this.#count)) this.#count += 1n << KEY_HASH_BITS;
       const id = BigInt.asIntN(64, this.#server | this.#count);
       // A count of 0 could give the id that requests a new session, or the id of container nodes.
       if (this.#count !== 0n && !this.#isTaken(id)) return id;

@@ -11,9 +11,11 @@ import {
   ErrorCode,
   JuteReader,
   JuteWriter,
+  KEY_REQUEST,
   OpCode,
   PacketType,
   formatHex,
+  isKeyedSession,
   sessionPassword,
 } from "../../wire/index.ts";
 import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
@@ -27,6 +29,7 @@ import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
 import { SessionClock } from "./session-clock.ts";
 import { SessionIds, isIssuedBy } from "./session-ids.ts";
+import { isKeyOf, newKeyedSession } from "./session-keys.ts";
 import { SessionTouches } from "./session-touches.ts";
 
 /** A packet without identities. */
@@ -41,6 +44,8 @@ export interface SessionHost {
   isGlobal(sessionId: bigint): boolean;
   /** Submits a createSession or closeSession request, which becomes a transaction. */
   submitSession(sessionId: bigint, type: number, body: Buffer): void;
+  /** Calls `synced` when everything that the leader has proposed so far is applied here. */
+  catchUp(synced: () => void): void;
   /** Asks the leader whether a session may be resumed here. */
   askLeader(sessionId: bigint, timeoutMs: number): void;
   /** On a leader: proposes a move record and returns its zxid, or -1 on a standalone server. */
@@ -57,6 +62,7 @@ export interface SessionServiceOptions {
   readonly timeouts: { readonly minSessionTimeoutMs: number; readonly maxSessionTimeoutMs: number };
   /** Whether new sessions are local. */
   readonly localSessionsEnabled: boolean;
+  readonly localSessionsUpgradingEnabled: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Log for warnings that clients can cause at will. */
@@ -188,8 +194,15 @@ export class SessionService {
       this.#reopen(connection, request);
       return;
     }
-    connection.sessionId = this.#ids.next();
-    if (this.#options.localSessionsEnabled || this.#isReadOnly) {
+    const { sid, localSessionsEnabled, localSessionsUpgradingEnabled } = this.#options;
+    const mayBeGlobal =
+      !this.#isReadOnly && (!localSessionsEnabled || localSessionsUpgradingEnabled);
+    const wantsKey = request.password?.equals(KEY_REQUEST) === true;
+    const keyed = wantsKey && mayBeGlobal ? newKeyedSession(sid) : undefined;
+    connection.sessionId = keyed?.sessionId ?? this.#ids.next();
+    if (keyed !== undefined) {
+      connection.recovery = { key: keyed.key, afterZxid: this.#host.newestZxid() };
+    } else if (localSessionsEnabled || this.#isReadOnly) {
       this.#local.open(connection.sessionId, timeoutMs);
       this.#serveLocal(connection);
       return;
@@ -367,8 +380,9 @@ export class SessionService {
     this.#finishReopen(connection, reader.readBool() ? moveZxid : undefined);
   }
 
-  #reopen(connection: ClientConnection, { sessionId, password }: ConnectRequest): void {
-    if (password?.equals(sessionPassword(sessionId)) !== true) {
+  #reopen(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
+    const hasWrongKey = recovery !== undefined && !isKeyOf(sessionId, recovery.key);
+    if (password?.equals(sessionPassword(sessionId)) !== true || hasWrongKey) {
       this.#options.limitedLog.warn("Refusing session: wrong password", {
         session: formatHex(sessionId),
         remote: connection.remoteAddress,
@@ -379,6 +393,8 @@ export class SessionService {
       return;
     }
     connection.sessionId = sessionId;
+    connection.recovery = recovery;
+    connection.lacksKey = recovery === undefined && isKeyedSession(sessionId);
     if (this.#local.touch(sessionId, connection.timeoutMs)) {
       this.#finishReopen(connection, -1n);
       return;
@@ -432,7 +448,8 @@ export class SessionService {
       this.#serveLocal(connection);
     } else {
       this.#serving.set(sessionId, connection);
-      connection.sendConnectResponse(sessionId, connection.timeoutMs);
+      if (connection.recovery !== undefined) this.#host.catchUp(() => this.#recover(connection));
+      else connection.sendConnectResponse(sessionId, connection.timeoutMs);
     }
     if (earlier !== connection) earlier?.destroy();
   }
@@ -455,6 +472,13 @@ export class SessionService {
     connection.destroy();
   }
 
+  /** Accepts a keyed session, now that its earlier connections can change nothing more. */
+  #recover(connection: ClientConnection): void {
+    const { sessionId, timeoutMs, isMovedAway } = connection;
+    if (isMovedAway || this.#serving.get(sessionId) !== connection) connection.destroy();
+    else connection.sendConnectResponse(sessionId, timeoutMs);
+  }
+
   #serveLocal(connection: ClientConnection): void {
     const { sessionId, timeoutMs } = connection;
     this.#serving.set(sessionId, connection);
@@ -475,6 +499,7 @@ export class SessionService {
    */
   #mayBeLocal(id: bigint, owner: SessionOwner): boolean {
     if (!this.#options.localSessionsEnabled || this.#leading?.has(id) === true) return false;
+    if (isKeyedSession(id)) return false;
     return owner === HERE ? this.#local.has(id) : !isIssuedBy(id, this.#options.sid);
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The reply to a write, written from the rows of its nodes while its transaction is applied
- * (ZooKeeper 3.9 `FinalRequestProcessor`). Only the client's server makes one. A failed request has
- * no body. A failed multi is the exception: its reply is successful, and its results are errors.
+ * (ZooKeeper 3.9 `FinalRequestProcessor`). A failed request has no body. A failed multi is the
+ * exception: its reply is successful, and its results are errors.
  */
 import { ErrorCode, JuteWriter, KeeperOpCode, OpCode, isCreateOp } from "../../wire/index.ts";
 import { writeMultiHeader, type Operation } from "../../wire/index.ts";
@@ -57,6 +57,10 @@ export class TxnReply {
   /** Appends the body. */
   writeTo(out: JuteWriter): void {
     out.writeBytesOf(this.#body.reserve(0), 0, this.#body.length);
+  }
+
+  toLatin1(): string {
+    return this.#body.peek().toString("latin1");
   }
 
   /** Takes the outcome of a transaction that is no multi. */

@@ -63,6 +63,12 @@ export function accepted(sessionId = 0x77n, timeoutMs = 6000): Buffer {
   return frame(int(0), int(timeoutMs), long(sessionId), text(password), Buffer.from([0]));
 }
 
+/** Builds the answer that accepts a keyed session. */
+export function acceptedWithKey(lastXid = 0, history = "ours"): Buffer {
+  const extension = [Buffer.from("ONCE"), text("key"), text(history), long(1n), int(lastXid)];
+  return frame(accepted().subarray(4), ...extension);
+}
+
 /** Builds the answer to a ConnectRequest for a session that has expired. */
 export function expired(): Buffer {
   return frame(int(0), int(0), long(0n), text(Buffer.alloc(16)), Buffer.from([0]));

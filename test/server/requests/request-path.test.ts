@@ -1,6 +1,6 @@
 /** The path of requests through a learner: who waits for whom, and what clients get in which order. */
 import { expect, test } from "vitest";
-import { PacketType } from "../../../src/wire/index.ts";
+import { ErrorCode, KEY_REQUEST, OpCode, PacketType } from "../../../src/wire/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
 
 test("a write waits for the leader, and later reads of its client wait behind it", () => {
@@ -57,6 +57,25 @@ test("a session is resumed only with the leader's consent, and its old connectio
   server.answerRevalidation(before.sessionId, true);
   expect(after.received).toEqual(["session"]);
   expect(before.received).toEqual(["session", "closed"]);
+});
+
+test("a keyed session's old connection forwards no write behind a revalidation", () => {
+  const server = new ScriptedServer();
+  const before = server.client();
+  before.connect(0n, KEY_REQUEST);
+  server.commit();
+  server.client().connect(before.sessionId);
+  before.setData(1, "/zookeeper/quota", "x");
+  expect(server.sent.at(-1)).toBe("revalidate");
+});
+
+test("a leader does not take a keyed session that has ended for a local one", () => {
+  const quorum = "initLimit=5\nsyncLimit=2\nserver.1=a:2888:3888\nserver.2=b:2888:3888\n";
+  const server = new ScriptedServer(undefined, `${quorum}localSessionsEnabled=true`);
+  server.changeRole({ role: "leading", epoch: 2 });
+  const admit = (id: bigint) => server.processor.sessions.admit(id, OpCode.setData, 9, Buffer.of());
+  expect(admit(0x01a0_0000_0000_0001n)).toBe(ErrorCode.ok);
+  expect(admit(0x0160_0000_0000_0001n)).toBe(ErrorCode.sessionExpired);
 });
 
 test("a session that has ended is not resumed", () => {

@@ -64,7 +64,7 @@ export class ScriptedServer {
    */
   constructor(monotonicMs?: () => number, lines = "") {
     const clock = { monotonicMs: monotonicMs ?? (() => this.#nowMs), wallMs: () => this.#nowMs };
-    const config = parseServerConfig(`${CONFIG}${SUPER}\n${lines}`, "zoo.cfg", () => null);
+    const config = parseServerConfig(`${CONFIG}${SUPER}\n${lines}`, "zoo.cfg", () => "2");
     this.#live = config.live;
     const options: RequestProcessorOptions = {
       events: new EventRing(clock),
@@ -286,14 +286,14 @@ export class ScriptedClient {
   }
 
   /** Asks for a session: a new one, or the one with this id. */
-  connect(sessionId = 0n): void {
+  connect(sessionId = 0n, password: Buffer = Buffer.alloc(16)): void {
     this.#send((writer) => {
       writeConnectRequest(writer, {
         protocolVersion: 0,
         lastZxidSeen: 0n,
         timeoutMs: TIMEOUT_MS,
         sessionId,
-        password: sessionId === 0n ? Buffer.alloc(16) : sessionPassword(sessionId),
+        password: sessionId === 0n ? password : sessionPassword(sessionId),
         readOnly: false,
       });
     });

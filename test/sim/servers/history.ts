@@ -59,6 +59,7 @@ export class History {
   readonly #asked = new Map<bigint, Map<number, Asked>>();
   /** Outcomes of the decided requests, by zxid. */
   readonly #outcomes = new Map<bigint, Outcome>();
+  readonly #zxids = new Map<WriteRequest, bigint>();
   readonly #sessionWatcher: SessionWatcher;
   /** xid of each session's newest decided request. */
   readonly #lastXids = new Map<bigint, number>();
@@ -104,6 +105,11 @@ export class History {
   shown(zxid: bigint, who: string): void {
     if (zxid < 0n || zxidCounter(zxid) === 0 || this.#decided.has(zxid)) return;
     throw new Violation("clients see only decided transactions", `${who} sees ${formatHex(zxid)}`);
+  }
+
+  /** Returns the zxid at which a request was carried out, with or without success. */
+  zxidOf(request: WriteRequest): bigint | undefined {
+    return this.#zxids.get(request);
   }
 
   outcomeOf(zxid: bigint): Outcome | undefined {
@@ -232,6 +238,7 @@ export class History {
         ? this.#changeMembers(request, header, txn)
         : this.model.apply(clientId, request, zxid);
     this.#outcomes.set(zxid, outcome);
+    if (!this.#zxids.has(request)) this.#zxids.set(request, zxid);
     if (outcome.err === err || (request.kind === "close" && err === 0)) return;
     const text = `${showRequest(request)} as ${formatHex(zxid)} came to ${err}, expected ${outcome.err}`;
     throw new Violation("requests do what they say", text);

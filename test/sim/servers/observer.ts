@@ -68,6 +68,12 @@ export function installObserver(): void {
       start.call(this, election);
     };
   });
+  // Session keys decide session ids, which are part of the trace.
+  wrap(crypto, "getRandomValues", () => (array) => {
+    const bytes = new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
+    bytes.set(bytes.map(() => 256 * (world?.random.next() ?? 0)));
+    return array;
+  });
   installDiskObserver();
   installRetentionChecker();
 }

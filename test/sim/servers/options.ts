@@ -146,6 +146,10 @@ export interface SimOptions {
   readonly isFaultless?: boolean;
   /** Whether servers have `ensemble.reads=linearizable`. @default false */
   readonly isLinearizable?: boolean;
+  /** Additional clients with exactly-once writes. @default 0 */
+  readonly recoveringClients?: number;
+  /** Whether the faults stay within their recovery window, so that none may fail. @default false */
+  readonly isRecoverable?: boolean;
 }
 
 /** Returns the options of the run with this seed. */
@@ -192,6 +196,7 @@ export function optionsOf(seed: number): SimOptions {
   const isSkewed = options.members.votersMin >= 3 && random.next() < 0.5;
   const drawn = {
     ...options,
+    recoveringClients: seed % 5 === 0 ? 2 : 0,
     network: { ...options.network, splitChance: pick(random, [0, 0, 0.3]) },
     faults: { ...faults, skewEveryMs: isSkewed ? 600 : 0 },
   };

@@ -7,12 +7,16 @@ import {
   expiringOwners,
   halfKnownChanges,
   missedMoves,
+  lateWrites,
+  lostReplies,
+  lostResults,
 } from "./mutations/circumstances.ts";
 import { runSeeds } from "./run-seeds.ts";
 
 const EXPIRY_SEEDS = 20;
 const DELETION_SEEDS = 60;
 const FAILOVER_SEEDS = 20;
+const RECOVERY_SEEDS = 25;
 const READ_SEEDS = 50;
 const BLACKOUT_SEEDS = 150;
 
@@ -33,6 +37,17 @@ test("a leader is found after a blackout in the middle of a change of the voters
   );
   expect(results.flat().flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
   expect(results.flat().filter(({ epochs }) => epochs > 1).length).toBeGreaterThan(seeds.length);
+});
+
+test.each([
+  ["lost replies", lostReplies],
+  ["lost results", lostResults],
+  ["late writes", lateWrites],
+  ["late writes of observers", { ...lateWrites, observers: 2, observerMasters: true }],
+])("writes take effect exactly once despite %s", async (_, override) => {
+  const seeds = Array.from({ length: RECOVERY_SEEDS }, (__, index) => index + 1);
+  const results = await runSeeds({ seeds, override });
+  expect(results.flatMap(({ failure }) => failure?.message ?? [])).toEqual([]);
 });
 
 test("no write is lost when files are deleted under running servers", async () => {

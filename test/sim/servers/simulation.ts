@@ -151,6 +151,9 @@ class Simulation {
     if (this.#options.members.changeEveryMs > 0) this.#changeOnceMore();
     this.#workload.writeOnce();
     this.#goUntil("everybody is answered", () => this.#isServed() && this.#isAnswered());
+    const { recovering } = this.#workload;
+    this.#goUntil("writes are recovered", () => recovering.every((one) => one.pendingCount === 0));
+    for (const client of recovering) client.end();
     this.#waitForExpiry();
     this.#goUntil("all servers have everything", () => this.#isServed());
     checkTrees(this.#servers, this.#history);

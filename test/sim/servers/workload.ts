@@ -4,6 +4,7 @@
  */
 import { randomInt } from "../../../src/base/index.ts";
 import { CONFIG_PATH } from "../../../src/tree/index.ts";
+import { RecoveringClient } from "./recovering-client.ts";
 import type { CreateOp, NodeOp, ReadKind } from "./request.ts";
 import { SimClient, type Acknowledged } from "./sim-client.ts";
 import type { World } from "./world.ts";
@@ -14,6 +15,7 @@ const dataLengths = [0, 3, 20, 20, 200, 3_000];
 
 export class Workload {
   readonly clients: SimClient[] = [];
+  readonly recovering: RecoveringClient[] = [];
   readonly acknowledged: Acknowledged = { zxid: 0n };
   readonly #world: World;
   #isOn = true;
@@ -26,6 +28,11 @@ export class Workload {
 
   start(): void {
     for (let count = 0; count < this.#world.options.clients; count++) this.#addClient();
+    for (let count = 0; count < (this.#world.options.recoveringClients ?? 0); count++) {
+      const client = new RecoveringClient(this.#nextId++, this.#world);
+      this.recovering.push(client);
+      this.#writeLater(client);
+    }
     this.#endLater();
   }
 
@@ -61,6 +68,20 @@ export class Workload {
       for (let index = 0; index < count; index++) {
         const isFull = client.pendingCount >= options.outstandingMax;
         if (client.isConnected && !client.isClosing && !isFull) this.#ask(client);
+      }
+    });
+  }
+
+  /** Writes whether or not the client has a connection. */
+  #writeLater(client: RecoveringClient): void {
+    const { random, options } = this.#world;
+    client.process.later(randomInt(random, 1, options.requestEveryMs * 2), () => {
+      if (!this.#isOn) return;
+      this.#writeLater(client);
+      for (let left = randomInt(random, 1, options.burstMax + 1); left > 0; left--) {
+        if (client.pendingCount >= options.outstandingMax) return;
+        const op = this.#op();
+        client.write(random.next() < 0.2 ? { kind: "multi", ops: [op, this.#create()] } : op);
       }
     });
   }

@@ -81,6 +81,37 @@ export const longPartitions: Partial<SimOptions> = {
   },
 };
 
+/** Exactly-once clients lose connections and servers, but never a session or a result. */
+export const lostReplies: Partial<SimOptions> = {
+  ...busy,
+  clients: 1,
+  recoveringClients: 3,
+  isRecoverable: true,
+  sessionTimeoutMs: 15_000,
+  snapCount: 100_000,
+  commitLogCount: 100_000,
+  faults: { ...noFaults, clientResetEveryMs: 100, crashEveryMs: 2_500, stopEveryMs: 2_500 },
+};
+
+/** Their servers restart from recent snapshots, and so lack results. */
+export const lostResults: Partial<SimOptions> = {
+  ...lostReplies,
+  isRecoverable: false,
+  sessionTimeoutMs: 4_000,
+  snapCount: 4,
+  commitLogCount: 1,
+  faults: { ...noFaults, clientResetEveryMs: 200, crashEveryMs: 500, crashAllChance: 0.5 },
+};
+
+/** Their former servers forward writes and connection requests late. */
+export const lateWrites: Partial<SimOptions> = {
+  ...lostReplies,
+  isRecoverable: false,
+  sessionTimeoutMs: 4_000,
+  network: { delayMinMs: 0, delayMaxMs: 3, spikeChance: 0.03, spikeMs: 300 },
+  faults: { ...noFaults, clientResetEveryMs: 40, freezeEveryMs: 600, leaderBias: 0 },
+};
+
 /** Files are deleted under running servers, often just before they stop. */
 export const deletedFiles: Partial<SimOptions> = {
   ...busy,

@@ -1,5 +1,6 @@
 /** All planted defects. */
 import { detectionMutations } from "./detection.ts";
+import { exactlyOnceMutations } from "./exactly-once.ts";
 import { handOverMutations } from "./hand-overs.ts";
 import { memberMutations } from "./members.ts";
 import type { Mutation } from "./mutation.ts";
@@ -20,4 +21,5 @@ export const mutations: readonly Mutation[] = [
   ...storageMutations,
   ...sessionMutations,
   ...detectionMutations,
+  ...exactlyOnceMutations,
 ];
