@@ -33,7 +33,7 @@ import { MemoryLimits } from "./memory-limits.ts";
 import { noMasters } from "./observer-options.ts";
 import { deliver, discardHistory, knownCommitted } from "./peer-context.ts";
 import type { PeerContext, QuorumContact, Rejection, Successor } from "./peer-context.ts";
-import { defaultLearnerLimits, type PeerOptions } from "./peer-options.ts";
+import { defaultLearnerLimits, pingIntervalMs, type PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
 
 /** Links dialled by the peer have odd ids; a driver gives even ids to inbound links. */
@@ -233,7 +233,13 @@ export class Peer {
     this.#context.findIneligibility = find;
   }
 
-  /** Advances the time; call at least every few tens of milliseconds. */
+  /** The interval of the heartbeats for failure detection; 0 if that is off. */
+  get heartbeatMs(): number {
+    const { timing } = this.#context;
+    return timing.electionTimeoutMs === 0 ? 0 : pingIntervalMs(timing);
+  }
+
+  /** Advances the time. Call it every few tens of milliseconds, or each heartbeat while idle. */
   tick(nowMs: number): void {
     this.setTime(nowMs);
     if (!this.#isFenced()) (this.#role ?? this.#search).tick();

@@ -149,7 +149,7 @@ export class Replica {
   /** @param election absent for a server without peers. */
   start(election: ElectionNetwork | undefined): void {
     this.#election = election;
-    this.turns.start();
+    this.turns.start(this.peer.heartbeatMs);
     this.#fileChecks.start();
   }
 
@@ -226,6 +226,7 @@ export class Replica {
   }
 
   #flush(): void {
+    if (!this.peer.isServing) this.turns.stayAlert();
     this.links.flush();
     this.#evaluateLinks();
     this.#listener.flush();
@@ -251,6 +252,7 @@ export class Replica {
   }
 
   #processReady(ready: Ready): void {
+    if (ready.disk.length > 0) this.turns.stayAlert();
     this.#disk.push(ready.disk);
     // Transactions delivered at the end of a role may still be truncated. So they go into no
     // snapshot, and clients do not hear of them yet.

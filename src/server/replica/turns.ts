@@ -6,6 +6,8 @@ import type { Clock } from "../../base/index.ts";
 
 /** Milliseconds between two turns when nothing else happens. */
 const TICK_EVERY_MS = 20;
+/** After this many ticks without `stayAlert`, the timer slows down to save CPU. */
+const ALERT_TICKS = 10;
 /** A turn waits for more connections only until its first input is this old. */
 const EXTENSION_MS_MAX = 2;
 
@@ -27,6 +29,8 @@ export class Turns {
   #isStopped = false;
   #isExtended = false;
   #nowMs = 0;
+  #quietTicks = 0;
+  #idleTickMs = TICK_EVERY_MS;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(clock: Clock, steps: TurnSteps) {
@@ -43,9 +47,18 @@ export class Turns {
     return this.#isDue || this.#isFlushing ? this.#nowMs : this.#clock.monotonicMs();
   }
 
-  start(): void {
-    this.#timer = setInterval(() => this.schedule(), TICK_EVERY_MS);
+  /** @param heartbeatMs the interval of the only work that is due on an idle server. */
+  start(heartbeatMs = 0): void {
+    // Timers can fire a millisecond early, which would skip a heartbeat.
+    this.#idleTickMs = Math.max(TICK_EVERY_MS, heartbeatMs + 2);
+    this.#tickEvery(TICK_EVERY_MS);
     this.schedule();
+  }
+
+  /** Keeps ticks frequent for a while, for deadlines and work that is spread over turns. */
+  stayAlert(): void {
+    if (this.#quietTicks >= ALERT_TICKS && !this.#isStopped) this.#tickEvery(TICK_EVERY_MS);
+    this.#quietTicks = 0;
   }
 
   /** Schedules a turn after the current inputs; call it before the first of them. */
@@ -68,6 +81,14 @@ export class Turns {
   stop(): void {
     this.#isStopped = true;
     clearInterval(this.#timer);
+  }
+
+  #tickEvery(intervalMs: number): void {
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => {
+      if (++this.#quietTicks === ALERT_TICKS) this.#tickEvery(this.#idleTickMs);
+      this.schedule();
+    }, intervalMs);
   }
 
   readonly #take = (): void => {

@@ -93,7 +93,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly closer = new GracefulClose();
   readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
-  readonly #output = new DueOutput(() => this.replica.schedule());
+  readonly #output = new DueOutput(() => {
+    this.replica.turns.stayAlert();
+    this.replica.schedule();
+  });
   readonly bulk = new BulkRequests((id) => closingCost(id, this.replica.tree, this.#watches));
   #watches = new WatchTable();
   /** The connection of the session whose transaction is being applied. */
