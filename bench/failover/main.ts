@@ -27,7 +27,7 @@ const USAGE = `npm run bench -- failover [options]
   --by LIST      stop,kill,freeze,power,partition,no-send,no-receive (all)
                  The last four need network namespaces, ip and nft.
   --rounds N     failures of each kind (1)
-  --idle N       seconds over which idle CPU usage is measured (5)
+  --idle N       seconds over which idle CPU usage is measured, after as long a warm-up (5)
   --etcd FILE    the etcd binary (compiled from bench/etcd)
   --no-build     uses dist/ as it is
   --folder DIR   where the servers' data goes (the temporary folder)`;

@@ -59,6 +59,11 @@ const table = {
     begin: ({ leader }) => leader.crash(false),
   },
   "the leader loses power": { ...failover, begin: ({ leader }) => leader.crash(true) },
+  "an idle leader loses power": {
+    ...failover,
+    options: { ...idle, clients: 2, observers: 0 },
+    begin: ({ leader }) => leader.crash(true),
+  },
   "the leader freezes": { ...failover, begin: ({ leader }) => leader.freeze() },
   "the leader is partitioned": { ...failover, begin: (stage) => isolate(stage, [stage.leader]) },
   "the leader cannot send": {
@@ -80,7 +85,7 @@ const table = {
   "the leader and a follower of five are partitioned": {
     ...failover,
     lost: 2,
-    options: { voters: 5, observers: 0 },
+    options: { ...idle, voters: 5, observers: 0 },
     begin: (stage) => isolate(stage, [stage.leader, stage.others[0]!]),
   },
   "each leader stalls for 1.5 s": {
@@ -146,10 +151,10 @@ const table = {
   "a follower flaps": {
     begin: (stage) => stage.repeat(1_500, 2_000, () => isolate(stage, [stage.others[0]!])),
   },
-  "the followers miss the leader in turn": {
-    begin: ({ leader, others, cut, repeat }) => {
-      let turn = 0;
-      repeat(1_400, 1_400, () => cut([leader], [others[turn++ % 2]!]));
+  "the only follower left flaps": {
+    begin: (stage) => {
+      stage.others[1]!.crash(false);
+      stage.repeat(1_500, 2_500, () => isolate(stage, [stage.others[0]!]));
     },
   },
   "a follower is partitioned": {

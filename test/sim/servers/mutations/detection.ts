@@ -33,7 +33,7 @@ export const detectionMutations: readonly Mutation[] = [
     name: "no-pre-vote",
     defect: "a follower leaves a silent leader without asking a quorum",
     seenIn: "Raft's pre-vote",
-    override: withIncident("the followers miss the leader in turn"),
+    override: withIncident("the only follower left flaps"),
     edits: [
       {
         file: "src/zab/following/failure-detector.ts",
