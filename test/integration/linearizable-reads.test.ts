@@ -7,7 +7,6 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { LoopbackNetwork } from "../support/network/loopback-network.ts";
 import { between } from "../support/network/network.ts";
-import { RawClient, connectRequest } from "./support/raw-client.ts";
 
 const LINEARIZABLE = { "ensemble.reads": "linearizable" };
 
@@ -62,20 +61,6 @@ test("a deposed leader answers no read", async () => {
   await eventually("it steps down", async () => (await ensemble.mode(leader)) !== "leader");
   await network.impair([]);
   expect(await reading).not.toBe("0");
-});
-
-test("a deposed leader does not report its successor's session as expired", async () => {
-  const timing = { syncLimit: 200, maxSessionTimeout: 300_000, "ensemble.election.timeout": 1000 };
-  const { network, ensemble, leader, follower, other } = await start(timing);
-  const open = async (id: number, session = {}) => {
-    const client = await RawClient.dial(ensemble.clientPort(id), ensemble.member(id).host);
-    client.write(connectRequest({ timeoutMs: 300_000, ...session }));
-    return client.connectResponse();
-  };
-  await network.impair(between([leader], [follower, other]));
-  const { sessionId, password } = await open(await ensemble.whenLed([follower, other]));
-  expect(await ensemble.mode(leader)).toBe("leader");
-  await expect(open(leader, { sessionId, password })).rejects.toThrow();
 });
 
 test("pipelined reads see the writes before them, and none behind them", async () => {

@@ -1,0 +1,38 @@
+/** A leader that may have been deposed cannot tell whether an unknown session has expired. */
+import { expect, test } from "vitest";
+import { nullLogger } from "../../../src/base/index.ts";
+import type { ClientConnection } from "../../../src/server/clients/client-connection.ts";
+import { ConnectionLease } from "../../../src/server/sessions/connection-lease.ts";
+import {
+  SessionService,
+  type SessionHost,
+  type SessionServiceOptions,
+} from "../../../src/server/sessions/session-service.ts";
+import { sessionPassword } from "../../../src/wire/index.ts";
+
+test.for([
+  [200, "expired"],
+  [1_100, "closed"],
+] as const)("%i ms after its last confirmation, an unknown session is %s", ([nowMs, expected]) => {
+  const options = {
+    sid: 1n,
+    tickTimeMs: 2_000,
+    electionTimeoutMs: 1_000,
+    timeouts: { minSessionTimeoutMs: 4_000, maxSessionTimeoutMs: 40_000 },
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    limitedLog: nullLogger,
+  } as unknown as SessionServiceOptions;
+  const contact = { confirmedAtMs: 0, servingSinceMs: 0, isIsolated: false };
+  const host = { contact, isGlobal: () => false } as unknown as SessionHost;
+  const sessions = new SessionService(options, host);
+  sessions.lead(new Map());
+  const outcomes: string[] = [];
+  const connection = {
+    lease: new ConnectionLease(),
+    sendConnectResponse: (id: bigint) => outcomes.push(id === 0n ? "expired" : "resumed"),
+    destroy: () => outcomes.push("closed"),
+  } as unknown as ClientConnection;
+  const request = { protocolVersion: 0, lastZxidSeen: 0n, timeoutMs: 30_000, readOnly: false };
+  sessions.connect(connection, { ...request, sessionId: 7n, password: sessionPassword(7n) });
+  expect(outcomes).toEqual([expected]);
+});
