@@ -135,6 +135,14 @@ test("a new ensemble begins with the old backup", async () => {
   expect(children.toSorted()).toEqual(["before", "zookeeper"]);
 });
 
+test("an upgraded ensemble is restored while its latest spec is rejected", async () => {
+  await three.want({ ...SMALL, config: { maxClientCnxn: 200 } });
+  await three.whenReason("Stalled", "SpecRefused", PATIENCE_MS);
+  const ensembleUid = (await three.observe()).status?.ensembleUid;
+  await backups.apply("EnsembleRestore", "back", { ensemble: "three", backup: "old", ensembleUid });
+  await backups.whenPhase("ensemblerestore back", "Complete");
+});
+
 test("a rollback is refused only while it would drop a field", async () => {
   const rollBack = `rollback ensemble-operator 1 -n ${OPERATOR_NAMESPACE} --wait`.split(" ");
   const lease = `get lease ensemble-operator -n ${OPERATOR_NAMESPACE} -o yaml`;
