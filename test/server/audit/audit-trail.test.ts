@@ -48,6 +48,17 @@ describe("AuditTrail", () => {
     ]);
   });
 
+  test.each([false, true])("withholds an undecided outcome; truncated: %s", (isTruncated) => {
+    const { records, trail, apply } = setUp();
+    trail.submitted(client, { xid: 1, type: OpCode.setData, body: setData("/x") });
+    trail.suspend();
+    apply(1, failed, ErrorCode.noNode);
+    expect(records).toEqual([]);
+    if (isTruncated) trail.reset();
+    trail.resume();
+    expect(records).toHaveLength(isTruncated ? 0 : 1);
+  });
+
   test("records the writes of ClickHouse's own operations", () => {
     const { records, trail, apply } = setUp();
     const { removeRecursive, tryRemove, createIfNotExists } = KeeperOpCode;

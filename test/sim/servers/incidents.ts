@@ -230,6 +230,7 @@ function play({ begin, elections = 0, pauseMsMax, lost = 1 }: Incident, stage: S
   begin?.(stage);
   const sessions = stage.clients.map(({ sessionId }) => sessionId);
   if (pauseMsMax !== undefined) {
+    expectRetained(stage, stage.others.slice(lost - 1));
     scheduler.after(pauseMsMax, () => {
       const late = servers.filter(
         ({ isServing, replica }) => !isServing || replica!.peer.currentEpoch <= epoch,
@@ -243,6 +244,15 @@ function play({ begin, elections = 0, pauseMsMax, lost = 1 }: Incident, stage: S
     if (count !== elections) throw new Violation("no needless elections", `${count} happened`);
     const expired = sessions.filter((id) => !history.model.hasSession(id)).length;
     if (expired > 0) throw new Violation("clients resume in time", `${expired} sessions expired`);
+  });
+}
+
+function expectRetained({ world, clients }: Stage, survivors: readonly Server[]): void {
+  const retained = clients.filter((one) => survivors.some(({ host }) => host === one.serverHost));
+  const forMs = world.options.sessionTimeoutMs;
+  world.scheduler.after(forMs, () => {
+    const count = retained.filter(({ steadyForMs }) => steadyForMs < forMs).length;
+    if (count > 0) throw new Violation("connections survive a leader change", `${count} did not`);
   });
 }
 

@@ -107,6 +107,11 @@ export class SimClient {
     return this.#connection?.isOpen === true && this.#connection.isWatching;
   }
 
+  /** The server that it is connected to. */
+  get serverHost(): string | undefined {
+    return this.#connection?.host;
+  }
+
   get pendingCount(): number {
     return this.#connection?.pending.length ?? 0;
   }
