@@ -286,7 +286,12 @@ export const failingHandOvers: Partial<SimOptions> = {
   ...busy,
   voters: 5,
   faultyMs: 9_000,
-  clients: 5,
+  // Clients keep writing behind a lost request, before the next leader change resubmits it.
+  clients: 10,
+  requestEveryMs: 200,
+  burstMax: 1,
+  writeShare: 0.9,
+  outstandingMax: 100,
   tickMs: 200,
   syncLimitTicks: 10,
   sessionTimeoutMs: 4_000,
