@@ -65,6 +65,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   learner.comparesTrees = info.comparesTrees === true;
   learner.history = info.history;
   learner.standing = info.standing;
+  learner.isArchiver = isArchiver;
   const isRejoining = context.hasServed && info.history?.currentEpoch === context.currentEpoch;
   learner.wantsLog = isArchiver || (info.retainsClients === true && !isRejoining);
   context.frameLimits.admit(sid, info);

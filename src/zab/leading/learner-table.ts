@@ -65,6 +65,7 @@ export interface Learner {
   standing: Standing | undefined;
   /** Whether it prefers missing transactions to a snapshot, however many they are. */
   wantsLog: boolean;
+  isArchiver: boolean;
   /** Whether it was asked to send no more requests, and whether it has confirmed that. */
   hold: "none" | "asked" | "holding";
   /** Why it should not lead, as it has reported in its HOLD. */
@@ -141,6 +142,7 @@ export class LearnerTable {
       history: undefined,
       standing: undefined,
       wantsLog: false,
+      isArchiver: false,
       hold: "none",
       ineligibility: undefined,
     });
@@ -214,7 +216,7 @@ export class LearnerTable {
     this.#round += 1;
     const pinged: Learner[] = [];
     for (const learner of this.#byLink.values()) {
-      if (learner.stage !== "synced" || (skipsArchivers && learner.wantsLog)) continue;
+      if (learner.stage !== "synced" || (skipsArchivers && learner.isArchiver)) continue;
       learner.pingsDue += 1;
       pinged.push(learner);
     }
