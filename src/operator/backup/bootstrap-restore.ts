@@ -56,7 +56,6 @@ export async function syncBootstrapRestore(
   }
   // What is read during hibernation would be outdated when the ensemble starts.
   if (live !== undefined || restore === undefined || fields.spec.hibernated) return;
-  const { allowEmpty: _allowEmpty, ...target } = restore;
   const annotations = { [CREATED_FOR]: hashOf([restore]) };
   const common = fields.spec.commonMetadata;
   const owner = { kind: object.kind, name: ensemble, namespace, uid, common };
@@ -64,7 +63,7 @@ export async function syncBootstrapRestore(
     apiVersion: API_VERSION,
     kind: RESTORE.kind,
     metadata: { ...childMetadata(owner, name, { labels: {}, annotations }) },
-    spec: { ensemble, ...target },
+    spec: { ensemble, ...restore, allowEmpty: undefined },
   };
   try {
     await client.create(RESTORE, manifest, FIELD_MANAGER);

@@ -8,14 +8,13 @@ import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { readOwner, readStatus, type ReportedCondition } from "./backup-object.ts";
 import { RESTORE, STORE } from "./resources.ts";
 
-const type = "OrphanedArchive";
-
 /** Only the newest earlier archive counts: older ones are its predecessors, or were given up. */
 export function describeOrphanedArchive(
   schedule: KubeObject,
   ensemble: Ensemble,
   cache: ObjectCache,
 ): ReportedCondition {
+  const type = "OrphanedArchive";
   const { namespace, spec } = readOwner<ScheduleSpec>(schedule);
   const store = cache.get(STORE, { namespace, name: spec.store });
   const { archives }: StoreStatus = store ? readStatus(store) : {};
