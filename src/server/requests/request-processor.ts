@@ -8,7 +8,7 @@ import type { Clock, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
 import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
-import { OpCode, Perms } from "../../wire/index.ts";
+import { OpCode, Perms, makeZxid } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
@@ -216,7 +216,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   connect(connection: ClientConnection, request: ConnectRequest): void {
-    const { isReadOnly, lastZxid } = this;
+    const { isReadOnly } = this;
+    // A serving server has everything before its epoch, even if no transaction shows that yet.
+    const epochStart = isReadOnly ? 0n : makeZxid(this.replica.peer.currentEpoch, 0);
+    const lastZxid = this.lastZxid > epochStart ? this.lastZxid : epochStart;
     const state = { isServing: this.#isRoleReady && this.#mayServe(), isReadOnly, lastZxid };
     if (this.drain.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
