@@ -6,9 +6,11 @@ import type { ServerConfig } from "../config/index.ts";
 import { Folder, nodeFiles, type Storage, type StorageOptions } from "../storage/index.ts";
 import type { MemoryBudget } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
+import { overrideCopiedMembers } from "./reconfig/find-members.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
 import { hasOtherVoters, historyBytesMax } from "./replica/create-peer.ts";
-import { loadState, loadStateOrQuarantine, type LoadOptions } from "./replica/load-state.ts";
+import { loadState, loadStateOrQuarantine, writeConfigNode } from "./replica/load-state.ts";
+import type { LoadOptions } from "./replica/load-state.ts";
 import { settleVolume } from "./replica/volume.ts";
 import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 
@@ -31,7 +33,7 @@ export function lostLogRule(config: ServerConfig): StorageOptions["lostLog"] {
 
 /** Loads the state from the disk. Also returns the options for loading it again later. */
 export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, context: LoadContext) {
-  const { config, clock, logger } = context;
+  const { config, view, clock, logger } = context;
   const dataFolder = new Folder(nodeFiles, resolve(config.dataDir));
   const isInitial = existsSync(dataFolder.fileOf(INITIALISE_NAME));
   const load = loadOptions(context, isInitial);
@@ -49,6 +51,10 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   if (isTruncated) {
     const shownEpoch = loaded.recovered.acceptedEpoch;
     loaded = { ...(await loadState(storage, load)), shownEpoch };
+  }
+  if (await overrideCopiedMembers(storage, { view, file: config.file }, loaded.configText)) {
+    logger.warn("Ignoring the members in the data: they share no address with the configuration");
+    writeConfigNode(loaded.tree, load.activeConfig());
   }
   if (config.autopurgeEnabled) {
     // Removes old files that were there before this start; later, a purge follows each snapshot.

@@ -1,11 +1,12 @@
 /** Determines the membership at startup, from the configuration files and the data directory. */
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
 import type { Storage } from "../../storage/index.ts";
 import { ConfigFiles } from "./config-files.ts";
 import { EnsembleView } from "./ensemble-view.ts";
-import { chooseActive } from "./starting-configs.ts";
+import { chooseActive, findLastSeen, readState, sharesAddress } from "./starting-configs.ts";
 import type { QuorumConfig } from "../../wire/index.ts";
 import { listenHost } from "./own-endpoints.ts";
 
@@ -43,6 +44,28 @@ export async function findMembers(
     config: withMembers(config, active, sid),
     files: reconfigEnabled ? new ConfigFiles(filesOptions) : undefined,
   };
+}
+
+/**
+ * Overrides newer members in the loaded state if they belong to the source of a copy, and returns
+ * whether it did. A pending reconfiguration may also replace every address, and ignoring it would
+ * allow two quorums. But then this server has saved the old members, or the proposal.
+ */
+export async function overrideCopiedMembers(
+  storage: Pick<Storage, "readActiveConfig">,
+  { view, file }: { readonly view: EnsembleView; readonly file: string },
+  inState: string,
+): Promise<boolean> {
+  const { active } = view;
+  const seen = findLastSeen(active, inState);
+  if (seen === undefined || sharesAddress(active, seen)) return false;
+  const recorded = readState((await storage.readActiveConfig()) ?? "");
+  if (recorded !== undefined && sharesAddress(active, recorded)) return false;
+  const next = `${existsSync(file) ? realpathSync(file) : file}.dynamic.next`;
+  const proposed = existsSync(next) ? readState(readFileSync(next, "utf8")) : undefined;
+  if (proposed?.version === seen.version) return false;
+  view.update({ ...active, version: seen.version }, undefined);
+  return true;
 }
 
 /**

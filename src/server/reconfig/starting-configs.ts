@@ -48,7 +48,7 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   if (text(stated) === text(remembered)) return remembered;
   const { version } = remembered;
   const fields = { file, version: formatHex(version), members: [...remembered.servers.keys()] };
-  if (addressesOf(stated).some((address) => addressesOf(remembered).includes(address))) {
+  if (sharesAddress(stated, remembered)) {
     const message = "Ignoring outdated members in the configuration file";
     logger.warn(`${message}: using the saved membership`, fields);
     return remembered;
@@ -64,6 +64,10 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   logger.warn("All addresses have changed: using the members in the configuration file", fields);
   // With this version, it also overrides the reconfigurations in the log.
   return { ...stated, version };
+}
+
+export function sharesAddress(a: QuorumConfig, b: QuorumConfig): boolean {
+  return addressesOf(a).some((address) => addressesOf(b).includes(address));
 }
 
 function addressesOf({ servers }: QuorumConfig): string[] {

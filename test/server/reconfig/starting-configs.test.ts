@@ -1,8 +1,11 @@
 /** Tests of which configuration is in force at a start. */
+import { writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { EnsembleView, chooseActive, findLastSeen } from "../../../src/server/reconfig/index.ts";
+import { overrideCopiedMembers } from "../../../src/server/reconfig/find-members.ts";
 import { formatQuorumConfig, parseQuorumConfig } from "../../../src/wire/index.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 const text = (version: string, host = "h"): string =>
   `server.1=${host}:1:2:participant;0.0.0.0:3\nserver.2=h2:1:2:observer\nversion=${version}`;
@@ -78,6 +81,25 @@ describe("chooseActive() and findLastSeen()", () => {
     expect(() => choose({ stated: text("0"), recorded: "server.x" })).toThrow(
       "activeConfig: expected a configuration",
     );
+  });
+});
+
+describe("newer members in the state that share no address", () => {
+  const [own, other] = ["server.1=own:1:2\nversion=5", "server.4=other:1:2\nversion=7"];
+
+  test.each([
+    ["are ignored in a copy without a record", null, null, undefined],
+    ["are ignored in a copy with its source's record", other.replace("7", "5"), own, undefined],
+    ["are a proposal if the record has this server's members", own, null, 7n],
+    ["are a proposal if the .next file has them", null, other, 7n],
+  ])("%s", async (_, recorded, next, version) => {
+    const file = `${temporaryFolder()}/zoo.cfg`;
+    if (next !== null) writeFileSync(`${file}.dynamic.next`, next);
+    const view = new EnsembleView(1n, parseQuorumConfig(own), undefined);
+    const storage = { readActiveConfig: () => Promise.resolve(recorded) };
+    await overrideCopiedMembers(storage, { view, file }, other);
+    expect(findLastSeen(view.active, other)?.version).toBe(version);
+    expect([...view.electionEndpoints.keys()]).toEqual([1n]);
   });
 });
 
