@@ -1,7 +1,11 @@
 /** No disk overrules a quorum: starts without the other voters, foreign disks, and old ones. */
+import { once } from "node:events";
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { clockEpoch, makeZxid } from "../../src/wire/index.ts";
+import { connectRequest } from "./support/raw-client.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { command, givenUp, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
@@ -233,6 +237,25 @@ test("restored data without its record stays out, and a majority with it serves"
   expect(await nodesOn(group, 1)).toEqual(["before"]);
   await whenReported(group, 3, "otherBranch");
   expect(givenUp(group, 3)).toEqual([]);
+});
+
+test("a client of one restore connects after the next, whose zxid has no clock epoch", async () => {
+  const group = await startWithData();
+  await group.stop([3, 2, 1]);
+  const { dataFolder, host, ports } = group.member(3);
+  const epochIn = (name: string) => Number(readFileSync(path.join(homeOf(group, 3), name), "utf8"));
+  const lastZxidSeen = makeZxid(clockEpoch(Date.now())!, 7);
+  rmSync(homeOf(group, 3), { recursive: true });
+  await command("restore", group.member(1).dataFolder, dataFolder);
+  // With the clock's epoch, a voter that is restored by mistake would win the next election.
+  expect(epochIn("currentEpoch")).toBe(1024);
+  await runAlone(group, 3, async () => {
+    const socket = connect(ports.client, host);
+    socket.write(connectRequest({ lastZxidSeen }));
+    const answer: unknown[] = await Promise.race([once(socket, "data"), once(socket, "close")]);
+    socket.destroy();
+    expect(answer[0]).toBeInstanceOf(Buffer);
+  });
 });
 
 test("a restored majority that is told to rejoin does not overrule the third member", async () => {
