@@ -92,8 +92,3 @@ test("the clock is in the zxid only where a standalone ZooKeeper may need it", (
   expect(begin({ ...ofApache, target: { role: "unknown", ...EMPTY } }).epoch).toBe(CLOCK);
   expect(begin({ ...ofApache, target: { role: "voter", ...EMPTY } }).epoch).toBe(1024);
 });
-
-test("old files in a new directory get the clock's epoch, because a restore may have served", () => {
-  const start = begin({ source: { isEndOfFiles: true }, target: { role: "unknown", ...EMPTY } });
-  expect([zxidEpoch(start.at), start.currentEpoch, start.epoch]).toEqual([CLOCK, CLOCK, 1024]);
-});

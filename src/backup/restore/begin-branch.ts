@@ -27,8 +27,6 @@ export interface BranchSource extends KnownEpochs {
   readonly historyId: string | null;
   /** Whether this undoes a restore: it reads a `before-restore-…` directory to its end. */
   readonly isUndo: boolean;
-  /** Whether it is the end of a server's files, which know of no later restore. @default false */
-  readonly isEndOfFiles?: boolean;
 }
 
 /** The place of the restored data, and what is known of the data that it replaces. */
@@ -78,10 +76,7 @@ export function beginBranch(
   const raisesKey = hashOf(...raises.flatMap(({ path, counter }) => [path, counter]));
   const counter = isUndo ? undoCounter(zxid, raiseSum) : restoreCounter(key, raiseSum, raisesKey);
   const margin = isUndo && target.role === "voter" ? UNDO_MARGIN : 0;
-  // Clients may have seen a restore since. Only the clock's epoch is sure to be above it.
-  const mayUndo = source.isEndOfFiles === true && target.role === "unknown";
-  const currentEpoch = mayUndo && target.servedEpoch === 0 ? epochs.acceptedEpoch : epoch;
-  prepareTree(tree, makeZxid(currentEpoch, counter), withMargin(raises, margin));
+  prepareTree(tree, makeZxid(epoch, counter), withMargin(raises, margin));
   const former = [...(target.replaced ?? []), target.volume ?? plainVolume];
   const replaces = joinReplaces(
     ...former.flatMap(({ branch }) => branch?.origin?.replaces ?? []),
@@ -96,7 +91,7 @@ export function beginBranch(
     ...{ committedZxid: undefined, givesWay: undefined },
     ...{ isIncomplete: false, historyId: undefined, branch: { isSettled: false, origin } },
   };
-  return { currentEpoch, ...epochs, volume };
+  return { currentEpoch: epoch, ...epochs, volume };
 }
 
 function chooseEpochs(

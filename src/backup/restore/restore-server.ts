@@ -19,7 +19,6 @@ export async function readServerForRestore(point: ServerTarget): Promise<Restore
     ...{ tree, zxid, timeMs, counters, historyId, ensembleId },
     acceptedEpoch: Math.max(later.acceptedEpoch, zxidEpoch(zxid)),
     servedEpoch: Math.max(later.servedEpoch, zxidEpoch(zxid)),
-    isEndOfFiles: point.target.kind === "latest",
     isUndo: point.target.kind === "latest" && isOfRestore && readAsideNote(point.source) !== null,
     warnings: [...warnings, ...later.warnings],
   };

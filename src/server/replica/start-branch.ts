@@ -33,11 +33,11 @@ export interface Start {
 export function settleRestore(volume: VolumeRecord, loaded: LoadedState): VolumeRecord {
   if (volume.historyId !== undefined) return volume;
   const { currentEpoch, lastZxid } = loaded.recovered;
-  const epoch = zxidEpoch(lastZxid);
-  const isMarked = epoch > 0 && loaded.tree.getNode(MARK_PATH)?.mzxid === lastZxid;
-  const isUnused = isMarked && loaded.replayedCount === 0 && currentEpoch <= epoch;
+  const epoch = newOrigin(volume)?.epoch ?? zxidEpoch(lastZxid);
+  const isUnused = loaded.replayedCount === 0 && currentEpoch <= epoch;
   if (newOrigin(volume) !== undefined) return isUnused ? volume : { ...volume, branch: undefined };
-  if (!isUnused || volume.isIncomplete) return volume;
+  const isMarked = lastZxid > 0n && loaded.tree.getNode(MARK_PATH)?.mzxid === lastZxid;
+  if (!isUnused || !isMarked || epoch === 0 || volume.isIncomplete) return volume;
   const from = { history: null, zxid: 0n, epoch, key: UNRECORDED_KEY, replaces: [] };
   return { ...volume, branch: { isSettled: false, origin: { cause: "restore", ...from } } };
 }

@@ -117,7 +117,7 @@ export const storageMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/storage/log/log-file-reader.ts",
-        find: "if (await view.isTornAt(offset)) return scan(reason);",
+        find: "if (isTorn) return scan(reason);",
         replace: "if ((await view.isTornAt(offset)) || offset > 0) return scan(reason);",
       },
     ],
