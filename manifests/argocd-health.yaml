@@ -31,7 +31,11 @@ data:
     end
     local health = { status = "Progressing", message = "" }
     for _, condition in ipairs(status.conditions or {}) do
-      health.message = condition.message
+      if condition.type ~= "OrphanedArchive" then
+        health.message = condition.message
+      elseif condition.status == "True" and health.status == "Healthy" then
+        health = { status = "Degraded", message = condition.message }
+      end
       if condition.status == "True" and condition.type == "Stalled" then
         health.status = "Degraded"
       elseif condition.status == "True" and condition.type == "Ready" then

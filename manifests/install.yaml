@@ -3131,6 +3131,10 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, watch, patch, delete]
+# Spread colocated voters within their disruption budget.
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
 # Expand claims, and annotate them with their ensemble's identity; delete those of members that
 # were removed, where the spec says so, and of those that move to another node.
 - apiGroups: [""]

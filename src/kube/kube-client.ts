@@ -241,6 +241,14 @@ export class KubeClient {
     await this.#call("DELETE", objectPath(type, name), { contentType: "application/json", value });
   }
 
+  /** Deletes a pod unless its disruption budget forbids that, which is TOO_MANY_REQUESTS. */
+  async evict(type: ResourceType, metadata: ObjectName, uid: string): Promise<void> {
+    const deleteOptions = { preconditions: { uid } };
+    const value = { apiVersion: "policy/v1", kind: "Eviction", metadata, deleteOptions };
+    const path = `${objectPath(type, metadata)}/eviction`;
+    await this.#call("POST", path, { contentType: "application/json", value });
+  }
+
   /**
    * Yields the changes of a selection after a version. Ends when the server ends the stream, and
    * throws when the stream breaks or falls silent. Errors within the stream are yielded as events.

@@ -32,6 +32,7 @@ const RARE: ReadonlySet<string> = new Set([
   // Needed only to replace or move a member.
   "get /persistentvolumes",
   "patch /persistentvolumes",
+  "create /pods/eviction",
   // Needed only with the admission plugin OwnerReferencesPermissionEnforcement, which checks who
   // may block the deletion of an owner.
   "update ensemble.dev/ensembles/finalizers",

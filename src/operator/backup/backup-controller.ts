@@ -53,6 +53,7 @@ export interface BackupControllerOptions
 export class BackupController extends ControllerBase {
   readonly #options: BackupControllerOptions;
   readonly #tools: BackupTools;
+  readonly #failingSinceMs = new WeakMap<KubeObject, number>();
 
   constructor(options: BackupControllerOptions) {
     super(options, CACHED_TYPES, WORKERS_MAX);
@@ -120,15 +121,16 @@ export class BackupController extends ControllerBase {
     const [type, name] = parseKey(key);
     const object = this.cache.get(type, name);
     if (object === undefined || !this.#options.mayAct()) return {};
+    const warn = (error: unknown): number => this.#warn(object, error);
     if (type === ENSEMBLE) {
-      await syncBootstrapRestore(object, this.#tools);
-      return {};
+      const retryMs = await syncBootstrapRestore(object, this.#tools).then(() => null, warn);
+      return retryMs === null ? {} : { requeueAfterMs: retryMs };
     }
     const reconcile = RECONCILERS.get(type);
     if (type === RESTORE) await syncFinalizer(object, this.#tools);
     if (reconcile === undefined || isBeingDeleted(object)) return {};
-    const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "");
-    await replaceStrandedPods(this.#tools, name.namespace ?? "");
+    const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "").catch(warn);
+    await replaceStrandedPods(this.#tools, name.namespace ?? "").catch(warn);
     const { report: next, ...result } = await this.#try(reconcile, object);
     const { client, events, timers } = this.#options;
     const current = repeatedReport(object) ?? next;
@@ -143,11 +145,24 @@ export class BackupController extends ControllerBase {
     return dueInMs < (result.requeueAfterMs ?? Infinity) ? { requeueAfterMs: dueInMs } : result;
   }
 
+  /** Quotes a rejected write in an Event, and returns the delay before its retry. */
+  #warn(object: KubeObject, error: unknown): number {
+    if (!isRejection(error)) throw error;
+    const event = { type: "Warning", reason: "ObjectRefused", action: "Reconcile" } as const;
+    recordEvent(this.#options.events, object, { ...event, note: error.said });
+    return REFUSED_MS;
+  }
+
   async #try(reconcile: Reconcile, object: KubeObject): ReturnType<Reconcile> {
+    const nowMs = this.#options.timers.monotonicMs();
+    const sinceMs = this.#failingSinceMs.get(object) ?? nowMs;
+    this.#failingSinceMs.delete(object);
     try {
       return await reconcile(object, this.#tools);
     } catch (error) {
-      if (error instanceof KubeError && error.isRefusal) {
+      if (isRejection(error)) {
+        this.#failingSinceMs.set(object, sinceMs);
+        if (error.retriable && nowMs - sinceMs < REFUSED_MS) throw error;
         const message = `Kubernetes rejected an object: ${error.said}`;
         return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
       }
@@ -156,6 +171,11 @@ export class BackupController extends ControllerBase {
       return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
     }
   }
+}
+
+/** An admission webhook that is down causes a server error. */
+function isRejection(error: unknown): error is KubeError {
+  return error instanceof KubeError && (error.isRefusal || error.code === "SERVER_ERROR");
 }
 
 const TYPES: readonly ResourceType[] = [ENSEMBLE, ...RECONCILERS.keys()];

@@ -2,7 +2,7 @@
 import { KubeError, type KubeObject } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { API_VERSION } from "../api/ensemble.ts";
-import { readFields, type Ensemble } from "../api/index.ts";
+import { readAccepted, type Ensemble } from "../api/index.ts";
 import { childMetadata } from "../desired/child.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
@@ -45,7 +45,7 @@ export async function syncBootstrapRestore(
   { client, cache }: BackupTools,
 ): Promise<void> {
   if (object.metadata["deletionTimestamp"] !== undefined) return;
-  const fields = readFields(object, object.metadata.name);
+  const fields = readAccepted(object);
   const { restore } = fields.spec.bootstrap;
   if (!awaitsFirstData(readRecord(fields))) return;
   const { name: ensemble, namespace = "", uid } = object.metadata;

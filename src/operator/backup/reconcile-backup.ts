@@ -27,7 +27,9 @@ export async function reconcileBackup(
 ): Promise<WorkResult & { readonly report: Report | null }> {
   const { phase } = readStatus(object);
   const owner = readOwner<BackupSpec>(object);
-  if (phase === "Complete" || phase === "Failed") {
+  // A failed Job is kept for its log.
+  if (phase === "Failed") return { report: null };
+  if (phase === "Complete") {
     // Even a finished pod blocks the deletion of the store's claim.
     const metadata = metadataOf(owner, backupJobName(owner.name));
     await syncChild(tools, { kind: JOB.kind, metadata }, false);

@@ -10,7 +10,7 @@ import { conditionOf, isPodReady, statusOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
-import { readFields, type Ensemble } from "../api/index.ts";
+import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
 import { metadataOf, serviceName, type BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
@@ -26,7 +26,7 @@ import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-
 import { readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPod, problemOf } from "./backup-pods.ts";
-import { allowsEmpty } from "./bootstrap-restore.ts";
+import { allowsEmpty, bootstrappedBy } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
@@ -50,7 +50,7 @@ export async function syncFinalizer(object: KubeObject, tools: BackupTools): Pro
   const owner = readOwner<RestoreSpec>(object);
   const { namespace, spec } = owner;
   const found = tools.cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
-  const recorded = found && !isBeingDeleted(found) && readRecord(readFields(found, spec.ensemble));
+  const recorded = found && !isBeingDeleted(found) && readRecord(readAccepted(found));
   // The restore of a new ensemble is created again instead.
   const isWaiting = recorded && recorded.phase === "Recovering" && !awaitsFirstData(recorded);
   const { source, staged } = isWaiting ? (recorded.recovery ?? {}) : {};
@@ -120,7 +120,7 @@ async function prepare(
   const mayBeEmpty = isOwnOnly && recorded.phase === null;
   const { digest: keyDigest } = await readSources(tools, namespace, spec.identitySecretName);
   const attempt = { object, store, archive: facts.archive, keyDigest, mayBeEmpty };
-  if (isRefused(attempt)) {
+  if (isRefused(attempt, timers.wallMs())) {
     await withdraw(owner, tools);
     return { report: null, requeueAfterMs: KEY_POLL_MS };
   }
@@ -152,13 +152,19 @@ async function prepare(
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
     const ageMs = timers.wallMs() - Date.parse(String(since));
-    if (ageMs > spec.deadlineSeconds * 1000 && (isFirst || pod !== undefined)) {
+    if (ageMs > deadlineMsOf(owner, recorded) && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
     return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
   }
   return pollOffer(owner, ensemble, pod, tools);
+}
+
+/** A bootstrap has no deadline: after a disaster, its store may appear at any time. */
+function deadlineMsOf({ name, spec }: BackupOwner<RestoreSpec>, recorded: Recorded): number {
+  const isBootstrap = bootstrappedBy(name) === spec.ensemble && awaitsFirstData(recorded);
+  return isBootstrap ? Infinity : spec.deadlineSeconds * 1000;
 }
 
 async function pollOffer(

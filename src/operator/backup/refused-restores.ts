@@ -38,11 +38,16 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
 const LISTED_MAX = 10;
 
 /** Whether this very attempt was refused before. */
-export function isRefused(attempt: Attempt): boolean {
-  const { phase, refusedFor } = readStatus(attempt.object);
+export function isRefused(attempt: Attempt, wallMs: number): boolean {
+  const { phase, refusedFor = "", conditions } = readStatus(attempt.object);
+  const keyless = digestOf({ ...attempt, keyDigest: undefined });
+  if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
+  const { ensembleUid, deadlineSeconds } = readOwner<RestoreSpec>(attempt.object).spec;
+  const since = conditions?.find(({ type }) => type === "Stalled")?.lastTransitionTime ?? "";
+  // A key rotation must not let a forgotten restore replace live data.
+  if (ensembleUid !== undefined && wallMs - Date.parse(since) > deadlineSeconds * 1000) return true;
   // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
-  const digests = [attempt, { ...attempt, keyDigest: undefined }].map(digestOf);
-  return phase === "Refused" && digests.includes(refusedFor ?? "");
+  return refusedFor === keyless || refusedFor === digestOf(attempt);
 }
 
 /**

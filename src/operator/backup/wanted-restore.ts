@@ -4,7 +4,7 @@
  */
 import type { KubeObject } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
-import { readFields, type Ensemble } from "../api/index.ts";
+import { readAccepted, type Ensemble } from "../api/index.ts";
 import { offerAddress } from "../desired/backup-children.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted, ownersOf } from "../objects/cluster-reader.ts";
@@ -22,7 +22,7 @@ export function findWantedRestore(
   restores: readonly KubeObject[],
 ): OfferedRestore | "empty" | null {
   const { name, namespace, uid } = object.metadata;
-  const ensemble = readFields(object, name);
+  const ensemble = readAccepted(object);
   const age = ({ metadata }: KubeObject): string =>
     `${String(metadata["creationTimestamp"])} ${metadata.name}`;
   for (const restore of restores.toSorted((a, b) => (age(a) < age(b) ? -1 : 1))) {

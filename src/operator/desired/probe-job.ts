@@ -1,4 +1,5 @@
 /** The Job whose pod finds out whether a node can run a member. It prints its version, and ends. */
+import type { PodAdditions } from "../api/pod-additions.ts";
 import { MANAGED_BY, buildChild, type Owner, type SpecObject } from "./child.ts";
 import { serviceAccountName } from "./identity.ts";
 import { ZONE_LABEL } from "./placement.ts";
@@ -18,6 +19,8 @@ export interface ProbeOptions extends Pick<PodOptions, "component" | "image"> {
   /** Where it must not run. */
   readonly nodes: readonly string[];
   readonly zones: readonly string[];
+  readonly requiredZone?: string;
+  readonly additions?: PodAdditions;
 }
 
 interface Selector {
@@ -70,7 +73,7 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
     },
     container: { ...container, imagePullPolicy: image.pullPolicy, env: [], volumeMounts: [] },
     volumes: [],
-    additions: {},
+    additions: options.additions ?? {},
   });
   const annotations = { [QUESTION]: options.question };
   const content = { spec: { backoffLimit: 0, ...TIMES, template } };
@@ -78,7 +81,7 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
 }
 
 /** Adds the places to avoid. The member's present pod does not count, because it will be gone. */
-function narrow(given: Placement, { pod, nodes, zones }: ProbeOptions): Placement {
+function narrow(given: Placement, { pod, nodes, zones, requiredZone }: ProbeOptions): Placement {
   const { affinity = {}, topologySpreadConstraints: spread } = given;
   const { nodeAffinity, podAntiAffinity } = affinity;
   const notIn = (key: string, values: readonly string[]): object[] =>
@@ -89,8 +92,9 @@ function narrow(given: Placement, { pod, nodes, zones }: ProbeOptions): Placemen
     const matchExpressions = [...(selector?.matchExpressions ?? []), ...others];
     return selector ? { ...term, labelSelector: { ...selector, matchExpressions } } : term;
   };
+  const within = requiredZone ? [{ key: ZONE_LABEL, operator: "In", values: [requiredZone] }] : [];
   const nodeSelectorTerms = (nodeAffinity?.[REQUIRED]?.nodeSelectorTerms ?? [{}]).map((term) => ({
-    matchExpressions: [...(term.matchExpressions ?? []), ...notIn(ZONE_LABEL, zones)],
+    matchExpressions: [...(term.matchExpressions ?? []), ...notIn(ZONE_LABEL, zones), ...within],
     matchFields: [
       ...(term.matchFields ?? []),
       ...nodes.flatMap((node) => notIn("metadata.name", [node])),

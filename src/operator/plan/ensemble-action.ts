@@ -162,6 +162,7 @@ export type EnsembleAction =
       readonly question: string;
       readonly nodes: readonly string[];
       readonly zones: readonly string[];
+      readonly requiredZone?: string;
     }
   /** Mark a claim as a user does who wants its member moved. */
   | { readonly kind: "requestMove"; readonly sid: number }

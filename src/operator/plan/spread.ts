@@ -2,7 +2,7 @@
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
-import { findCriticalDomain, hasCapacity, probingFor, votersOf } from "./capacity.ts";
+import { findCriticalDomain, hasCapacity, probingFor, votersOf, type Probing } from "./capacity.ts";
 
 /** The scheduler may choose the same place again, and each move copies all data. */
 const MOVES_PER_REPLACEMENT = 2;
@@ -24,7 +24,7 @@ export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep
   if (!member?.pod) return null;
   // Nothing suggests that the cluster has another zone.
   if (domain.kind === "zone" && domain.members.length === voters.length) return null;
-  const probing = probingFor(view, member, domain);
+  const probing = withinReach(view, member, probingFor(view, member, domain));
   if (member.probe?.question !== probing.question) return { ...idle, action: probing };
   if (!hasCapacity(member, probing)) return null;
   const { sid, pod } = member;
@@ -33,6 +33,13 @@ export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep
     `${nameMembers(view, [sid]).toLowerCase()} can be scheduled elsewhere`;
   const restart = { kind: "deletePod", sid, uid: pod.uid, reason: "VotersColocated" } as const;
   return { action: mobile ? restart : { kind: "requestMove", sid }, reason, progress: "Healing" };
+}
+
+/** Restricts a probe to the zone of volumes that can neither leave it nor be replaced. */
+function withinReach(view: EnsembleView, member: ObservedMember, probing: Probing): Probing {
+  const requiredZone = member.node?.zone;
+  if (!requiredZone || member.canLeave?.includes("zone") || mayMove(view, member)) return probing;
+  return { ...probing, requiredZone };
 }
 
 function mayMove({ wanted, observed, leader }: EnsembleView, { claims }: ObservedMember): boolean {

@@ -81,7 +81,7 @@ export async function executeAction(
       return members.fencePod(target, action, signal);
     case "deletePod":
     case "abandonPod":
-      return deletePod(observation, action, options);
+      return (isSpreading(action) ? evictPod : deletePod)(observation, action, options);
     case "placeProbe":
       return placeProbe(observation, action, options);
     case "requestMove":
@@ -161,6 +161,22 @@ async function resize(
       await putChild(child, live.configMap, options);
     }
   }
+}
+
+export function isSpreading(action: EnsembleAction): boolean {
+  return action.kind === "deletePod" && action.reason === "VotersColocated";
+}
+
+/** Only the disruption budget orders this restart with a concurrent drain. */
+async function evictPod(
+  observation: Observation,
+  { sid, uid }: { readonly sid: number; readonly uid: string },
+  options: ExecuteOptions,
+): Promise<void> {
+  const { ensemble } = observation;
+  const { namespace } = ensemble.metadata;
+  await deleteProbe(observation, sid, options);
+  await options.client.evict(POD, { namespace, name: podName(ensemble, sid) }, uid);
 }
 
 async function deletePod(

@@ -2,6 +2,7 @@
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
 import type { ActionName } from "../plan/ensemble-observed.ts";
 import type { ChildError } from "./children/child-error.ts";
+import { isSpreading } from "./execute-action.ts";
 
 /** By consecutive failures. Single conflicts are normal, so the first retries are immediate. */
 const BACKOFFS_MS = [0, 0, 3000, 6000, 12_000];
@@ -28,7 +29,8 @@ export class FailedActions {
   add(action: EnsembleAction, error: ChildError | null, isRetriable: boolean, nowMs: number): void {
     const count = (this.#byKey.get(keyOf(action))?.count ?? 0) + 1;
     const untilMs = nowMs + (BACKOFFS_MS[count - 1] ?? BACKOFF_MS_MAX);
-    const isQuiet = AUXILIARY.includes(action.kind) || (isRetriable && count < PERSISTENT_FAILURES);
+    const isAuxiliary = AUXILIARY.includes(action.kind) || isSpreading(action);
+    const isQuiet = isAuxiliary || (isRetriable && count < PERSISTENT_FAILURES);
     this.#byKey.set(keyOf(action), { count, untilMs, error: isQuiet ? null : error });
   }
 

@@ -22,7 +22,7 @@ import { planEnsemble } from "../plan/index.ts";
 import { describeTolerance } from "../plan/node-conditions.ts";
 import { isCopy, readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
-import { executeAction, type ExternalAction } from "./execute-action.ts";
+import { executeAction, isSpreading, type ExternalAction } from "./execute-action.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
@@ -64,7 +64,7 @@ const FAST_POLL_WINDOW_MS = 120_000;
 /** Delay while everything is as wanted. Each check asks the members, but not the API server. */
 const IDLE_MS = 15_000;
 
-/** The scheduler may choose the same node again, so each restart quadruples this pause. */
+/** The scheduler may choose the same node again, so each attempt quadruples this pause. */
 const SPREAD_PAUSE_MS = 60_000;
 
 /** The actions, and reasons to delete a pod, that would put a spec into effect. */
@@ -352,6 +352,10 @@ export class Reconciler {
     const logger = this.#logger.child({ ensemble: `${namespace}/${name}` });
     this.#assertLeader();
     logger.info("Action", { action, reason });
+    if (isSpreading(action)) {
+      const pauseMs = memory.spread === null ? SPREAD_PAUSE_MS : memory.spread.pauseMs * 4;
+      memory.spread = { atMs: timers.monotonicMs(), pauseMs };
+    }
     try {
       const options = { ...memory, client, members, wallMs: timers.wallMs() };
       await executeAction(action, observation, options, signal);
@@ -373,10 +377,6 @@ export class Reconciler {
     }
     memory.failedActions.delete(action);
     if (action.kind === "requestMove") memory.ownMoves += 1;
-    if (action.kind === "deletePod" && action.reason === "VotersColocated") {
-      const pauseMs = memory.spread === null ? SPREAD_PAUSE_MS : memory.spread.pauseMs * 4;
-      memory.spread = { atMs: timers.monotonicMs(), pauseMs };
-    }
     this.#record(observation.object, describeAction(observation.ensemble, step));
     return { requeueAfterMs: AFTER_ACTION_MS };
   }

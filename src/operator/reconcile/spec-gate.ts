@@ -3,7 +3,7 @@
  * its files exist, and the API server accepts its objects in a dry run. Until then the operator
  * continues with `status.acceptedSpec`.
  */
-import { JOB, KubeError, type KubeObject } from "../../kube/index.ts";
+import { JOB, KubeError, STATEFUL_SET, type KubeObject, type Manifest } from "../../kube/index.ts";
 import { readAccepted, readEnsemble, readFields, withAcceptedSpec } from "../api/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import type { WriterTools } from "../objects/child-writer.ts";
@@ -14,7 +14,8 @@ import { viewEnsemble } from "../plan/ensemble-view.ts";
 import { describeHold } from "../plan/hold.ts";
 import { planSaslBootstrap } from "../plan/sasl-steps.ts";
 import { childErrorOf } from "./children/child-error.ts";
-import { isRequired, liveOf, type Rejection, type Subject } from "./children/live-children.ts";
+import { compareChildren, isRequired, liveOf } from "./children/live-children.ts";
+import type { Rejection, Subject } from "./children/live-children.ts";
 import { buildProbe } from "./children/probes.ts";
 import type { Observation } from "./observe/observe.ts";
 import { findUnsupported } from "./unsupported.ts";
@@ -99,24 +100,44 @@ async function dryRun(observation: Observation, tools: WriterTools): Promise<Rej
   const changed = compared.wanted.filter(
     (child) => isRequired(child, ensemble) && !tools.applied.isApplied(child, liveOf(live, child)),
   );
-  if (changed.length === 0) return null;
-  for (const child of changed) {
+  // Before 1.34, Kubernetes validates the pod template of a Job, but not of a StatefulSet.
+  const sample =
+    changed.length === 0 ? [] : [buildProbe(observation, SAMPLE_PROBE, ensemble.spec.podTemplate)];
+  for (const child of [...changed, ...buildReplacements(observation), ...sample]) {
+    const verb = changed.includes(child) ? "apply" : "create";
     try {
-      await tools.client.dryRun("apply", childType(child), child, FIELD_MANAGER);
+      await tools.client.dryRun(verb, childType(child), child, FIELD_MANAGER);
     } catch (error) {
-      const problem = childErrorOf(child, error);
-      if (problem === null) throw error;
-      const isRefusal = error instanceof KubeError && error.isRefusal;
-      return { ...problem, reason: isRefusal ? "ObjectRefused" : "Waiting" };
+      const rejection = rejectionOf(child, error);
+      if (rejection === null) continue;
+      const hasNoFallback =
+        ensemble.status?.phase === "Running" && ensemble.status.acceptedSpec === undefined;
+      return { ...rejection, allowsOnlyRepairs: hasNoFallback && rejection.reason !== "Waiting" };
     }
   }
-  try {
-    // Before 1.34, Kubernetes validates the pod template of a Job, but not of a StatefulSet.
-    await tools.client.dryRun("create", JOB, buildProbe(observation, SAMPLE_PROBE), FIELD_MANAGER);
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    const message = `The pod template was rejected: ${error.said}`;
-    if (error.field?.startsWith("spec.template.")) return { reason: "ObjectRefused", message };
-  }
   return null;
+}
+
+/** Returns the StatefulSets that will be recreated, because claim templates are immutable. */
+function buildReplacements(observation: Observation): Manifest[] {
+  const { committed, children } = observation.observed;
+  const { outgrown, staleTemplates = [], isFounding } = children;
+  if (outgrown.length + staleTemplates.length === 0) return [];
+  const live = { ...observation.live, sets: { members: undefined, observers: undefined } };
+  const sizes = { members: children.sizes.members ?? 0, observers: children.sizes.observers ?? 0 };
+  const { wanted } = compareChildren(observation, { live, committed }, { sizes, isFounding });
+  return wanted.filter(({ kind }) => kind === STATEFUL_SET.kind);
+}
+
+function rejectionOf(child: Manifest, error: unknown): Rejection | null {
+  if (!(error instanceof KubeError)) throw error;
+  // The name is checked only after admission.
+  if (error.code === "ALREADY_EXISTS") return null;
+  if (child.kind === JOB.kind && error.isRefusal) {
+    const message = `The pod template was rejected: ${error.said}`;
+    return error.field?.startsWith("spec.template.") ? { reason: "ObjectRefused", message } : null;
+  }
+  const problem = childErrorOf(child, error);
+  if (problem === null) throw error;
+  return { ...problem, reason: error.isRefusal ? "ObjectRefused" : "Waiting" };
 }

@@ -211,7 +211,10 @@ export class FakeApiServer {
     const respond = this.#faults.get(request.verb)?.shift();
     if (refusal !== null) sendJson(response, refusal.code, { kind: "Status", ...refusal });
     else if (respond !== undefined) respond(response, request);
-    else this.#answer(response, request, target);
+    else if (target.subresource === "eviction") {
+      const body = request.body["deleteOptions"] as Json;
+      this.#answer(response, { ...request, verb: "DELETE", body }, target);
+    } else this.#answer(response, request, target);
   }
 
   #answer(response: ServerResponse, request: SeenRequest, target: Target): void {

@@ -845,3 +845,95 @@ test.each(["to-v1.2.3", "2026"])("the name %s gives valid Service names", async 
   await refuse(name, false);
   await until(() => server.all("services").length === 1);
 });
+
+test("a restore proceeds beside an unparsable spec", async () => {
+  const server = await open();
+  server.patch("ensembles", get("ensembles", "zk"), {
+    spec: { config: { autopurge: { purgeInterval: 1 } } },
+    status: { ensembleUid: "uid-1", phase: "Running", acceptedSpec: "{}" },
+  });
+  await prepareRestore({ ...SPEC, ensembleUid: "uid-1" });
+  expect(offerFor("zk")).not.toBeNull();
+});
+
+test.each([
+  [0, "Preparing"],
+  [61, "Refused"],
+])("a key change %i s after a refusal leaves an in-place restore %s", async (seconds, phase) => {
+  const server = await open();
+  server.put("secrets", "key", { data: { identity: btoa("wrong") } });
+  create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [] });
+  create("EnsembleRestore", "undo", {
+    ...SPEC,
+    store: "far",
+    identitySecretName: "key",
+    ensembleUid: "uid-1",
+  });
+  await refuse("undo", false);
+  fixture.timers.originMs += seconds * 1000;
+  server.put("secrets", "key", { data: { identity: btoa("right") } });
+  await pass(40);
+  expect(phaseOf("ensemblerestores", "undo")).toBe(phase);
+});
+
+test("a bootstrap restore outlasts its deadline", async () => {
+  await open();
+  create("EnsembleRestore", "next-bootstrap", { ...SPEC, ensemble: "next" });
+  fixture.timers.originMs += 61_000;
+  create("Ensemble", "next", { bootstrap: { restore: { store: "offsite" } } });
+  await until(() => phaseOf("ensemblerestores", "next-bootstrap") === "Preparing");
+});
+
+test("a schedule quotes a persistent server error", async () => {
+  const server = await open();
+  const refusal = { code: 500, reason: "InternalError", message: "failed calling webhook" };
+  server.refuses = ({ verb, path }) =>
+    verb === "POST" && path.endsWith("/deployments") ? refusal : null;
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  await pass(5);
+  expect(phaseOf("ensemblebackupschedules", "zk")).toBeUndefined();
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Refused");
+  expect(messageOf("ensemblebackupschedules", "zk")).toContain(refusal.message);
+});
+
+test("a denied cleanup or bootstrap is quoted, and blocks no backup", async () => {
+  const server = await open();
+  server.refuses = ({ verb, path }) =>
+    verb === "DELETE" || (verb === "POST" && path.endsWith("/ensemblerestores"))
+      ? { code: 403, reason: "Forbidden", message: `no ${verb}` }
+      : null;
+  run("zk-archiver", STRANDED);
+  create("Ensemble", "next", { bootstrap: { restore: { store: "offsite" } } });
+  create("EnsembleBackup", "monday", SPEC);
+  await until(() => phaseOf("ensemblebackups", "monday") === "Running");
+  await until(() =>
+    ["no POST", "no DELETE"].every((text) => JSON.stringify(events).includes(text)),
+  );
+});
+
+test("a failed backup keeps its Job", async () => {
+  const server = await open();
+  create("EnsembleBackup", "monday", SPEC);
+  await until(() => phaseOf("ensemblebackups", "monday") === "Running");
+  server.patch("ensemblebackups", get("ensemblebackups", "monday"), {
+    status: { phase: "Failed" },
+  });
+  await pass(20);
+  expect(server.get("jobs", "monday-backup")).toBeDefined();
+});
+
+test("a restore of unknown origin names all earlier archives, and advises no rollback", async () => {
+  const server = await open();
+  const recovery = { survivor: 1, lostEnsembleUid: "none", zxid: "0x5" };
+  server.patch("ensembles", get("ensembles", "zk"), {
+    status: { ensembleUid: "uid-1", phase: "Running", recovery },
+  });
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  const members = ["zk-0.zk-members.default.svc.cluster.local:2888"];
+  const histories = ["second", "first"].map((name) => ({ ...HISTORY, name, members }));
+  await endListing(0, formatListing({ histories, warnings: [] }, "default"));
+  const status = () => JSON.stringify(get("ensemblebackupschedules", "zk"));
+  await until(() => status().includes("archive second"));
+  expect(status()).toMatch(/OriginUnknown.*of its name: first/u);
+  expect(status()).not.toContain("--archive");
+});

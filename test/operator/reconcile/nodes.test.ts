@@ -244,3 +244,45 @@ test("kubelets hear of a switch before the operator waits for a lost member agai
   const afterwards = written!.slice(written!.lastIndexOf("zk-config"));
   expect(afterwards).toEqual(expect.arrayContaining(["zk-config", "zk-1", "zk-2"]));
 });
+
+/** Reschedules zk-0 beside zk-1, as a drain does. */
+async function colocate(volumeTopologyKey: string | null, fields: Json = {}) {
+  const { world, deleted } = await formed({
+    prepare: ({ cluster }) => (cluster.volumeTopologyKey = volumeTopologyKey),
+  });
+  for (const volume of world.server.all("persistentvolumes")) {
+    world.server.patch("persistentvolumes", volume, {
+      spec: { ...(volume["spec"] as Json), ...fields },
+    });
+  }
+  world.cluster.nodeOf = () => "node-1";
+  world.server.remove("pods", "zk-0");
+  await world.until(() => world.condition("FaultTolerant").startsWith("False/Majority"));
+  return { world, deleted };
+}
+
+test.each([429, 403])("a colocated voter stays while its eviction gets %i", async (code) => {
+  const { world, deleted } = await colocate(null);
+  const isEviction = ({ path }: { path: string }) => path.endsWith("/eviction");
+  world.server.refuses = (request) =>
+    isEviction(request) ? { code, reason: "", message: "not now" } : null;
+  await world.until(() => deleted.length > 0 || world.server.requests.some(isEviction));
+  await whenReady(world);
+  expect(deleted).toEqual([]);
+  world.server.refuses = () => null;
+  world.cluster.nodeOf = () => "node-0";
+  await world.until(() => world.condition("FaultTolerant") === "True/SpreadOverZones");
+});
+
+test("a colocated voter with a hostPath volume stays", async () => {
+  const { world, deleted } = await colocate(null, { hostPath: { path: "/data" } });
+  await whenReady(world);
+  await pass(world, 60);
+  expect([...deleted, ...world.server.all("jobs")]).toEqual([]);
+});
+
+test("a colocated voter with a zonal volume probes only its zone", async () => {
+  const { world } = await colocate(ZONE);
+  await world.until(() => world.server.all("jobs").length > 0);
+  expect(JSON.stringify(world.server.all("jobs"))).toContain('"operator":"In","values":["b"]');
+});

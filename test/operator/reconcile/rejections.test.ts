@@ -54,7 +54,7 @@ test.each(INVALID_SPECS)("the accepted spec outlasts $quote and a restart", asyn
   await until("Ready", "False/NoQuorum");
 });
 
-test.each([INVALID_SPECS[0], INVALID_SPECS[2]])(
+test.each([INVALID_SPECS[0], INVALID_SPECS[2], INVALID_SPECS[3]])(
   "members are healed and certificates renewed if $quote predates the upgrade",
   async ({ spec, reason }) => {
     await form();
@@ -127,4 +127,35 @@ test("a new storage class restarts nothing, and leaves bound claims alone", asyn
   await world.until(() => conditionOf("Progressing").message.includes("kubectl ensemble move"));
   expect(setSpec()).toContain("fast");
   expect(deleted).toEqual(["statefulsets", "statefulsets"]);
+});
+
+test("a storage class that a policy denies deletes no StatefulSet", async () => {
+  await form({}, ({ path, body }) =>
+    path.includes("/statefulsets") && JSON.stringify(body).includes("typo") ? DENIED : null,
+  );
+  world.apply({ storage: { storageClassName: "typo" } });
+  await until("Stalled", "True/ObjectRefused");
+  expect(world.server.count("DELETE")).toBe(0);
+});
+
+test.each([429, 500])("a pod check that fails with %i accepts nothing", async (code) => {
+  await form();
+  let failures = 0;
+  world.server.refuses = (request) =>
+    request.verb === "POST" && request.path.endsWith("/jobs") && (failures += 1) === 1
+      ? { ...DENIED, code }
+      : rejectInvalid(request);
+  world.apply(INVALID_SPECS[3].spec);
+  await world.until(() => failures > 1 || setSpec().includes("bad key"));
+  expect(setSpec()).not.toContain("bad key");
+});
+
+test("a denied optional write blocks neither the others nor healing", async () => {
+  await form();
+  world.server.refuses = ({ path }) => (path.includes("/poddisruptionbudgets") ? DENIED : null);
+  world.server.remove("poddisruptionbudgets", "zk");
+  world.server.remove("services", "zk");
+  await world.until(() => JSON.stringify(status()).includes(DENIED.message));
+  await world.until(() => world.server.get("services", "zk") !== undefined);
+  await expectHealing();
 });

@@ -21,3 +21,18 @@ test("Java flags that would stop a member are refused before any pod gets them",
     [],
   );
 });
+
+test.each([
+  ["Importing", 1],
+  ["Recovering", 0],
+])("ensemble.clickhouse with an import in phase %s has %i problems", (phase, count) => {
+  const spec = {
+    config: { "ensemble.clickhouse": true },
+    bootstrap: { import: { servers: ["old:2181"] } },
+  };
+  const object = { apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata: { name: "zk" } };
+  const status = { phase, ensembleUid: "uid-1" };
+  expect(findUnsupported(readEnsemble({ ...object, spec, status }, "test"), null)).toHaveLength(
+    count,
+  );
+});

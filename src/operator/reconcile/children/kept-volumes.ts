@@ -35,6 +35,7 @@ export interface KeptVolume extends Note {
 interface VolumeSpec {
   readonly persistentVolumeReclaimPolicy: string;
   readonly claimRef?: { readonly uid?: string };
+  readonly hostPath?: object;
   readonly nodeAffinity?: {
     readonly required?: { nodeSelectorTerms: { matchExpressions?: { key: string }[] }[] };
   };
@@ -100,7 +101,8 @@ export class KeptVolumes {
 
 async function readTopologyKeys(client: KubeClient, name: string): Promise<string[]> {
   try {
-    const { nodeAffinity } = specOf(await client.get(VOLUME, { name }));
+    const { nodeAffinity, hostPath } = specOf(await client.get(VOLUME, { name }));
+    if (hostPath !== undefined) return ["name"];
     const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
     return terms.flatMap((term) => term.matchExpressions?.map(({ key }) => key) ?? "name");
   } catch (error) {

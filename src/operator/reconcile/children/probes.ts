@@ -1,6 +1,7 @@
 /** Creates and reads the scheduling probes for members. They are rare, so they are not watched. */
 import { JOB, POD, containerOf, statusOf, unscheduledOf } from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
+import type { PodAdditions } from "../../api/pod-additions.ts";
 import { podName } from "../../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { QUESTION, buildProbeJob, probeName } from "../../desired/probe-job.ts";
@@ -43,13 +44,18 @@ export async function placeProbe(subject: Subject, probing: Probing, tools: Writ
   await putChild(buildProbe(subject, probing), undefined, tools);
 }
 
-export function buildProbe(subject: Subject, probing: Omit<Probing, "kind">): Manifest {
+export function buildProbe(
+  subject: Subject,
+  probing: Omit<Probing, "kind">,
+  additions: PodAdditions = {},
+): Manifest {
   const { ensemble, object, defaultImage } = subject;
   const { sid, question } = probing;
   const job: object = buildProbeJob(
     { ensemble, uid: object.metadata.uid },
     {
       ...probing,
+      additions,
       question: generationOf(subject) + question,
       pod: podName(ensemble, sid),
       component: componentOf(sid) === "members" ? "member" : "observer",

@@ -20,6 +20,20 @@ export const INVALID_SPECS = [
     spec: { podTemplate: { nodeSelector: { "bad key": "a" } } },
   },
   { reason: "Waiting", quote: "absent", spec: { podTemplate: { secrets: [{ name: "absent" }] } } },
+  {
+    reason: "SpecRefused",
+    quote: "autopurge",
+    spec: { config: { autopurge: { purgeInterval: 1 } } },
+  },
+  {
+    reason: "ObjectRefused",
+    quote: "status.podIp",
+    spec: {
+      podTemplate: {
+        env: [{ name: "IP", valueFrom: { fieldRef: { fieldPath: "status.podIp" } } }],
+      },
+    },
+  },
 ] as const;
 
 export function unknownField(field: string): Refusal {
@@ -31,7 +45,8 @@ export function rejectInvalid({ path, body }: SeenRequest): Refusal | null {
   const has = (kind: string, text: string) =>
     path.includes(kind) && JSON.stringify(body).includes(text);
   if (has("/statefulsets/", "podAntiAfinity")) return unknownField("podAntiAfinity");
-  if (!has("/jobs", "bad key")) return null;
-  const details = { causes: [{ field: "spec.template.spec.nodeSelector" }] };
-  return { code: 422, reason: "Invalid", message: 'Invalid value: "bad key"', details };
+  const value = ["bad key", "status.podIp"].find((text) => has("/jobs", text));
+  if (value === undefined) return null;
+  const details = { causes: [{ field: "spec.template.spec" }] };
+  return { code: 422, reason: "Invalid", message: `Invalid value: "${value}"`, details };
 }

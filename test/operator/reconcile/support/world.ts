@@ -6,6 +6,8 @@
 import { deepStrictEqual } from "node:assert";
 import { seededRandom } from "../../../../src/base/index.ts";
 import { EventRecorder, LeaderElection, type Manifest } from "../../../../src/kube/index.ts";
+import type { KubeObject } from "../../../../src/kube/index.ts";
+import { findWantedRestore } from "../../../../src/operator/backup/wanted-restore.ts";
 import { Controller } from "../../../../src/operator/reconcile/controller.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { openFixture, type Fixture } from "../../../kube/support/fixture.ts";
@@ -159,6 +161,10 @@ export class World {
       defaultImage: "ensemble:1.0.0",
       makeUid: () => `uid-of-ensemble-${(this.#uids += 1)}`,
       lease: this.lease,
+      restoreOf: (ensemble) =>
+        Promise.resolve(
+          findWantedRestore(ensemble, this.server.all("ensemblerestores") as KubeObject[]),
+        ),
       mayAct: () => election === undefined || election.isLeader,
     });
     if (identity !== undefined) {
