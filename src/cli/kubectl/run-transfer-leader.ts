@@ -71,12 +71,16 @@ async function findLeader(
     (await ports.reach(running)).map(async ({ admin }) => {
       const answer =
         admin && (await askAdmin(admin, "member_state", { timeoutMs: REQUEST_TIMEOUT_MS }));
-      return answer?.ok === true ? answer.value.role : "no answer";
+      return answer?.ok === true ? answer.value : undefined;
     }),
   );
-  const leader = running.find((_, index) => states[index] === "leader");
+  // A deposed leader keeps its role until syncLimit.
+  const epochs = states.map((state) => (state?.role === "leader" ? state.epoch : -1));
+  const leader = running[epochs.indexOf(Math.max(0, ...epochs))];
   if (leader !== undefined) return leader;
-  const roles = running.map((pod, index) => `${pod.name}: ${escapeLine(states[index] ?? "")}`);
+  const roles = running.map(
+    (pod, index) => `${pod.name}: ${escapeLine(states[index]?.role ?? "no answer")}`,
+  );
   const message = `${name} has no leader (${roles.join(", ")}). See 'kubectl ensemble status'`;
   throw new EnsembleError("notServing", message);
 }

@@ -6,6 +6,7 @@
 import { dialledHost } from "../../system/ports/index.ts";
 import { findFileProblems, needsOf } from "../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../members/member-access.ts";
+import { leaderSidOf } from "../members/member-reports.ts";
 import type { EnsembleObserved, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
 import { areChildrenCurrent, isFounding, type ChildDecisions } from "./local-children.ts";
 import { findLocalFile } from "./local-files.ts";
@@ -51,7 +52,7 @@ export async function observeLocal(
   for (const [sid, uid] of uids) {
     processes.members.get(sid)?.recordRole(uid, reports.get(sid)?.role ?? "none");
   }
-  const leader = [...reports].find(([, { role }]) => role === "leader")?.[0] ?? null;
+  const leader = leaderSidOf(reports);
   const committed = leader === null ? null : await readMembership(source, reports, target, signal);
   const { state } = folder;
   const needs = needsOf(state.saslStep, reports.values());

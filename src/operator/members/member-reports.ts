@@ -13,9 +13,13 @@ export function joinReports(states: readonly MemberState[]): Map<number, Observe
   return new Map(states.map((state) => [state.sid, reportOf(state, leader)]));
 }
 
+export function leaderSidOf(reports: ReadonlyMap<number, ObservedReport>): number | null {
+  return findLeader([...reports].map(([sid, report]) => ({ ...report, sid })))?.sid ?? null;
+}
+
 /** Returns the leader. If two members claim to lead, the one with the later epoch is right. */
-function findLeader(states: readonly MemberState[]): MemberState | null {
-  let leader: MemberState | null = null;
+function findLeader<T extends { role: string; epoch: number }>(states: readonly T[]): T | null {
+  let leader: T | null = null;
   for (const state of states) {
     if (state.role === "leader" && state.epoch > (leader?.epoch ?? -1)) leader = state;
   }

@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { NetworkMemberAccess } from "../../../src/operator/index.ts";
-import { joinReports } from "../../../src/operator/members/member-reports.ts";
+import { joinReports, leaderSidOf } from "../../../src/operator/members/member-reports.ts";
 import { ownerWith } from "../desired/support/owner.ts";
 import { readAnswer } from "../../../src/admin/ask-admin.ts";
 import { toMemberState } from "../../../src/operator/members/member-state.ts";
@@ -206,4 +206,9 @@ describe("NetworkMemberAccess.readReports()", () => {
     await reportOf((request) => request.socket.destroy(), signal);
     expect(getEventListeners(signal, "abort")).toEqual([]);
   });
+});
+
+test("a deposed leader is not taken for the leader", () => {
+  const states = [LEADER, { ...LEADER, server_id: 2, epoch: 4 }].map(parseMemberState);
+  expect(leaderSidOf(joinReports(states))).toBe(2);
 });

@@ -10,6 +10,7 @@ import { memberIdOf, renderMemberSettings } from "../../desired/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { needsOf, type MemberNeeds } from "../../member-file-problems.ts";
 import type { EnsembleTarget, MemberAccess } from "../../members/member-access.ts";
+import { leaderSidOf } from "../../members/member-reports.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../../objects/cluster-reader.ts";
@@ -132,7 +133,6 @@ export async function observe(
     ? { problems: [] }
     : await options.checkFiles(needsOf(recorded.saslStep, reports.values()));
   const compared = compareAtRest({ ...subject, files }, { live, committed });
-  const leader = members.find(({ report }) => report?.role === "leader")?.sid ?? null;
   const observed: EnsembleObserved = {
     recorded,
     children: {
@@ -151,7 +151,7 @@ export async function observe(
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
     isDownForLong: isDownForLong(ensemble.status, wallMs),
-    failedHandOvers: options.failedHandOvers(leader),
+    failedHandOvers: options.failedHandOvers(leaderSidOf(reports)),
     ...options.history,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
