@@ -243,7 +243,7 @@ export class Peer {
   tick(nowMs: number): void {
     this.setTime(nowMs);
     if (!this.#isFenced()) (this.#role ?? this.#search).tick();
-    if (this.#role instanceof Follower && this.#role.detector.suspectsLeader) {
+    if (this.#role instanceof Follower) {
       for (const voter of this.#role.detector.takeVotersToAsk()) this.#sendVote(voter, true);
     }
     this.#settle();
@@ -283,9 +283,11 @@ export class Peer {
     } else {
       this.#search.keep(from, notification);
       const detector = this.#role instanceof Follower ? this.#role.detector : undefined;
-      detector?.receiveVote(from, notification);
+      detector?.receiveVote(from, notification, this.#search.round);
       const disagrees = notification.suspectsLeader === true && detector?.suspectsLeader !== true;
-      if (notification.state === PeerState.looking || disagrees) this.#sendVote(from);
+      if (this.#role instanceof Leader && this.#search.isAbandoned)
+        this.stepDown("The voters have begun another election");
+      else if (notification.state === PeerState.looking || disagrees) this.#sendVote(from);
     }
     this.#settle();
   }

@@ -49,6 +49,7 @@ export interface ScriptedOptions {
   readonly currentEpoch?: number;
   readonly counterMax?: number;
   readonly epochWaitMs?: number;
+  readonly timing?: Partial<PeerOptions["timing"]>;
   readonly configVersion?: bigint;
   readonly learnerLimits?: PeerOptions["learnerLimits"];
   readonly takesJoiners?: boolean;
@@ -350,7 +351,7 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       takesJoiners: options.takesJoiners ?? false,
     },
     ...changeable(options),
-    timing: { ...defaultTiming, tickMs: 200, epochWaitMs: options.epochWaitMs },
+    timing: { ...defaultTiming, tickMs: 200, epochWaitMs: options.epochWaitMs, ...options.timing },
     historyLimits: { entriesMax: 100, bytesMax: 1 << 20 },
     disk: {
       lastZxid: log[log.length - 1] ?? snapshot,

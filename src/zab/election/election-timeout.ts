@@ -7,6 +7,7 @@ const BACKOFF_LASTS_MS = 10 * 60_000;
 export class ElectionTimeout {
   readonly #baseMs: number;
   #backoff = { timeoutMs: 0, untilMs: -Infinity };
+  #joinBackoff = this.#backoff;
   #deposed: { readonly sid: bigint; readonly atMs: number; readonly afterMs: number } | undefined;
 
   /** @param baseMs 0 for no timeout. */
@@ -14,8 +15,10 @@ export class ElectionTimeout {
     this.#baseMs = baseMs === 0 ? Infinity : baseMs;
   }
 
-  at(nowMs: number): number {
-    return nowMs < this.#backoff.untilMs ? this.#backoff.timeoutMs : this.#baseMs;
+  at(nowMs: number, hasServed: boolean): number {
+    const ms = nowMs < this.#backoff.untilMs ? this.#backoff.timeoutMs : this.#baseMs;
+    const { timeoutMs, untilMs } = this.#joinBackoff;
+    return hasServed || nowMs >= untilMs ? ms : Math.max(ms, timeoutMs);
   }
 
   /** Whether `sid` has just timed out. It may still send votes, but must not win with them. */
@@ -24,18 +27,19 @@ export class ElectionTimeout {
   }
 
   depose(sid: bigint, nowMs: number, hasServed: boolean): void {
-    this.#deposed = { sid, atMs: nowMs, afterMs: this.at(nowMs) };
+    this.#deposed = { sid, atMs: nowMs, afterMs: this.at(nowMs, hasServed) };
     // Connecting may take longer than the timeout, so the next attempt must get more time.
-    if (!hasServed) this.#backOff(this.#deposed.afterMs, nowMs);
+    if (!hasServed) this.#joinBackoff = backOff(this.#deposed.afterMs, nowMs);
   }
 
   heardFrom(sid: bigint, nowMs: number): void {
     if (this.#deposed?.sid !== sid) return;
     const { atMs, afterMs } = this.#deposed;
-    if (nowMs - atMs + afterMs < FALSE_ALARM_TIMEOUTS * this.#baseMs) this.#backOff(afterMs, nowMs);
+    if (nowMs - atMs + afterMs < FALSE_ALARM_TIMEOUTS * this.#baseMs)
+      this.#backoff = backOff(afterMs, nowMs);
   }
+}
 
-  #backOff(fromMs: number, nowMs: number): void {
-    this.#backoff = { timeoutMs: 2 * fromMs, untilMs: nowMs + BACKOFF_LASTS_MS };
-  }
+function backOff(fromMs: number, nowMs: number): { timeoutMs: number; untilMs: number } {
+  return { timeoutMs: 2 * fromMs, untilMs: nowMs + BACKOFF_LASTS_MS };
 }

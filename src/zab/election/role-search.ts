@@ -69,6 +69,17 @@ export class RoleSearch {
     return this.#election.round;
   }
 
+  /** Whether so many voters are in a later round that the winner cannot get into service. */
+  get isAbandoned(): boolean {
+    const { hasServed, configs, timing } = this.#context;
+    if (hasServed || timing.electionTimeoutMs === 0) return false;
+    let mask = 0;
+    for (const voter of configs.electors.sids) {
+      if (this.#early.roundOf(voter) <= this.round) mask |= configs.electors.bit(voter);
+    }
+    return !configs.electors.isQuorum(mask, "election");
+  }
+
   /** Prepares the search after a role has ended. Call it while `hasServed` is still the role's. */
   prepare(reason: string, designated: bigint | undefined, successor: Successor | undefined): void {
     const { sid, nowMs, observers, rejection, timing, hasServed } = this.#context;

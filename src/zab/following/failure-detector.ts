@@ -29,8 +29,12 @@ export class FailureDetector {
     this.#tickedAtMs = context.nowMs;
   }
 
+  get timeoutMs(): number {
+    return this.#context.electionTimeout.at(this.#context.nowMs, this.#context.hasServed);
+  }
+
   get suspectsLeader(): boolean {
-    return this.#silentMs >= this.#context.electionTimeout.at(this.#context.nowMs);
+    return this.#silentMs >= this.timeoutMs;
   }
 
   /** Whether this server and a quorum of voters miss the leader. */
@@ -56,10 +60,14 @@ export class FailureDetector {
 
   /** Returns the voters that are due to receive this server's pre-vote. */
   takeVotersToAsk(): readonly bigint[] {
-    const { sid, nowMs, configs } = this.#context;
-    if (nowMs - this.#askedAtMs < HEARTBEAT_MS) return [];
-    this.#askedAtMs = nowMs;
-    return configs.electors.sids.filter((voter) => voter !== sid && voter !== this.#leader);
+    const { sid, nowMs, configs, hasServed } = this.#context;
+    if (this.#silentMs < this.timeoutMs / 2 || nowMs - this.#askedAtMs < HEARTBEAT_MS) return [];
+    // A joining learner gets no heartbeats, so it probes the leader before it suspects it.
+    const voters = configs.electors.sids.filter((voter) =>
+      voter === this.#leader ? !hasServed : voter !== sid && this.suspectsLeader,
+    );
+    if (voters.length > 0) this.#askedAtMs = nowMs;
+    return voters;
   }
 
   /** Notes input from the leader. A leader that sends but hears no quorum is as good as silent. */
@@ -80,8 +88,13 @@ export class FailureDetector {
     this.#isLeaderIsolated = isIsolated;
   }
 
-  receiveVote(from: bigint, { state, leader, zxid, suspectsLeader }: Notification): void {
-    const hasLeft = state === PeerState.looking || leader !== this.#leader;
+  /** @param round the round in which the leader was elected. */
+  receiveVote(from: bigint, vote: Notification, round: bigint): void {
+    const { state, leader, zxid, suspectsLeader, electionEpoch } = vote;
+    const isLeading = from === this.#leader && state === PeerState.leading;
+    if (isLeading && !this.#context.hasServed) this.heard();
+    const hasLeft =
+      state === PeerState.looking || (leader !== this.#leader && electionEpoch >= round);
     // A voter with an incomplete disk could not help to elect a successor.
     const canVote = state !== PeerState.observing && zxid !== -1n && this.#context.voters.has(from);
     if (canVote && (hasLeft || suspectsLeader === true)) {

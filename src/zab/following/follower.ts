@@ -170,10 +170,10 @@ export class Follower implements RoleMachine {
   }
 
   linkProgress(link: LinkId): void {
+    if (link === this.link) this.detector.heard();
     if (link !== this.link) this.#master?.linkProgress(link);
     else if (this.isServing && this.#handshake.hasHeartbeats) {
       // Heartbeats are queued behind other data, so neither end may count this time as silence.
-      this.detector.heard();
       this.#progress.note();
       this.#progress.report(link);
     } else this.#noteProgress();
@@ -217,9 +217,9 @@ export class Follower implements RoleMachine {
     const { electionTimeout, nowMs, hasServed } = this.#context;
     // A leader that a reconfiguration has replaced sends no more heartbeats.
     const getsHeartbeats = this.#handshake.hasHeartbeats && this.designated === undefined;
-    this.detector.tick(this.isServing ? getsHeartbeats : this.#phase === "dialing");
+    this.detector.tick(getsHeartbeats || this.#phase === "dialing");
     if (!this.detector.hasLeaderFailed) return;
-    this.#end(`A quorum lost contact with the leader for ${electionTimeout.at(nowMs)} ms`);
+    this.#end(`A quorum lost contact with the leader for ${this.detector.timeoutMs} ms`);
     electionTimeout.depose(this.#leader, nowMs, hasServed);
   }
 

@@ -27,7 +27,8 @@ export class Heartbeats {
     this.#context = context;
     this.#learners = learners;
     this.#isLeader = host === "leader";
-    this.#sentAtMs = context.nowMs;
+    // The leases of retained connections are running out, so the first PING is due at once.
+    this.#sentAtMs = context.contact.confirmedAtMs === Infinity ? context.nowMs : -Infinity;
   }
 
   tick(zxid: bigint): void {

@@ -24,8 +24,8 @@ export const detectionMutations: readonly Mutation[] = [
     edits: [
       {
         file: "src/zab/following/follower.ts",
-        find: 'getsHeartbeats : this.#phase === "dialing"',
-        replace: "getsHeartbeats : false",
+        find: 'getsHeartbeats || this.#phase === "dialing"',
+        replace: "getsHeartbeats",
       },
     ],
   },
