@@ -70,6 +70,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   hasReadOnlyField = false;
   /** Whether only this server knows the session. */
   isLocal = false;
+  hasRequestedUpgrade = false;
   /** Whether it is served without a quorum, and so may only read. */
   isReadOnly = false;
   /**

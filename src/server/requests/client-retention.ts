@@ -45,11 +45,13 @@ export class ClientRetention {
 
   /**
    * Corks the open connections and closes the others. Does nothing if sessions may have moved
-   * without a trace: the old connection of such a session must never write again.
+   * without a trace: the old connection of such a session must never write again. Nor does it
+   * without leases, when the wait could outlast a session.
    */
   begin(nowMs: number, isHandOver: boolean): void {
-    if (!isHandOver && !this.#served.logsMoves) return;
     const { connections, closer, replica } = this.#options;
+    const hasLeases = replica.peer.contact.confirmedAtMs !== Infinity;
+    if (!isHandOver && !(hasLeases && this.#served.logsMoves)) return;
     this.#deadlineMs = nowMs + RETENTION_MS_MAX;
     for (const connection of connections) {
       // If its move record is lost, another server may retain the session's previous connection.

@@ -410,7 +410,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       {
         contact: this.replica.peer.contact,
         newestZxid: () => this.replica.peer.newestZxid,
-        isGlobal: (sessionId) => this.replica.tree.globalSessions.has(sessionId),
+        globalSessions: () => this.replica.tree.globalSessions,
         submitSession: (sessionId, type, body) => {
           this.#router.route({ sessionId, cxid: 0, type, body, authInfo: [] });
         },

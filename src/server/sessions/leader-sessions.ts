@@ -34,8 +34,8 @@ export class LeaderSessions {
     this.#takeOver(TAKEN_PER_TURN_MAX);
   }
 
-  touch(id: bigint): void {
-    this.#with(id).touch(id, this.#clock.nowMs());
+  touch(id: bigint, timeoutMs?: number): void {
+    this.#with(id).touch(id, this.#clock.nowMs(), timeoutMs);
   }
 
   /** Handles a learner's report: session id and timeout, repeated. */

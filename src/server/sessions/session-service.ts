@@ -40,8 +40,8 @@ export interface SessionHost {
   readonly contact: Readonly<QuorumContact>;
   /** Returns the newest zxid that this server has heard of, decided or not. */
   newestZxid(): bigint;
-  /** Whether all servers know a session with this id. */
-  isGlobal(sessionId: bigint): boolean;
+  /** Returns the sessions that all servers know, with the timeouts that a new leader grants. */
+  globalSessions(): ReadonlyMap<bigint, number>;
   /** Submits a createSession or closeSession request, which becomes a transaction. */
   submitSession(sessionId: bigint, type: number, body: Buffer): void;
   /** Calls `synced` when everything that the leader has proposed so far is applied here. */
@@ -148,12 +148,19 @@ export class SessionService {
     this.#touches.clearRelayed();
   }
 
-  /** After `suspend`: repeats the upgrades of local sessions that the last leader has lost. */
+  /** After `suspend`: repeats the upgrades, heartbeats and timeouts lost with the last leader. */
   resume(): void {
     for (const [sessionId, connection] of this.#serving) {
-      const isUpgrading = !connection.isLocal && !this.#host.isGlobal(sessionId);
-      if (isUpgrading && connection.isOpen) this.#submitCreation(connection);
       if (connection.lease.dropPending(this.#host.contact.confirmedAtMs)) this.touch(connection);
+      if (connection.isLocal || !connection.isOpen) continue;
+      const grantedMs = this.#host.globalSessions().get(sessionId);
+      if (grantedMs === undefined) {
+        if (connection.hasRequestedUpgrade) this.#submitCreation(connection);
+        else connection.destroy();
+      } else if (grantedMs !== connection.timeoutMs && !connection.isMovedAway) {
+        this.#leading?.touch(sessionId, connection.timeoutMs);
+        this.touch(connection);
+      }
     }
   }
 
@@ -164,12 +171,13 @@ export class SessionService {
     if (!isDue || !isContactLost(nowMs - confirmedAtMs)) return;
     this.#leasesCheckedAtMs = nowMs;
     for (const connection of this.#serving.values()) {
-      const { isLocal, lease, timeoutMs } = connection;
+      const { isLocal, lease, sessionId } = connection;
+      const grantedMs = this.#host.globalSessions().get(sessionId) ?? Infinity;
+      const timeoutMs = Math.min(connection.timeoutMs, grantedMs);
       if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)) this.#evict(connection);
     }
     for (const connection of [...this.#opening.values(), ...this.#revalidating.values()].flat()) {
-      if (!connection.isConnecting) continue;
-      if (isContactLost(this.#unconfirmedMs(), connection.timeoutMs)) this.#evict(connection);
+      if (connection.isConnecting && this.#lacksContact(connection)) this.#evict(connection);
     }
   }
 
@@ -218,6 +226,7 @@ export class SessionService {
     this.#options.logger.info("Upgrading session", { session: formatHex(sessionId) });
     this.#local.remove(sessionId);
     connection.isLocal = false;
+    connection.hasRequestedUpgrade = true;
     this.#submitCreation(connection);
   }
 
@@ -233,7 +242,7 @@ export class SessionService {
 
   /** True if a session is global, or local to this server. */
   knows(sessionId: bigint): boolean {
-    return this.#local.has(sessionId) || this.#host.isGlobal(sessionId);
+    return this.#local.has(sessionId) || this.#host.globalSessions().has(sessionId);
   }
 
   /** Ends a session as if it had expired. A global one ends when its transaction is applied. */
@@ -404,7 +413,7 @@ export class SessionService {
       connection.destroy();
       return;
     }
-    if (isContactLost(this.#unconfirmedMs(), connection.timeoutMs)) {
+    if (this.#lacksContact(connection)) {
       this.#evict(connection);
       return;
     }
@@ -458,6 +467,12 @@ export class SessionService {
   #unconfirmedMs(): number {
     const { confirmedAtMs, servingSinceMs } = this.#host.contact;
     return Math.max(0, this.#clock.monotonicMs() - Math.max(confirmedAtMs, servingSinceMs));
+  }
+
+  /** Whether a connecting client should try another server. */
+  #lacksContact({ timeoutMs }: ClientConnection): boolean {
+    if (this.#host.contact.isIsolated && this.#mayHaveStaleLeader()) return true;
+    return isContactLost(this.#unconfirmedMs(), timeoutMs);
   }
 
   #mayHaveStaleLeader(): boolean {

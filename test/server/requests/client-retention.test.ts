@@ -107,3 +107,67 @@ test("a connect is refused at once in every phase of an election", () => {
   received.push(...connect());
   expect(received).toEqual(Array.from({ length: 6 }, () => ["closed"]));
 });
+
+test("without leases, the loss of a leader disconnects at once", () => {
+  const server = new ScriptedServer();
+  Object.assign(server.processor.replica.peer.contact, { confirmedAtMs: Infinity });
+  expect(inElection(server).client.received).toEqual(["closed"]);
+});
+
+/** Returns a client that has resumed a session of 10 s with a timeout of 40 s. */
+function renegotiate(server: ScriptedServer) {
+  const { sessionId } = server.clientWithSession();
+  const client = server.client();
+  client.connect(sessionId, undefined, 40_000);
+  server.answerRevalidation(sessionId, true);
+  server.processor.sessions.report(Infinity);
+  return client;
+}
+
+test("a renegotiated timeout is reported to the next leader", () => {
+  const server = new ScriptedServer();
+  renegotiate(server);
+  server.loseLeader();
+  server.changeRole({ epoch: 2 });
+  expect(server.processor.sessions.report(Infinity).readInt32BE(8)).toBe(40_000);
+});
+
+test("a server that becomes leader keeps a renegotiated timeout", () => {
+  const server = new ScriptedServer();
+  renegotiate(server);
+  server.loseLeader();
+  server.changeRole({ role: "leading", epoch: 2 });
+  expect(server.processor.leading?.timesLeft()[0]?.[0]).toBeGreaterThanOrEqual(40_000);
+});
+
+test("a lease ends within the timeout that the next leader grants", () => {
+  let nowMs = 0;
+  const server = new ScriptedServer(() => nowMs);
+  const client = renegotiate(server);
+  Object.assign(server.processor.replica.peer.contact, { confirmedAtMs: 0 });
+  nowMs = 7600;
+  server.processor.flush();
+  expect(client.received).toEqual(["session", "closed"]);
+});
+
+test("a session that ended while it was resumed is not created again", () => {
+  const server = new ScriptedServer();
+  const { sessionId } = server.clientWithSession();
+  const client = server.client();
+  client.connect(sessionId);
+  server.processor.sessions.end(sessionId);
+  server.commit();
+  server.answerRevalidation(sessionId, true);
+  server.loseLeader();
+  server.sent.length = 0;
+  server.changeRole({ epoch: 2 });
+  expect([client.received.at(-1), server.sent]).toEqual(["closed", []]);
+});
+
+test.each([0n, 7n])("a server that misses its leader refuses a connect for session %i", (id) => {
+  const server = new ScriptedServer(() => 1500);
+  Object.assign(server.processor.replica.peer.contact, { confirmedAtMs: 0, isIsolated: true });
+  const client = server.client();
+  client.connect(id);
+  expect(client.received).toEqual(["closed"]);
+});

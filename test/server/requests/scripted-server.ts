@@ -177,7 +177,7 @@ export class ScriptedServer {
       logsMoves: true,
       observerMaster: { learnerOf: (link: number) => ({ link }), links: () => [] },
       features: { hasKeeperOps: true },
-      contact: { confirmedAtMs: Infinity, servingSinceMs: 0, isIsolated: false },
+      contact: { confirmedAtMs: Number.MAX_VALUE, servingSinceMs: 0, isIsolated: false },
       membership: { voters: [1n, 2n, 3n] },
       syncSent: ({ token }: { token: unknown }) => this.#syncs.push(token),
     };
@@ -194,7 +194,11 @@ export class ScriptedServer {
         if (request.type !== OpCode.sync) this.#requests.push({ ...request, authInfo });
       },
     };
-    const turns = { nowMs: () => this.processor.nowMs(), extend: () => undefined };
+    const turns = {
+      nowMs: () => this.processor.nowMs(),
+      extend: () => undefined,
+      stayAlert: () => undefined,
+    };
     const parts = { tree, peer, links, turns, isServing: true, requestBytesMax: 1_000_000 };
     Object.assign(parts, { ensembleRequestBytesMax: parts.requestBytesMax });
     return { ...parts, schedule: () => undefined } as unknown as Replica;
@@ -286,12 +290,12 @@ export class ScriptedClient {
   }
 
   /** Asks for a session: a new one, or the one with this id. */
-  connect(sessionId = 0n, password: Buffer = Buffer.alloc(16)): void {
+  connect(sessionId = 0n, password: Buffer = Buffer.alloc(16), timeoutMs = TIMEOUT_MS): void {
     this.#send((writer) => {
       writeConnectRequest(writer, {
         protocolVersion: 0,
         lastZxidSeen: 0n,
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs,
         sessionId,
         password: sessionId === 0n ? password : sessionPassword(sessionId),
         readOnly: false,

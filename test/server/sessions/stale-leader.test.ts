@@ -23,7 +23,7 @@ test.for([
     limitedLog: nullLogger,
   } as unknown as SessionServiceOptions;
   const contact = { confirmedAtMs: 0, servingSinceMs: 0, isIsolated: false };
-  const host = { contact, isGlobal: () => false } as unknown as SessionHost;
+  const host = { contact, globalSessions: () => new Map() } as unknown as SessionHost;
   const sessions = new SessionService(options, host);
   sessions.lead(new Map());
   const outcomes: string[] = [];

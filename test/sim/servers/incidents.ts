@@ -64,6 +64,11 @@ const table = {
     options: { ...idle, clients: 2, observers: 0 },
     begin: ({ leader }) => leader.crash(true),
   },
+  "the leader loses power, and all servers have idle clients": {
+    ...failover,
+    options: idle,
+    begin: ({ leader }) => leader.crash(true),
+  },
   "the leader freezes": { ...failover, begin: ({ leader }) => leader.freeze() },
   "the leader is partitioned": { ...failover, begin: (stage) => isolate(stage, [stage.leader]) },
   "the leader cannot send": {

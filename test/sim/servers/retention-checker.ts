@@ -29,8 +29,9 @@ export class RetentionChecker {
     const open = [...connections].filter(
       (one) => one.isOpen && !one.isMovedAway && one.moveZxid <= replica.peer.lastZxid,
     );
+    const hasLeases = replica.peer.contact.confirmedAtMs !== Infinity;
     step();
-    this.#closed.push(...open.filter(({ isOpen }) => !isOpen));
+    if (hasLeases) this.#closed.push(...open.filter(({ isOpen }) => !isOpen));
   }
 
   /** @throws Violation if a connection was closed needlessly since the server last served. */

@@ -16,7 +16,7 @@ export const retentionMutations: readonly Mutation[] = [
     defect: "only a leadership transfer keeps connections",
     seenIn: "ZooKeeper",
     override: crashingLeaders,
-    edits: edit(retention, " && !this.#served.logsMoves"),
+    edits: edit(retention, " && !(hasLeases && this.#served.logsMoves)"),
   },
   {
     name: "second-election-disconnects",
