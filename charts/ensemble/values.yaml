@@ -15,4 +15,5 @@ spec:
 # For example: { s3: { bucket: example-backups, credentialsSecretName: s3-login } }
 backupStore: {}
 # For example: { retention: { all: 7d, daily: 30 } }
+# To use an existing store instead of backupStore, add store: NAME.
 backupSchedule: {}

@@ -21,7 +21,7 @@ export function describeChartValues(chart: string): string {
 
 function describeValue(path: readonly string[], preset: unknown, schema: ValueSchema): string[] {
   const { properties, description } = schema;
-  if (properties !== undefined && isRecord(preset)) {
+  if (properties !== undefined && isRecord(preset) && Object.keys(preset).length > 0) {
     return Object.entries(preset).flatMap(([name, value]) =>
       describeValue([...path, name], value, properties[name] ?? {}),
     );

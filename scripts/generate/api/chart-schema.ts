@@ -4,6 +4,7 @@
  * JSON schema, as Helm reads it. It omits the keywords of Kubernetes' dialect, and the defaults,
  * because the API server fills them in.
  */
+import { BACKUP_KINDS } from "../../../src/operator/api/backup-schemas.ts";
 import { SPEC_SCHEMA } from "../../../src/operator/api/spec-schema.ts";
 import { OWN_KEYWORDS, toJsonSchema, type JsonSchema } from "./json-schema.ts";
 
@@ -27,17 +28,20 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
         maxLength: 40,
         pattern: "^([a-z]([-a-z0-9]*[a-z0-9])?)?$",
       },
-      labels: { ...texts, description: "Labels of the Ensemble." },
-      annotations: { ...texts, description: "Annotations of the Ensemble." },
+      labels: { ...texts, description: "Labels of the Ensemble, store and schedule." },
+      annotations: { ...texts, description: "Annotations of the Ensemble, store and schedule." },
       spec: withTexts(toPlainSchema(toJsonSchema(SPEC_SCHEMA)), textKeys),
       backupStore: {
-        type: "object",
+        ...backupSpecSchema("EnsembleBackupStore"),
         description:
           "The spec of an EnsembleBackupStore. If set, the chart adds it and a schedule.",
       },
       backupSchedule: {
-        type: "object",
-        description: "The spec of that EnsembleBackupSchedule, without ensemble and store.",
+        ...backupSpecSchema("EnsembleBackupSchedule"),
+        // The template supplies ensemble and store.
+        required: [],
+        description:
+          "The spec of that EnsembleBackupSchedule, without ensemble. Set store to use an existing one.",
       },
       enabled: {
         type: "boolean",
@@ -46,6 +50,12 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
       global: { type: "object", description: "Values that Helm shares between charts; not used." },
     },
   };
+}
+
+function backupSpecSchema(name: string): Record<string, unknown> {
+  const found = BACKUP_KINDS.find(({ kind }) => kind === name);
+  if (found === undefined) throw new Error(`Unknown kind ${name}`);
+  return toPlainSchema(toJsonSchema(found.spec));
 }
 
 /** Requires texts as values of `textKeys`. Helm's schemas can do this, but Kubernetes' cannot. */

@@ -23,3 +23,10 @@ describe("The schema of the chart's values", () => {
     expect(isValid(values)).toBe(false);
   });
 });
+
+test("the chart rejects misspelt backup fields, which the API server would drop", () => {
+  expect(isValid({ backupStore: {}, backupSchedule: {} })).toBe(true);
+  expect(isValid({ backupStore: { s3: { bucket: "b", prefix: "p" } } })).toBe(true);
+  expect(isValid({ backupStore: { s3: { bucket: "b", prefx: "p" } } })).toBe(false);
+  expect(isValid({ backupSchedule: { retension: { all: "7d" } } })).toBe(false);
+});
