@@ -21,7 +21,7 @@ spec:
     bucket: example-backups
     prefix: production
     region: eu-central-1
-    credentialsSecretName: s3-login
+    credentialsSecretName: s3-login # create it first, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
 ---
 apiVersion: ensemble.dev/v1
 kind: EnsembleBackupSchedule
