@@ -11,7 +11,7 @@ import { inAnySession, requestOptions } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
 import type { ItemReader } from "./item-reader.ts";
 import { claimItem, type Delivery, type QueueContext } from "./queue-item.ts";
-import { WAITER_NAME, dueMsOf, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
+import { WAITER_NAME, postponementsAmong, waitersAmong } from "./queue-layouts.ts";
 
 /** The number of waiters that watch the queue. */
 const WATCHERS_MAX = 4;
@@ -23,6 +23,7 @@ const SLEEP_MS_MAX = 60_000;
 export interface ConsumerParts {
   readonly place: QueueContext;
   readonly reader: ItemReader;
+  readonly dueMsOf: (name: string) => number;
   /** Runs `attempt`, creating the parent nodes if they are missing. */
   readonly withFolders: <T>(attempt: () => Promise<T>) => Promise<T>;
   readonly signal: AbortSignal | undefined;
@@ -169,7 +170,7 @@ export class Consumer {
   }
 
   async #list(options: ReadOptions): Promise<QueueState> {
-    const { place, reader, withFolders } = this.#parts;
+    const { place, reader, dueMsOf, withFolders } = this.#parts;
     const { client, items, claims } = place;
     const [all, { children: side }] = await withFolders(() =>
       Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),

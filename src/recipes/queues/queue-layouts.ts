@@ -43,6 +43,7 @@ const END_MARK = 2;
 const FRAME_HEADER_BYTES = 5;
 /** Ten years. The names of Curator's items sort by time while that has 11 hexadecimal digits. */
 const DELAY_MS_MAX = 10 * 365 * 86_400_000;
+const CLOCK_SKEW_MS_MAX = 86_400_000;
 
 const simple = {
   folders: (path) => [path, path + CLAIMS_SUFFIX],
@@ -77,6 +78,12 @@ export const queueLayouts: Readonly<Record<QueueLayoutName, QueueLayout>> = {
 /** Returns when an item is due, in ms since 1970; 0 if it has no delay. */
 export function dueMsOf(name: string): number {
   return Number.parseInt(/\|([\dA-F]+)\|/u.exec(name)?.[1] ?? "0", 16);
+}
+
+/** Like `dueMsOf`, but takes an impossible time for an id of Curator's `DistributedIdQueue`. */
+export function plausibleDueMsOf(name: string): number {
+  const dueMs = dueMsOf(name);
+  return dueMs <= Date.now() + DELAY_MS_MAX + CLOCK_SKEW_MS_MAX ? dueMs : 0;
 }
 
 /** Whether a child of the claims path is one of this library's own nodes. */

@@ -16,6 +16,7 @@ import { Consumer } from "./consumer.ts";
 import { ItemReader } from "./item-reader.ts";
 import type { Delivery, QueueItem, QueueContext } from "./queue-item.ts";
 import { queueLayouts, type QueueLayoutName, type QueueOrder } from "./queue-layouts.ts";
+import { dueMsOf, plausibleDueMsOf } from "./queue-layouts.ts";
 
 /** Options of a `Queue`. All its clients must use the same layout, order and claims. */
 export interface QueueOptions {
@@ -189,6 +190,7 @@ export class Queue {
     return new Consumer({
       place: this.#place,
       reader: this.#reader,
+      dueMsOf: this.#order === "delay" ? dueMsOf : plausibleDueMsOf,
       withFolders: (attempt) => this.#withFolders(signal, attempt),
       signal,
     });

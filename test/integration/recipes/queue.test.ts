@@ -60,6 +60,16 @@ test.each(["fifo", "priority"] as const)("a consumer of order %s honours delays"
   expect(await new Queue(steady, producer.path, { order }).tryTake()).toBeNull();
 });
 
+test("only a delay queue takes a long id of Curator's id queue for a due time", async () => {
+  const queue = new Queue(steady, "/ids");
+  await queue.put("order");
+  const item = `/ids/${(await steady.getChildren("/ids")).children[0]!}`;
+  await steady.create("/ids/queue-|202601010001|0000000001", (await steady.getData(item)).data);
+  await steady.delete(item);
+  expect(await new Queue(steady, "/ids", { order: "delay" }).tryTake()).toBeNull();
+  expect(String((await queue.tryTake())?.data)).toBe("order");
+});
+
 test("put, take and done each count once when their replies are lost", async () => {
   const queue = new Queue(shaky, "/lost");
   expect(await queue.tryTake()).toBeNull();
