@@ -400,7 +400,7 @@ function createClientPorts(
 }
 
 function createMemoryGuard(
-  { config, clock, logger }: MemberContext,
+  { config, budget, clock, logger }: MemberContext,
   limitedLog: RateLimitedLog,
   processor: () => RequestProcessor,
 ): MemoryGuard {
@@ -410,7 +410,8 @@ function createMemoryGuard(
   };
   const clientBytes = () => processor().clientMemory.mostAmong(processor().replica.peer.learners());
   const tree = () => processor().replica.tree;
-  return new MemoryGuard({ limit, clientBytes, tree, clock, logger, limitedLog });
+  const ownLimitMiB = budget.limitMiB;
+  return new MemoryGuard({ limit, ownLimitMiB, clientBytes, tree, clock, logger, limitedLog });
 }
 
 /**

@@ -42,6 +42,16 @@ test("a busy session evicts only its own results, which become unknown", () => {
   expect(results.find(QUIET, 1, 0n)?.err).toBe(ErrorCode.badVersion);
 });
 
+test("results take at most a sixteenth of a small data limit", () => {
+  const { results, apply } = setUp();
+  for (let xid = 1; xid <= 1000; xid++) apply(BUSY, xid);
+  results.fitTo(16 * 50_000);
+  expect(results.footprintBytes).toBeLessThan(50_000);
+  for (let xid = 1001; xid <= 2000; xid++) apply(BUSY, xid);
+  expect(results.footprintBytes).toBeLessThan(50_000);
+  expect(results.lastXid(BUSY, 1900n)).toBe(2000);
+});
+
 test("an xid that is used again does not find its former result", () => {
   const { results, apply } = setUp();
   apply(BUSY, 1);

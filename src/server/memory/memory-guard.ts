@@ -30,6 +30,7 @@ export interface DataCapacity {
 export interface MemoryGuardOptions {
   /** Returns the smallest limit among the voters; undefined unless this server leads and guards. */
   readonly limit: () => MemoryLimit | undefined;
+  readonly ownLimitMiB: number;
   /** Returns the memory of connections and watches; on a leader, of the voter that has most. */
   readonly clientBytes: () => number;
   readonly tree: () => DataTree;
@@ -102,7 +103,8 @@ export class MemoryGuard implements FootprintLimitOptions {
 
   /** Updates the largest subtrees if that is due, and logs when the room becomes low or ample. */
   async check(): Promise<void> {
-    const { clock, logger, tree, clientBytes } = this.#options;
+    const { clock, logger, tree, clientBytes, ownLimitMiB } = this.#options;
+    tree().results.fitTo(footprintBytesMax(ownLimitMiB));
     const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
     this.clientBytes = bytes - (bytes % UNIT_BYTES);
     const { droppedBytes } = tree().table.memory;

@@ -6,8 +6,9 @@ import { ErrorCode, LastXid, type TxnView } from "../../wire/index.ts";
 import { TxnReply } from "./txn-reply.ts";
 
 const BYTES_MAX = 16 * 1024 * 1024;
+const DATA_LIMIT_SHARE = 1 / 16;
 /** Eviction frees enough at once to be rare. */
-const BYTES_AFTER_EVICTION = 0.75 * BYTES_MAX;
+const SHARE_AFTER_EVICTION = 0.75;
 /** The estimated memory of a result besides its body, and of a session besides its results. */
 const RESULT_BYTES = 160;
 const SESSION_BYTES = 320;
@@ -39,9 +40,16 @@ export class WriteResults {
   readonly #sessions = new Map<bigint, SessionResults>();
   readonly #reply = new TxnReply();
   #bytes = 0;
+  #bytesMax = BYTES_MAX;
 
   get footprintBytes(): number {
     return this.#bytes + this.#sessions.size * SESSION_BYTES;
+  }
+
+  /** Caps the results, which count towards the server's data limit, at a small share of it. */
+  fitTo(dataBytesMax: number): void {
+    this.#bytesMax = Math.min(BYTES_MAX, dataBytesMax * DATA_LIMIT_SHARE);
+    this.#evict();
   }
 
   /** Begins the reply to a write that no client of this server waits for. */
@@ -63,7 +71,7 @@ export class WriteResults {
     session.lastXid = cxid;
     session.lastZxid = zxid;
     this.#count(session, RESULT_BYTES + body.length);
-    if (this.#bytes > BYTES_MAX) this.#evict();
+    this.#evict();
   }
 
   forget(sessionId: bigint): void {
@@ -91,7 +99,9 @@ export class WriteResults {
 
   /** Trims the largest sessions first, so that a busy one does not evict a quiet one's results. */
   #evict(): void {
-    for (let share = BYTES_MAX / 2; this.#bytes > BYTES_AFTER_EVICTION; share /= 2) {
+    const max = this.#bytesMax;
+    if (this.#bytes <= max) return;
+    for (let share = max / 2; this.#bytes > max * SHARE_AFTER_EVICTION; share /= 2) {
       for (const session of this.#sessions.values()) this.#trim(session, share);
     }
   }
