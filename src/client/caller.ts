@@ -145,7 +145,8 @@ export class Caller {
    */
   borrow(server: string, sessionTimeoutMs: number): { caller: Caller; release: () => void } {
     const auth = this.session.credentials.all.filter((entry) => !(entry instanceof TokenFile));
-    const options = { ...this.#options, auth, sessionTimeoutMs, readOnly: false };
+    const plain = { readOnly: false, exactlyOnce: false };
+    const options = { ...this.#options, ...plain, auth, sessionTimeoutMs };
     const target = server + this.chroot.prefix;
     // A session from before an `addAuth` would hide what only the new credentials may read.
     const key = `${server} ${auth.length}`;

@@ -718,6 +718,37 @@ describe("exactly-once writes", () => {
     harness.lose();
     harness.tick(6000);
     expect(failuresOf(harness)).toMatchObject([unknown, unknown]);
+    expect(failuresOf(harness)[0]?.message).toContain("may have been applied");
+  });
+
+  function withLargeWrites(count: number): Harness {
+    const limits = { requestBytesMax: 4096, outstandingMax: 100, outstandingBytesMax: 100_000 };
+    const harness = new Harness({ recoveryAttemptsMax: 2, ...limits });
+    harness.connect(acceptedWithKey());
+    for (let at = 0; at < count; at++) {
+      harness.submit(new TestRequest("/large", { op: OpCode.create, bytes: 2048 }));
+    }
+    return harness;
+  }
+
+  test("keeps recovering large writes while each connection applies one", () => {
+    const harness = withLargeWrites(30);
+    for (let xid = 1; xid <= 30; xid++) {
+      harness.lose();
+      harness.connect(acceptedWithKey(xid));
+    }
+    expect(failuresOf(harness)).toEqual([]);
+  });
+
+  test("gives up on a size that the servers no longer accept", () => {
+    const harness = withLargeWrites(2);
+    harness.receive(reply(1, { err: ErrorCode.nodeExists }));
+    for (let losses = 0; losses < 20; losses++) {
+      expect(failuresOf(harness)).toHaveLength(1);
+      harness.lose();
+      harness.connect(acceptedWithKey(1));
+    }
+    expect(failuresOf(harness)).toMatchObject([{ code: "nodeExists" }, unknown]);
   });
 
   test("does not resend writes that were aborted before or after the loss", () => {

@@ -110,7 +110,9 @@ export function overdueFailure(
   cause: Error | null,
 ): ZkError {
   const last = cause === null ? "" : ` (last error: ${cause.message})`;
-  const reason = `no server was reachable within ${waitedMs} ms${last}`;
+  const lost = sent && "the connection to the server was lost, and the write may have been applied";
+  const waited = `no server was reachable within ${waitedMs} ms${last}`;
+  const reason = lost === undefined ? waited : `${lost}; ${waited}`;
   const options = { path, reason, cause: cause ?? undefined, outcomeUnknown: sent !== undefined };
   return ZkError.because("connectionLoss", action, options);
 }

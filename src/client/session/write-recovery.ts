@@ -9,8 +9,8 @@ import { SAFE_BYTES, isXidAfter, requestBytesOf, type RequestQueue } from "./req
 import type { SessionIdentity } from "./session-identity.ts";
 import type { SessionRequest } from "./session-request.ts";
 
-/** A server disconnects at an oversized request. This many losses without a reply suggest one. */
-const SUSPECT_LOSSES_MAX = 5;
+/** A server disconnects at an oversized request. This many losses without progress suggest one. */
+const LOSSES_MAX = { newSize: 5, provenSize: 20 };
 
 export class WriteRecovery {
   readonly #queue: RequestQueue;
@@ -54,7 +54,9 @@ export class WriteRecovery {
     if (this.#identity.sessionId === 0n) this.#lastWriteZxid = 0n;
     if (!isKnown) return "unknown";
     for (const write of writesInDoubt) {
-      write.hasResult = lastXid !== LastXid.none && !isXidAfter(write.xid, lastXid);
+      const hasResult = lastXid !== LastXid.none && !isXidAfter(write.xid, lastXid);
+      if (hasResult && !write.hasResult) this.#suspectLosses = 0;
+      write.hasResult = hasResult;
     }
     return "resolved";
   }
@@ -73,10 +75,11 @@ export class WriteRecovery {
   /** Handles a lost connection; returns whether its requests wait for the next one. */
   disconnected(): boolean {
     if (!this.isActive) return false;
-    const isSuspect = this.#queue.someSent((request) => {
-      return request.sent?.hasResult !== true && requestBytesOf(request) > this.#provenBytes;
-    });
-    this.#suspectLosses = isSuspect ? this.#suspectLosses + 1 : 0;
-    return this.#suspectLosses < SUSPECT_LOSSES_MAX;
+    const exceeds = (bytes: number): boolean =>
+      this.#queue.someSent((one) => one.sent?.hasResult !== true && requestBytesOf(one) > bytes);
+    const losses = exceeds(SAFE_BYTES) ? this.#suspectLosses + 1 : 0;
+    const recovers = losses < LOSSES_MAX[exceeds(this.#provenBytes) ? "newSize" : "provenSize"];
+    this.#suspectLosses = recovers ? losses : 0;
+    return recovers;
   }
 }
