@@ -15,6 +15,9 @@ export const KEY_HASH_BITS = 53n;
 /** The values of `RecoveryResponse.lastXid` that are not xids. */
 export const LastXid = { none: 0, unknown: -1 } as const;
 
+/** As `afterZxid`: the client needs no results, so the server need not catch up first. */
+export const NOTHING_IN_DOUBT = -1n;
+
 /** "ONCE" */
 const MAGIC = 0x4f4e4345;
 

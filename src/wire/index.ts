@@ -7,7 +7,8 @@ export { readChangesReply, readChangesRequest } from "./changes.ts";
 export { writeChangesReply, writeChangesRequest } from "./changes.ts";
 export type { Change, ChangeBatch, ChangedTxn, ChangesRefusal, ChangesRequest } from "./changes.ts";
 export { KEYED_MARK, KEY_HASH_BITS, KEY_REQUEST, LastXid, RESULT_OP } from "./exactly-once.ts";
-export { isKeyedSession, type RecoveryRequest, type RecoveryResponse } from "./exactly-once.ts";
+export { NOTHING_IN_DOUBT, isKeyedSession } from "./exactly-once.ts";
+export type { RecoveryRequest, RecoveryResponse } from "./exactly-once.ts";
 export { FEED_OP, readFeedOffer, writeFeedOffer, type FeedOffer } from "./feed-offer.ts";
 export { FrameDecoder } from "./frame-decoder.ts";
 export {

@@ -3,7 +3,7 @@
  * waits for the next one. That server names the session's last logged write. The client fetches the
  * results up to that one, and resends the later writes with their original xids.
  */
-import { LastXid, isWriteOp } from "../../wire/index.ts";
+import { LastXid, NOTHING_IN_DOUBT, isWriteOp } from "../../wire/index.ts";
 import type { RecoveryRequest, RecoveryResponse } from "../../wire/index.ts";
 import { SAFE_BYTES, isXidAfter, requestBytesOf, type RequestQueue } from "./request-queue.ts";
 import type { SessionIdentity } from "./session-identity.ts";
@@ -36,8 +36,9 @@ export class WriteRecovery {
 
   /** Returns the extension of the next ConnectRequest. */
   request(): RecoveryRequest | undefined {
-    const { key, lastZxidSeen } = this.#identity;
-    const sentZxid = this.#queue.writesInDoubt[0]?.afterZxid ?? lastZxidSeen;
+    const { key } = this.#identity;
+    const sentZxid = this.#queue.writesInDoubt[0]?.afterZxid;
+    if (sentZxid === undefined) return key && { key, afterZxid: NOTHING_IN_DOUBT };
     const afterZxid = sentZxid > this.#lastWriteZxid ? sentZxid : this.#lastWriteZxid;
     return key && { key, afterZxid };
   }

@@ -12,6 +12,7 @@ import {
   JuteReader,
   JuteWriter,
   KEY_REQUEST,
+  NOTHING_IN_DOUBT,
   OpCode,
   PacketType,
   formatHex,
@@ -457,7 +458,8 @@ export class SessionService {
       this.#serveLocal(connection);
     } else {
       this.#serving.set(sessionId, connection);
-      if (connection.recovery !== undefined) this.#host.catchUp(() => this.#recover(connection));
+      const afterZxid = connection.recovery?.afterZxid ?? NOTHING_IN_DOUBT;
+      if (afterZxid !== NOTHING_IN_DOUBT) this.#host.catchUp(() => this.#recover(connection));
       else connection.sendConnectResponse(sessionId, connection.timeoutMs);
     }
     if (earlier !== connection) earlier?.destroy();

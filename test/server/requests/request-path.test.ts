@@ -1,6 +1,13 @@
 /** The path of requests through a learner: who waits for whom, and what clients get in which order. */
 import { expect, test } from "vitest";
-import { ErrorCode, KEY_REQUEST, OpCode, PacketType } from "../../../src/wire/index.ts";
+import { newKeyedSession } from "../../../src/server/sessions/session-keys.ts";
+import {
+  ErrorCode,
+  KEY_REQUEST,
+  NOTHING_IN_DOUBT,
+  OpCode,
+  PacketType,
+} from "../../../src/wire/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
 
 test("a write waits for the leader, and later reads of its client wait behind it", () => {
@@ -67,6 +74,18 @@ test("a keyed session's old connection forwards no write behind a revalidation",
   server.client().connect(before.sessionId);
   before.setData(1, "/zookeeper/quota", "x");
   expect(server.sent.at(-1)).toBe("revalidate");
+});
+
+test.each([
+  ["waits for a sync with", 0n, []],
+  ["resumes at once without", NOTHING_IN_DOUBT, ["session"]],
+])("a keyed session %s writes in doubt", (_, afterZxid, received) => {
+  const server = new ScriptedServer();
+  const { sessionId, key } = newKeyedSession(1n);
+  const client = server.client();
+  client.connect(sessionId, undefined, undefined, { key, afterZxid });
+  server.answerRevalidation(sessionId, true);
+  expect(client.received).toEqual(received);
 });
 
 test("a leader does not take a keyed session that has ended for a local one", () => {

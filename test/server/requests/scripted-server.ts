@@ -32,6 +32,7 @@ import {
   writeReadRequest,
   writeSetDataRequest,
 } from "../../../src/wire/index.ts";
+import type { RecoveryRequest } from "../../../src/wire/index.ts";
 import type { ForwardedRequest, Id, QuorumPacket } from "../../../src/wire/index.ts";
 import type { PeerEvent } from "../../../src/zab/index.ts";
 
@@ -290,7 +291,12 @@ export class ScriptedClient {
   }
 
   /** Asks for a session: a new one, or the one with this id. */
-  connect(sessionId = 0n, password: Buffer = Buffer.alloc(16), timeoutMs = TIMEOUT_MS): void {
+  connect(
+    sessionId = 0n,
+    password: Buffer = Buffer.alloc(16),
+    timeoutMs = TIMEOUT_MS,
+    recovery?: RecoveryRequest,
+  ): void {
     this.#send((writer) => {
       writeConnectRequest(writer, {
         protocolVersion: 0,
@@ -299,6 +305,7 @@ export class ScriptedClient {
         sessionId,
         password: sessionId === 0n ? password : sessionPassword(sessionId),
         readOnly: false,
+        recovery,
       });
     });
   }
