@@ -54,7 +54,8 @@ const RARE: ReadonlySet<string> = new Set([
 const BASE = {
   version: VERSION,
   storage: { size: "100Mi", retention: { whenScaled: "Delete", whenDeleted: "Delete" } },
-  config: { tickTime: 500 },
+  // Starting pods can starve the leader, and an election would change the order of restarts.
+  config: { tickTime: 500, "ensemble.election.timeout": 2500 },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
 };
 

@@ -35,7 +35,9 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-backup-"));
-  ensemble = await TestEnsemble.start(3, { reconfigEnabled: "true", snapCount: 1000 });
+  // The writers do not retry, so a short stall must not replace their leader.
+  const config = { reconfigEnabled: "true", snapCount: 1000, "ensemble.election.timeout": 2000 };
+  ensemble = await TestEnsemble.start(3, config);
 });
 
 afterAll(async () => {

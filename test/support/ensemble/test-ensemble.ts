@@ -30,6 +30,16 @@ const SHORT_TICKS: ZooCfg = {
   "4lw.commands.whitelist": "*",
 };
 
+/** A test sets a `syncLimit` of this many ticks or more to keep its leader on a busy machine. */
+const STEADY_TICKS = 20;
+
+/** Extends the election timeout to a long `syncLimit`, unless the test sets it. */
+function withElectionTimeout(config: ZooCfg): ZooCfg {
+  const { syncLimit = 0, tickTime = 2000 } = config;
+  if (Number(syncLimit) < STEADY_TICKS) return config;
+  return { "ensemble.election.timeout": Number(syncLimit) * Number(tickTime), ...config };
+}
+
 /** The layout decides on network and disk. */
 export interface EnsembleOptions
   extends ProgramOptions, Omit<LayoutOptions, "baseFolder" | "config"> {
@@ -81,7 +91,8 @@ export class TestEnsemble {
     options: EnsembleOptions = {},
   ): Promise<TestEnsemble> {
     const baseFolder = options.baseFolder ?? (await mkdtemp(path.join(tmpdir(), "ensemble-test-")));
-    const config = { ...(options.defaults ?? SHORT_TICKS), ...settings };
+    const merged = { ...(options.defaults ?? SHORT_TICKS), ...settings };
+    const config = count === 1 ? merged : withElectionTimeout(merged);
     const members = await layOutEnsemble(count, { ...options, baseFolder, config });
     return new TestEnsemble(baseFolder, config, members, options);
   }
