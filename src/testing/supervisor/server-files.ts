@@ -10,6 +10,8 @@ const DEFAULTS: Settings = {
   tickTime: "100",
   initLimit: "600",
   syncLimit: "200",
+  // Tests rely on `killLeader` to disconnect every client, and on a stall to cause no election.
+  "ensemble.election.timeout": "0",
   minSessionTimeout: "200",
   maxSessionTimeout: "600000",
   // A killed process loses nothing that it has written.
