@@ -376,9 +376,9 @@ groups:
         annotations:
           summary: '{{ $labels.object }} cannot reach its spec'
           description: |-
-            The change is not in effect. Repairs that do not depend on it continue.
-            First step: Read the message of the Stalled condition.
-              kubectl ensemble status $NAME -n {{ $labels.namespace }}
+            The edited spec is not in effect. Repairs that do not depend on it continue.
+            First step: Find the Ensemble.
+              kubectl get ensembles --all-namespaces
             Runbook: ensemble runbook EnsembleStalled{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleMajorityInOnePlace
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",reason=~"MajorityOnNode|MajorityInZone"})

@@ -161,9 +161,12 @@ const stalled: Alert = {
   minutes: 15,
   condition: "an Ensemble cannot reach its spec",
   summary: "{{ $labels.object }} cannot reach its spec",
-  meaning: "The spec is invalid, Kubernetes rejects a change, or the progress deadline has passed.",
-  impact: "The change is not in effect. Repairs that do not depend on it continue.",
+  meaning:
+    "The spec is invalid, Kubernetes rejects a change, an object's name is taken, reconciliation " +
+    "keeps failing, or the progress deadline has passed.",
+  impact: "The edited spec is not in effect. Repairs that do not depend on it continue.",
   diagnosis: [
+    { text: "Find the Ensemble.", kubernetes: ["kubectl get ensembles --all-namespaces"] },
     { text: "Read the message of the Stalled condition.", kubernetes: status.kubernetes },
   ],
   mitigation: [{ text: "Correct the field, quota or policy that it names. The operator retries." }],

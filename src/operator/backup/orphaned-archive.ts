@@ -65,10 +65,12 @@ function describeOrigin(
     const message = `The Ensemble was restored, possibly from archive ${earlier}`;
     return { status: "Unknown", reason: "OriginUnknown", message };
   }
+  const { namespace, spec } = readOwner<ScheduleSpec>(schedule);
   const message =
     `The Ensemble does not continue archive ${earlier} of an earlier Ensemble of its name. ` +
     "It is never pruned, and bootstrap.restore would take the newer archive. " +
-    `To replace all data with it, run: kubectl ensemble restore --archive ${earlier}. ` +
+    `To replace all data with it, run: kubectl ensemble restore ${spec.ensemble} ` +
+    `-n ${namespace} --store ${spec.store} --archive ${earlier}. ` +
     "To let it expire, add it to spec.retention.formerArchives";
   return { status: "True", reason: "NotContinued", message };
 }
