@@ -2,7 +2,7 @@
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { Claim, KubeModel } from "./kube-model.ts";
 import type { Failure, NodeModel } from "./node-model.ts";
-import { ADMITTED } from "./operator-model.ts";
+import type { Action } from "./planner.ts";
 
 const FAILURES: readonly Failure[] = ["dead", "cut", "mute"];
 
@@ -84,3 +84,24 @@ export function askToMove(
 function pick<T>({ random }: NodeModel, items: readonly T[]): T | undefined {
   return items[Math.floor(random.next() * items.length)];
 }
+
+/** Actions that quotas, policies and webhooks can refuse. */
+export const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
+  "applyChildren",
+  "resizeStatefulSet",
+  "deletePod",
+  "abandonPod",
+  "deleteClaim",
+  "placeProbe",
+  "requestMove",
+  "keepVolumes",
+  "recallVolumes",
+  "outdateVolumes",
+  "releaseVolumes",
+  "markClaim",
+  "growClaim",
+  "orphanPods",
+  "createAuthority",
+  "createStores",
+  "changeStores",
+]);

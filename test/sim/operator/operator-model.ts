@@ -4,6 +4,7 @@
  * conditions that the action names. Requests get lost before or after they are carried out. The
  * operator need not know which, because it remembers only how often a hand-over failed.
  */
+import { ADMITTED } from "./node-troubles.ts";
 import { assert } from "../../../src/base/index.ts";
 import { FailedHandOvers } from "../../../src/operator/members/index.ts";
 import type { EnsembleObserved, EnsembleStep } from "../../../src/operator/plan/index.ts";
@@ -282,27 +283,6 @@ export class OperatorModel {
     });
   }
 }
-
-/** Actions that quotas, policies and webhooks can refuse. */
-export const ADMITTED: ReadonlySet<Action["kind"]> = new Set([
-  "applyChildren",
-  "resizeStatefulSet",
-  "deletePod",
-  "abandonPod",
-  "deleteClaim",
-  "placeProbe",
-  "requestMove",
-  "keepVolumes",
-  "recallVolumes",
-  "outdateVolumes",
-  "releaseVolumes",
-  "markClaim",
-  "growClaim",
-  "orphanPods",
-  "createAuthority",
-  "createStores",
-  "changeStores",
-]);
 
 function isIdle({ kind }: Action): boolean {
   return kind === "wait" || kind === "none";
