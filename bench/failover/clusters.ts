@@ -1,4 +1,5 @@
 /** Three servers of Ensemble, ZooKeeper or etcd with default settings, on a breakable network. */
+import assert from "node:assert";
 import { once } from "node:events";
 import { Agent, request, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
@@ -103,7 +104,7 @@ export function etcdCluster(program: string, network: Network, folder: string): 
       const env = { NO_PROXY: IDS.map((peer) => network.hostOf(peer)).join() };
       servers.set(id, await startServerProcess({ name, file, args, folder, clientPort, env }));
     },
-    process: (id) => servers.get(id)!,
+    process: (id) => servers.get(id) ?? assert.fail(`etcd-${id} has not been started`),
     whenHealthy: async () => {
       let at = -1;
       const agree = async (): Promise<boolean> => {
