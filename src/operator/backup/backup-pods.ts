@@ -1,12 +1,19 @@
 /** What the pods of backups report: through their status, or at their port. */
 import { formatHost } from "../../base/index.ts";
 import { POD, conditionOf, containerOf, nodeNameOf, statusOf } from "../../kube/index.ts";
-import { unscheduledOf, type KubeObject, type ObjectCache } from "../../kube/index.ts";
+import {
+  unscheduledOf,
+  type KubeClient,
+  type KubeObject,
+  type ObjectCache,
+} from "../../kube/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { labelsOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
+
+const INSTANCE = "app.kubernetes.io/instance";
 
 const RESPONSE_TIMEOUT_MS = 5000;
 
@@ -18,14 +25,26 @@ export function findJobPod(cache: ObjectCache, job?: KubeObject): KubeObject | u
   return job && cache.all(POD).findLast((pod) => isOwnedBy(pod, job.metadata.uid));
 }
 
+/** Like `findJobPod`, but bypasses the cache. */
+export async function readJobPod(
+  client: KubeClient,
+  { metadata }: KubeObject,
+): Promise<KubeObject | undefined> {
+  const labelSelector = `${INSTANCE}=${labelsOf(metadata)[INSTANCE] ?? ""}`;
+  const { objects } = await client.list(POD, {
+    namespace: metadata.namespace ?? "",
+    labelSelector,
+  });
+  return objects.findLast((pod) => isOwnedBy(pod, metadata.uid));
+}
+
 /** Returns the newest pod of a Deployment; undefined if there is none. */
 export function findPod(
   cache: ObjectCache,
   { namespace, instance }: { readonly namespace: string; readonly instance: string },
 ): KubeObject | undefined {
   const isOfIt = ({ metadata }: KubeObject): boolean =>
-    metadata.namespace === namespace &&
-    labelsOf(metadata)["app.kubernetes.io/instance"] === instance;
+    metadata.namespace === namespace && labelsOf(metadata)[INSTANCE] === instance;
   const createdAt = ({ metadata }: KubeObject): string => String(metadata["creationTimestamp"]);
   const pods = cache.all(POD).filter(isOfIt);
   return pods.sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];

@@ -2,7 +2,7 @@
 import type { KubeObject } from "../../kube/index.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import type { BackupTools } from "./backup-context.ts";
-import { problemOf } from "./backup-pods.ts";
+import { problemOf, readJobPod } from "./backup-pods.ts";
 import { refusalOfJob } from "./pod-refusals.ts";
 
 interface JobStatus {
@@ -24,12 +24,15 @@ export interface JobProgress {
 export async function inspectJob(
   { client, timers }: BackupTools,
   job: KubeObject | undefined,
-  pod: KubeObject | undefined,
+  cachedPod: KubeObject | undefined,
 ): Promise<JobProgress> {
   const { conditions = [] } = (job?.["status"] ?? {}) as JobStatus;
   const find = (type: string) =>
     conditions.find((one) => one.type === type && one.status === "True");
   const failure = find("Failed");
+  // The watch of pods may lag behind that of Jobs, and a failure is reported only once.
+  const isStale = job !== undefined && failure !== undefined && problemOf(cachedPod) === null;
+  const pod = isStale ? await readJobPod(client, job) : cachedPod;
   const hasNoPod = pod === undefined && job !== undefined;
   const problem = hasNoPod
     ? await refusalOfJob(client, job)
