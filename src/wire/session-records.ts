@@ -55,15 +55,16 @@ export interface SetWatches {
 }
 
 export function readConnectRequest(reader: JuteReader): ConnectRequest {
-  return {
+  const record = {
     protocolVersion: reader.readInt(),
     lastZxidSeen: reader.readLong(),
     timeoutMs: reader.readInt(),
     sessionId: reader.readLong(),
     password: reader.readBuffer(),
     readOnly: reader.remaining > 0 ? reader.readBool() : undefined,
-    recovery: readRecoveryRequest(reader),
   };
+  const recovery = readRecoveryRequest(reader);
+  return recovery === undefined ? record : { ...record, recovery };
 }
 
 export function writeConnectRequest(writer: JuteWriter, request: ConnectRequest): void {
@@ -77,14 +78,15 @@ export function writeConnectRequest(writer: JuteWriter, request: ConnectRequest)
 }
 
 export function readConnectResponse(reader: JuteReader): ConnectResponse {
-  return {
+  const record = {
     protocolVersion: reader.readInt(),
     timeoutMs: reader.readInt(),
     sessionId: reader.readLong(),
     password: reader.readBuffer() ?? Buffer.alloc(0),
     readOnly: reader.remaining > 0 ? reader.readBool() : undefined,
-    recovery: readRecoveryResponse(reader),
   };
+  const recovery = readRecoveryResponse(reader);
+  return recovery === undefined ? record : { ...record, recovery };
 }
 
 export function writeConnectResponse(writer: JuteWriter, response: ConnectResponse): void {
