@@ -152,7 +152,7 @@ export class Peer {
     return this.#context.movesLoggedSince;
   }
 
-  /** Whether the leader logs session moves. ZooKeeper and releases before 0.4.0 do not. */
+  /** Whether the leader logs session moves. ZooKeeper and releases up to 0.3.0 do not. */
   get logsMoves(): boolean {
     return this.movesLoggedSince <= this.currentEpoch;
   }

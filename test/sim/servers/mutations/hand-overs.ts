@@ -5,7 +5,7 @@ import type { Mutation } from "./mutation.ts";
 const handOver = "src/zab/leading/hand-over.ts";
 const sessions = "src/server/sessions/session-service.ts";
 const processor = "src/server/requests/request-processor.ts";
-/** Servers before 0.4.0 ignore move records, and depend on SESSION MOVED. */
+/** Servers up to 0.3.0 ignore move records, and depend on SESSION MOVED. */
 const asOldRelease = { file: processor, find: "txn.cxid === MOVE_CXID", replace: "false" };
 
 export const handOverMutations: readonly Mutation[] = [
