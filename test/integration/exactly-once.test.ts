@@ -91,7 +91,7 @@ test("the session's id and password give no access to its results", async () => 
   expect((await keyless.raw.call(1, RESULT_OP)).err).toBe(ErrorCode.noAuth);
   expect((await keyless.raw.call(2, OpCode.create, body.create("/x"))).err).toBe(ErrorCode.noAuth);
   const wrong = await rawSession({ sessionId, password, recovery: { key: password, afterZxid } });
-  expect(wrong.granted).toMatchObject({ timeoutMs: 0, recovery: undefined });
+  expect([wrong.granted.timeoutMs, wrong.granted.recovery]).toEqual([0, undefined]);
 
   const resumed = await rawSession({ sessionId, password, recovery: { key, afterZxid } });
   expect(resumed.granted.recovery?.lastXid).toBe(1);
