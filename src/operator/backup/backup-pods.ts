@@ -30,7 +30,7 @@ export async function readJobPod(
   client: KubeClient,
   { metadata }: KubeObject,
 ): Promise<KubeObject | undefined> {
-  const labelSelector = `${INSTANCE}=${labelsOf(metadata)[INSTANCE] ?? ""}`;
+  const labelSelector = `${INSTANCE}=${String(labelsOf(metadata)[INSTANCE])}`;
   const { objects } = await client.list(POD, {
     namespace: metadata.namespace ?? "",
     labelSelector,

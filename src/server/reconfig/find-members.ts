@@ -1,9 +1,10 @@
 /** Determines the membership at startup, from the configuration files and the data directory. */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
 import type { Storage } from "../../storage/index.ts";
+import { readUserText } from "../../system/files/index.ts";
 import { ConfigFiles } from "./config-files.ts";
 import { EnsembleView } from "./ensemble-view.ts";
 import { chooseActive, findLastSeen, readState, sharesAddress } from "./starting-configs.ts";
@@ -62,7 +63,7 @@ export async function overrideCopiedMembers(
   const recorded = readState((await storage.readActiveConfig()) ?? "");
   if (recorded !== undefined && sharesAddress(active, recorded)) return false;
   const next = `${existsSync(file) ? realpathSync(file) : file}.dynamic.next`;
-  const proposed = existsSync(next) ? readState(readFileSync(next, "utf8")) : undefined;
+  const proposed = existsSync(next) ? readState(readUserText(next)) : undefined;
   if (proposed?.version === seen.version) return false;
   view.update({ ...active, version: seen.version }, undefined);
   return true;
