@@ -134,7 +134,7 @@ measure durations ENSEMBLE_MEASURE=1 "${vitest[@]}" test/integration/{disk-full,
 # Usual durations: one run each on 2 cores, perhaps beside another slice. A slice without a row is
 # not measured. `.ci/nightly --write-durations` rewrites these rows.
 usual site 0m36s
-usual workflows not measured
+usual workflows 0m04s
 usual dependencies not measured
 usual package not measured
 usual node-22 not measured
@@ -148,7 +148,7 @@ usual servers-tools 3m55s
 usual servers-operator not measured
 usual on-call not measured
 usual console not measured
-usual all-options not measured
+usual all-options 1m21s
 usual compat-quorum not measured
 usual compat-migration not measured
 usual compat-clients not measured
@@ -200,7 +200,7 @@ usual pods-rejected-specs not measured
 usual pods-platform not measured
 usual pods-ipv6 not measured
 usual pods-restores not measured
-usual pods-disasters not measured
+usual pods-disasters 6m48s
 usual pods-copies not measured
 usual pods-security not measured
 usual pods-adopt 24m40s

@@ -192,8 +192,8 @@ test("systems are recognised by their nodes, and their traps are named", async (
   const diagnosis = await diagnose();
   expect(diagnosis.findings("systems").sort()).toEqual(
     [
-      /HBase \(\/hbase\) requests a session timeout of 90 s by default, but gets 40 s/u,
       /HBase \(\/hbase\) cannot run stat,/u,
+      /HBase \(\/hbase\) requests a session timeout of 90 s by default, but gets 40 s/u,
       /Patroni \(\/service\/pg\) requests a session timeout of 60 s, but gets 40 s/u,
       /Solr \(\/search\/solr\) cannot run mntr,/u,
     ].map(like),
