@@ -30,11 +30,14 @@ function movableVolume(name: string): object {
   const path = join(CLUSTER_HOME, "run/volumes", name);
   mkdirSync(path, { recursive: true });
   chmodSync(path, 0o777);
+  const anyRegion = { key: "topology.kubernetes.io/region", operator: "NotIn", values: ["none"] };
   const spec = {
     storageClassName: "movable",
     capacity: { storage: "1Gi" },
     accessModes: ["ReadWriteOnce"],
-    hostPath: { path },
+    // The operator never moves a pod away from a hostPath volume.
+    local: { path },
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [anyRegion] }] } },
   };
   const metadata = { name, labels: { class: "movable" } };
   return { apiVersion: "v1", kind: "PersistentVolume", metadata, spec };
