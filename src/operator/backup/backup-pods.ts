@@ -10,10 +10,8 @@ import {
 import { readAnswer } from "../../system/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
-import { labelsOf } from "../objects/cluster-reader.ts";
+import { INSTANCE_LABEL, labelsOf } from "../objects/cluster-reader.ts";
 import { commandErrorOf } from "../objects/pod-failures.ts";
-
-const INSTANCE = "app.kubernetes.io/instance";
 
 const RESPONSE_TIMEOUT_MS = 5000;
 
@@ -30,7 +28,7 @@ export async function readJobPod(
   client: KubeClient,
   { metadata }: KubeObject,
 ): Promise<KubeObject | undefined> {
-  const labelSelector = `${INSTANCE}=${String(labelsOf(metadata)[INSTANCE])}`;
+  const labelSelector = `${INSTANCE_LABEL}=${String(labelsOf(metadata)[INSTANCE_LABEL])}`;
   const { objects } = await client.list(POD, {
     namespace: metadata.namespace ?? "",
     labelSelector,
@@ -44,7 +42,7 @@ export function findPod(
   { namespace, instance }: { readonly namespace: string; readonly instance: string },
 ): KubeObject | undefined {
   const isOfIt = ({ metadata }: KubeObject): boolean =>
-    metadata.namespace === namespace && labelsOf(metadata)[INSTANCE] === instance;
+    metadata.namespace === namespace && labelsOf(metadata)[INSTANCE_LABEL] === instance;
   const createdAt = ({ metadata }: KubeObject): string => String(metadata["creationTimestamp"]);
   const pods = cache.all(POD).filter(isOfIt);
   return pods.sort((a, b) => (createdAt(a) < createdAt(b) ? 1 : -1))[0];
