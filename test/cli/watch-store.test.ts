@@ -54,6 +54,8 @@ test("--json has lines whose figures only grow", async () => {
   expect(out).toEqual([]);
 });
 
-test("a log has no progress", async () => {
-  expect(await drillOn(false, false)).toEqual({ err: "", out: [] });
+test("a log has a plain line every few seconds", async () => {
+  const { err, out } = await drillOn(false, false);
+  expect(err).toMatch(/^(\d+ objects read, [\w .;]+\n){1,3}$/u);
+  expect(out).toEqual([]);
 });

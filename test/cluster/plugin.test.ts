@@ -123,7 +123,9 @@ describe("On a healthy ensemble", () => {
 
   test("report has objects, logs and metrics, but neither data nor secrets", async () => {
     const archive = path.join(await makeFolder(), "report.tar.gz");
-    expect(await plugin(`report -o ${archive}`)).toMatchObject({ code: 0, stderr: "" });
+    const written = await plugin(`report -o ${archive}`);
+    expect(written.code).toBe(0);
+    expect(written.stderr).toMatch(/^(Reading .*\n)*$/u);
     const { names, text } = await unpack(archive);
     const wanted = ["doctor.txt", "events.txt", "Ensemble/three.yaml", "Secret/three-admin.yaml"];
     for (const name of [

@@ -31,8 +31,8 @@ const OUTPUT = `## Output
   large numbers. The shell prints data as \`{"text": …}\`, or as \`{"base64": …}\` if it is not
   UTF-8.
 - Colour appears on terminals, unless \`NO_COLOR\` is set. \`--color\` overrides both.
-- Long operations show progress after a second, on a terminal only. Commands that read an archive
-  with \`--json\` write one JSON object a second to standard error instead.
+- Long operations show progress: on a terminal after a second, otherwise as a line every five
+  seconds. Commands that read an archive with \`--json\` write one JSON object a second instead.
 - A closed pipe, as with \`| head\`, is not an error. A slow reader gets the whole output.
 - No option takes a secret, because other users of a machine can read arguments. Secrets come from
   files or from the environment: see the [access options](#access-options).

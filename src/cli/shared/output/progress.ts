@@ -1,6 +1,6 @@
 /**
- * A self-updating progress line, shown after one second and only on a terminal. Also available as
- * JSON lines.
+ * The progress of long work. A terminal gets a self-updating line after one second. A pipe, such as
+ * a pod's log, gets a plain line every five seconds. Also available as JSON lines.
  */
 import { formatCount, formatDuration, markHidden } from "../../../base/index.ts";
 import type { Screen } from "./command-deps.ts";
@@ -8,6 +8,7 @@ import { formatJsonLine } from "./json-line.ts";
 
 const QUIET_MS = 1000;
 const PAUSE_MS = 100;
+const LOG_PAUSE_MS = 5000;
 const JSON_PAUSE_MS = 1000;
 const BAR_WIDTH = 10;
 /** Returns to the start of the line, and deletes the line. */
@@ -17,26 +18,50 @@ export class Progress {
   readonly #stream: Screen;
   readonly #nowMs: () => number;
   #nextMs: number;
+  #loggedMs: number;
   #isShown = false;
 
   constructor(stream: Screen, nowMs: () => number) {
     this.#stream = stream;
     this.#nowMs = nowMs;
     this.#nextMs = nowMs() + QUIET_MS;
+    this.#loggedMs = nowMs();
   }
 
   /** Returns a listener for work that begins now. Without a total, it shows only the count. */
   of(what: string): (done: number, total?: number) => void {
     const startMs = this.#nowMs();
+    // The time that a shell has waited for input does not count.
+    if (startMs > this.#loggedMs + LOG_PAUSE_MS) this.#loggedMs = startMs;
     return (done, total) => {
       this.show(() => `${what}  ${describe(done, total, this.#nowMs() - startMs)}`);
     };
   }
 
+  /** Shows the elapsed time until `work` settles, for work that reports no count. */
+  async during<Result>(what: string, work: Promise<Result>): Promise<Result> {
+    const startMs = this.#nowMs();
+    const lineOf = (): string => `${what}  ${formatDuration(this.#nowMs() - startMs)}`;
+    const timer = setInterval(() => this.show(lineOf), QUIET_MS).unref();
+    try {
+      return await work;
+    } finally {
+      clearInterval(timer);
+      this.end();
+    }
+  }
+
   /** Shows the line, if it is time for one. */
   show(lineOf: () => string): void {
-    if (this.#stream.isTTY !== true || this.#nowMs() < this.#nextMs) return;
-    this.#nextMs = this.#nowMs() + PAUSE_MS;
+    const nowMs = this.#nowMs();
+    if (nowMs < this.#nextMs) return;
+    if (this.#stream.isTTY !== true) {
+      if (nowMs < this.#loggedMs + LOG_PAUSE_MS) return;
+      this.#loggedMs = nowMs;
+      this.#stream.write(`${markHidden(lineOf())}\n`);
+      return;
+    }
+    this.#nextMs = nowMs + PAUSE_MS;
     this.#isShown = true;
     // A line that wraps could not be removed.
     const { columns = 0 } = this.#stream;
