@@ -48,7 +48,7 @@ with the reason. \`ensemble server --check\` prints these warnings without start
   is ignored. Any other invalid value stops the server, as in ZooKeeper. The error names the
   file, the line, the key and the expected value.
 - **Live**: a running server applies a new value after
-  [\`POST /commands/reload\`](admin-api.md#reload). Members of an [Ensemble](ensemble.md) apply it
+  a [reload](../operate/running.md#reload-the-configuration). Members of an [Ensemble](ensemble.md) apply it
   automatically within seconds. All other keys need a restart.
 - **No effect**: the key is accepted and ignored.
 - **Refused**: startup fails, because ignoring the key would be unsafe.

@@ -4,7 +4,6 @@
  */
 import { Command } from "commander";
 import { hideSecrets } from "../base/index.ts";
-import { loadServerConfig } from "../config/index.ts";
 import { registerAdopt } from "./adopt/command.ts";
 import { registerBackup } from "./backup/command.ts";
 import { registerBlame } from "./blame/command.ts";
@@ -41,7 +40,7 @@ import { registerVersion } from "./version/command.ts";
 import { registerZkServer } from "./zk-server/command.ts";
 
 /** What the commands need from the process that runs them. */
-export interface ProgramDeps extends ConsoleDeps, ScriptDeps, Omit<ServeDeps, "loadServerConfig"> {
+export interface ProgramDeps extends ConsoleDeps, ScriptDeps, ServeDeps {
   readonly version: string;
   /** The name of this machine. */
   readonly host: string;
@@ -108,7 +107,6 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
   });
   registerServer(program, {
     ...deps,
-    loadServerConfig,
     print,
     checkEnvironment: async (config) => {
       const { checkEnvironment } = await import("../server/index.ts");
@@ -123,11 +121,10 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
       return compareRunning(config);
     },
   });
-  registerContainer(program, { ...deps, loadServerConfig, print });
-  registerZkServer(program, { ...deps, loadServerConfig });
+  registerContainer(program, { ...deps, print });
+  registerZkServer(program, deps);
   registerMember(program, {
     ...deps,
-    loadServerConfig,
     podName,
     checkRestart: async (config) => {
       const { checkRestart } = await import("../server/index.ts");

@@ -1,6 +1,6 @@
 /** Public API of `config/`: a server's settings, read from the text of its files. */
 export { checkSettings, findSettingProblems } from "./checks/check-settings.ts";
-export { findDataFolders, isFolder, loadConfigWithHint } from "./checks/did-you-mean.ts";
+export { findDataFolders, isFolder } from "./checks/did-you-mean.ts";
 export { findUnsafeSettings, provesIdentity } from "./checks/unsafe-settings.ts";
 export { loadClientConfig, type ClientTls } from "./client-config.ts";
 export { ConfigError } from "./config-error.ts";
@@ -14,7 +14,7 @@ export { compareProperties } from "./launch/compare-properties.ts";
 export { propertiesOfProcess } from "./launch/process-properties.ts";
 export { findStrayProperties, readLaunch, type Variables } from "./launch/read-launch.ts";
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
-export { loadAsItsServer, loadFile } from "./load-file.ts";
+export { loadAsItsServer, loadFile, type Launch } from "./load-file.ts";
 export { loadServerConfig, readTextFile } from "./load-server-config.ts";
 export { quorumConfigOf } from "./members/quorum-config-of.ts";
 export {
@@ -53,4 +53,4 @@ export { isSecretSetting, showEntry } from "./shown-entries.ts";
 export { editProperties } from "./syntax/edit-properties.ts";
 export { readJvmFlags } from "./syntax/jvm-flags.ts";
 export { parseProperties } from "./syntax/properties.ts";
-export { jaasPathOf } from "./security/sasl-settings.ts";
+export { FILE_KEY as JAAS_KEY, jaasPathOf } from "./security/sasl-settings.ts";

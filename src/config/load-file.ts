@@ -4,10 +4,20 @@ import { EnsembleError } from "../base/index.ts";
 import { loadConfigWithHint } from "./checks/did-you-mean.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
+import { readLaunch, type Variables } from "./launch/read-launch.ts";
 import { loadServerConfig, readTextFile } from "./load-server-config.ts";
 import { parseServerConfig } from "./parse-server-config.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { parseProperties } from "./syntax/properties.ts";
+
+/** How the server of a configuration file is started. */
+export interface Launch {
+  readonly env: Variables;
+  /** The text after each `-D` on the command line. */
+  readonly D?: readonly string[] | undefined;
+  /** Whether `ensemble up` or the operator runs it. @default detected from the file */
+  readonly isManaged?: boolean;
+}
 
 export interface LoadedFile {
   /** Null if the file cannot be used. Its `myId` is null if only the id is the problem. */
@@ -17,13 +27,13 @@ export interface LoadedFile {
 }
 
 /** @throws EnsembleError `usage` if there is no such file. */
-export function loadFile(file: string, flags: ConfigSource): LoadedFile {
+export function loadFile(file: string, launch: Launch): LoadedFile {
   try {
-    return { config: loadAsItsServer(file, flags), refusal: null, idProblem: null };
+    return { config: loadAsItsServer(file, launch), refusal: null, idProblem: null };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     if (path.basename(error.file) === "myid") {
-      return { config: loadWithoutId(file, flags), refusal: null, idProblem: error.message };
+      return { config: loadWithoutId(file, launch), refusal: null, idProblem: error.message };
     }
     const isWrongPath = error.file === file && error.line === null && error.key === null;
     if (isWrongPath) throw new EnsembleError("usage", error.message, { cause: error });
@@ -31,19 +41,20 @@ export function loadFile(file: string, flags: ConfigSource): LoadedFile {
   }
 }
 
-/** @throws ConfigError */
-export function loadAsItsServer(file: string, flags: ConfigSource): ServerConfig {
-  return loadConfigWithHint(file, () => loadServerConfig(file, sourceOf(file, flags)));
+/** Loads a file with the Java flags of its launcher, for any command. @throws ConfigError */
+export function loadAsItsServer(file: string, launch: Launch): ServerConfig {
+  return loadConfigWithHint(file, () => loadServerConfig(file, sourceOf(file, launch)));
 }
 
-/** A member of `ensemble up` or of the operator has other defaults, and ignores JVM flags. */
-function sourceOf(file: string, flags: ConfigSource): ConfigSource {
-  const text = readTextFile(file, "properties") ?? "";
-  return /^ensemble\.operatorDigest=/mu.test(text) ? { isOwnFile: true } : flags;
+/** A managed member has other defaults, and ignores Java flags. */
+function sourceOf(file: string, { env, D, isManaged }: Launch): ConfigSource {
+  const isOwnFile =
+    isManaged ?? /^ensemble\.operatorDigest=/mu.test(readTextFile(file, "properties") ?? "");
+  return isOwnFile ? { isOwnFile } : readLaunch(file, env, D);
 }
 
 /** Substitutes a listed server id for `myid`, so that the other checks can run. */
-function loadWithoutId(file: string, flags: ConfigSource): ServerConfig | null {
+function loadWithoutId(file: string, launch: Launch): ServerConfig | null {
   const ids: string[] = [];
   const noteIds = (text: string | null): string | null => {
     for (const { key } of parseProperties(text ?? "", file)) {
@@ -57,7 +68,7 @@ function loadWithoutId(file: string, flags: ConfigSource): ServerConfig | null {
   };
   try {
     const text = read(file, "properties") ?? "";
-    return { ...parseServerConfig(text, file, read, sourceOf(file, flags)), myId: null };
+    return { ...parseServerConfig(text, file, read, sourceOf(file, launch)), myId: null };
   } catch (error) {
     if (error instanceof ConfigError) return null;
     throw error;

@@ -1,8 +1,7 @@
 /** The variables of `bitnami/zookeeper` for SASL, with clients and between servers. */
 import { join } from "node:path";
+import { JAAS_KEY } from "../config/index.ts";
 import { wrongVariable, type Draft, type Login } from "./draft.ts";
-
-export const JAAS_KEY = "java.security.auth.login.config";
 
 /** @param folder - where the JAAS file belongs. */
 export function addLogins(draft: Draft, folder: string): void {

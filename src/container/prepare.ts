@@ -5,7 +5,7 @@
 import { basename, dirname, join } from "node:path";
 import { EnsembleError, errnoOf, hashText } from "../base/index.ts";
 import { ConfigError, generalWarning, isSecretSetting, readLaunch } from "../config/index.ts";
-import { parseProperties, parseServerConfig, readTextFile } from "../config/index.ts";
+import { JAAS_KEY, parseProperties, parseServerConfig, readTextFile } from "../config/index.ts";
 import type { ConfigSource, ConfigWarning, ServerConfig } from "../config/index.ts";
 import { formatProperty } from "../config/keys/index.ts";
 import { LOCK_GUARD_NAME, VERSION_FOLDER, serverOnFolder } from "../storage/index.ts";
@@ -18,7 +18,6 @@ import {
 import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
 import { accountForVariables, traceWarnings } from "./account.ts";
-import { JAAS_KEY } from "./bitnami-logins.ts";
 import { checkVolumes, rejectEphemeral } from "./check-volumes.ts";
 import { choiceOf, chooseImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";

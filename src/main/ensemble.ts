@@ -25,16 +25,15 @@ import {
   createWinstonLogger,
 } from "../system/process/index.ts";
 import type { ClosableLogger, LoggerOptions } from "../system/process/index.ts";
+import { SERVER_COMMANDS } from "./server-commands.ts";
 
 const loggers: ClosableLogger[] = [];
 /** Loggers whose records are read separately from what the process prints: in a file or a pipe. */
 const remoteLoggers: ClosableLogger[] = [];
 
-const serverCommands = ["server", "container", "zk-server", "member"];
-
 /** The commands that run until they are stopped. */
 const servingCommands = new Set([
-  ...serverCommands,
+  ...SERVER_COMMANDS,
   "up",
   "operator",
   "console",
@@ -51,6 +50,7 @@ let commandName = "";
 let isServing = false;
 let exitCode = 0;
 const again = { isWanted: false };
+const started = Promise.withResolvers<{ reload(): unknown }>();
 
 async function main(): Promise<void> {
   hideExperimentalWarnings();
@@ -76,12 +76,13 @@ async function main(): Promise<void> {
       const { startServer } = await import("../server/index.ts");
       const server = await startServer({ ...options, clock: systemTimers });
       describeServer = () => server.describe();
+      started.resolve(server);
       return server;
     },
     createLogger,
     onRelayedSignal,
     onStopSignal: (handler) => {
-      onStopSignal(handler);
+      onStopSignal(handler, SERVER_COMMANDS.includes(commandName));
       // A command that only prints, such as `top | head`, has no purpose without a reader.
       if (!isServing) streams.onClosed(handler);
     },
@@ -102,14 +103,20 @@ async function main(): Promise<void> {
     commandName = command.name();
     isServing = servingCommands.has(commandName);
     if (isServing) behaveAsServer(() => describeServer());
+    if (SERVER_COMMANDS.includes(commandName)) process.on("SIGHUP", reload);
   });
   await program.parseAsync();
+}
+
+/** Waits for a server that is still starting. The server itself logs a failure. */
+function reload(): void {
+  started.promise.then((server) => server.reload()).catch(() => undefined);
 }
 
 function createLogger({ file, level }: Omit<LoggerOptions, "isTerminal">): ClosableLogger {
   const isTerminal = process.stderr.isTTY;
   const logger = createWinstonLogger({ file, level, isTerminal });
-  if (loggers.length === 0 && serverCommands.includes(commandName)) {
+  if (loggers.length === 0 && SERVER_COMMANDS.includes(commandName)) {
     logger.info("This is Ensemble", { version: manifest.version });
   }
   loggers.push(logger);

@@ -4,7 +4,7 @@
  */
 import { inspect } from "node:util";
 import { hideSecrets, type LogFields, type Logger } from "../base/index.ts";
-import { loadServerConfig, readLaunch, type ServerConfig } from "../config/index.ts";
+import { loadAsItsServer, type ServerConfig } from "../config/index.ts";
 import type { RunningServer } from "../server/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { hideExperimentalWarnings } from "../system/process/index.ts";
@@ -37,8 +37,8 @@ const calls: ServerCalls = {
     process.on("disconnect", leave);
     if (!process.connected) leave();
     const logger = createLogger({});
-    const source = readLaunch(configFile, {}, properties);
-    const readConfig = (): ServerConfig => loadServerConfig(configFile, source);
+    const launch = { env: {}, D: properties, isManaged: false };
+    const readConfig = (): ServerConfig => loadAsItsServer(configFile, launch);
     const config = readConfig();
     for (const { code, message: warning } of config.warnings) {
       // A test would run with another value than it has asked for.

@@ -3,8 +3,9 @@
  * table marks as live apply at once; all others wait for the next start. Members are not a setting
  * here: reconfiguration changes them, and edits the file as well.
  */
+import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
-import { quorumConfigOf, type LiveSettings, type ServerConfig } from "../config/index.ts";
+import { JAAS_KEY, quorumConfigOf, type LiveSettings, type ServerConfig } from "../config/index.ts";
 import { findConfigKey } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
 import type { ServerTls } from "./tls/index.ts";
@@ -23,6 +24,8 @@ const MEMBER_KEYS: readonly string[] = ["dynamicConfigFile", "peerType"];
  * Keys that a reconfiguration removes from the file, because the server's own line then has them.
  */
 const ADDRESS_KEYS: readonly string[] = ["clientPort", "clientPortAddress"];
+/** Keys that select the SASL users of clients. */
+const USER_KEYS = [JAAS_KEY, "sasl.serverconfig", "SASLAuthenticationProvider.superPassword"];
 
 export class ActiveSettings {
   readonly #config: ServerConfig;
@@ -92,7 +95,11 @@ export class ActiveSettings {
       this.#failedReloads = undefined;
       return reloaded;
     } catch (error) {
-      this.#failedReloads = extendStreak(this.#failedReloads, messageOf(error), performance.now());
+      const reason = messageOf(error);
+      if (reason !== this.#failedReloads?.error) {
+        this.#logger.error("Failed to reload the settings; keeping the current ones", { reason });
+      }
+      this.#failedReloads = extendStreak(this.#failedReloads, reason, performance.now());
       throw error;
     }
   }
@@ -100,10 +107,14 @@ export class ActiveSettings {
   #reload(): Reloaded {
     const next = this.#read();
     const changed = this.#changedKeys(next);
-    // These two come first, because they open files and may fail.
+    const changesTls = changed.some((name) => findConfigKey(name)?.live === "quorumTls");
+    const commitTls = changesTls ? this.#tls?.prepare(next) : undefined;
+    // The last step that may fail, and the first that changes anything.
     this.#rereadKeys();
-    if (changed.some((name) => findConfigKey(name)?.live === "quorumTls")) this.#tls?.apply(next);
-    const applied: string[] = [];
+    commitTls?.();
+    const applied = changed.some((name) => USER_KEYS.includes(name)) ? [] : this.#applyUsers(next);
+    const keepsLogins = isDeepStrictEqual(fixedLoginsOf(this.#config), fixedLoginsOf(next));
+    if (!keepsLogins && !changed.includes(JAAS_KEY)) changed.push(JAAS_KEY);
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
     for (const name of changed) {
       const field = findConfigKey(name)?.live;
@@ -133,6 +144,14 @@ export class ActiveSettings {
     else this.#settings.set(name, text);
   }
 
+  /** Replaces the DIGEST-MD5 users of clients. Returns the applied keys. */
+  #applyUsers({ auth: { saslPasswords } }: ServerConfig): string[] {
+    const before = this.#config.auth.saslPasswords;
+    if (!before || !saslPasswords || isDeepStrictEqual(before, saslPasswords)) return [];
+    Object.assign(this.#config.auth, { saslPasswords });
+    return [JAAS_KEY];
+  }
+
   #changedKeys({ settings, clientPort }: ServerConfig): string[] {
     const names = new Set([...this.#settings.keys(), ...settings.keys()]);
     return [...names].filter((name) => {
@@ -152,4 +171,12 @@ export class ActiveSettings {
     );
     return before !== after;
   }
+}
+
+/** Returns the contents of the JAAS file that only a restart applies. */
+function fixedLoginsOf({ auth, quorumSasl }: ServerConfig): unknown[] {
+  const keyOf = (module: typeof auth.kerberos) => [module?.keytab, module?.principal];
+  const peers = quorumSasl?.mechanism;
+  const ofPeers = peers?.kind === "kerberos" ? [peers.learner, peers.server].map(keyOf) : peers;
+  return [auth.saslPasswords === null, keyOf(auth.kerberos), ofPeers];
 }

@@ -346,7 +346,7 @@ test("an id that the server wrote can be corrected until it was used", async () 
 test("'ensemble server' names the variables of images", () => {
   const { root } = container({ "zoo.cfg": "dataDir=ROOT\nclientPort=2181" });
   const env = { ZOO_MY_ID: "2", ZOOKEEPER_TICK_TIME: "1", ZOO_PORT: "tcp://10.0.0.1:2181" };
-  const { config } = loadLaunched(join(root, "zoo.cfg"), [], { env, loadServerConfig });
+  const config = loadLaunched(join(root, "zoo.cfg"), { env });
   expect(config.warnings.map(({ message }) => message)).toContainEqual(
     expect.stringMatching(/^ZOOKEEPER_TICK_TIME, ZOO_MY_ID: no effect/u),
   );

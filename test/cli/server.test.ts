@@ -1,17 +1,17 @@
 /** Tests of `ensemble server --check`, which reports on a configuration and starts nothing. */
-import { existsSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Command } from "commander";
-import { expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { registerServer } from "../../src/cli/index.ts";
-import { ConfigError, parseServerConfig } from "../../src/config/index.ts";
+import { ConfigError } from "../../src/config/index.ts";
 import { checkSafety, checkEnvironment } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 
-const file = "zoo.cfg";
-/** The data folder of the checked configuration. A check must not create it. */
-const data = path.join(tmpdir(), "ensemble-check-only");
+/** The data directory of the checked configuration. A check must not write to it. */
+const data = mkdtempSync(path.join(tmpdir(), "ensemble-check-"));
+const file = path.join(data, "zoo.cfg");
 /** The parent of a server's data folder. */
 const above = path.resolve("test/fixtures/ensemble-up/member-1");
 const start = `dataDir=${data}\nclientPort=2181\n`;
@@ -19,6 +19,8 @@ const quorum = `tickTime=2000\ninitLimit=10\nsyncLimit=5\n${start}`;
 const lines = ["1=10.0.0.1:2888:3888", "2=10.0.0.2:2888:3888", "3=10.0.0.3:2888:3888:observer"]
   .map((line) => `server.${line}\n`)
   .join("");
+
+afterAll(() => rmSync(data, { recursive: true }));
 
 /** Checks a configuration with this text, and returns the printed lines. */
 async function check(
@@ -30,21 +32,24 @@ async function check(
   const unwanted = (): never => {
     throw new Error("A check starts nothing");
   };
+  writeFileSync(file, text);
+  if (myId !== null) writeFileSync(path.join(data, "myid"), myId);
+  else rmSync(path.join(data, "myid"), { force: true });
+  const before = readdirSync(data);
   const program = new Command();
   registerServer(program, {
-    loadServerConfig: (_, source) => parseServerConfig(text, file, () => myId, source),
     startServer: unwanted,
     createLogger: unwanted,
     onStopSignal: unwanted,
     onStdinEnd: unwanted,
-    print: (line) => printed.push(line),
+    print: (line) => printed.push(line.replace(file, "zoo.cfg")),
     checkEnvironment: (config) => checkEnvironment(config, systemTimers),
     checkSafety: (config) => checkSafety(config, systemTimers),
     compareRunning: () => Promise.resolve(null),
     env: { SERVER_JVMFLAGS: "-Xmx1g -Dzookeeper.snapCount=5" },
   });
   await program.parseAsync(["server", "--check", ...args, file], { from: "user" });
-  expect(existsSync(data)).toBe(false);
+  expect(readdirSync(data)).toEqual(before);
   return printed;
 }
 

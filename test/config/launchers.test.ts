@@ -177,3 +177,31 @@ test("a comparison names what a running ZooKeeper has otherwise, without secrets
     "it runs without enforceQuota=true, which JVMFLAGS sets here",
   ]);
 });
+
+describe("The variables of the systemd unit", () => {
+  const UNIT = "/etc/default/ensemble";
+  const FLAG = "-Dzookeeper.snapCount=7";
+
+  test.each([
+    `SERVER_JVMFLAGS="-Xmx1g ${FLAG}"`,
+    `SERVER_JVMFLAGS='-Xmx1g\n${FLAG}'`,
+    `# It's a comment\n SERVER_JVMFLAGS = -Xmx1g ${FLAG}\r\n;JVMFLAGS=${FLAG}0`,
+    `JVMFLAGS=${FLAG}0\nJVMFLAGS=-Xmx1g \\\n${FLAG}\nexport JVMFLAGS=${FLAG}1`,
+  ])("are parsed as by systemd, and override the scripts: %j", (text) => {
+    expect(load({}, { [UNIT]: text, [SCRIPT]: `JVMFLAGS=${FLAG}2` }).snapCount).toBe(7);
+  });
+
+  test("cause no warning in the service, which has them already", () => {
+    expect(load({ JVMFLAGS: FLAG }, { [UNIT]: `JVMFLAGS=${FLAG}` }).told).toEqual([]);
+  });
+
+  test("apply outside /etc/zookeeper only to the file that the unit names", () => {
+    const files: Variables = {
+      [UNIT]: `JVMFLAGS=${FLAG}`,
+      "/etc/systemd/system/ensemble.service": "ExecStart=ensemble server /opt/zoo.cfg\n",
+    };
+    const read = (file: string) => readLaunch(file, {}, [], (path) => files[path] ?? null);
+    expect(read("/opt/zoo.cfg").properties).toHaveLength(1);
+    expect(read("/home/zoo.cfg").properties).toEqual([]);
+  });
+});

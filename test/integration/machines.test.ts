@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { appendFileSync, copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { askServerMode } from "../support/clients/four-letter-word.ts";
+import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { writeEnsembleScript } from "../support/ensemble-script.ts";
@@ -33,13 +33,16 @@ async function layOut(count = 1) {
   return { group, member, port, startProcess, ...installZkServer(member) };
 }
 
-test("zkServer.sh starts, asks, restarts and stops a server", async () => {
-  const { run, pidFile, port } = await layOut();
+test("zkServer.sh starts, asks, reloads, restarts and stops a server", async () => {
+  const { run, member, pidFile, port } = await layOut();
   expect(await run("start")).toBe("0: Starting zookeeper ... STARTED");
   const pid = readFileSync(pidFile, "utf8");
   expect(await run("start")).toBe(`1: Starting zookeeper ... already running as process ${pid}.`);
   await eventually("it serves", async () => (await askServerMode("127.0.0.1", port)) !== undefined);
   expect(await run("status")).toMatch(/^0: Client port found: \d+\..*\nMode: standalone$/u);
+  appendFileSync(member.zooCfgPath, "\nmaxClientCnxns=77\n");
+  process.kill(Number(pid), "SIGHUP");
+  expect(await askFourLetterWord("127.0.0.1", port, "conf")).toContain("maxClientCnxns=77");
   expect(await run("restart")).toBe(
     "0: Stopping zookeeper ... STOPPED\nStarting zookeeper ... STARTED",
   );
@@ -82,17 +85,28 @@ test("zkServer.sh signals only the server on its data, whatever the files name",
   expect(bystander.signalCode).toBeNull();
 });
 
-test("systemd accepts the unit, whose command serves until SIGTERM", async () => {
+test("systemd accepts the unit, whose server reloads, and serves until SIGTERM", async () => {
   const { group, member, startProcess } = await layOut();
   const unit = readFileSync("manifests/machines/ensemble.service", "utf8")
-    .replace("/usr/local/bin/ensemble", writeEnsembleScript(group.folder))
-    .replace("/etc/zookeeper/zoo.cfg", member.zooCfgPath);
+    .replaceAll("/usr/local/bin/ensemble", writeEnsembleScript(group.folder))
+    .replaceAll("/etc/zookeeper/zoo.cfg", member.zooCfgPath);
   const file = join(group.folder, "ensemble.service");
   writeFileSync(file, unit);
   const { stdout, stderr } = await runCommand("systemd-analyze", ["verify", file]);
   expect(stdout + stderr).not.toContain("ensemble.service");
   const [program = "", ...args] = /^ExecStart=(.*)$/mu.exec(unit)![1]!.split(" ");
   const server = await startProcess(program, args);
+  const reload = (line: string) => {
+    appendFileSync(member.zooCfgPath, `\n${line}\n`);
+    return runCommand("sh", ["-c", /^ExecReload=(.*)$/mu.exec(unit)![1]!], { allowFailure: true });
+  };
+  expect(await reload("maxClientCnxns=77")).toMatchObject({ exitCode: 0 });
+  expect(await reload("maxClientCnxns=few")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("rejected the reload"),
+  });
+  expect(await askFourLetterWord("127.0.0.1", member.ports.client, "conf")).toContain("Cnxns=77");
   await server.stop();
+  expect(await reload("maxClientCnxns=78")).toMatchObject({ exitCode: 1 });
   expect(await server.exited).toBe("exit code 0");
 });

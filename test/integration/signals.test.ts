@@ -1,10 +1,14 @@
-/** Signals to `ensemble server` without a terminal, and the loss of its log's reader. */
+/** Signals to `ensemble server`, and the loss of its log's reader. */
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { writeEnsembleScript } from "../support/ensemble-script.ts";
+import { eventually } from "../support/eventually.ts";
+import { connect as connectClient } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
 
@@ -23,13 +27,55 @@ async function ask(port: number, words: string): Promise<string> {
   return text(socket);
 }
 
-test("a server survives SIGHUP and the loss of its log's reader, and prints a diagnosis", async () => {
+async function layOut(lines = "") {
   const folder = temporaryFolder();
   const port = await findFreePort();
-  writeFileSync(
-    join(folder, "zoo.cfg"),
-    `dataDir=data\nclientPort=${port}\nadmin.enableServer=false\n`,
+  const address = `clientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false`;
+  writeFileSync(join(folder, "zoo.cfg"), `dataDir=data\n${address}\n${lines}\n`);
+  return { folder, port };
+}
+
+test("SIGHUP during startup reloads the JAAS users, also for workers", async () => {
+  const auth = "org.apache.zookeeper.server.auth";
+  const { folder, port } = await layOut(
+    `ensemble.clientWorkers=1\nauthProvider.1=${auth}.SASLAuthenticationProvider`,
   );
+  const setUser = (user: string): void =>
+    writeFileSync(
+      join(folder, "jaas"),
+      `Server { ${auth}.DigestLoginModule required user_${user}="signal-password"; };`,
+    );
+  const logIn = (user: string) =>
+    connectClient(`127.0.0.1:${port}`, {
+      sasl: { mechanism: "digest-md5", user, password: "signal-password" },
+    });
+  setUser("old");
+  writeFileSync(join(folder, "java.env"), "SERVER_JVMFLAGS=-Djava.security.auth.login.config=jaas");
+  const run = new CommandRun(folder, "server", "zoo.cfg");
+  await run.match(/This is Ensemble/u);
+  setUser("new");
+  run.child.kill("SIGHUP");
+  await run.match(/"applied":\["java.security.auth.login.config"\]/u);
+  await expect(logIn("old")).rejects.toMatchObject({ code: "authFailed" });
+  await (await logIn("new")).close();
+});
+
+test("on a terminal, SIGHUP reloads, and a closed terminal stops the server", async () => {
+  const { folder, port } = await layOut();
+  const line = `echo $$ >pid; exec ${writeEnsembleScript(folder)} server zoo.cfg`;
+  const terminal = spawn("script", ["-qc", line, "/dev/null"], { cwd: folder });
+  onTestFinished(() => void terminal.kill("SIGKILL"));
+  const answer = (word: string): Promise<string> => ask(port, word).catch(() => "");
+  await eventually("it serves", async () => (await answer("srvr")).includes("Mode"), 60_000);
+  appendFileSync(join(folder, "zoo.cfg"), "4lw.commands.whitelist=ruok\n");
+  process.kill(Number(readFileSync(join(folder, "pid"), "utf8")), "SIGHUP");
+  expect(await answer("ruok")).toBe("imok");
+  terminal.kill("SIGKILL");
+  await eventually("it has stopped", async () => (await answer("ruok")) === "", 60_000);
+});
+
+test("a server survives SIGHUP and the loss of its log's reader, and prints a diagnosis", async () => {
+  const { folder, port } = await layOut();
   const run = new CommandRun(folder, "server", "zoo.cfg");
   await run.match(/"serving":true/u);
 

@@ -1,19 +1,23 @@
 /** Tests of the changed settings that a running server applies when it reads its file again. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
 import { ConfigError, parseServerConfig, type ServerConfig } from "../../src/config/index.ts";
 import { ActiveSettings } from "../../src/server/active-settings.ts";
+import { ServerTls } from "../../src/server/tls/index.ts";
+import { systemTimers } from "../../src/system/timers.ts";
+import { digestJaas, saslSteps } from "../support/quorum-jaas.ts";
 
 const MEMBERS = "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\nserver.3=c:2888:3888;2181";
 
 /** Creates the settings of a server, whose file a test can edit. */
-function start(settings: string, members = MEMBERS) {
+function start(settings: string, members = MEMBERS, jaas = { text: "" }) {
   let text = "";
   const edit = (next: string, nextMembers = members): void => {
     text = `dataDir=/data\ninitLimit=10\nsyncLimit=5\n${nextMembers}\n${next}\n`;
   };
   const read = (): ServerConfig => {
     const config = parseServerConfig(text, "zoo.cfg", (file) => {
+      if (file === "/jaas") return jaas.text;
       return file === "/data/myid" ? "1" : file === "/data/dynamic.5" ? MEMBERS : null;
     });
     return { ...config, settingsDigest: text };
@@ -21,8 +25,17 @@ function start(settings: string, members = MEMBERS) {
   edit(settings);
   const config = read();
   const before = config.live;
-  const inForce = new ActiveSettings(config, read, nullLogger);
-  return { edit, inForce, live: () => (expect(config.live).toBe(before), config.live) };
+  const logger = { ...nullLogger, error: vi.fn() };
+  const tls = new ServerTls(config, systemTimers, nullLogger);
+  const inForce = new ActiveSettings(config, read, logger, tls);
+  return {
+    config,
+    logger,
+    tls,
+    edit,
+    inForce,
+    live: () => (expect(config.live).toBe(before), config.live),
+  };
 }
 
 describe("ActiveSettings", () => {
@@ -97,5 +110,50 @@ describe("ActiveSettings", () => {
     expect(inForce.reload().awaitingRestart).toEqual(["server.*"]);
     edit("clientPort=2181");
     expect(inForce.reload().awaitingRestart).toEqual(["clientPort"]);
+  });
+});
+
+describe("A reload", () => {
+  const KEY = "java.security.auth.login.config";
+  const TLS =
+    "sslQuorum=true\nssl.quorum.keyStore.location=/none.pem\nssl.quorum.trustStore.location=/none.pem";
+  const section = (user: string): string =>
+    `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_${user}="pw"; };`;
+
+  test("replaces the users of clients, and reports JAAS changes that need a restart", () => {
+    const jaas = { text: digestJaas() + section("old") };
+    const { config, inForce } = start(`${KEY}=/jaas\n${saslSteps(3)}`, MEMBERS, jaas);
+    jaas.text = section("new") + digestJaas();
+    expect(inForce.reload()).toEqual({ applied: [KEY], awaitingRestart: [] });
+    expect(inForce.reload()).toEqual({ applied: [], awaitingRestart: [] });
+    for (const text of [jaas.text.replaceAll("peer", "other"), digestJaas()]) {
+      jaas.text = text;
+      expect(inForce.reload()).toEqual({ applied: [], awaitingRestart: [KEY] });
+    }
+    expect(config.auth.saslPasswords).toEqual(new Map([["new", "pw"]]));
+  });
+
+  test("that fails on TLS keeps the disk keys and the users, and is logged once", () => {
+    const jaas = { text: section("old") };
+    const { config, logger, edit, inForce } = start(`${KEY}=/jaas`, MEMBERS, jaas);
+    const rereadKeys = vi.fn();
+    inForce.attachKeys(rereadKeys);
+    jaas.text = section("new");
+    edit(`${KEY}=/jaas\n${TLS}`);
+    expect(() => inForce.reload()).toThrow("/none.pem");
+    expect(() => inForce.reload()).toThrow("/none.pem");
+    expect(rereadKeys).not.toHaveBeenCalled();
+    expect(config.auth.saslPasswords?.has("old")).toBe(true);
+    expect(logger.error).toHaveBeenCalledOnce();
+  });
+
+  test("that fails on the disk keys keeps the TLS settings", () => {
+    const { tls, edit, inForce } = start("");
+    const commit = vi.fn();
+    tls.prepare = () => commit;
+    inForce.attachKeys(() => expect.unreachable("a key is missing"));
+    edit(TLS);
+    expect(() => inForce.reload()).toThrow("a key is missing");
+    expect(commit).not.toHaveBeenCalled();
   });
 });

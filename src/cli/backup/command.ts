@@ -9,6 +9,7 @@ import { addExamples } from "../shared/examples.ts";
 import { addFilterOptions } from "../shared/history/filter-options.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, addOutputOptions, type OutputFlags } from "../shared/output/output.ts";
+import { propertyOption } from "../shared/serve.ts";
 import {
   ARCHIVE,
   UNNAMED,
@@ -157,11 +158,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     .option("--host <address>", "address to listen on", "127.0.0.1")
     .option("--port <port>", "port to listen on; 0 takes any free one", "0")
     .option("--config <file>", "use the TLS, authentication and superuser settings of a zoo.cfg")
-    .option(
-      "-D <name=value>",
-      "a system property for that file, like SERVER_JVMFLAGS and JVMFLAGS",
-      (text: string, before?: readonly string[]) => [...(before ?? []), text],
-    )
+    .addOption(propertyOption())
     .action(async (archive: string, flags: ServeFlags) => {
       const { runServe } = await import("./run-serve.ts");
       await runServe(archive, flags, deps);

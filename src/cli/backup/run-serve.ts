@@ -1,7 +1,7 @@
 /** `ensemble backup serve`: serves a point in time to clients, read-only. */
 import { clearMembers, readTreeAt } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
-import { readLaunch, loadFile, type ServerConfig } from "../../config/index.ts";
+import { loadFile, type ServerConfig } from "../../config/index.ts";
 import { readPort } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
@@ -71,7 +71,7 @@ function readConfig(
     if (D.length > 0) throw new EnsembleError("usage", "-D needs --config");
     return undefined;
   }
-  const { config, refusal, idProblem } = loadFile(file, readLaunch(file, env, D));
+  const { config, refusal, idProblem } = loadFile(file, { env, D });
   if (config !== null) return config;
   throw new EnsembleError("usage", refusal ?? idProblem ?? `Cannot use '${file}'`);
 }

@@ -11,6 +11,7 @@ import type { Environment } from "../../system/index.ts";
 const CONFIG_OPTIONS: Readonly<Record<string, string | null>> = {
   recover: null,
   rejoin: null,
+  reload: null,
   doctor: null,
   restore: "into",
   serve: "config",

@@ -1,7 +1,7 @@
 /** Runs `ensemble container`: starts a server from the environment variables of an image. */
 import { existsSync } from "node:fs";
 import { EnsembleError } from "../../base/index.ts";
-import { readLaunch, type ServerConfig } from "../../config/index.ts";
+import { loadAsItsServer, loadServerConfig, type ServerConfig } from "../../config/index.ts";
 import {
   chooseImage,
   dropRoot,
@@ -47,7 +47,7 @@ export async function runContainer(
     warningLogger.warn("Configuration", { warning, code });
   }
   if (flags.prepare === true) return;
-  const readConfig = (): ServerConfig => deps.loadServerConfig(file, source);
+  const readConfig = (): ServerConfig => loadServerConfig(file, source);
   const config = readConfig();
   if (deps.env["ENSEMBLE_IN_IMAGE"] === "true") notePort(flags.root, file, ownPortOf(config));
   if (deps.env["ENSEMBLE_DROP_ROOT"] === "true") dropRoot(config, prepared.written, logger);
@@ -70,7 +70,7 @@ export async function checkHealth(flags: ContainerFlags, deps: ContainerDeps): P
   if (!existsSync(file)) {
     throw new EnsembleError("noNode", `No server was started here: there is no '${file}'`);
   }
-  const config = deps.loadServerConfig(file, readLaunch(file, deps.env));
+  const config = loadAsItsServer(file, deps);
   const port = ownPortOf(config);
   if (port === null) throw new EnsembleError("refused", `'${file}' has no client port`);
   const answer = await askOwnServer(config, port);

@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { addServerOptions } from "../shared/access/server-options.ts";
 import { addExamples } from "../shared/examples.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
+import { propertyOption } from "../shared/serve.ts";
 import { addDoctorOptions } from "./doctor-options.ts";
 import type { RunDoctorFlags } from "./run.ts";
 
@@ -15,11 +16,7 @@ export function registerDoctor(program: Command, deps: CommandDeps): void {
     .argument("[file]", "configuration file, such as zoo.cfg, to check against this machine");
   addDoctorOptions(command)
     .option("--admin-port <ports>", "ZooKeeper's admin port, or one for each server of --server")
-    .option(
-      "-D <name=value>",
-      "Java system property for that server, like SERVER_JVMFLAGS and JVMFLAGS",
-      (text: string, before?: readonly string[]) => [...(before ?? []), text],
-    );
+    .addOption(propertyOption());
   addServerOptions(command, { timeoutMs: 5000 }).action(
     async (file: string | undefined, flags: RunDoctorFlags) => {
       const { runDoctor } = await import("./run.ts");

@@ -1,5 +1,4 @@
 /** Runs `ensemble doctor`: gathers the facts, evaluates them, and prints the report. */
-import { readLaunch } from "../../config/index.ts";
 import { findTargets, gatherEnsemble, gatherFile, evaluate } from "../../diagnose/doctor/index.ts";
 import type { Facts, GatherOptions, Report } from "../../diagnose/doctor/index.ts";
 import { isCallerRejected } from "../../diagnose/index.ts";
@@ -31,8 +30,7 @@ export async function runDoctor(
     clock,
     progress: output.progress,
   };
-  const local =
-    file === undefined ? null : await gatherFile(file, readLaunch(file, env, flags.D), options);
+  const local = file === undefined ? null : await gatherFile(file, { env, D: flags.D }, options);
   const asked = servers ?? local?.running?.name;
   const targets =
     asked === undefined ? [] : await findTargets(asked, flags.adminPort, local, options);

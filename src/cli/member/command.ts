@@ -7,7 +7,7 @@
  */
 import type { Command } from "commander";
 import { hashText } from "../../base/index.ts";
-import type { ServerConfig, Variables } from "../../config/index.ts";
+import { loadServerConfig, type ServerConfig, type Variables } from "../../config/index.ts";
 import {
   RestoreFollower,
   findHome,
@@ -92,7 +92,7 @@ async function runMember(
   logger.info("Wrote the configuration", { server: String(id), file, isFounding });
   const source = readMemberSource(deps.env);
   const config = {
-    ...deps.loadServerConfig(file, source),
+    ...loadServerConfig(file, source),
     settingsDigest: hashText(settings),
     incarnation: deps.podUid,
   };
@@ -118,12 +118,12 @@ async function runMember(
       stopWanted: end,
       stagedRestore: () => restores.state,
       readConfig: () => rereadMember(settingsFile, file, source),
-      accompany: (server, log) => {
+      accompany: (server) => {
         // Without this port, the operator could not see the member's state.
         if (server.adminPort === null) throw adminPortTaken(config);
         const keyFile = config.diskEncryption?.keyFile;
         const followers = [
-          followSettings({ file: settingsFile, text: settings, keyFile }, server, log),
+          followSettings({ file: settingsFile, text: settings, keyFile }, server),
           restores.start(server),
         ];
         return { close: () => followers.forEach((follower) => follower.close()) };

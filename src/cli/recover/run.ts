@@ -10,19 +10,19 @@ import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 
 export async function runRecover(
-  file: string,
+  config: ServerConfig,
   isAccepted: boolean,
   output: Output,
   deps: CommandDeps,
 ): Promise<void> {
-  const confirm = async (config: ServerConfig): Promise<void> => {
+  const confirm = async (): Promise<void> => {
     const warning = await checkOtherVoters(config, "recover");
     if (warning === null) return;
     if (isAccepted && deps.stdin.isTTY === true) await confirmOrAbort(warning, "recover", deps);
     else output.remark(`warning: ${warning}`);
   };
-  const isGenerated = isGeneratedFile(file);
-  const report = await recoverServer(file, isAccepted, printingLogger(output), confirm);
+  const isGenerated = isGeneratedFile(config.file);
+  const report = await recoverServer(config, isAccepted, printingLogger(output), confirm);
   output.result(report, () => formatRecovery(report, isGenerated));
   if (isAccepted) return;
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";

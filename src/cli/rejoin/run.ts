@@ -1,12 +1,17 @@
 /** Runs `ensemble rejoin`, which prints what the server may give up. */
 import { EnsembleError } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import { rejoinServer, type RejoinReport } from "../../server/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 
-export async function runRejoin(file: string, isAccepted: boolean, output: Output): Promise<void> {
-  output.result(await rejoinServer(file, isAccepted, printingLogger(output)), formatRejoin);
+export async function runRejoin(
+  config: ServerConfig,
+  isAccepted: boolean,
+  output: Output,
+): Promise<void> {
+  output.result(await rejoinServer(config, isAccepted, printingLogger(output)), formatRejoin);
   if (isAccepted) return;
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
   throw new EnsembleError("refused", message);

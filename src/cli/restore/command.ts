@@ -9,6 +9,7 @@ import {
 import { addExamples } from "../shared/examples.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { addOutputOptions } from "../shared/output/output.ts";
+import { propertyOption } from "../shared/serve.ts";
 import type { RestoreFlags } from "./run.ts";
 
 /** Adds the command. Its action rejects with `BackupError` or `StorageError`. */
@@ -26,6 +27,7 @@ export function registerRestore(program: Command, deps: CommandDeps): void {
       "dataDir or dataLogDir whose sequence numbers and epochs must not be reused; repeatable",
       (folder: string, earlier?: readonly string[]) => [...(earlier ?? []), folder],
     )
+    .addOption(propertyOption())
     .action(async (archive: string, dataDir: string | undefined, flags: RestoreFlags) => {
       const { runRestore } = await import("./run.ts");
       await runRestore(archive, dataDir, flags, deps);

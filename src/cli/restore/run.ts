@@ -10,7 +10,7 @@ import {
 } from "../../backup/index.ts";
 import type { BranchTarget, Restored, RestoreInput, RecoveryTarget } from "../../backup/index.ts";
 import { EnsembleError } from "../../base/index.ts";
-import { readLaunch, loadAsItsServer, type ServerConfig } from "../../config/index.ts";
+import { loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { readKeyFile, readServerKeys, type DiskKeys } from "../../storage/index.ts";
 import { pathExists } from "../../system/files/index.ts";
 import { formatHex, participantsOf } from "../../wire/index.ts";
@@ -30,6 +30,7 @@ import { PortHold } from "./hold-ports.ts";
 
 export interface RestoreFlags extends RecoveryTargetFlags {
   readonly into?: string;
+  readonly D?: readonly string[];
   readonly yes?: boolean;
   readonly replaces?: readonly string[];
 }
@@ -76,7 +77,7 @@ async function runForFolder(run: Run, dataDir: string): Promise<void> {
 
 async function runInto(run: Run, file: string): Promise<void> {
   const { archive, flags, deps, signal } = run;
-  const config = loadAsItsServer(file, readLaunch(file, deps.env));
+  const config = loadAsItsServer(file, { env: deps.env, D: flags.D });
   const [dataDir, dataLogDir] = [path.resolve(config.dataDir), path.resolve(config.dataLogDir)];
   const keys = readServerKeys(config.diskEncryption);
   const sourceKeys = flags.keyFile === undefined ? keys : readKeyFile(flags.keyFile);

@@ -8,7 +8,7 @@ import type { ServerConfig, Variables } from "../../config/index.ts";
 import type { Comparison } from "../../diagnose/index.ts";
 import type { SafetyReport } from "../../server/index.ts";
 import { addExamples } from "../shared/examples.ts";
-import { addServeOptions, serve, whenStopRequested } from "../shared/serve.ts";
+import { addServeOptions, propertyOption, serve, whenStopRequested } from "../shared/serve.ts";
 import type { ServeDeps, ServeFlags } from "../shared/serve.ts";
 import { loadLaunched } from "./load-launched.ts";
 
@@ -40,11 +40,7 @@ export function registerServer(program: Command, deps: ServerDeps): void {
     .description("run one server from a ZooKeeper configuration file")
     .argument("<file>", "configuration, such as zoo.cfg")
     .option("--check", "validate the configuration, print the safety report, and exit")
-    .option(
-      "-D <name=value>",
-      "set a Java system property of ZooKeeper, like SERVER_JVMFLAGS and JVMFLAGS",
-      (text: string, before?: readonly string[]) => [...(before ?? []), text],
-    );
+    .addOption(propertyOption());
   addExamples(
     command,
     ["server zoo.cfg", "Run a server, in place of zkServer.sh start-foreground"],
@@ -56,7 +52,8 @@ export function registerServer(program: Command, deps: ServerDeps): void {
 }
 
 async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Promise<void> {
-  const { config, readConfig } = loadLaunched(file, flags.D, deps);
+  const readConfig = (): ServerConfig => loadLaunched(file, { env: deps.env, D: flags.D });
+  const config = readConfig();
   if (flags.check === true) {
     for (const { message } of config.warnings) deps.print(`warning: ${message}`);
     for (const warning of await deps.checkEnvironment(config)) deps.print(`warning: ${warning}`);

@@ -2,7 +2,7 @@
 import { Option, type Command } from "commander";
 import type { StagedRestore } from "../../admin/index.ts";
 import type { Logger } from "../../base/index.ts";
-import type { ConfigSource, ServerConfig } from "../../config/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 
 /** How a server stops. */
 export interface StopOptions {
@@ -29,11 +29,10 @@ export interface RunningServer {
 
 /** Dependencies for running a server, which the process provides. */
 export interface ServeDeps {
-  readonly loadServerConfig: (file: string, source?: ConfigSource) => ServerConfig;
   readonly startServer: (options: {
     readonly config: ServerConfig;
     readonly logger: Logger;
-    readonly readConfig?: (() => ServerConfig) | undefined;
+    readonly readConfig: () => ServerConfig;
     readonly stagedRestore?: (() => StagedRestore | null) | undefined;
   }) => Promise<RunningServer>;
   /** Creates a logger that writes to a file, or to standard error when `file` is null. */
@@ -68,6 +67,13 @@ export function addServeOptions(command: Command): Command {
     );
 }
 
+/** The option of every command that loads a server's configuration. */
+export function propertyOption(): Option {
+  const description = "a Java system property of the server, as in SERVER_JVMFLAGS";
+  const collect = (text: string, before: readonly string[] = []) => [...before, text];
+  return new Option("-D <name=value>", description).argParser(collect);
+}
+
 function logLevelOption(): Option {
   return new Option("--log-level <level>", "lowest level to log")
     .choices(["debug", "info", "warn", "error"])
@@ -90,8 +96,8 @@ export interface Service {
   readonly stopWanted: Promise<StopOptions | undefined> | Promise<void>;
   /** Returns the state of restored data on the volume, for the operator. */
   readonly stagedRestore?: () => StagedRestore | null;
-  /** Reads the configuration again. @throws ConfigError @default loads the server's file */
-  readonly readConfig?: () => ServerConfig;
+  /** Reads the configuration again. @throws ConfigError */
+  readonly readConfig: () => ServerConfig;
   /** Whether the warnings of `config` are logged already. @default false */
   readonly hasWarned?: boolean;
   /** Starts a companion of the running server. It is closed before the server stops. */

@@ -6,7 +6,7 @@ import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { EnsembleError, errnoOf, type Clock } from "../../base/index.ts";
 import { ConfigError, parseProperties, parseServerConfig } from "../../config/index.ts";
-import { readLaunch, readTextFile, type ServerConfig } from "../../config/index.ts";
+import { loadAsItsServer, readTextFile, type ServerConfig } from "../../config/index.ts";
 import { formatProperty } from "../../config/keys/index.ts";
 import { choiceOf, chooseImage } from "../../container/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
@@ -53,7 +53,7 @@ interface Context extends ZkServerDeps {
 }
 
 export async function runAction(
-  action: Action,
+  action: Action | "reload",
   given: string | undefined,
   flags: ZkServerFlags,
   deps: ZkServerDeps,
@@ -63,17 +63,18 @@ export async function runAction(
   if (action === "start-foreground") return startForeground(file, deps);
   let config: ServerConfig;
   try {
-    config = deps.loadServerConfig(file, readLaunch(file, deps.env));
+    config = loadAsItsServer(file, { env: deps.env, isManaged: false });
   } catch (cause) {
     if (errnoOf(cause) !== "CONFIG_INVALID" || !(cause instanceof Error)) throw cause;
     if (action === "start") deps.stdout.write("Starting zookeeper ... FAILED TO START\n");
-    const enough = action === "stop" ? readMinimalConfig(file) : null;
+    const enough = action === "stop" || action === "reload" ? readMinimalConfig(file) : null;
     if (enough === null) throw new EnsembleError("refused", cause.message, { cause });
     deps.stderr.write(`warning: ${cause.message}\n`);
     config = enough;
   }
   const { pidFile = join(config.dataDir, "zookeeper_server.pid"), logDir = config.dataDir } = flags;
   const context = { ...deps, config, pidFile, logDir };
+  if (action === "reload") return reload(context);
   const steps = { status: [status], start: [start], stop: [stop], restart: [stop, start] }[action];
   for (const step of steps) {
     if (await step(context)) continue;
@@ -100,7 +101,8 @@ function readMinimalConfig(file: string): ServerConfig | null {
 
 async function startForeground(file: string, deps: ZkServerDeps): Promise<void> {
   const stopWanted = whenStopRequested({ logLevel: "info" }, deps);
-  const { config, readConfig } = loadLaunched(file, [], deps);
+  const readConfig = (): ServerConfig => loadLaunched(file, deps);
+  const config = readConfig();
   const other = await describeRunning(config);
   if (other !== null) throw new EnsembleError("refused", `Cannot start: ${other}`);
   const logger = deps.createLogger({ file: null, level: "info" });
@@ -191,6 +193,23 @@ async function stop(context: Context): Promise<boolean> {
   rmSync(pidFile, { force: true });
   stdout.write("STOPPED\n");
   return true;
+}
+
+/** Sends SIGHUP, which needs no credentials, and then asks the server for the result. */
+async function reload(context: Context): Promise<void> {
+  const { config, stdout } = context;
+  const fail = (message: string): Error => new EnsembleError("refused", message);
+  const pid = serverOnFolder(config.dataDir);
+  if (pid === null) throw fail(`Cannot reload: no server is running on '${config.dataDir}'`);
+  const errno = signal(pid, "SIGHUP");
+  if (errno !== null) throw fail(`Cannot signal process ${pid}: ${errno}. Run as its user`);
+  await waitUntil(context, async () => !isAlive(pid) || isListening(config));
+  const port = ownPortOf(config);
+  const answer = port && (await askOwnServer(config, port));
+  if (answer?.ok !== true) throw fail("Sent SIGHUP, but cannot query the server. Check its log");
+  const { failedReloads } = answer.value;
+  if (failedReloads !== null) throw fail(`The server rejected the reload: ${failedReloads}`);
+  stdout.write("Reloaded. The server's log lists any changes that need a restart\n");
 }
 
 /** Detects Ensemble or ZooKeeper on this data. Another user's is visible only by its port. */

@@ -14,6 +14,7 @@ import type { Property } from "../syntax/properties.ts";
 import { JAVA_FIRST, JAVA_LAST, LAUNCHER_VARIABLES } from "./launch-variables.ts";
 import { withFlagFiles, wordsOfVariable } from "./launch-variables.ts";
 import { ShellVariables, UNKNOWN } from "./shell-variables.ts";
+import { UNIT_VARIABLES_FILE, readUnitVariables } from "./unit-variables.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -37,12 +38,19 @@ export function readLaunch(
       return readFile(path, "properties");
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
+      // In a service, systemd has already read this file as root.
+      if (path === UNIT_VARIABLES_FILE && env["INVOCATION_ID"] !== undefined) return null;
       warnings.push(generalWarning("no_effect", `${error.message}: its flags have no effect`));
       return null;
     }
   };
-  const { assigned, commands } = followScripts(resolve(file), env, readIfAble, warnings);
-  const inEnv = (name: string): Word[] => wordsOfVariable(name, env[name]);
+  const unit = readUnitVariables(resolve(file), readIfAble);
+  const inherited = { ...unit, ...env };
+  const { assigned, commands } = followScripts(resolve(file), inherited, readIfAble, warnings);
+  const inEnv = (name: string): Word[] => [
+    ...wordsOfVariable(name, unit[name], `${UNIT_VARIABLES_FILE}: ${name}`),
+    ...wordsOfVariable(name, env[name]),
+  ];
   const inScripts = (name: string): Word[] => {
     const { value, file: script = "" } = assigned.get(name) ?? {};
     return wordsOfVariable(name, value, `${script}: ${name}`);
@@ -66,7 +74,7 @@ export function readLaunch(
       return text.includes("CLIENT_") ? [] : findProperties(text, script, NEEDS_SHELL, true);
     }),
     ...properties.filter((one) => !counts(one)),
-    ...findStrayProperties(env, READ),
+    ...findStrayProperties(inherited, READ),
     ...ofScripts.flatMap(([name, { value, file: script }]) => {
       return findStrayProperties({ [name]: value }, [], `${script}: `);
     }),

@@ -23,7 +23,7 @@ const MODULES: readonly string[] = [
 
 /** How clients log in by SASL. As in ZooKeeper, a server has at most one mechanism. */
 export interface SaslSettings {
-  /** Passwords by user name; null when clients cannot use DIGEST-MD5. */
+  /** Passwords by user name, which a reload replaces; null when clients cannot use DIGEST-MD5. */
   readonly saslPasswords: ReadonlyMap<string, string> | null;
   /** Null when clients cannot use Kerberos. */
   readonly kerberos: KerberosSettings | null;

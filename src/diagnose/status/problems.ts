@@ -154,9 +154,7 @@ const wordings = {
   crlExpired: ["CRL expired", fixOf("EnsembleCrlExpires")],
   reloadFails: [
     "reload fails",
-    (who) =>
-      `correct the files of ${who}, and repeat the admin ` +
-      "command 'reload': a restart would fail now",
+    (who) => `correct the files of ${who}, and reload it: a restart would fail now`,
   ],
   fault: ["has a fault", (who) => `read the log of ${who}`],
 } as const satisfies Record<string, Wording>;

@@ -1,5 +1,4 @@
 /** Applies new settings of the operator, and new keys for the disk, to a running member. */
-import { messageOf, type Logger } from "../../base/index.ts";
 import { watchText } from "../local/file-watch.ts";
 
 /** Settings that the operator may replace at any time, atomically. */
@@ -20,28 +19,21 @@ const RETRY_MS = 10_000;
 export function followSettings(
   { file, text, keyFile }: FollowedSettings,
   server: { reload(): unknown },
-  logger: Logger,
 ): { close(): void } {
   let retry: NodeJS.Timeout | undefined;
-  const reload = (knownReason?: string): void => {
+  const reload = (): void => {
     clearTimeout(retry);
     try {
       server.reload();
-    } catch (error) {
-      // Catches every error: all members of an ensemble get the same settings, which must not stop
-      // them all.
-      const reason = messageOf(error);
-      if (reason !== knownReason) {
-        logger.error("Failed to reload the settings; keeping the current ones", { reason });
-      }
-      retry = setTimeout(reload, RETRY_MS, reason).unref();
+    } catch {
+      // The server logs the error. All members get the same settings, which must not stop them all.
+      retry = setTimeout(reload, RETRY_MS).unref();
     }
   };
   // Also for an unreadable file, so that the reason is logged.
-  const onText = (): void => reload();
-  const watches = [watchText(file, text, onText, POLL_MS)];
+  const watches = [watchText(file, text, reload, POLL_MS)];
   // No text is known, so the keys are read once more: they may have changed since the start.
-  if (keyFile !== undefined) watches.push(watchText(keyFile, "", onText, POLL_MS));
+  if (keyFile !== undefined) watches.push(watchText(keyFile, "", reload, POLL_MS));
   return {
     close: () => {
       clearTimeout(retry);

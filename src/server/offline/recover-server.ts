@@ -45,19 +45,19 @@ export interface Written {
  *     the server is running; EnsembleError when the command has changed nothing for another reason.
  */
 export async function recoverServer(
-  file: string,
+  config: ServerConfig,
   isAccepted: boolean,
   logger: Logger,
-  confirm?: (config: ServerConfig) => Promise<void>,
+  confirm?: () => Promise<void>,
 ): Promise<RecoveryReport> {
-  return withStoppedMember(file, "recover", logger, async (member) => {
+  return withStoppedMember(config, "recover", logger, async (member) => {
     const { survivor, state } = await examine(member);
-    await confirm?.(member.config);
+    await confirm?.();
     if (!isAccepted) return { ...state, written: null };
     const epoch = zxidEpoch(recoveredVersion(survivor));
     const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };
     // The configuration comes first: if it cannot be written, the disk must stay a member's.
-    const written = writeConfig(file, survivor);
+    const written = writeConfig(config.file, survivor);
     member.saveVolume(recoveredVolume(member.volume, branch));
     return { ...state, written };
   });

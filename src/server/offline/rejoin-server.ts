@@ -3,6 +3,7 @@
  * leader that it cannot follow otherwise, so the command does no harm on the wrong machine.
  */
 import type { Logger } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import type { BranchOrigin } from "../../wire/index.ts";
 import { withStoppedMember } from "./stopped-member.ts";
 
@@ -18,11 +19,11 @@ export interface RejoinReport {
 
 /** @throws as `withStoppedMember`. */
 export function rejoinServer(
-  file: string,
+  config: ServerConfig,
   isAccepted: boolean,
   logger: Logger,
 ): Promise<RejoinReport> {
-  return withStoppedMember(file, "rejoin", logger, ({ config, sid, volume, saveVolume }) => {
+  return withStoppedMember(config, "rejoin", logger, ({ sid, volume, saveVolume }) => {
     if (isAccepted) saveVolume({ ...volume, givesWay: true });
     const history = volume.historyId ?? null;
     const begun = volume.branch?.origin;

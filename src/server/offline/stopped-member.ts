@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { EnsembleError, type Logger } from "../../base/index.ts";
-import { loadConfigWithHint, loadServerConfig, type ServerConfig } from "../../config/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import { Storage, readServerKeys, volumeFileOf, type DiskKeys } from "../../storage/index.ts";
 import { writeAtomically } from "../../system/files/index.ts";
 import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
@@ -19,16 +19,15 @@ export interface StoppedMember {
 /**
  * Calls `use` with the member's directories locked, so that the server cannot start meanwhile.
  *
- * @throws ConfigError; StorageError, also if the server runs; EnsembleError if it is no member.
+ * @throws StorageError, also if the server runs; EnsembleError if it is no member.
  */
 export async function withStoppedMember<T>(
-  file: string,
+  config: ServerConfig,
   verb: "recover" | "rejoin",
   logger: Logger,
   use: (member: StoppedMember) => Promise<T>,
 ): Promise<T> {
-  const config = loadConfigWithHint(file, loadServerConfig);
-  const { dataDir, dataLogDir, myId: sid } = config;
+  const { file, dataDir, dataLogDir, myId: sid } = config;
   if (!config.replicated || sid === null) {
     const why = verb === "recover" ? "it is a standalone server" : "it has no server.N lines";
     throw new EnsembleError("refused", `Cannot ${verb} ${file}: ${why}`);

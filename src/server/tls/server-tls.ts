@@ -89,31 +89,31 @@ export class ServerTls {
   }
 
   /**
-   * Applies the settings of TLS between servers. The admin server follows, as it uses their stores.
+   * Loads the quorum's stores, which the admin server uses too. Returns a function to apply them.
    *
-   * @throws ConfigError when the files cannot be used or have a new problem; then nothing changes.
+   * @throws ConfigError when the files cannot be used or have a new problem.
    */
-  apply(next: ServerConfig): void {
-    const before = this.all;
+  prepare(next: ServerConfig): () => void {
     try {
-      this.#replace(next);
+      const quorum = this.#openQuorum(next.live.quorumTls);
+      const admin = this.#reopenAdmin(next.admin.https);
+      refuseNewProblem(quorum, this.#quorum);
+      refuseNewProblem(admin, this.#admin);
+      return () => this.#replace(quorum, admin);
     } catch (error) {
       if (error instanceof Error) this.audit.certificatesRefused("quorum", error.message);
       throw error;
     }
-    for (const one of this.all) {
-      if (!before.includes(one)) this.audit.certificatesChanged(one.use, one.files);
-    }
   }
 
-  #replace(next: ServerConfig): void {
-    const quorum = this.#openQuorum(next.live.quorumTls);
-    const admin = this.#reopenAdmin(next.admin.https);
-    refuseNewProblem(quorum, this.#quorum);
-    refuseNewProblem(admin, this.#admin);
+  #replace(quorum: ServerTls["quorum"], admin: ServerTls["admin"]): void {
+    const before = this.all;
     this.#quorum = quorum;
     this.#admin = admin;
     this.#poll();
+    for (const one of this.all) {
+      if (!before.includes(one)) this.audit.certificatesChanged(one.use, one.files);
+    }
   }
 
   #poll(): void {

@@ -1,6 +1,6 @@
 /**
  * Makes a process behave like a server, because Node's defaults suit command-line tools. The
- * process ignores SIGHUP unless it runs on a terminal, prints a diagnosis on SIGQUIT, and opens no
+ * process survives SIGHUP unless it runs on a terminal, prints a diagnosis on SIGQUIT, and opens no
  * debugger port on SIGUSR1.
  */
 import { isatty } from "node:tty";
@@ -32,8 +32,14 @@ export function behaveAsServer(describeServer: () => string): void {
   });
 }
 
-/** Calls the handler at each signal that asks the process to stop. */
-export function onStopSignal(handler: () => void): void {
+/** A closing terminal may send SIGHUP shortly before it disappears. */
+const HANGUP_GRACE_MS = 1000;
+
+/**
+ * Calls the handler at each signal that asks the process to stop.
+ * @param reloads - whether SIGHUP means a reload, unless the terminal has really closed.
+ */
+export function onStopSignal(handler: () => void, reloads = false): void {
   process.on("SIGINT", handler);
   process.on("SIGTERM", handler);
   if (!isOnTerminal) return;
@@ -41,7 +47,8 @@ export function onStopSignal(handler: () => void): void {
   // second stop signal, such as a second Ctrl-C, has a stronger meaning than the first.
   let hasHungUp = false;
   process.on("SIGHUP", () => {
-    if (!hasHungUp) handler();
+    if (reloads) setTimeout(() => isatty(0) || handler(), HANGUP_GRACE_MS);
+    else if (!hasHungUp) handler();
     hasHungUp = true;
   });
 }

@@ -70,7 +70,7 @@ test("settings that cannot be read are reloaded until that succeeds", () => {
   const reload = vi.fn().mockImplementationOnce(() => {
     throw new Error("EMFILE");
   });
-  const following = followSettings({ file: root, text: "" }, { reload }, nullLogger);
+  const following = followSettings({ file: root, text: "" }, { reload });
   vi.advanceTimersByTime(120_000);
   following.close();
   expect(reload).toHaveBeenCalledTimes(2);

@@ -165,7 +165,7 @@ test("the quorum port admits a member only with its own id, while its certificat
     true,
   ]);
   secret.update(revoked);
-  tls.apply(config);
+  tls.prepare(config)();
   gate.sweep();
   expect(taken.map(({ destroyed }) => destroyed)).toEqual([true, true, false]);
   vi.spyOn(tls, "hostsOf").mockReturnValue(["moved.test"]);

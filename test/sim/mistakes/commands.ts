@@ -2,6 +2,7 @@
 import { restoreInto } from "../../../src/backup/restore/restore-into.ts";
 import { readServerForRestore } from "../../../src/backup/restore/restore-server.ts";
 import { CodedError } from "../../../src/base/errors.ts";
+import { loadServerConfig } from "../../../src/config/index.ts";
 import { recoverServer, rejoinServer } from "../../../src/server/index.ts";
 import { noKeys } from "../../../src/storage/index.ts";
 import type { Process } from "../machine/process.ts";
@@ -11,6 +12,7 @@ import { DATA, HOME, writesOf, type Member, type Moment } from "./member.ts";
 import type { Stage } from "./stage.ts";
 
 const BACKUP = "/backup";
+const load = () => loadServerConfig(configFile);
 
 export class Commands {
   readonly #stage: Stage;
@@ -40,7 +42,7 @@ export class Commands {
 
   recover(member: Member): boolean {
     const logger = this.#stage.loggerOf(member.sid);
-    const report = this.#run(member, "recover", () => recoverServer(configFile, true, logger));
+    const report = this.#run(member, "recover", () => recoverServer(load(), true, logger));
     if (report === undefined) return false;
     member.lines = report.written?.membership ?? [];
     const kept = member.writesOnDisk("in use");
@@ -51,7 +53,7 @@ export class Commands {
   /** @param leader the server whose data the person means to keep. */
   rejoin(member: Member, leader: Member | undefined): boolean {
     const logger = this.#stage.loggerOf(member.sid);
-    if (!this.#run(member, "rejoin", () => rejoinServer(configFile, true, logger))) return false;
+    if (!this.#run(member, "rejoin", () => rejoinServer(load(), true, logger))) return false;
     const [own, kept] = [member.writesOnDisk("in use"), leader?.writesOnDisk("in use")];
     this.#ledger.consent((path) => own.has(path) && kept?.has(path) !== true);
     return true;

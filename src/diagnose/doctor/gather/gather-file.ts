@@ -1,7 +1,7 @@
 /** Gathers the facts of a configuration file and of this machine. It changes nothing. */
 import type { Member } from "../../../admin/index.ts";
-import { quorumConfigOf, generalWarning, loadFile } from "../../../config/index.ts";
-import type { ConfigSource, ServerConfig } from "../../../config/index.ts";
+import { quorumConfigOf, generalWarning, loadFile, readLaunch } from "../../../config/index.ts";
+import type { ConfigSource, Launch, ServerConfig } from "../../../config/index.ts";
 import { checkSafety, checkEnvironment, readHost } from "../../../server/index.ts";
 import { UnavailableFact, type FileFacts, type Known } from "../facts.ts";
 import { findCorruption } from "./find-corruption.ts";
@@ -20,10 +20,11 @@ const UNUSABLE = new UnavailableFact("the file cannot be used", "correct it firs
 /** @throws EnsembleError `usage` if there is no such file. */
 export async function gatherFile(
   file: string,
-  jvmFlags: ConfigSource,
+  launch: Launch,
   options: GatherOptions,
 ): Promise<Local> {
-  const { config, refusal, idProblem } = loadFile(file, jvmFlags);
+  const { config, refusal, idProblem } = loadFile(file, launch);
+  const jvmFlags = readLaunch(file, launch.env, launch.D);
   const basics = { name: file, idProblem, javaHeapBytes: readJavaHeap(jvmFlags) };
   if (config === null) {
     const unknown = { members: UNUSABLE, settings: UNUSABLE, host: UNUSABLE, syncs: UNUSABLE };
