@@ -1,14 +1,29 @@
-/** Warns about each ignored variable, and rejects ignored security settings. */
-import { generalWarning, parseProperties, type ConfigWarning } from "../config/index.ts";
-import type { ChosenImage } from "./choose-image.ts";
-import { wrongVariable, type Draft } from "./draft.ts";
+/** Warns about each ignored variable, and rejects it if the original image would be more secure. */
+import { ConfigError, JAAS_KEY, generalWarning, parseProperties } from "../config/index.ts";
+import type { ConfigWarning, ServerConfig } from "../config/index.ts";
+import { IMAGES, hasSignature, type ChosenImage } from "./choose-image.ts";
+import { Draft, wrongVariable } from "./draft.ts";
 
 const SECURITY_SETTING =
   /auth|acl|tls|ssl|sasl|passw|secur|secret|kerberos|jaas|super|(?:key|trust)store/iu;
 const OFF = /^(?:no|false|0|none)$/iu;
 
-/** The warning codes that mean that a line is ignored. */
-const DROPPED: readonly string[] = ["no_effect", "unknown_key", "odd_value"];
+/** The mode was only detected, so the variables may be meant for another image. */
+export function rejectOtherImages({ unused }: Draft, chosen: ChosenImage, root: string): void {
+  for (const image of IMAGES.filter((one) => hasSignature({ ...chosen, image: one }))) {
+    const other = new Draft(chosen.variables);
+    try {
+      image.describe(other, chosen, root);
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+    }
+    for (const [key, { value, variable }] of other.lines) {
+      const [name] = unused.find(([one]) => [variable, `${variable}_FILE`].includes(one)) ?? [];
+      if (name === undefined || !SECURITY_SETTING.test(key) || OFF.test(value)) continue;
+      throw refusal(name, `it needs ENSEMBLE_LIKE=${image.name}, not ${chosen.image.name}`);
+    }
+  }
+}
 
 /**
  * @param ownText - the user's configuration file; null if the variables make it.
@@ -20,19 +35,17 @@ export function accountForVariables(
   ownText: string | null,
 ): ConfigWarning[] {
   const reasons = new Map(draft.ignored);
-  for (const [name, value] of draft.unused) {
-    const why = `the emulated image (${image.title}) does not read it`;
-    const isProtecting = SECURITY_SETTING.test(name === "ZOO_CFG_EXTRA" ? value : name);
-    if (isProtecting && !OFF.test(value)) throw refusal(name, why);
-    reasons.set(name, why);
+  for (const [name] of draft.unused) {
+    reasons.set(name, `the emulated image (${image.title}) does not read it`);
   }
   if (ownText !== null) {
     const own = new Map(parseProperties(ownText, file).map(({ key, value }) => [key, value]));
     for (const [key, { value, variable }] of draft.lines) {
       if (variable === null || own.get(key) === value) continue;
       const why = `${file} exists, and ${own.has(key) ? "sets a different" : "lacks"} ${key}`;
-      if (SECURITY_SETTING.test(key) && (own.has(key) || !OFF.test(value)))
-        throw refusal(variable, why);
+      const protects = SECURITY_SETTING.test(key) && (own.has(key) || !OFF.test(value));
+      // Only Confluent's image overwrites an existing file.
+      if (protects && image.name === "confluent") throw refusal(variable, why);
       reasons.set(variable, why);
     }
   }
@@ -44,18 +57,24 @@ export function accountForVariables(
 /**
  * Adds to the server's warnings about a line which variable has set it.
  *
- * @throws ConfigError if the server would drop a line that protects it.
+ * @throws ConfigError if a Java flag overrides the generated JAAS file.
  */
 export function traceWarnings(draft: Draft, warnings: readonly ConfigWarning[]): ConfigWarning[] {
   return warnings.map((warning) => {
     const { code, key, remark, message } = warning;
-    const { variable = null, value = "" } = draft.lines.get(key ?? "") ?? {};
+    const { variable = null } = draft.lines.get(key ?? "") ?? {};
     if (key === null || variable === null) return warning;
-    if (DROPPED.includes(code) && SECURITY_SETTING.test(key) && !OFF.test(value)) {
+    if (key === JAAS_KEY && code === "no_effect" && draft.logins.length > 0) {
       throw refusal(variable, `${key}: ${remark}`);
     }
     return { ...warning, message: `${variable}: ${message}` };
   });
+}
+
+/** Restricting the root znode takes a login, which a custom configuration may not accept. */
+export function requireRootUser({ rootUsers: [first] }: Draft, { auth }: ServerConfig): void {
+  if (auth.saslPasswords?.get(first?.user ?? "") === first?.password) return;
+  throw refusal("ZOO_ENABLE_AUTH", "the configured JAAS users differ from ZOO_SERVER_USERS");
 }
 
 function refusal(name: string, why: string): Error {

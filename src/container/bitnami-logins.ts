@@ -19,8 +19,11 @@ export function addLogins(draft: Draft, folder: string): void {
   draft.markIgnored(/^ZOO_(?:CLIENT|SERVER)_(?:USER|PASSWORD)/u, `${forClients} is not yes`);
   const isAnonymous = draft.takeSwitch("ALLOW_ANONYMOUS_LOGIN");
   const isEmpty = draft.takeSwitch("ALLOW_EMPTY_PASSWORD");
-  if (!hasLogins && (isAnonymous ?? isEmpty) === false) {
-    const name = isAnonymous === undefined ? "ALLOW_EMPTY_PASSWORD" : "ALLOW_ANONYMOUS_LOGIN";
+  if (!hasLogins && !(isAnonymous ?? isEmpty ?? !draft.ignored.has(forClients))) {
+    const name =
+      isAnonymous === undefined && isEmpty === false
+        ? "ALLOW_EMPTY_PASSWORD"
+        : "ALLOW_ANONYMOUS_LOGIN";
     throw wrongVariable(name, `yes, or ${forClients}=yes`);
   }
   if (draft.takeSwitch(forServers) === true) {

@@ -48,7 +48,7 @@ export function chooseImage(env: Environment, { like, root }: ImageChoice): Chos
     ({ file }) => pathExists(file),
     hasData,
     ({ dataDir }) => storageOf(dataDir, root) === "volume",
-    ({ image }) => [...variables].some(([name, value]) => image.signature.test(`${name}=${value}`)),
+    hasSignature,
   ];
   let left = IMAGES.map((image) => {
     const { file, dataDir } = image.pathsOf(variables, root);
@@ -62,6 +62,10 @@ export function chooseImage(env: Environment, { like, root }: ImageChoice): Chos
   const names = left.map(({ image }) => image.name).join(" or ");
   const problem = `There is data in ${[...folders].join(" and ")}`;
   throw new EnsembleError("usage", `${problem}: set ENSEMBLE_LIKE to ${names}`);
+}
+
+export function hasSignature({ image, variables }: ChosenImage): boolean {
+  return [...variables].some(([name, value]) => image.signature.test(`${name}=${value}`));
 }
 
 /** Returns the choice that the variables of the process make. */

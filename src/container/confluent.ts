@@ -39,7 +39,7 @@ const LISTS = [
 export const confluent: Image = {
   name: "confluent",
   title: "confluentinc/cp-zookeeper",
-  signature: /^ZOOKEEPER_(?:(?:SECURE_)?CLIENT_PORT|SERVER_ID|SERVERS|TICK_TIME)=/u,
+  signature: /^ZOOKEEPER_(?:(?:SECURE_)?CLIENT_PORT|SERVER_ID|SERVERS|TICK_TIME)=(?!server\.\d+=)/u,
 
   pathsOf: (_, root) => ({
     file: join(root, "etc/kafka/zookeeper.properties"),

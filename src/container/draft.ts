@@ -73,8 +73,9 @@ export class Draft {
   takeSwitch(name: string): boolean | undefined {
     const value = this.take(name);
     if (value === undefined) return undefined;
-    if (!/^(?:yes|true|1|no|false|0)$/iu.test(value)) throw wrongVariable(name, "yes or no", value);
-    return /^[yt1]/iu.test(value);
+    if (/^(?:yes|true|1|no|false|0)$/iu.test(value)) return /^[yt1]/iu.test(value);
+    this.ignored.set(name, `expected yes or no, so '${value}' counts as no`);
+    return false;
   }
 
   /** Takes one of the levels of ZooKeeper's log, such as `INFO` or `INFO,CONSOLE`. */
@@ -83,9 +84,9 @@ export class Draft {
     if (value === undefined) return;
     const level = value.split(",")[0]?.trim().toLowerCase() ?? "";
     const nearest = ["all", "trace"].includes(level) ? "debug" : level;
-    this.logLevel = ["off", "fatal"].includes(level) ? "error" : nearest;
-    if (["debug", "info", "warn", "error"].includes(this.logLevel)) return;
-    throw wrongVariable(name, "DEBUG, INFO, WARN or ERROR", value);
+    if (["off", "fatal"].includes(level)) this.logLevel = "error";
+    else if (["debug", "info", "warn", "error"].includes(nearest)) this.logLevel = nearest;
+    else this.ignored.set(name, "expected DEBUG, INFO, WARN or ERROR");
   }
 
   /** Sets a line. A later one replaces an earlier one, as in a file. */

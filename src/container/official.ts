@@ -52,11 +52,11 @@ export const official: Image = {
 function addWords(draft: Draft, name: string): number {
   const words = draft.take(name)?.match(/\S+/gu) ?? [];
   for (const [index, word] of words.entries()) {
-    const [line] = word.includes("=") ? parseProperties(word, name) : [];
-    if (line === undefined) {
-      throw wrongVariable(name, `key=value without spaces in entry ${index + 1}`);
-    }
-    draft.set(line.key, line.value, name);
+    const isExtra = name === "ZOO_CFG_EXTRA";
+    const [line] = (isExtra ? /[=:]/u : /=/u).test(word) ? parseProperties(word, name) : [];
+    if (line !== undefined) draft.set(line.key, line.value, name);
+    else if (isExtra) draft.ignored.set(`${name}: entry ${index + 1}`, "expected key=value");
+    else throw wrongVariable(name, `key=value without spaces in entry ${index + 1}`);
   }
   return words.length;
 }

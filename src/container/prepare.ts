@@ -17,7 +17,12 @@ import {
 } from "../system/files/index.ts";
 import { FolderInUseError, lockFolder } from "../system/files/index.ts";
 import type { Environment } from "../system/index.ts";
-import { accountForVariables, traceWarnings } from "./account.ts";
+import {
+  accountForVariables,
+  rejectOtherImages,
+  requireRootUser,
+  traceWarnings,
+} from "./account.ts";
 import { checkVolumes, rejectEphemeral } from "./check-volumes.ts";
 import { choiceOf, chooseImage, type ImageChoice } from "./choose-image.ts";
 import { Draft, wrongVariable } from "./draft.ts";
@@ -73,6 +78,7 @@ export async function prepareContainer(
   draft.markIgnored(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
   draft.markIgnored(/^KAFKA_JMX_/u, "this server has no JMX");
   draft.markIgnored(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
+  if (choice.like === undefined) rejectOtherImages(draft, chosen, choice.root);
   allowOneVoter(draft);
   const found = readTextFile(file, "properties");
   const ownText = found === null || isUnchanged(found) ? null : found;
@@ -100,7 +106,7 @@ export async function prepareContainer(
   const isIdFree = draft.id[1] !== undefined && readStartNote(dataDir)?.isAlone === false;
   const storedId = isIdFree && !(await hasTakenPart(dataDir)) ? null : readTextFile(idFile);
   const newFiles = new Map<string, string>();
-  const jaas = draft.logins.length === 0 ? undefined : draft.lines.get(JAAS_KEY)?.value;
+  const jaas = generatedJaasFile(draft, lines);
   if (jaas !== undefined) newFiles.set(jaas, draft.logins.join(""));
   if (storedId === null) newFiles.set(idFile, `${draft.id[1] ?? "1"}\n`);
   if (ownText === null) newFiles.set(file, text);
@@ -128,6 +134,7 @@ export async function prepareContainer(
 
   const isNew = isStart && storedId === null && !pathExists(join(dataDir, VERSION_FOLDER));
   if (isNew && config.myId === 1n && draft.rootUsers.length > 0) {
+    requireRootUser(draft, config);
     write(join(dataDir, OPEN_ROOT_NAME), "", false);
   }
   const hasSecret = [...lines].some(([key, value]) => isSecretSetting(key, value));
@@ -136,6 +143,12 @@ export async function prepareContainer(
     write(path, content, path === jaas || (path === file && hasSecret));
   }
   return { ...prepared, written: [...newFiles.keys()] };
+}
+
+/** A custom configuration that does not name the generated file may come with its own. */
+function generatedJaasFile(draft: Draft, lines: ReadonlyMap<string, string>): string | undefined {
+  const file = draft.lines.get(JAAS_KEY)?.value;
+  return draft.logins.length > 0 && lines.get(JAAS_KEY) === file ? file : undefined;
 }
 
 /** ZooKeeper refuses observers beside one voter, which is the list after a recovery. */
@@ -205,14 +218,10 @@ function tracing<T>(draft: Draft, newFiles: ReadonlyMap<string, string>, parse: 
   }
 }
 
-/** Prevents split brain from a duplicate server id, or from a member that runs standalone. */
+/** Prevents split brain from a duplicate server id. */
 function checkMember(draft: Draft, config: ServerConfig, storedId: string | null): ConfigWarning[] {
   const [name, id] = draft.id;
   const idFile = join(config.dataDir, "myid");
-  const [list] = draft.unused.find(([one]) => one.endsWith("_SERVERS")) ?? [];
-  if (list !== undefined && !config.replicated) {
-    throw wrongVariable(list, "ENSEMBLE_LIKE to name its image: this server would run standalone");
-  }
   const isStated = [...draft.lines].some(
     ([key, { value }]) => key.startsWith("server.") && value.includes(";"),
   );

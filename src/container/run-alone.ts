@@ -58,6 +58,10 @@ function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {
   if (listed.length > 1 && servers.size < 2) {
     throw wrongVariable(listed[0]!, `its servers in ${file}, which is not regenerated: ${why}`);
   }
+  for (const [name, value] of draft.unused) {
+    if (!name.endsWith("_SERVERS") || value.split(/:\d+:\d+/u).length <= 2) continue;
+    throw wrongVariable(name, `ENSEMBLE_LIKE to name its image: ${why}`);
+  }
   const numbered = draft.unused.map(([name]) => name).filter((name) => /_SERVER_\d+$/u.test(name));
   if (numbered.length > 1) {
     const list = draft.id[0].startsWith("ZOOKEEPER_") ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";

@@ -202,7 +202,6 @@ test.each<[Texts, RegExp]>([
   [{ ZOO_SERVERS: THREE, ZOO_MY_ID: "4" }, /^ZOO_MY_ID: expected the id of a server/u],
   [{ ZOO_MY_ID: "one" }, /^ZOO_MY_ID: expected this server's id/u],
   [{ ZOO_TICK_TIME: "soon" }, /^ZOO_TICK_TIME: tickTime: expected/u],
-  [{ ZOO_CFG_EXTRA: "snapCount = 5" }, /^ZOO_CFG_EXTRA: expected key=value/u],
   [{ ZOO_MY_ID: "1", ZOOKEEPER_SERVERS: "a:1:2;b:1:2" }, /^ZOOKEEPER_SERVERS: .*run standalone/u],
   [
     { ZOOKEEPER_SERVER_ID: "2", ZOOKEEPER_SERVER_1: "a", ZOOKEEPER_SERVER_2: "b" },
@@ -212,18 +211,56 @@ test.each<[Texts, RegExp]>([
   [{ ZOO_MY_ID: "2", ZOO_SERVERS: "server.1=a:1:2;2181" }, /^ZOO_MY_ID: .* has a client port/u],
   [{ ENSEMBLE_RUN_ALONE: "ture" }, /^ENSEMBLE_RUN_ALONE: expected true or false/u],
   [{ ZOO_MY_ID: "1", ZOO_ENABLE_AUTH: "yes" }, /^ZOO_ENABLE_AUTH: cannot apply/u],
-  [{ ZOO_ENABLE_AUTH: "on" }, /^ZOO_ENABLE_AUTH: expected yes or no/u],
+  [{ ZOO_ENABLE_AUTH: "on" }, /^ALLOW_ANONYMOUS_LOGIN: expected yes, or ZOO_ENABLE_AUTH=yes/u],
   [{ ALLOW_ANONYMOUS_LOGIN: "no" }, /^ALLOW_ANONYMOUS_LOGIN: expected yes, or/u],
   [{ ...LOGINS, ZOO_SERVER_PASSWORDS: "x" }, /^ZOO_SERVER_PASSWORDS: expected 2 passwords/u],
   [{ ...LOGINS, ZOO_SERVER_PASSWORDS_FILE: "/none" }, /^ZOO_SERVER_PASSWORDS_FILE: .*ENOENT/u],
-  [{ ZOO_CFG_ENFORCE_AUTH_ENABLED: "true" }, /^ZOO_CFG_ENFORCE_AUTH_ENABLED: cannot apply/u],
   [{ ZOOKEEPER_CLIENT_PORT: "1", ZOOKEEPER_SSL_OCPS: "true" }, /^ZOOKEEPER_SSL_OCPS: ssl.ocsp/u],
-  [{ ZOOKEEPER_CLIENT_PORT: "1", ZOOKEEPER_SASL_X: "1" }, /^ZOOKEEPER_SASL_X: cannot apply/u],
 ])("%o is refused, and nothing is written", async (env, message) => {
   const { root, prepare } = container();
   await expect(prepare(env)).rejects.toThrow(message);
   const made = ["conf", "data", "opt", "bitnami", "etc", "var"];
   expect(made.filter((name) => existsSync(join(root, name)))).toEqual([]);
+});
+
+describe("what the original image ignores", () => {
+  const CONFLUENT = { ZOOKEEPER_CLIENT_PORT: "2181" };
+  const BITNAMI = { ALLOW_ANONYMOUS_LOGIN: "yes" };
+  const SASL = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+
+  test.each<[string, string, Texts]>([
+    ["ZOOKEEPER_AUTH_PROVIDER_1", SASL, CONFLUENT],
+    ["ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME", "sasl", CONFLUENT],
+    ["ZOOKEEPER_SASL_ENABLED", "true", CONFLUENT],
+    ["ZOOKEEPER_LOG4J_ROOT_LOGLEVEL", "WARNING", CONFLUENT],
+    ["ZOOKEEPER_AUTH_PROVIDER_SASL", SASL, BITNAMI],
+    ["ZOO_CFG_requireClientAuthScheme", "sasl", BITNAMI],
+    ["ZOO_ENABLE_AUTH", '"no"', BITNAMI],
+    ["ZOO_CFG_EXTRA", "requireClientAuthScheme=sasl jaasLoginRenew=3600000", {}],
+    ["ZOO_CFG_EXTRA", "4lw.commands.whitelist=stat, ruok", {}],
+    ["ZOOKEEPER_SERVERS", "zk:2888:3888", { ZOO_MY_ID: "1" }],
+    ["ZOOKEEPER_SERVERS", "server.1=zk:2888:3888;2181", {}],
+    ["ZOOKEEPER_SERVERS", "a:1:2;b:1:2", { ZOO_MY_ID: "1", ENSEMBLE_RUN_ALONE: "true" }],
+  ])("is only a warning: %s=%s", async (name, value, others) => {
+    expect((await container().prepare({ ...others, [name]: value })).said).toContain(`${name}: `);
+  });
+
+  test("includes another image's security settings once the mode is explicit", async () => {
+    const { said } = await container().prepare(LOGINS, "zookeeper");
+    expect(said).toContain("ZOO_ENABLE_AUTH: has no effect");
+  });
+
+  test("includes variables beside a mounted file, except in Confluent's image", async () => {
+    const own = `dataDir=ROOT/own\nclientPort=2181\n`;
+    const jaas = join(dirname(BITNAMI_FILE), "zoo_jaas.conf");
+    const { read, prepare } = container({ [BITNAMI_FILE]: own, [jaas]: "mine", "own/myid": "1" });
+    expect((await prepare(LOGINS)).said).toContain("ZOO_ENABLE_AUTH: has no effect");
+    expect(read(jaas)).toBe("mine");
+    const confluent = container({ "etc/kafka/zookeeper.properties": own });
+    await expect(confluent.prepare({ ZOOKEEPER_SSL_QUORUM: "true" })).rejects.toThrow(
+      "cannot apply",
+    );
+  });
 });
 
 test("logins are refused beside another JAAS file, which would win", async () => {

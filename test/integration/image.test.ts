@@ -1,5 +1,5 @@
 /** The commands of the image, and the compose file, as processes on this machine. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
 import { expect, onTestFinished, test } from "vitest";
@@ -98,7 +98,7 @@ test("Bitnami's chart starts it, and its logins protect the root", async () => {
   expect(readFileSync(server.logPath, "utf8")).toContain("ZOO_HEAP_SIZE: has no effect");
 });
 
-test("Confluent's script starts it", async () => {
+test("Confluent's script starts it, with the log line for Testcontainers, and it reloads", async () => {
   const [port = 0] = await findFreePorts(1);
   const variables = {
     ZOOKEEPER_CLIENT_PORT: String(port),
@@ -111,6 +111,10 @@ test("Confluent's script starts it", async () => {
   await waitUntilServing([server]);
   const listed = await root.exec("/usr/bin/zookeeper-shell", `127.0.0.1:${port}`, "ls", "/");
   expect(listed).toMatchObject({ exitCode: 0, stdout: "[zookeeper]\n" });
+  expect(readFileSync(server.logPath, "utf8")).toContain(`binding to port /127.0.0.1:${port}`);
+  appendFileSync(root.pathOf("/etc/kafka/zookeeper.properties"), "4lw.commands.whitelist=ruok\n");
+  expect(await root.exec("/usr/local/bin/ensemble", "reload")).toMatchObject({ exitCode: 0 });
+  expect(await askFourLetterWord("127.0.0.1", port, "ruok")).toBe("imok");
 });
 
 test("the health check reaches a server that has only a port for TLS", async () => {

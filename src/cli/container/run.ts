@@ -12,7 +12,8 @@ import {
 import type { ImageName } from "../../container/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
-import { serve, whenStopRequested, type ServeDeps, type ServeFlags } from "../shared/serve.ts";
+import { serve, whenStopRequested } from "../shared/serve.ts";
+import type { ServeDeps, ServeFlags, Service } from "../shared/serve.ts";
 
 export interface ContainerDeps extends ServeDeps {
   readonly env: Environment;
@@ -49,19 +50,17 @@ export async function runContainer(
   if (flags.prepare === true) return;
   const readConfig = (): ServerConfig => loadServerConfig(file, source);
   const config = readConfig();
-  if (deps.env["ENSEMBLE_IN_IMAGE"] === "true") notePort(flags.root, file, ownPortOf(config));
+  const own = ownPortOf(config);
+  if (deps.env["ENSEMBLE_IN_IMAGE"] === "true") notePort(flags.root, file, own);
   if (deps.env["ENSEMBLE_DROP_ROOT"] === "true") dropRoot(config, prepared.written, logger);
-  await serve(
-    {
-      config,
-      logger,
-      stopWanted,
-      readConfig,
-      hasWarned: true,
-      accompany: (_, log) => protectRoot(config.dataDir, ownPortOf(config), rootUsers, log),
-    },
-    deps,
-  );
+  const accompany: Service["accompany"] = (_, log) => {
+    // Testcontainers waits for this line of ZooKeeper, whose address has one of these two forms.
+    const host = config.clientPortAddress ?? "0.0.0.0";
+    const address = `/${host}:${own?.port ?? 0}`;
+    log.info(`binding to port ${address}`, { alias: `binding to port ${host}${address}` });
+    return protectRoot(config.dataDir, own, rootUsers, log);
+  };
+  await serve({ config, logger, stopWanted, readConfig, hasWarned: true, accompany }, deps);
 }
 
 /** @throws EnsembleError unless this container's server is in the state that `--health` names. */
