@@ -42,7 +42,8 @@ test("zkServer.sh starts, asks, reloads, restarts and stops a server", async () 
   expect(await run("status")).toMatch(/^0: Client port found: \d+\..*\nMode: standalone$/u);
   appendFileSync(member.zooCfgPath, "\nmaxClientCnxns=77\n");
   process.kill(Number(pid), "SIGHUP");
-  expect(await askFourLetterWord("127.0.0.1", port, "conf")).toContain("maxClientCnxns=77");
+  const settings = () => askFourLetterWord("127.0.0.1", port, "conf");
+  await eventually("it has reloaded", async () => (await settings()).includes("Cnxns=77"));
   expect(await run("restart")).toBe(
     "0: Stopping zookeeper ... STOPPED\nStarting zookeeper ... STARTED",
   );

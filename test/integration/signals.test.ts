@@ -69,7 +69,7 @@ test("on a terminal, SIGHUP reloads, and a closed terminal stops the server", as
   await eventually("it serves", async () => (await answer("srvr")).includes("Mode"), 60_000);
   appendFileSync(join(folder, "zoo.cfg"), "4lw.commands.whitelist=ruok\n");
   process.kill(Number(readFileSync(join(folder, "pid"), "utf8")), "SIGHUP");
-  expect(await answer("ruok")).toBe("imok");
+  await eventually("it has reloaded", async () => (await answer("ruok")) === "imok");
   terminal.kill("SIGKILL");
   await eventually("it has stopped", async () => (await answer("ruok")) === "", 60_000);
 });

@@ -203,6 +203,7 @@ async function reload(context: Context): Promise<void> {
   if (pid === null) throw fail(`Cannot reload: no server is running on '${config.dataDir}'`);
   const errno = signal(pid, "SIGHUP");
   if (errno !== null) throw fail(`Cannot signal process ${pid}: ${errno}. Run as its user`);
+  // The server may answer this first query before it handles the signal, but not the second.
   await waitUntil(context, async () => !isAlive(pid) || isListening(config));
   const port = ownPortOf(config);
   const answer = port && (await askOwnServer(config, port));
