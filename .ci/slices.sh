@@ -46,6 +46,7 @@ slice all-options "${vitest[@]}" test/integration/all-options.test.ts
 # Apache ZooKeeper and other programs
 slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
   test/compat/{branches,leader-latch,range-ends,zookeeper-3-10}.test.ts
+slice compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
 slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
@@ -150,6 +151,7 @@ usual on-call not measured
 usual console not measured
 usual all-options 1m21s
 usual compat-quorum not measured
+usual compat-procedures not measured
 usual compat-migration not measured
 usual compat-clients not measured
 usual compat-security not measured

@@ -63,6 +63,10 @@ export interface ServerReport {
   readonly historyId: string | null;
   /** Its history with the branch, also while it does not serve. 0.2.0 does not report it. */
   readonly standing: Standing | null;
+  /** The number of its `given-up-unproven-<n>` directories. */
+  readonly unprovenCount: number | null;
+  /** The range of commits that its log lacked when it voted. */
+  readonly shortLog: string | null;
   readonly adminPort: number | null;
   /** The loopback address of the admin port, if the server runs on this machine. */
   readonly localAdminHost: string | null;
@@ -112,12 +116,14 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     connections: count("Connections"),
     received: count("Received"),
     outstanding: count("Outstanding"),
-    nodes: count("Node count"),
+    nodes: count("Node count") ?? count("Stored nodes"),
     hasDetails: one("Server id") !== null,
     id: count("Server id"),
     ensembleId: one("Ensemble id"),
     historyId: one("History id"),
     standing: standingOf(one("Branch")),
+    shortLog: one("Short log"),
+    unprovenCount: count("Unproven"),
     adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
     localAdminHost: isLocal && isLoopback(adminHost) ? adminHost : null,
     isAdminSecure: scheme === "https",

@@ -54,7 +54,7 @@ export function createReplica(
 ): Replica {
   const { config, sid, view, storage, load, clock, logger, metrics } = options;
   const { anomalies, lookup, volume, budget } = options;
-  const { recovered, configText } = loaded;
+  const { recovered, configText, shownEpoch } = loaded;
   loaded.tree.setListener(listener.treeListener);
   const { active } = view;
   const lastSeen = findLastSeen(active, configText);
@@ -68,7 +68,7 @@ export function createReplica(
     sid,
     active,
     lastSeen,
-    disk: { ...recovered, volume, shownEpoch: loaded.shownEpoch },
+    disk: { ...recovered, volume, shownEpoch, writeZxid: lastWrite(loaded, volume) },
     logger,
     random,
     clock,
@@ -111,6 +111,15 @@ export function createReplica(
       treeListener: listener.treeListener,
     },
     listener,
+  );
+}
+
+/** A snapshot counts as a client write, unless the record was saved after it. */
+function lastWrite({ recovered, writeZxid }: LoadedState, { ancestry }: VolumeRecord): bigint {
+  const start = recovered.snapshotZxid < 0n ? 0n : recovered.snapshotZxid;
+  const { asOf = -1n, writeZxid: saved = start } = ancestry ?? {};
+  return (
+    writeZxid ?? (saved < start && start <= asOf && asOf <= recovered.lastZxid ? saved : start)
   );
 }
 

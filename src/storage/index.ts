@@ -16,7 +16,7 @@ export {
 } from "./folders/file-names.ts";
 export { LOCK_GUARD_NAME, serverOnFolder } from "./folders/folder-lock.ts";
 export { Folder } from "./folders/folder.ts";
-export { hasLostLog } from "./folders/lost-log.ts";
+export { forgetNewestLog, hasLostLog } from "./folders/lost-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
 export { peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
@@ -32,7 +32,7 @@ export {
 export { LogHistory } from "./log/log-history.ts";
 export { inspectLogFile, repairLogFile } from "./log/log-inspection.ts";
 export type { InspectedRecord, LogInspection } from "./log/log-inspection.ts";
-export { isCorruption } from "./recovery/quarantine.ts";
+export { isCorruption, MARK_NAME } from "./recovery/quarantine.ts";
 export type { RecoverySink } from "./recovery/recovery.ts";
 export {
   ASIDE_DRAFT_NAME,

@@ -137,9 +137,14 @@ export class Storage {
     return this.#quarantine.count;
   }
 
+  /** Number of histories that were set aside for a snapshot of unproven ancestry. */
+  get unprovenCount(): number {
+    return this.#quarantine.unprovenCount;
+  }
+
   /** Updates `quarantineCount`, because users remove such directories while the server runs. */
   async recountQuarantines(): Promise<void> {
-    if (this.#quarantine.count > 0) await this.#quarantine.recount();
+    if (this.#quarantine.count + this.unprovenCount > 0) await this.#quarantine.recount();
   }
 
   /** What `checkFiles` has found. */
@@ -378,11 +383,11 @@ export class Storage {
    * Replaces this server's state with a leader's snapshot. Transactions after the snapshot are
    * removed, and the next transaction begins a new log file. `chunks` are the snapshot's body; if
    * their iteration fails, nothing changes. After a crash the disk has either all of its old state
-   * or the snapshot.
+   * or the snapshot. With `isUnproven`, the old files are set aside.
    */
   installSnapshot(
     chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
-    info: SnapshotInfo,
+    info: SnapshotInfo & { readonly isUnproven?: boolean },
   ): Promise<void> {
     this.#generation += 1;
     const zxid = info.lastProcessedZxid;
@@ -391,6 +396,7 @@ export class Storage {
       await this.#snapshots.writeTemporary(chunks, info, () => this.#isClosed);
       await this.#log.finishFile();
       await this.#protector.untrack();
+      if (info.isUnproven === true) await this.#quarantine.planUnproven();
       await this.#snapshots.decideInstall(zxid);
       await this.#finishInstall();
       await this.#protector.track(zxid, zxid);
@@ -474,6 +480,7 @@ export class Storage {
   /** Completes the replacement of the history by a snapshot, if one was decided. */
   async #finishInstall(): Promise<void> {
     const installed = await this.#snapshots.decidedInstall();
+    await this.#quarantine.finishUnproven(installed !== null);
     if (installed === null) return;
     await truncateLogs(this.#folders.logs, installed.zxid, this.#options.logger);
     await this.#snapshots.publishInstalled(installed);

@@ -2,7 +2,7 @@
  * Builds a tree from a stored history: a snapshot, then transaction after transaction. Each
  * transaction's digest is compared with the tree's. The storage recovers into it.
  */
-import { TxnView, type SnapshotSink, zxidCounter } from "../wire/index.ts";
+import { TxnView, isClientWrite, type SnapshotSink, zxidCounter } from "../wire/index.ts";
 import { DataTree } from "./data-tree.ts";
 import { DigestCheck } from "./digest-check.ts";
 
@@ -28,6 +28,8 @@ export class TreeRecovery {
   /** Number of transactions replayed from the log. */
   replayedCount = 0;
   replayedBytes = 0;
+  /** The last client write among them. */
+  writeZxid: bigint | undefined;
   /**
    * Before this transaction the tree's digest is not right, because the snapshot has parts of the
    * transactions up to it.
@@ -71,6 +73,7 @@ export class TreeRecovery {
     const wasFuzzy = this.isSettling || this.mismatchCount > 0;
     this.tree.applyView(txn);
     this.replayedCount += 1;
+    if (isClientWrite(txn.type)) this.writeZxid = txn.zxid;
     this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
     if (wasFuzzy || !isRight) this.tree.results.exactAfterZxid = txn.zxid;

@@ -36,6 +36,24 @@ export interface Branch {
   readonly before?: Standing | undefined;
 }
 
+/** The beginning of an epoch. */
+export interface EpochStart {
+  readonly epoch: number;
+  /** Random, so that two leaders of one epoch number differ. */
+  readonly tag: string;
+  /** The last transaction before the epoch. */
+  readonly after: bigint;
+}
+
+export interface Ancestry {
+  /** Oldest first. Epochs under ZooKeeper, or Ensemble up to 0.3.0, have no entry. */
+  readonly epochs: readonly EpochStart[];
+  /** No client has written after this zxid. Absent if the disk is incomplete or given up. */
+  readonly writeZxid?: bigint | undefined;
+  /** On disk: the end of the history when `writeZxid` was saved. */
+  readonly asOf?: bigint | undefined;
+}
+
 /** The history summary that a server sends to its peers. */
 export interface Standing {
   readonly historyId?: string | undefined;
@@ -45,6 +63,7 @@ export interface Standing {
   readonly lastZxid: bigint;
   /** The newest transaction that the server knows to be committed. */
   readonly committedZxid?: bigint | undefined;
+  readonly ancestry?: Ancestry | undefined;
 }
 
 /** A restore gives this node its zxid as `mzxid`, which no client's write does in practice. */
@@ -55,6 +74,9 @@ export const UNRECORDED_KEY = "unrecorded";
 
 /** The number of replaced histories that a branch remembers. */
 const REPLACES_MAX = 32;
+
+/** The number of epochs that an ancestry remembers. */
+export const EPOCHS_MAX = 64;
 
 const FORMAT = 1;
 
@@ -73,15 +95,28 @@ export function joinReplaces(...ids: readonly (string | null | undefined)[]): st
 }
 
 export function branchToJson({ isSettled, origin, isAlone, before }: Branch): object {
-  return {
-    ...{ format: FORMAT, isSettled, isAlone },
-    origin: origin && { ...origin, zxid: formatHex(origin.zxid) },
-    before: before && standingToJson(before),
-  };
+  return { format: FORMAT, isSettled, isAlone, origin, before: before && standingToJson(before) };
 }
 
 export function formatStanding(standing: Standing): string {
-  return JSON.stringify(standingToJson(standing));
+  return formatFields({ ...standingToJson(standing), ...ancestryToJson(standing.ancestry) });
+}
+
+export function ancestryToJson(ancestry: Ancestry | undefined): object {
+  return { ancestry: ancestry && { format: FORMAT, ...ancestry } };
+}
+
+/** Ignores other formats, because a server works without the record. @throws WireError */
+export function ancestryFromJson(parent: unknown): Pick<Standing, "ancestry"> {
+  const { format, epochs: list, ...rest } = fieldsOf(fieldsOf(parent)["ancestry"]);
+  if (format !== FORMAT || !Array.isArray(list)) return {};
+  const epochs = list.slice(-EPOCHS_MAX).map((start) => {
+    const { epoch, tag, after } = fieldsOf(start);
+    if (!isEpoch(epoch) || !isEnsembleId(tag)) throw notBranch();
+    return { epoch, tag, after: zxidFromJson(after) };
+  });
+  const zxidAt = (key: string) => (key in rest ? zxidFromJson(rest[key]) : undefined);
+  return { ancestry: { epochs, writeZxid: zxidAt("writeZxid"), asOf: zxidAt("asOf") } };
 }
 
 /** @throws WireError `bad-value` */
@@ -92,8 +127,7 @@ export function parseStanding(text: string): Standing {
 function standingToJson(standing: Standing): object {
   const { historyId, branch, currentEpoch, lastZxid, committedZxid } = standing;
   return {
-    ...{ historyId, currentEpoch, lastZxid: lastZxid < 0n ? null : formatHex(lastZxid) },
-    committedZxid: committedZxid === undefined ? undefined : formatHex(committedZxid),
+    ...{ historyId, currentEpoch, lastZxid: lastZxid < 0n ? null : lastZxid, committedZxid },
     branch: branch && branchToJson(branch),
   };
 }
@@ -110,6 +144,7 @@ function standingFromJson(value: unknown, isInner = false): Standing {
     ...(historyId !== undefined && { historyId }),
     ...(branch !== undefined && { branch: branchFromJson(branch) }),
     ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
+    ...ancestryFromJson(value),
   };
 }
 
@@ -147,6 +182,12 @@ function isEpoch(value: unknown): value is number {
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? { ...value } : {};
+}
+
+/** Returns JSON with zxids as hexadecimal text. */
+export function formatFields(fields: object): string {
+  const toText = (_: string, one: unknown) => (typeof one === "bigint" ? formatHex(one) : one);
+  return JSON.stringify(fields, toText);
 }
 
 /** Returns no fields if the text is no JSON. */

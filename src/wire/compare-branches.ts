@@ -2,6 +2,7 @@
  * Compares the histories of two servers by their branches (decision 0032). Epochs and zxids rank
  * the servers of one history; between two histories they mean nothing.
  */
+import { contradicts, forkPoint, isTagged, isUnnamed, seeds } from "./ancestry.ts";
 import { UNRECORDED_KEY, type BranchOrigin, type Standing } from "./branch.ts";
 
 /** Whether the votes of two servers count for each other. */
@@ -9,15 +10,54 @@ export function mayVoteTogether(a: Standing, b: Standing): boolean {
   // A disk without transactions fits every history, as long as it cannot win against it.
   if (a.lastZxid <= 0n && a.currentEpoch <= b.currentEpoch) return true;
   if (b.lastZxid <= 0n && b.currentEpoch <= a.currentEpoch) return true;
-  return isOneHistory(a, b);
+  if (isStranger(a, b) || isStranger(b, a)) return false;
+  return isOneHistory(a, b) || absorbs(a, b) || absorbs(b, a);
 }
 
 /** Whether a learner may take over the history of a leader. */
 export function mayFollow(learner: Standing, leader: Standing): boolean {
-  if (learner.lastZxid <= 0n) return true;
+  if (learner.lastZxid <= 0n || absorbs(leader, learner)) return true;
   // A sole voter's learners are observers, which do not compete with it in elections.
   const branch = leader.branch && { ...leader.branch, isAlone: false };
   return isOneHistory(learner, { ...leader, branch }) && !isLater(learner, leader);
+}
+
+/** Whether two histories have diverged, but `a` has every client write of `b`, which may follow. */
+export function absorbs(a: Standing, b: Standing): boolean {
+  const [ours, theirs] = [a.ancestry?.writeZxid, b.ancestry?.writeZxid];
+  if (ours === undefined || theirs === undefined || a.lastZxid <= 0n) return false;
+  if (b.lastZxid <= 0n && b.currentEpoch <= a.currentEpoch) return false;
+  const fork = forkPoint(a, b);
+  if (theirs > fork) return false;
+  if (isOneHistory(a, b)) return contradicts(a, b) || contradicts(b, a);
+  // The sessions of a quorum are worth more than those of a server that ran alone.
+  if (a.branch?.isAlone === true && ours <= fork) return false;
+  if (namesOf(a).some((name) => namesOf(b).includes(name))) return true;
+  // Only consent crosses a restore or a recovery.
+  return theirs === 0n && a.branch?.origin === undefined && b.branch?.origin === undefined;
+}
+
+/** Whether only `a` has client writes after the fork, so that it must lead whatever the epochs. */
+export function outranks(a: Standing, b: Standing): boolean {
+  return absorbs(a, b) && !absorbs(b, a);
+}
+
+/** Whether `own` may lose client writes under `leader`, even if their histories have one name. */
+export function losesWrites(own: Standing, leader: Standing): boolean {
+  return contradicts(leader, own) && !absorbs(leader, own);
+}
+
+/** Returns the name of a history, and of the one that it left by a start alone. */
+function namesOf({ historyId, branch }: Standing): string[] {
+  const parent = branch?.origin?.cause === "alone" ? branch.origin.history : null;
+  return [historyId, parent].flatMap((name) => name ?? []);
+}
+
+/** Whether an unnamed disk would beat a settled history that it cannot show to continue. */
+function isStranger(own: Standing, named: Standing): boolean {
+  if (!isUnnamed(own) || named.branch?.isSettled !== true || seeds(own, named)) return false;
+  if (own.currentEpoch !== named.currentEpoch) return own.currentEpoch > named.currentEpoch;
+  return own.lastZxid > named.lastZxid && isTagged(named, named.lastZxid);
 }
 
 /**

@@ -104,6 +104,8 @@ export {
   payloadsOf,
   reconfigOf,
   runOf,
+  hasClientWrite,
+  isClientWrite,
   type Run,
 } from "./run.ts";
 export { LinkDialect, runIn, runPacket, type LinkPacket } from "./link-dialect.ts";
@@ -195,9 +197,10 @@ export { decodeString } from "./recent-strings.ts";
 export { writeMultiHeader } from "./multi.ts";
 export { formatStanding, isEnsembleId, joinReplaces, parseStanding } from "./branch.ts";
 export { isLatecomer, isLater, isReplaced, mayFollow } from "./compare-branches.ts";
-export { mayVoteTogether, newOrigin } from "./compare-branches.ts";
-export { MARK_PATH, UNRECORDED_KEY } from "./branch.ts";
-export type { Branch, BranchOrigin, Standing } from "./branch.ts";
+export { absorbs, losesWrites, mayVoteTogether, newOrigin, outranks } from "./compare-branches.ts";
+export { descendsFrom, epochEnds, epochsUpTo, forkPoint, isTagged } from "./ancestry.ts";
+export { EPOCHS_MAX, MARK_PATH, UNRECORDED_KEY } from "./branch.ts";
+export type { Ancestry, Branch, BranchOrigin, Standing } from "./branch.ts";
 export {
   FENCED_MAX,
   FOREIGN_VOLUME_EXIT_CODE,

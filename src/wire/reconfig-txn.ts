@@ -10,7 +10,7 @@ import { OpCode } from "./protocol.ts";
 import { WireError } from "./wire-error.ts";
 
 /** Offset of a transaction's type, which comes after clientId, cxid, zxid and time. */
-const TYPE_OFFSET = 28;
+export const TYPE_OFFSET = 28;
 const HEADER_BYTES = 32;
 
 /** Whether the payload that begins at `start`, and has a whole header, is a reconfiguration. */

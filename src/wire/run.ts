@@ -10,7 +10,7 @@
  */
 import { assert } from "../base/index.ts";
 import { signedAdler32 } from "./adler32.ts";
-import { longAt } from "./big-endian.ts";
+import { intAt, longAt } from "./big-endian.ts";
 import { JuteWriter, viewOf } from "./jute-writer.ts";
 import {
   END_OF_RECORD,
@@ -21,7 +21,8 @@ import {
   encodeRecord,
   payloadEnd,
 } from "./log-record.ts";
-import { isReconfigAt } from "./reconfig-txn.ts";
+import { OpCode } from "./protocol.ts";
+import { TYPE_OFFSET, isReconfigAt } from "./reconfig-txn.ts";
 import { payloadZxid } from "./txn.ts";
 import { WireError } from "./wire-error.ts";
 import { formatHex, zxidCounter, zxidEpoch } from "./zxid.ts";
@@ -61,6 +62,19 @@ export function payloadsOf({ bytes }: Run): Buffer[] {
 /** Returns the payload of a run that is a reconfiguration; undefined for any other run. */
 export function reconfigOf(run: Run): Buffer | undefined {
   return isReconfigAt(run.bytes, RECORD_HEAD_BYTES) ? payloadsOf(run)[0] : undefined;
+}
+
+/** False for what a server logs by itself, or for clients that change nothing. */
+export function isClientWrite(type: number): boolean {
+  const isSession = type === OpCode.createSession || type === OpCode.closeSession;
+  return !isSession && type !== OpCode.deleteContainer && type !== OpCode.error;
+}
+
+export function hasClientWrite({ bytes }: Run): boolean {
+  for (let at = 0; at < bytes.length; at = payloadEnd(bytes, at) + 1) {
+    if (isClientWrite(intAt(bytes, at + RECORD_HEAD_BYTES + TYPE_OFFSET))) return true;
+  }
+  return false;
 }
 
 /** Returns the part of a run up to and including `zxid`, and the part after it, as views. */

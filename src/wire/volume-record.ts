@@ -3,16 +3,16 @@
  * belongs to, and whether its data is complete. Only Ensemble uses the file; ZooKeeper neither
  * writes nor reads it. A disk without the file belongs to no named ensemble and is complete.
  */
+import { ancestryFromJson, ancestryToJson, branchFromJson, branchToJson } from "./branch.ts";
+import { formatFields, isEnsembleId, parseFields, zxidFromJson } from "./branch.ts";
 import {
-  branchFromJson,
-  branchToJson,
-  isEnsembleId,
-  parseFields,
-  zxidFromJson,
+  formatStanding,
+  parseStanding,
+  type Ancestry,
   type Branch,
+  type Standing,
 } from "./branch.ts";
 import { WireError } from "./wire-error.ts";
-import { formatHex } from "./zxid.ts";
 
 /** The record of one disk. */
 export interface VolumeRecord {
@@ -28,6 +28,8 @@ export interface VolumeRecord {
    * longer knows what it promised and acknowledged, so it must not count for any quorum.
    */
   readonly isIncomplete: boolean;
+  /** Whether it is incomplete only because its log ends before `committedZxid`, in that epoch. */
+  readonly isShort?: boolean | undefined;
   /**
    * Identity of the history on the disk, which tells archivers whose transactions they get. Absent
    * until a leader has named the history.
@@ -35,6 +37,9 @@ export interface VolumeRecord {
   readonly historyId?: string | undefined;
   /** Absent if `historyId` is not enforced: up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
+  readonly ancestry?: Ancestry | undefined;
+  /** The diverged history whose snapshot is being installed. It ends at the snapshot's zxid. */
+  readonly adopting?: Standing | undefined;
   /** A committed transaction on the disk, as are all before it. Saved periodically. */
   readonly committedZxid?: bigint | undefined;
   /**
@@ -63,17 +68,17 @@ export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };
   const branch = record.branch && branchToJson(record.branch);
-  const { committedZxid, givesWay, wrongDigestZxid } = record;
-  const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid };
-  const toText = (_: string, one: unknown) => (typeof one === "bigint" ? formatHex(one) : one);
-  return `${JSON.stringify(all, toText)}\n`;
+  const { committedZxid, givesWay, wrongDigestZxid, isShort } = record;
+  const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid, isShort };
+  const adopting = record.adopting && formatStanding(record.adopting);
+  return `${formatFields({ ...all, adopting, ...ancestryToJson(record.ancestry) })}\n`;
 }
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
 export function parseVolumeRecord(text: string): VolumeRecord {
   const fields = parseFields(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
-  const { committedZxid, givesWay, wrongDigestZxid } = fields;
+  const { committedZxid, givesWay, wrongDigestZxid, isShort, adopting } = fields;
   const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
@@ -91,6 +96,9 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
     ...(wrongDigestZxid !== undefined && { wrongDigestZxid: zxidFromJson(wrongDigestZxid) }),
     ...(givesWay === true && { givesWay }),
+    ...(isShort === true && { isShort }),
+    ...(typeof adopting === "string" && { adopting: parseStanding(adopting) }),
+    ...ancestryFromJson(fields),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Public API of `zab/`: the replication core and the contract with its driver. */
-export { recoveredVolume } from "./branches/naming.ts";
+export { recoveredVolume, resolveAdoption } from "./branches/naming.ts";
 export { FrameLimits } from "./frame-limits.ts";
 export type { HandOverFailure, HandOverProblem } from "./leading/hand-over.ts";
 export type { ReconfigProblem } from "./leading/leader-reconfig.ts";

@@ -4,7 +4,9 @@
  */
 import { assert, type Logger } from "../base/index.ts";
 import { decodeLeaderInfo, encodeLeaderInfo, zxidCounter } from "../wire/index.ts";
+import { epochsUpTo, hasClientWrite } from "../wire/index.ts";
 import type {
+  Ancestry,
   Ineligibility,
   LinkPacket,
   Run,
@@ -63,8 +65,13 @@ export interface PeerContext {
   volume: VolumeRecord;
   /** The newest transaction that is known to be committed, as of the end of the last service. */
   committedZxid: bigint | undefined;
+  /** See `Ancestry`. The newest epoch may still lack its quorum. */
+  epochs: Ancestry["epochs"];
+  writeZxid: bigint;
   /** A committed transaction that an incomplete disk has lost, and that its leader must have. */
   lostZxid: bigint | undefined;
+  /** The range of commits that the log lacked when this process accepted it. */
+  shortLog?: string;
   /** Whether this server is or was in service in its present role. */
   hasServed: boolean;
   /** A leader that lacked committed transactions, and is no candidate for a while. */
@@ -171,8 +178,15 @@ export function enterEpoch(context: PeerContext, epoch: number): DiskOp {
 /** Updates the volume metadata. */
 export function saveVolume(context: PeerContext, changes: Partial<VolumeRecord>): DiskOp {
   context.volume = { ...context.volume, ...changes };
-  const { outbox, volume: record } = context;
-  return startDiskOp(context, { seq: outbox.nextSeq(), kind: "volume", record });
+  const record = { ...context.volume, ancestry: storedAncestry(context) };
+  return startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "volume", record });
+}
+
+/** Returns the ancestry for the disk, which gets only epochs that have had a quorum. */
+export function storedAncestry(context: PeerContext): Ancestry | undefined {
+  const { writeZxid, history, hasServed } = context;
+  const epochs = hasServed ? context.epochs : epochsUpTo(context, history.last);
+  return epochs.length === 0 ? undefined : { epochs, writeZxid, asOf: history.last };
 }
 
 /**
@@ -182,6 +196,7 @@ export function saveVolume(context: PeerContext, changes: Partial<VolumeRecord>)
  * @param reason why an intact history is discarded.
  */
 export function discardHistory(context: PeerContext, reason?: string): void {
+  context.epochs = [];
   saveVolume(context, { isIncomplete: true });
   const why = reason === undefined ? {} : { reason };
   startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "discard", zxid: -1n, ...why });
@@ -258,6 +273,7 @@ export function beginContact({ contact, timing, nowMs }: PeerContext, isConfirme
 /** Makes a run part of the state. */
 export function deliver(context: PeerContext, run: Run): void {
   context.history.push(run);
+  if (hasClientWrite(run)) context.writeZxid = run.last;
   context.outbox.pending.deliver.push(run);
 }
 
@@ -269,6 +285,7 @@ export function announceService(
   leader: bigint,
 ): void {
   context.rejection = undefined;
+  context.lostZxid = undefined;
   context.hasServed = true;
   context.configs.forgetHeard();
   const { events } = context.outbox.pending;

@@ -76,6 +76,8 @@ export interface PeerDisk {
   readonly lastZxid: bigint;
   /** The newest transactions, oldest first, ending at `lastZxid`; may be empty. */
   readonly recent: readonly { readonly payload: Buffer }[];
+  /** No client has written after this zxid. @default lastZxid */
+  readonly writeZxid?: bigint;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /**

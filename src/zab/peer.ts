@@ -10,8 +10,8 @@
 import { assert } from "../base/index.ts";
 import { PeerState, QuorumConfigError, WireError, plainVolume, runOf } from "../wire/index.ts";
 import type { MemoryLimit, LinkPacket, Notification, Standing, Run } from "../wire/index.ts";
-import { zxidEpoch } from "../wire/index.ts";
-import { settleHistory, standingOf } from "./branches/naming.ts";
+import { epochsUpTo, zxidEpoch, type Ancestry } from "../wire/index.ts";
+import { finishAdoption, settleHistory, standingOf } from "./branches/naming.ts";
 import { Configurations } from "./configurations.ts";
 import { DiskOps } from "./disk-ops.ts";
 import { ElectionTimeout } from "./election/election-timeout.ts";
@@ -31,7 +31,7 @@ import type { SyncOrigin } from "./leading/sync-queue.ts";
 import { parseMembership, type Membership } from "./membership.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { noMasters } from "./observer-options.ts";
-import { deliver, discardHistory, knownCommitted } from "./peer-context.ts";
+import { deliver, discardHistory, knownCommitted, storedAncestry } from "./peer-context.ts";
 import type { PeerContext, QuorumContact, Rejection, Successor } from "./peer-context.ts";
 import { defaultLearnerLimits, pingIntervalMs, type PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
@@ -93,6 +93,14 @@ export class Peer {
   /** This server's history, with its branch. */
   get standing(): Standing {
     return { ...standingOf(this.#context), committedZxid: knownCommitted(this.#context) };
+  }
+
+  get shortLog(): string | undefined {
+    return this.#context.shortLog;
+  }
+
+  get storedAncestry(): Ancestry | undefined {
+    return storedAncestry(this.#context);
   }
 
   /** The incarnations that this server keeps out, as far as that is durable. */
@@ -372,9 +380,12 @@ export class Peer {
    */
   replaced(seq: number, lastZxid: bigint, configText?: string): void {
     const { history, configs } = this.#context;
-    const isTruncation = this.#diskOps.find(seq)?.kind === "truncate";
-    if (isTruncation) history.truncate(lastZxid);
+    const op = this.#diskOps.find(seq);
+    const isInstalled = op?.kind === "install-snapshot" && lastZxid !== history.last;
+    if (op?.kind === "truncate") history.truncate(lastZxid);
     else history.reset(lastZxid);
+    if (isInstalled || lastZxid < this.#context.writeZxid) this.#context.writeZxid = lastZxid;
+    finishAdoption(this.#context);
     if (configs.isChangeable) {
       assert(configText !== undefined, "a state tells its configuration");
       configs.historyReplaced(parseMembership(configText));
@@ -499,7 +510,7 @@ export class Peer {
 
 function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
   const { sid, timing, disk, logger } = options;
-  const { committedZxid, ...volume } = disk.volume ?? plainVolume;
+  const { committedZxid, ancestry, ...volume } = disk.volume ?? plainVolume;
   assert(disk.lastZxid >= 0n || volume.isIncomplete, "only an incomplete disk may hold nothing");
   assert(disk.currentEpoch <= disk.acceptedEpoch, "an epoch is accepted before it is entered");
   assert(zxidEpoch(disk.lastZxid) <= disk.currentEpoch, "history does not run ahead of its epoch");
@@ -544,6 +555,8 @@ function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
     volume,
     committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
     lostZxid: volume.isIncomplete && disk.lastZxid > 0n ? committedZxid : undefined,
+    epochs: epochsUpTo(ancestry, disk.lastZxid),
+    writeZxid: disk.writeZxid ?? disk.lastZxid,
     hasServed: false,
     refused: undefined,
     newEnsembleId: options.newEnsembleId,

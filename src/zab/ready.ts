@@ -55,6 +55,8 @@ export type DiskOp =
       readonly seq: number;
       readonly kind: "install-snapshot";
       readonly link: LinkId;
+      /** Whether to set the old files aside, because the snapshot may lack their commits. */
+      readonly isUnproven: boolean;
       readonly zxid: bigint;
     }
   /**

@@ -1,11 +1,16 @@
 /** An Ensemble server beside two ZooKeeper servers neither overrules them, nor loses what it knows. */
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { THIRD } from "../promises/support/recordings.ts";
+import { unpack } from "../promises/support/unpack.ts";
 import { command, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 
 const APACHE = [1, 2];
@@ -55,6 +60,26 @@ await describeWithPeers("Branches beside ZooKeeper", [installApacheZooKeeper], (
       "before",
       "first",
     ]);
+  });
+
+  test.each(["ZooKeeper", "0.2.0"])("a late voter joins a restore beside %s", async (other) => {
+    const group = await layOutSteady(3);
+    onTestFinished(() => group.dispose());
+    await group.start("ensemble");
+    await write(group, [1], "/before");
+    await group.stop();
+    const backup = path.join(group.folder, "backup");
+    replaceFolder(homeOf(group, 1), path.join(backup, "version-2"));
+    const first = other === "0.2.0" ? unpack(THIRD, temporaryFolder()).entry : ENTRY_POINT;
+    for (const { id, zooCfgPath } of group.members) {
+      const entry = id === OURS ? ENTRY_POINT : first;
+      await runCommand(process.execPath, [entry, "restore", backup, "--into", zooCfgPath]);
+    }
+    await group.startServer(1, { program: other === "ZooKeeper" ? "apache" : "ensemble" });
+    await group.start("ensemble", 2);
+    await write(group, [2], "/after");
+    await group.start("ensemble", OURS);
+    expect(await nodesOn(group, OURS)).toEqual(["after", "before"]);
   });
 
   test("ours refuses a ZooKeeper leader that has lost committed writes", async () => {

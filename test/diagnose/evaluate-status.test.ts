@@ -267,10 +267,11 @@ test("the advice to repeat an undo offers a recovery for voters without the file
 describe("an incomplete disk", () => {
   const incomplete = "Cause: incomplete-disk: Lost";
 
-  test("is never offered as the history to keep", () => {
+  test("can be chosen as the history to keep", () => {
     const lost = answers(1, null, [incomplete, branchOf("b")]);
     const { next } = evaluate(lines(2), lost, answers(2, null, [branchOf("a")]));
     expect(next.filter((step) => step.includes("ensemble recover"))).toEqual([
+      expect.stringContaining("on server 1"),
       expect.stringContaining("on server 2"),
     ]);
   });
@@ -390,4 +391,11 @@ test("failuresToStop() agrees with the servers' own quorum rule", () => {
     expect(failuresToStop(votes, config)).toBe(Math.min(...fatal.map(bitCount)));
   });
   fc.assert(check);
+});
+
+test("names the commits that an accepted short log lacked", () => {
+  const short = follows(2, "Short log: after 0x1 up to 0x9");
+  expect(evaluate(three, leads(1, [2, 3]), short, follows(3)).next.join()).toContain(
+    "after 0x1 up to 0x9",
+  );
 });

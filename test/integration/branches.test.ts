@@ -200,7 +200,7 @@ test("a member that lacks a log between two epochs has no vote", async () => {
   expect(await nodesOn(group, await group.whenLed())).toEqual(["before", "last", "middle"]);
 });
 
-test("a recovered member keeps its writes if its observers vote before it stops", async () => {
+test("a recovered member gets no rival if its observers become voters before it stops", async () => {
   const group = await startWithData();
   await group.stop([3, 2, 1]);
   const former = group.members.map(({ zooCfgPath }) => readFileSync(zooCfgPath, "utf8"));
@@ -208,13 +208,17 @@ test("a recovered member keeps its writes if its observers vote before it stops"
   await recoverFrom3(group);
   await group.stop([1, 2]);
   [1, 2].forEach(putBack);
-  await group.start("ensemble", [1, 2]);
+  for (const id of [1, 2]) {
+    await group.startServer(id);
+    await eventually("it waits", () => group.logText(id).includes("still leads as the only voter"));
+  }
   await write(group, [3], "/acknowledged");
-  await whenReported(group, 3, "otherEnsemble");
+  await whenReported(group, 1, "formerVoters");
   await group.stop(3);
   putBack(3);
-  await group.startServer(3);
-  await whenReported(group, 3, "lostWrites");
+  await group.start("ensemble", 3);
+  await group.whenServing();
+  expect(await nodesOn(group, 1)).toEqual(["acknowledged", "before"]);
 });
 
 test("restored data without its record stays out, and a majority with it serves", async () => {

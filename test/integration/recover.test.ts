@@ -71,6 +71,9 @@ describe("ensemble recover", () => {
     const own = readFileSync(zooCfgPath);
 
     const volumeFile = path.join(ensemble.member(1).dataFolder, "version-2", "volume.json");
+    // As in a hot copy during which the log rolled.
+    const note = '{"version":1,"first":"0x900000001","last":"0x900000001"}\n';
+    writeFileSync(path.join(path.dirname(volumeFile), "newestLog"), note);
     const volume = (): VolumeRecord => parseVolumeRecord(readFileSync(volumeFile, "utf8"));
     const { ensembleId, historyId } = volume();
     expect(historyId).toBeDefined();

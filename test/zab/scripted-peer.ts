@@ -293,6 +293,10 @@ export class ScriptedPeer {
     });
   }
 
+  get diskOps(): readonly DiskOp[] {
+    return this.#disk;
+  }
+
   /** The disk operations that are not durable yet. */
   get disk(): string[] {
     return this.#disk.flatMap((op) => {

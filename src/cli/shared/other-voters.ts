@@ -2,7 +2,6 @@
 import { createInterface } from "node:readline";
 import { EnsembleError, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { peekVolume } from "../../storage/index.ts";
 import { participantsOf, type ServerSpec } from "../../wire/index.ts";
 import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
 import type { CommandDeps } from "./output/command-deps.ts";
@@ -53,35 +52,6 @@ export async function confirmOrAbort(
     break;
   }
   throw new EnsembleError("refused", TASKS[task].refusal);
-}
-
-/**
- * After a recovery, the others become voters only while the survivor is stopped. Otherwise they
- * would elect a second leader.
- *
- * @throws EnsembleError `refused`
- */
-export async function requireSurvivorStopped(config: ServerConfig): Promise<void> {
-  const { servers, myId } = config;
-  if (config.reconfigEnabled || servers.get(myId ?? 0n)?.role !== "participant") return;
-  // Ignore an unreadable record: server startup reports it.
-  const volume = await peekVolume(config).catch(() => null);
-  if (volume?.branch?.origin?.cause !== "recovery") return;
-  const others = [...servers.values()].filter(({ sid }) => sid !== myId);
-  await Promise.all(
-    others.map(async (other) => {
-      const port = clientPortOf(config, other);
-      const answer = port === null ? null : await askOwnServer(config, port, RESPONSE_TIMEOUT_MS);
-      if (answer?.ok !== true || answer.value.mode !== "leader") return;
-      const { historyId, branch } = answer.value.standing ?? {};
-      if (branch?.isAlone !== true || historyId !== volume.historyId) return;
-      throw new EnsembleError(
-        "refused",
-        `Cannot start as a voter: server ${other.sid} still leads as the only voter after its ` +
-          "recovery. Stop ALL servers, configure the full voter list on each, and start them",
-      );
-    }),
-  );
 }
 
 async function isServing(config: ServerConfig, other: ServerSpec): Promise<boolean> {

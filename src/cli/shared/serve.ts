@@ -112,8 +112,6 @@ export async function serve(service: Service, { startServer }: ServeDeps): Promi
   for (const { code, message: warning } of service.hasWarned === true ? [] : config.warnings) {
     service.logger.warn("Configuration", { warning, code });
   }
-  if (config.servers.size > 1)
-    await (await import("./other-voters.ts")).requireSurvivorStopped(config);
   const server = await startServer({ config, logger, readConfig, stagedRestore });
   const companion = accompany?.(server, logger);
   const how = await Promise.race([stopWanted, server.done]).finally(() => companion?.close());

@@ -5,8 +5,10 @@ import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches } from "./branches.ts";
 import { isMemberListComplete, isStandalone } from "./conclude.ts";
 import { adviseOnCapacity } from "./data-capacity.ts";
-import { isIncomplete, leaderOf, reportOf, type Observation } from "./gather-status.ts";
+import { leaderOf, reportOf, type Observation } from "./gather-status.ts";
+import { adviseOnLostDisks, adviseOnShortLogs, adviseOnUnproven } from "./lost-data.ts";
 import { stepForAlert } from "./member-alerts.ts";
+import { nameOf, namesOf } from "./member-names.ts";
 import {
   followsFromLinks,
   isFault,
@@ -37,12 +39,19 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
       ? [[observation.probes[index]!, nameOf(member)] as const]
       : [],
   );
+  const forLostDisks = adviseOnLostDisks(members, observation);
+  // Then no leader will come, and the network is not the cause.
+  const isExplained = ({ problem }: MemberStatus): boolean =>
+    forLostDisks.length > 0 && problem !== null && effects.has(problem);
+  const others = members.filter((member) => !isExplained(member));
   // Discarding data comes after bringing back servers that could complete a quorum.
   const steps = [
-    ...adviseOnMembers(known, areOthersUnknown),
-    ...adviseOnLostDisks(members, observation),
+    ...adviseOnMembers({ ...known, members: others }, areOthersUnknown),
+    ...forLostDisks,
     ...adviseOnBranches(new Map(diverged), observation),
     ...adviseOnAlerts(known),
+    ...adviseOnShortLogs(members, observation),
+    ...adviseOnUnproven(members, observation),
     ...(state === "well" ? adviseOnLoneVoter(observation) : []),
     ...(state === "well" ? adviseOnBalance(members, observation, doctor) : []),
   ];
@@ -126,21 +135,6 @@ function adviseOnMembers({ members }: Known, areOthersUnknown: boolean): string[
   );
 }
 
-/** Names the intact disk with the most data, because `recover` rejects incomplete disks. */
-function adviseOnLostDisks(members: readonly MemberStatus[], observation: Observation): string[] {
-  const { probes } = observation;
-  if (isMemberListComplete(observation) && probes.length > 0 && probes.every(isIncomplete)) {
-    return ["bring the lost disks back, or stop all servers, and restore a backup on each voter"];
-  }
-  if (members.every(({ problem }) => problem !== "tooFewWholeDisks")) return [];
-  const endOf = (index: number): bigint => reportOf(probes[index])?.standing?.lastZxid ?? 0n;
-  return [...members.entries()]
-    .filter(([index]) => reportOf(probes[index]) !== undefined && !isIncomplete(probes[index]!))
-    .sort(([left], [right]) => Number(endOf(right) - endOf(left)))
-    .slice(0, 1)
-    .map(([, member]) => stepFor("tooFewWholeDisks", nameOf(member)));
-}
-
 /** Returns a sentence for each kind of gap in the table. */
 export function listUnknown(observation: Observation, members: readonly MemberStatus[]): string[] {
   const { probes, config } = observation;
@@ -173,12 +167,4 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
   const isReplicated = probes.some(reportOf) && !isStandalone(observation);
   if (config !== null || !isReplicated) return texts;
   return ["the member list: requires a session, or 'conf' in the whitelist", ...texts];
-}
-
-function nameOf({ id, name }: Pick<MemberStatus, "id" | "name">): string {
-  return id === null ? `the server at ${name}` : `server ${id} (${name})`;
-}
-
-function namesOf(members: readonly Pick<MemberStatus, "id" | "name">[]): string {
-  return new Intl.ListFormat("en-GB").format(members.map(nameOf));
 }

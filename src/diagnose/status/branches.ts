@@ -1,13 +1,8 @@
 /** Finds members whose history has diverged, and describes the recovery options. No I/O. */
-import {
-  UNRECORDED_KEY,
-  mayFollow,
-  mayVoteTogether,
-  newOrigin,
-  formatHex,
-  type Standing,
-} from "../../wire/index.ts";
-import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
+import { UNRECORDED_KEY, mayFollow, mayVoteTogether, newOrigin } from "../../wire/index.ts";
+import { epochEnds, forkPoint, formatHex, losesWrites, outranks } from "../../wire/index.ts";
+import { zxidCounter, zxidEpoch, type Standing } from "../../wire/index.ts";
+import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 import { LEADERS_LINES } from "./problems.ts";
 
 const REJOIN = "ensemble rejoin zoo.cfg --accept-data-loss";
@@ -16,7 +11,10 @@ const RECOVER = "ensemble recover zoo.cfg --accept-data-loss";
 /** Members of one history, by the names that steps use. */
 interface Side {
   readonly who: string[];
+  /** The member with the most data. */
+  readonly id?: number | null;
   readonly standing: Standing | null;
+  readonly nodes: number | null;
 }
 
 /** Whether a member cannot join the leader or, without one, another member. */
@@ -26,8 +24,13 @@ export function isOnOtherBranch(probe: Probe, { probes }: Observation): boolean 
   const leader = leaderOf(probes);
   if (probe === leader) return false;
   const others = (leader === undefined ? probes : [leader]).flatMap((it) => standingOf(it) ?? []);
-  const fits = leader === undefined ? mayVoteTogether : mayFollow;
+  const fits = leader === undefined ? mayFormQuorum : mayFollow;
   return others.some((other) => !fits(own, other));
+}
+
+function mayFormQuorum(a: Standing, b: Standing): boolean {
+  const isForked = losesWrites(a, b) || losesWrites(b, a);
+  return mayVoteTogether(a, b) && (!isForked || outranks(a, b) || outranks(b, a));
 }
 
 /** Returns a sentence on a member's history. */
@@ -37,44 +40,46 @@ export function describeHistory(probe: Probe): string | null {
 }
 
 /**
- * Returns the choices between the leader's history and those of diverged members.
+ * Returns the choices between the leader's history and those of diverged members, the smaller loss
+ * first.
  *
  * @param diverged the diverged members, with the names that steps use.
  */
 export function adviseOnBranches(
   diverged: ReadonlyMap<Probe, string>,
-  { probes }: Observation,
+  { probes, config }: Observation,
 ): string[] {
   const leader = leaderOf(probes);
-  // An incomplete disk cannot be kept.
-  const intact = new Map([...diverged].filter(([probe]) => !isIncomplete(probe)));
-  const sides = groupByHistory(leader === undefined ? intact : diverged);
+  const sides = groupByHistory(diverged);
   if (leader === undefined) {
     const keep = (side: Side): string =>
       `to keep ${describe(side)}, and discard what only the others have: ${stepToKeep(side)}`;
-    // A restore that has never served has no write of its own, so it comes last.
-    const isUnused = ({ standing }: Side): number =>
-      Number(newOrigin(standing ?? {}) !== undefined);
-    return sides
-      .sort((a, b) => isUnused(a) - isUnused(b))
-      .map((side, index) => `${index === 0 ? "" : "or, "}${keep(side)}`);
+    return asChoices(sides.sort((a, b) => lossOf(b, a).size - lossOf(a, b).size).map(keep));
   }
   const served = standingOf(leader);
+  const live = { who: ["the leader"], standing: served, nodes: reportOf(leader)?.nodes ?? null };
   const name = served === null ? "the leader's history" : nameOf(served);
   return sides.flatMap((side) => {
     const who = side.who.join(" and ");
     const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
     const lines = hasOtherLines ? `give it ${LEADERS_LINES}, ` : "";
-    const keepServed =
-      `to keep the live data, ${name}, and discard ${lossOf(side.standing, served, who)}: ` +
-      `stop ${who}, run '${REJOIN}' there, ${lines}and start it`;
-    if (![...intact.values()].includes(side.who[0] ?? "")) return [keepServed];
-    return [
-      keepServed,
-      `or, to keep ${describe(side)}, and discard ` +
-        `${lossOf(served, side.standing, "the leader")}: ${stepToKeep(side)}`,
+    const [ours, theirs] = [lossOf(side, live), lossOf(live, side)];
+    const isVoter = config?.servers.get(BigInt(side.id ?? -1))?.role !== "observer";
+    const isAutomatic =
+      isVoter && !hasOtherLines && side.standing && served && outranks(side.standing, served);
+    const restart = "stop the other voters, then start them one at a time; failing that, ";
+    const choices = [
+      `to keep the live data, ${name}${sizeOf(live)}, and discard ${ours.text}: ` +
+        `stop ${who}, run '${REJOIN}' there, ${lines}and start it`,
+      `to keep ${describe(side)}, and discard ${theirs.text}: ` +
+        `${isAutomatic ? restart : ""}${stepToKeep(side)}`,
     ];
+    return asChoices(theirs.size < ours.size ? choices.reverse() : choices);
   });
+}
+
+function asChoices(steps: readonly string[]): string[] {
+  return steps.map((step, index) => (index === 0 ? step : `or, ${step}`));
 }
 
 function isRecoveredAlone(standing: Standing | null): boolean {
@@ -86,8 +91,11 @@ function groupByHistory(diverged: ReadonlyMap<Probe, string>): Side[] {
   const newestFirst = [...diverged].sort(([a], [b]) => Number(endOf(b) - endOf(a)));
   for (const [probe, who] of newestFirst) {
     const standing = standingOf(probe);
-    const key = (standing && (newOrigin(standing)?.key ?? standing.historyId)) ?? who;
-    const side = sides.get(key) ?? { who: [], standing };
+    const name = (standing && (newOrigin(standing)?.key ?? standing.historyId)) ?? who;
+    const first = sides.get(name)?.standing;
+    const key = standing && first && losesWrites(standing, first) ? who : name;
+    const nodes = reportOf(probe)?.nodes ?? null;
+    const side = sides.get(key) ?? { who: [], id: probe.member.id, standing, nodes };
     side.who.push(who);
     sides.set(key, side);
   }
@@ -106,9 +114,23 @@ function stepToKeep({ who: [first = ""], standing }: Side): string {
   return `stop the other voters, run ${restore} on each, and start them; failing that, ${recover}`;
 }
 
-/** Says what `own` has beyond `other`. */
-function lossOf(own: Standing | null, other: Standing | null, owner: string): string {
-  if (own !== null && newOrigin(own) !== undefined) return "a restore that has never served";
+/** What `side` has beyond `kept`. Its size is in transactions or, without a fork point, znodes. */
+function lossOf(side: Side, kept: Side): { readonly text: string; readonly size: number } {
+  const [own, other, owner] = [side.standing, kept.standing, side.who.join(" and ")];
+  if (own && newOrigin(own)) return { text: "a restore that has never served", size: -1 };
+  const fork = own?.ancestry && other?.ancestry ? forkPoint(own, other) : 0n;
+  const lastZxid = own?.ancestry?.writeZxid ?? own?.lastZxid ?? 0n;
+  if (own && lastZxid <= fork) return { text: `only the sessions of ${owner}`, size: 0 };
+  if (own === null || fork <= 0n)
+    return { text: describeLoss(own, other, owner), size: side.nodes ?? 0 };
+  const size = epochEnds({ ...own, lastZxid })
+    .filter((end) => end > fork)
+    .map((end) => (zxidEpoch(end) === zxidEpoch(fork) ? Number(end - fork) : zxidCounter(end)))
+    .reduce((sum, count) => sum + count, 0);
+  return { text: `the writes of ${owner} after ${formatHex(fork)} (about ${size})`, size };
+}
+
+function describeLoss(own: Standing | null, other: Standing | null, owner: string): string {
   const [ours, theirs] = [own?.branch?.origin, other?.branch?.origin];
   const isFrom = (child: typeof ours, parent: Standing | null): boolean =>
     child !== undefined && child.history === (parent?.historyId ?? null);
@@ -118,8 +140,13 @@ function lossOf(own: Standing | null, other: Standing | null, owner: string): st
   return isSame ? `the writes that only ${owner} has` : `all data of ${owner}`;
 }
 
-function describe({ who, standing }: Side): string {
-  return `the data of ${who.join(" and ")}${standing === null ? "" : `, ${nameOf(standing)}`}`;
+function describe(side: Side): string {
+  const history = side.standing === null ? "" : `, ${nameOf(side.standing)}`;
+  return `the data of ${side.who.join(" and ")}${history}${sizeOf(side)}`;
+}
+
+function sizeOf({ nodes }: Side): string {
+  return nodes === null ? "" : ` with ${nodes} znodes`;
 }
 
 function nameOf(standing: Standing): string {
@@ -140,6 +167,6 @@ function standingOf(probe: Probe): Standing | null {
   return reportOf(probe)?.standing ?? null;
 }
 
-function endOf(probe: Probe): bigint {
+export function endOf(probe: Probe): bigint {
   return standingOf(probe)?.lastZxid ?? 0n;
 }

@@ -127,7 +127,7 @@ export function lacksOthers(probe: Probe, probes: readonly Probe[]): boolean {
   });
 }
 
-/** Whether a member's disk is incomplete: it cannot vote, and `recover` cannot use it. */
+/** Whether a member's disk is incomplete, so that it cannot vote. */
 export function isIncomplete(probe: Probe): boolean {
   const codes = ["incomplete-disk", "resyncing-after-damage"];
   return reportOf(probe)?.causes.some(({ code }) => codes.includes(code)) === true;

@@ -31,7 +31,9 @@ const wordings = {
   laterHistory: ["later history", chooseHistory],
   formerVoters: [
     "former voters",
-    (who) => `stop ${who} waiting for former voters: set ${LEADERS_LINES} there, and restart`,
+    (who) =>
+      `stop ${who} waiting for former voters: set ${LEADERS_LINES} there, and restart; ` +
+      "if it ignores them, delete its version-2/activeConfig",
   ],
   tooFewWholeDisks: [
     "too few disks",

@@ -82,7 +82,7 @@ export interface ServerParts {
   /** The members of the ensemble. */
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;
-  readonly storage: Pick<Storage, "isDamaged" | "keysInUse" | "stats">;
+  readonly storage: Pick<Storage, "isDamaged" | "keysInUse" | "stats" | "unprovenCount">;
   readonly memory: Pick<MemoryGuard, "room" | "clientBytes">;
   /** Further values for `mntr` and its admin command. */
   readonly metrics: Pick<MetricsService, "metricPairs" | "reset" | "sources">;

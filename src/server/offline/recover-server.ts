@@ -4,11 +4,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import { recoveredMainFile, recoveredMembership, recoveredVersion } from "../../config/index.ts";
 import type { ServerConfig, Survivor } from "../../config/index.ts";
-import { verifyFolders } from "../../storage/index.ts";
+import { MARK_NAME, VERSION_FOLDER, forgetNewestLog, verifyFolders } from "../../storage/index.ts";
 import { readUserBytes, writeAtomically } from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
@@ -51,14 +51,16 @@ export async function recoverServer(
   confirm?: () => Promise<void>,
 ): Promise<RecoveryReport> {
   return withStoppedMember(config, "recover", logger, async (member) => {
-    const { survivor, state } = await examine(member);
+    const { survivor, state, wrongDigestZxid } = await examine(member);
     await confirm?.();
     if (!isAccepted) return { ...state, written: null };
     const epoch = zxidEpoch(recoveredVersion(survivor));
     const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };
     // The configuration comes first: if it cannot be written, the disk must stay a member's.
     const written = writeConfig(config.file, survivor);
-    member.saveVolume(recoveredVolume(member.volume, branch));
+    member.saveVolume(recoveredVolume({ ...member.volume, wrongDigestZxid }, branch));
+    // A hot copy may name a log that it lacks, which would stop a sole voter.
+    await forgetNewestLog(config);
     return { ...state, written };
   });
 }
@@ -66,22 +68,22 @@ export async function recoverServer(
 /**
  * Returns the survivor's state.
  *
- * @throws EnsembleError when the server's disk is empty or incomplete.
+ * @throws EnsembleError when the server's disk is empty.
  */
 async function examine({ config, sid, volume, logger, keys }: StoppedMember): Promise<{
   readonly survivor: Survivor;
   readonly state: Omit<RecoveryReport, "written">;
+  /** Follows a gap in the log, whose loss is accepted too. */
+  readonly wrongDigestZxid: bigint | undefined;
 }> {
   const target = new TreeRecovery();
   const { dataDir, dataLogDir, servers, configVersion } = config;
   const found = await verifyFolders({ dataDir, dataLogDir, logger, keys }, target);
-  const isEmpty = found.snapshotZxid < 0n && found.lastZxid === 0n;
-  if (isEmpty || volume.isIncomplete) {
-    throw new EnsembleError(
-      "refused",
-      `Cannot recover from '${dataDir}': the disk ` +
-        `${isEmpty ? "is empty" : "has incomplete data"}. Use another server`,
-    );
+  const isEmpty = found.lastZxid === 0n && (found.snapshotZxid < 0n || volume.isIncomplete);
+  // A server in quarantine deletes its unfinished copy of the leader's data at startup.
+  if (isEmpty || existsSync(resolve(dataDir, VERSION_FOLDER, MARK_NAME))) {
+    const message = `Cannot recover from '${dataDir}': the disk is empty. Use another server`;
+    throw new EnsembleError("refused", message);
   }
   const { tree } = target;
   const { lastZxid, currentEpoch } = found;
@@ -96,7 +98,8 @@ async function examine({ config, sid, volume, logger, keys }: StoppedMember): Pr
     sessions: tree.globalSessions.size,
   };
   const acceptedEpoch = Math.max(found.acceptedEpoch ?? 0, currentEpoch ?? 0);
-  return { survivor: { sid, servers, configVersion, lastZxid, acceptedEpoch }, state };
+  const survivor = { sid, servers, configVersion, lastZxid, acceptedEpoch };
+  return { survivor, state, wrongDigestZxid: target.gapBeforeZxid };
 }
 
 function writeConfig(file: string, survivor: Survivor): Written {

@@ -50,7 +50,8 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   const fields = { file, version: formatHex(version), members: [...remembered.servers.keys()] };
   if (sharesAddress(stated, remembered)) {
     const message = "Ignoring outdated members in the configuration file";
-    logger.warn(`${message}: using the saved membership`, fields);
+    const advice = `To use the file instead, stop all servers, and delete '${recordFile}'`;
+    logger.warn(`${message}: using the saved membership`, { ...fields, advice });
     return remembered;
   }
   const votersOf = (config: QuorumConfig) => participantsOf(config).map(({ sid }) => sid);

@@ -45,6 +45,8 @@ export interface LoadedState {
   /** Number of transactions replayed from the log. */
   readonly replayedCount: number;
   readonly replayedBytes: number;
+  /** The last client write among them. */
+  readonly writeZxid: bigint | undefined;
   /** The first transaction of an epoch, if others seem to be missing before it. */
   readonly gapBeforeZxid: bigint | undefined;
   /**
@@ -139,7 +141,7 @@ export async function loadState(storage: Storage, options: LoadOptions): Promise
   }
   const configText = writeConfigNode(tree, options.activeConfig());
   const isEmpty = recovered.snapshotZxid < 0n && recovered.lastZxid === 0n;
-  const replayed = { replayedCount, replayedBytes, gapBeforeZxid };
+  const replayed = { replayedCount, replayedBytes, gapBeforeZxid, writeZxid: target.writeZxid };
   const state = { tree, ...replayed, isSettling, isEmpty, configText };
   if (isEmpty && (!options.mayBeginEmpty || storage.isQuarantined)) {
     const uninitialised = { ...recovered, lastZxid: UNINITIALISED_ZXID };

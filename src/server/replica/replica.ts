@@ -218,7 +218,7 @@ export class Replica {
     if (this.#disk.isOverfull) this.peer.stepDown("The disk and the write queue are full");
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
-    this.#commits.tick(nowMs);
+    this.#commits.tick(nowMs, this.snapshotCount);
     this.#commits.noteDigests(this.#state.mismatchSince);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#processReady(ready);

@@ -108,9 +108,10 @@ export class SnapshotWriter {
   }
 
   /** Installs a snapshot from the leader as the state on disk, while it arrives. */
-  async install(receipt: IncomingSnapshot): Promise<void> {
+  async install(receipt: IncomingSnapshot, isUnproven = false): Promise<void> {
     await this.#options.storage.installSnapshot(receipt.pieces(), {
       lastProcessedZxid: receipt.zxid,
+      isUnproven,
       digest: () => (receipt.tree === undefined ? null : treeDigestRecord(receipt.tree)),
     });
     this.#beginInterval(receipt.tree?.nodeCount ?? 0);

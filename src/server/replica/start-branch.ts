@@ -6,18 +6,17 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, isCorruption, type Storage } from "../../storage/index.ts";
-import { MARK_PATH, UNRECORDED_KEY, newOrigin, zxidEpoch } from "../../wire/index.ts";
-import { OpCode, decodeTxn, effectiveParts, formatHex, hasVoterBesides } from "../../wire/index.ts";
+import {
+  MARK_PATH,
+  UNRECORDED_KEY,
+  isClientWrite,
+  newOrigin,
+  zxidEpoch,
+} from "../../wire/index.ts";
+import { decodeTxn, effectiveParts, formatHex, hasVoterBesides } from "../../wire/index.ts";
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
 import type { LoadedState } from "./load-state.ts";
-
-/** What a server logs by itself, or for clients that only read. */
-const OWN_TYPES: ReadonlySet<number> = new Set([
-  OpCode.createSession,
-  OpCode.closeSession,
-  OpCode.deleteContainer,
-]);
 
 export interface Start {
   readonly storage: Storage;
@@ -128,7 +127,7 @@ async function hasNoWrites(storage: Storage, from: bigint, to: bigint): Promise<
     if (log.position !== from) return false;
     for (let txns = await log.read(); txns.length > 0; txns = await log.read()) {
       const parts = txns.flatMap(({ payload }) => effectiveParts(decodeTxn(payload).txn));
-      if (parts.some(({ type }) => !OWN_TYPES.has(type))) return false;
+      if (parts.some(({ type }) => isClientWrite(type))) return false;
     }
     return log.position === to;
   } finally {

@@ -50,7 +50,7 @@ export class StateReplacement {
     if (op.kind === "discard") return this.#discard(op.reason);
     if (op.kind === "truncate") return this.#truncate(op.zxid);
     // The partial tree is unreachable only once `#install` has returned.
-    return (await this.#install(op.link)) ?? this.#reload();
+    return (await this.#install(op.link, op.isUnproven)) ?? this.#reload();
   }
 
   async #discard(reason: string | undefined): Promise<bigint> {
@@ -75,14 +75,14 @@ export class StateReplacement {
   }
 
   /** Resolves to undefined if the transfer broke off, and the old state must be loaded again. */
-  async #install(link: LinkId): Promise<bigint | undefined> {
+  async #install(link: LinkId, isUnproven: boolean): Promise<bigint | undefined> {
     const { snapshots, load, untilSpace, lastZxid, replaced, isStopped } = this.#options;
     const receipt = this.#receipts.get(link);
     // The link is gone already, and nothing was changed.
     if (receipt === undefined) return lastZxid();
     replaced(new DataTree(), true);
     try {
-      await untilSpace(() => snapshots.install(receipt));
+      await untilSpace(() => snapshots.install(receipt, isUnproven));
     } catch (error) {
       const isGivenUp = error instanceof StorageError && error.code === "cancelled";
       if (!isGivenUp) throw error;

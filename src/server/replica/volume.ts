@@ -7,7 +7,9 @@
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
-import { formatHex, formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
+import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
+import { zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
+import { resolveAdoption } from "../../zab/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
 import { beginAlone, replaceLostRecord, settleRestore, rollBackBranch } from "./start-branch.ts";
@@ -37,30 +39,24 @@ export async function settleVolume(
 ): Promise<{ readonly volume: VolumeRecord; readonly isTruncated: boolean }> {
   const { loaded, mayBeginEmpty } = found;
   const before = await storage.readVolume();
-  let volume = before ?? plainVolume;
+  let volume = resolveAdoption(before ?? plainVolume, loaded.recovered.lastZxid);
   if (config.ensembleId !== null) volume = withId(volume, config.ensembleId, config.dataDir);
   // The record may have outlived the history that it names.
-  if (loaded.isEmpty) volume = { ...volume, historyId: undefined, branch: undefined };
+  if (loaded.isEmpty)
+    volume = { ...volume, historyId: undefined, branch: undefined, ancestry: undefined };
   volume = settleRestore(volume, loaded);
   const start = { storage, config, loaded, logger };
   if (before === null && hasOtherVoters(config)) volume = await replaceLostRecord(volume, start);
   const former = hasOtherVoters(config) ? await rollBackBranch(volume, start) : undefined;
   if (former !== undefined) {
     const { historyId, branch, committedZxid } = former;
-    volume = { ...volume, historyId, branch, committedZxid };
+    const ancestry = { epochs: epochsUpTo(volume.ancestry, former.lastZxid) };
+    volume = { ...volume, historyId, branch, committedZxid, ancestry };
   }
   const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
   if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
-  const { lastZxid } = former ?? loaded.recovered;
-  const { gapBeforeZxid } = loaded;
-  const hasGap = gapBeforeZxid !== undefined && gapBeforeZxid !== volume.wrongDigestZxid;
-  const hasLoss = hasGap || (volume.committedZxid ?? -1n) > lastZxid;
-  if (hasLoss) volume = withLoss(volume, found, start);
-  else if (volume.branch?.isAlone === true && hasOtherVoters(config)) {
-    // A sole voter has committed all that it has logged.
-    volume = { ...volume, committedZxid: lastZxid };
-  }
+  volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
   if (volume.isIncomplete) {
     logger.warn("This server has no vote until a leader has sent it all data");
   } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {
@@ -76,8 +72,16 @@ export async function settleVolume(
 }
 
 /** Takes the vote from a disk that has lost committed transactions, as when logs were deleted. */
-function withLoss(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeRecord {
-  const { config, storage, logger } = start;
+function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Start): VolumeRecord {
+  const { config, storage, logger, loaded } = start;
+  const { isShort: wasShort = false, ...volume } = saved;
+  const { committedZxid = -1n, wrongDigestZxid } = volume;
+  const hasGap = loaded.gapBeforeZxid !== undefined && loaded.gapBeforeZxid !== wrongDigestZxid;
+  if (!hasGap && committedZxid <= end) {
+    // A sole voter has committed all that it has logged. Epoch 0 is a standalone ZooKeeper's.
+    const wasAlone = volume.branch?.isAlone === true || (end > 0n && zxidEpoch(end) === 0);
+    return wasAlone && hasOtherVoters(config) ? { ...volume, committedZxid: end } : volume;
+  }
   if (storage.isQuarantined) return volume;
   if (found.isInitial) return { ...volume, committedZxid: undefined, isIncomplete: false };
   // Without fsync, a power failure may truncate the logs of all servers.
@@ -87,7 +91,8 @@ function withLoss(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeR
     advice:
       "If most members have lost them, see 'ensemble docs operate/recovery#a-lost-datalogdir'",
   });
-  return { ...volume, isIncomplete: true };
+  const isShort = !hasGap && zxidEpoch(committedZxid) === zxidEpoch(end);
+  return { ...volume, isIncomplete: true, isShort: isShort && (wasShort || !volume.isIncomplete) };
 }
 
 /**

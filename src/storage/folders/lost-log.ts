@@ -53,6 +53,12 @@ async function findDeletedLog(options: Folders): Promise<string | null> {
   return logs.fileOf(logFileName(first));
 }
 
+/** Accepts the loss of the noted log, if it is gone. @throws StorageError */
+export async function forgetNewestLog(options: Folders): Promise<void> {
+  if ((await findDeletedLog(options)) === null) return;
+  await foldersOf(options).snapshots.removeInOrder([NEWEST_LOG_NAME]);
+}
+
 /** A restore skips at least this many epochs. */
 const RESTORED_EPOCH_MIN = 1000;
 
@@ -87,7 +93,7 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
   const names = await snapshots.names();
   const mark = async (isIncomplete: boolean): Promise<void> => {
     const volume = (await readVolumeRecord(snapshots)) ?? plainVolume;
-    await saveVolumeRecord(snapshots, { ...volume, isIncomplete });
+    await saveVolumeRecord(snapshots, { ...volume, isIncomplete, isShort: undefined });
   };
   // The log of a history that was set aside is not lost.
   if (

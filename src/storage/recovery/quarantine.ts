@@ -13,6 +13,7 @@
  *
  * `acceptedEpoch` stays if it can be read, because it is a promise that outlives the lost data.
  */
+import { rm } from "node:fs/promises";
 import type { Logger } from "../../base/index.ts";
 import { readEpochs } from "../epoch-files.ts";
 import { isHistoryFile } from "../folders/file-names.ts";
@@ -23,6 +24,13 @@ import { isQuarantineName, moveAside, type FolderPair } from "./set-aside.ts";
 export const MARK_NAME = "quarantined";
 const DAMAGED = "quarantine-";
 const GIVEN_UP = "given-up-";
+/** Releases up to 0.3.0 would take a directory with an unknown prefix for misplaced files. */
+const UNPROVEN = "given-up-unproven-";
+const PLAN_NAME = "given-up-unproven-next";
+
+/** How many of the newest directories are kept. Corrupt files stay until a person removes them. */
+const UNPROVEN_MAX = 2;
+const GIVEN_UP_MAX = 3;
 
 /** Larger than any mark. */
 const MARK_BYTES_MAX = 64;
@@ -46,6 +54,7 @@ export interface QuarantineReason extends Partial<Pick<StorageError, "file" | "o
 
 /** The quarantine of one server's directories. */
 export class Quarantine {
+  unprovenCount = 0;
   readonly #folders: readonly Folder[];
   readonly #home: Folder;
   readonly #logger: Logger;
@@ -77,6 +86,40 @@ export class Quarantine {
   /** Updates `count` from the disk. */
   async recount(): Promise<void> {
     this.#count = (await this.#numbers(DAMAGED)).size;
+    this.unprovenCount = (await this.#numbers(UNPROVEN)).size;
+  }
+
+  /** Durably notes where the files go that the next snapshot replaces. A retry keeps the place. */
+  async planUnproven(): Promise<void> {
+    if ((await this.#home.names()).includes(PLAN_NAME)) return;
+    await this.#home.replaceText(PLAN_NAME, await this.#freeName(UNPROVEN));
+  }
+
+  /** Carries out or resumes that move if the snapshot was decided. The server keeps its vote. */
+  async finishUnproven(isDecided: boolean): Promise<void> {
+    const name = await this.#home.readText(PLAN_NAME, MARK_BYTES_MAX);
+    if (name === null) return;
+    if (isDecided && isQuarantineName(name)) await this.#keepUnproven(name);
+    await this.#home.removeInOrder([PLAN_NAME]);
+  }
+
+  async #keepUnproven(name: string): Promise<void> {
+    await this.#move(name, (file) => isHistoryFile(file) && /^(?:log|snapshot)\./u.test(file));
+    this.#logger.warn("The leader's snapshot may not continue this history: old files set aside", {
+      folder: this.#home.fileOf(name),
+    });
+    await this.#removeOldest(UNPROVEN, UNPROVEN_MAX);
+  }
+
+  async #removeOldest(prefix: string, keptCount: number): Promise<void> {
+    const numbers = [...(await this.#numbers(prefix))].sort((left, right) => right - left);
+    for (const number of numbers.slice(keptCount)) {
+      const paths = this.#folders.map((folder) => folder.fileOf(`${prefix}${number}`));
+      this.#logger.warn("Removing the oldest data that was set aside", { folder: paths[0] });
+      // A directory that cannot be removed must not stop the server.
+      await Promise.allSettled(paths.map((path) => rm(path, { recursive: true })));
+    }
+    await this.recount();
   }
 
   /** Continues a quarantine that the previous process did not finish. */
@@ -138,7 +181,7 @@ export class Quarantine {
     const numbers = new Set<number>();
     for (const folder of this.#folders) {
       for (const name of await folder.names()) {
-        if (!isQuarantineName(name) || !name.startsWith(prefix)) continue;
+        if (!isQuarantineName(name) || name.replace(/\d+$/u, "") !== prefix) continue;
         numbers.add(Number(name.slice(prefix.length)));
       }
     }
@@ -155,16 +198,17 @@ export class Quarantine {
     }
   }
 
-  async #moveAll(name: string): Promise<void> {
-    const isAcceptedEpochLost = await this.#isAcceptedEpochLost();
+  #move(name: string, isMoved: (file: string) => boolean): Promise<void> {
     const [snapshots, logs] = [this.#home, this.#folders.at(-1) ?? this.#home];
-    await moveAside({
-      from: { snapshots, logs },
-      to: { snapshots: snapshots.within(name), logs: logs.within(name) },
-      isMoved: (file) => isHistoryFile(file) || (isAcceptedEpochLost && file === "acceptedEpoch"),
-    });
+    const to = { snapshots: snapshots.within(name), logs: logs.within(name) };
+    return moveAside({ from: { snapshots, logs }, to, isMoved });
+  }
+
+  async #moveAll(name: string): Promise<void> {
+    const isLost = await this.#isAcceptedEpochLost();
+    await this.#move(name, (file) => isHistoryFile(file) || (isLost && file === "acceptedEpoch"));
     await this.#home.replaceText(MARK_NAME, `moved ${name}\n`);
-    await this.recount();
+    await (this.#isGivenUp ? this.#removeOldest(GIVEN_UP, GIVEN_UP_MAX) : this.recount());
   }
 }
 

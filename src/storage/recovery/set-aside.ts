@@ -93,7 +93,7 @@ async function namesIn(folder: Folder): Promise<string[]> {
 
 /** Whether a name is that of a directory which a server has set aside inside `version-2`. */
 export function isQuarantineName(name: string): boolean {
-  return /^(?:quarantine|given-up)-\d{1,6}$/u.test(name);
+  return /^(?:quarantine|given-up|given-up-unproven)-\d{1,6}$/u.test(name);
 }
 
 /**

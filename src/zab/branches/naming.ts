@@ -6,13 +6,8 @@
  * Invariant: a server has settled the name before it logs a proposal that it may acknowledge. So
  * every quorum has a server with the settled name, if anything was committed under it.
  */
-import {
-  newOrigin,
-  joinReplaces,
-  type Branch,
-  type Standing,
-  type VolumeRecord,
-} from "../../wire/index.ts";
+import { EPOCHS_MAX, epochsUpTo, formatHex, joinReplaces, newOrigin } from "../../wire/index.ts";
+import type { Branch, Standing, VolumeRecord } from "../../wire/index.ts";
 import type { Learner } from "../leading/learner-table.ts";
 import {
   acceptEpoch,
@@ -26,8 +21,17 @@ import {
 export function standingOf(context: PeerContext): Standing {
   const { volume, currentEpoch, history, committedZxid } = context;
   const branch = volume.branch && { ...volume.branch, before: undefined };
-  const { historyId } = volume;
-  return { historyId, branch, currentEpoch, lastZxid: history.last, committedZxid };
+  const { historyId, isIncomplete, givesWay = false } = volume;
+  const writeZxid = isIncomplete || givesWay ? undefined : context.writeZxid;
+  const ancestry = { epochs: context.epochs, writeZxid };
+  return { historyId, branch, currentEpoch, lastZxid: history.last, committedZxid, ancestry };
+}
+
+/** Adds a leader's new epoch to its ancestry. A process leads each epoch only once. */
+export function tagEpoch(context: PeerContext, epoch: number): void {
+  const [tag, after] = [context.newHistoryId?.slice(0, 8), context.history.last];
+  if (tag === undefined) return;
+  context.epochs = [...epochsUpTo(context, after), { epoch, tag, after }].slice(-EPOCHS_MAX);
 }
 
 /** Returns the field for a vote or a handshake. A peer that cannot name a history sends none. */
@@ -92,6 +96,24 @@ export function adoptHistory(
   saveVolume(context, { historyId, branch: taken && shared(taken) });
 }
 
+/** Returns the record of a disk that ends at `lastZxid`, with or without the awaited snapshot. */
+export function resolveAdoption(record: VolumeRecord, lastZxid: bigint): VolumeRecord {
+  const { adopting, ...volume } = record;
+  if (adopting?.lastZxid !== lastZxid) return volume;
+  const [historyId, branch] = [adopting.historyId, adopting.branch && shared(adopting.branch)];
+  const ancestry = { epochs: epochsUpTo(adopting.ancestry, lastZxid) };
+  return { ...volume, historyId, branch, ancestry, committedZxid: undefined };
+}
+
+/** Adopts a diverged history as soon as its snapshot is installed, even if the leader is gone. */
+export function finishAdoption(context: PeerContext): void {
+  if (context.volume.adopting === undefined) return;
+  const { ancestry, ...volume } = resolveAdoption(context.volume, context.history.last);
+  if (ancestry !== undefined)
+    [context.epochs, context.committedZxid] = [ancestry.epochs, undefined];
+  saveVolume(context, { ...volume, adopting: undefined });
+}
+
 /**
  * Revokes the consent to discard the replaced histories once all members have the leader's. A disk
  * that shows up later with one of them may hold writes whose loss nobody accepted.
@@ -140,6 +162,23 @@ export function joinLate(context: PeerContext, { historyId, branch }: Standing):
   saveVolume(context, { isIncomplete: true, historyId, branch: branch && shared(branch) });
 }
 
+/** Gives a short disk its vote back, as after the restore of a running server's files. */
+export function acceptShortLog(context: PeerContext, lostZxid: bigint): void {
+  context.shortLog = `after ${formatHex(context.history.last)} up to ${formatHex(lostZxid)}`;
+  context.logger.warn("Too few voters have a complete log: voting with the transactions on disk", {
+    missing: context.shortLog,
+  });
+  context.committedZxid = context.history.last;
+  context.lostZxid = undefined;
+  saveVolume(context, { isIncomplete: false, isShort: undefined });
+}
+
+/** Lets a short disk vote, but only for a server that has `lostZxid`, also after a restart. */
+export function voteForHolder(context: PeerContext, lostZxid: bigint): void {
+  saveVolume(context, { isIncomplete: false, isShort: undefined, committedZxid: lostZxid });
+  context.volume = { ...context.volume, committedZxid: undefined };
+}
+
 /** Sets the history aside to resynchronise from a leader. An administrator accepted the loss. */
 export function yieldHistory(context: PeerContext, reason = "'ensemble rejoin' was run"): void {
   discardHistory(context, reason);
@@ -164,7 +203,8 @@ export function recoveredVolume(
   const replaces = joinReplaces(...(former?.replaces ?? []), before?.historyId, history);
   const origin = { cause: "recovery", history, zxid, epoch, key: name, replaces } as const;
   const branch = { isSettled: true, isAlone: true, origin };
-  return { ...volume, historyId: name, branch, givesWay: undefined };
+  const whole = { isIncomplete: false, committedZxid: undefined, adopting: undefined };
+  return { ...volume, historyId: name, branch, givesWay: undefined, ...whole };
 }
 
 function shared({ isSettled, origin }: Branch): Branch {

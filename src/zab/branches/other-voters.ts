@@ -6,21 +6,27 @@ import {
   isLatecomer,
   isLater,
   isReplaced,
+  losesWrites,
   mayFollow,
   mayVoteTogether,
   newOrigin,
+  outranks,
   PeerState,
   type Notification,
   type Standing,
 } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
-import { yieldHistory, joinLate, standingOf } from "./naming.ts";
+import { acceptShortLog, yieldHistory, joinLate, standingOf, voteForHolder } from "./naming.ts";
+
+/** How long after startup a recovered sole voter may take to answer. */
+const SURVIVOR_WAIT_MS = 3000;
 
 interface Heard {
   readonly standing: Standing;
   readonly state: PeerState;
   /** The server that it votes for, or follows. */
   readonly leader: bigint;
+  readonly isIncomplete: boolean;
 }
 
 export class OtherVoters {
@@ -28,6 +34,7 @@ export class OtherVoters {
   readonly #heard = new Map<bigint, Heard>();
   /** When this server last stepped down because no quorum joined it in time. */
   #failedToLeadAtMs = -Infinity;
+  #startedAtMs: number | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -44,7 +51,13 @@ export class OtherVoters {
   hear(from: bigint, { standing: told, state, leader, zxid, peerEpoch }: Notification): boolean {
     // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
-    const heard = { standing, state, leader };
+    const heard = { standing, state, leader, isIncomplete: zxid === -1n };
+    if (this.#isSurvivor(heard) && this.#heard.get(from)?.state !== state) {
+      this.#context.logger.warn(
+        `Not voting: server ${from} still leads as the only voter after its recovery. ` +
+          "Stop it, and start it with the full voter list",
+      );
+    }
     if (this.#context.configs.isMember(from)) this.#heard.set(from, heard);
     return this.#isCompatible(heard);
   }
@@ -57,11 +70,13 @@ export class OtherVoters {
     return undefined;
   }
 
-  /** Whether another voter starts this server's new branch from a later recovery point. */
+  /** Whether another voter has more data, whatever the epochs and zxids say. */
   get isOutranked(): boolean {
-    if (newOrigin(this.#context.volume) === undefined) return false;
     const own = standingOf(this.#context);
-    return [...this.#heard.values()].some(({ standing }) => isLater(standing, own));
+    return [...this.#heard].some(
+      ([sid, { standing, leader }]) =>
+        isLater(standing, own) || (leader === sid && outranks(standing, own)),
+    );
   }
 
   /**
@@ -70,11 +85,13 @@ export class OtherVoters {
    */
   get mayStand(): boolean {
     const { volume } = this.#context;
-    if (this.#isWithdrawn()) return false;
+    if (this.#awaitsSurvivor()) return false;
+    if (this.#isWithdrawn() || this.#mustWait(this.#context.history.last)) return false;
     if (volume.branch?.isAlone !== true && newOrigin(volume) === undefined) return true;
     const isSupporter = (heard: Heard): boolean =>
       heard.standing.lastZxid >= 0n && this.#isCompatible(heard);
-    return !this.isOutranked && this.#isQuorum(isSupporter, true);
+    if (newOrigin(volume) !== undefined && this.isOutranked) return false;
+    return this.#isQuorum(isSupporter, true);
   }
 
   /** Whether a vote for another server counts. An empty disk may pass on one from any branch. */
@@ -83,12 +100,16 @@ export class OtherVoters {
     if (electionTimeout.isDeposed(sid, nowMs)) return false;
     if (refused?.leader === sid && nowMs < refused.untilMs) return false;
     const heard = this.#heard.get(sid);
-    return heard === undefined || this.#isCompatible(heard);
+    if (heard === undefined) return true;
+    const own = standingOf(this.#context);
+    if (this.#mustWait(heard.standing.lastZxid) || losesWrites(own, heard.standing)) return false;
+    return this.#isCompatible(heard) && !outranks(own, heard.standing);
   }
 
-  /** Yields to another branch's leader if an administrator authorised it. True if it did. */
+  /** Yields to another branch if that is authorised, or accepts a short log. True if it did. */
   yieldIfAuthorised(): boolean {
     const context = this.#context;
+    if (this.#regainVote()) return true;
     const isAccepted = context.volume.givesWay === true;
     // A restore that has not served has nothing to lose, and could otherwise form a quorum.
     if (isAccepted && newOrigin(context.volume) !== undefined) {
@@ -115,6 +136,55 @@ export class OtherVoters {
     return true;
   }
 
+  /** Whether a candidate would be a second leader, or lacks data that an incomplete disk knows. */
+  #mustWait(candidateZxid: bigint): boolean {
+    const { volume, lostZxid } = this.#context;
+    if (!volume.isIncomplete && lostZxid !== undefined && candidateZxid < lostZxid) return true;
+    const hasData = (heard: Heard): boolean => heard.isIncomplete && heard.standing.lastZxid > 0n;
+    return [...this.#heard.values()].some(
+      (heard) => this.#isSurvivor(heard) || (candidateZxid === 0n && hasData(heard)),
+    );
+  }
+
+  /** Whether a voter that has not answered yet may still lead alone after its recovery. */
+  #awaitsSurvivor(): boolean {
+    const { volume, configs, voters, sid, nowMs } = this.#context;
+    this.#startedAtMs ??= nowMs;
+    if (configs.isChangeable || volume.branch?.origin?.cause !== "recovery") return false;
+    const areAllHeard = voters.sids.every((one) => one === sid || this.#heard.has(one));
+    return !areAllHeard && nowMs - this.#startedAtMs < SURVIVOR_WAIT_MS;
+  }
+
+  /** Whether a recovered server leads this history alone, while this server counts as a voter. */
+  #isSurvivor({ standing: { historyId, branch }, state }: Heard): boolean {
+    const { volume, configs, sid } = this.#context;
+    if (configs.isChangeable || configs.isObserver(sid)) return false;
+    const isRecovered = branch?.isAlone === true && branch.origin?.cause === "recovery";
+    return isRecovered && state === PeerState.leading && historyId === volume.historyId;
+  }
+
+  /**
+   * A short disk votes again if all voters are here, so that no absent one has more, and the
+   * complete ones cannot restore it. The longest short log goes first.
+   */
+  #regainVote(): boolean {
+    const { volume, history, voters, sid, lostZxid } = this.#context;
+    if (volume.isShort !== true || lostZxid === undefined) return false;
+    const isWaiting = (heard: Heard | undefined): boolean =>
+      heard?.state === PeerState.looking &&
+      this.#isCompatible(heard) &&
+      !(heard.isIncomplete && heard.standing.lastZxid > history.last);
+    const isWhole = (heard: Heard): boolean => !heard.isIncomplete;
+    const isHeld = voters.sids.some(
+      (one) => (this.#heard.get(one)?.standing.lastZxid ?? 0n) >= lostZxid,
+    );
+    const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#heard.get(one)));
+    if (!areAllHere || (isHeld && this.#isQuorum(isWhole, false))) return false;
+    if (isHeld) voteForHolder(this.#context, lostZxid);
+    else acceptShortLog(this.#context, lostZxid);
+    return true;
+  }
+
   /**
    * A leader that nobody could join would be re-elected. So it first waits for votes, then
    * withdraws for `initLimit` if the others form a quorum that has all its known commits.
@@ -123,8 +193,11 @@ export class OtherVoters {
     const { nowMs, timing, committedZxid = 0n } = this.#context;
     const sinceMs = nowMs - this.#failedToLeadAtMs;
     if (sinceMs >= timing.initLimitTicks * timing.tickMs) return false;
+    const own = standingOf(this.#context);
     const isAble = (heard: Heard): boolean =>
-      heard.standing.lastZxid >= committedZxid && this.#isCompatible(heard);
+      heard.standing.lastZxid >= committedZxid &&
+      this.#isCompatible(heard) &&
+      !outranks(own, heard.standing);
     return sinceMs < 2 * timing.rebroadcastMinMs || this.#isQuorum(isAble, false);
   }
 

@@ -19,7 +19,7 @@ import { Fifo } from "../../base/index.ts";
 import { JuteReader, PacketType, QuorumConfigError, WireError } from "../../wire/index.ts";
 import { formatHex, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { LinkPacket, Run } from "../../wire/index.ts";
-import { adoptHistory, settleHistory } from "../branches/naming.ts";
+import { settleHistory } from "../branches/naming.ts";
 import { adoptIdentity, settleIdentity } from "../ensemble-identity.ts";
 import { ObserverMaster } from "../leading/observer-master.ts";
 import { answerSync, type SyncOrigin } from "../leading/sync-queue.ts";
@@ -314,8 +314,9 @@ export class Follower implements RoleMachine {
     this.#phase = "synchronisation";
     this.#progress.begin();
     const { link } = this;
-    if (packet.type !== PacketType.diff && link !== undefined)
-      this.#replacement.begin(link, packet);
+    if (packet.type === PacketType.diff || link === undefined) return;
+    this.#handshake.beginAdoption(packet.zxid);
+    this.#replacement.begin(link, packet, this.#handshake.isUnproven(packet.zxid));
   }
 
   /** Handles the packets that arrived while the history was being replaced. */
@@ -381,7 +382,7 @@ export class Follower implements RoleMachine {
     this.#reconfig.receiveNewLeader(packet.data);
     this.#context.movesLoggedSince = this.#handshake.movesLoggedSince ?? this.epoch + 1;
     adoptIdentity(this.#context, this.#handshake.ensembleId);
-    adoptHistory(this.#context, this.#handshake.history);
+    this.#handshake.adoptHistory();
     if (zxidEpoch(this.newestZxid) === this.epoch) settleHistory(this.#context);
     this.#enterEpochSeq = enterEpoch(this.#context, this.epoch).seq;
     this.#pending.logAll();

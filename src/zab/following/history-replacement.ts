@@ -19,7 +19,7 @@ export class HistoryReplacement {
   }
 
   /** Begins to carry out TRUNC, or a SNAP that came on `link`. */
-  begin(link: LinkId, { type, zxid }: LinkPacket): void {
+  begin(link: LinkId, { type, zxid }: LinkPacket, isUnproven: boolean): void {
     const { outbox, logger } = this.#context;
     logger.info("Truncating or replacing history", { type, zxid: formatHex(zxid) });
     this.#isUnderWay = true;
@@ -28,7 +28,7 @@ export class HistoryReplacement {
       startDiskOp(this.#context, { seq, kind: "truncate", zxid });
     } else {
       this.#snapshotZxid = zxid;
-      startDiskOp(this.#context, { seq, kind: "install-snapshot", link, zxid });
+      startDiskOp(this.#context, { seq, kind: "install-snapshot", link, zxid, isUnproven });
     }
   }
 

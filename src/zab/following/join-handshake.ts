@@ -6,9 +6,9 @@
  * Invariant: ACKEPOCH is sent only for an epoch that this server has durably accepted. The caller
  * calls `acknowledge` when that is so.
  */
+import { absorbs, descendsFrom, epochsUpTo, forkPoint, isTagged } from "../../wire/index.ts";
+import { isLater, losesWrites, mayFollow, newOrigin } from "../../wire/index.ts";
 import {
-  isLater,
-  mayFollow,
   JuteWriter,
   PacketType,
   decodeLeaderInfo,
@@ -20,12 +20,13 @@ import {
   type QuorumPacket,
   type Standing,
 } from "../../wire/index.ts";
-import { forgetOtherName, yieldHistory, standingOf, reportedStanding } from "../branches/naming.ts";
+import { adoptHistory, forgetOtherName, yieldHistory } from "../branches/naming.ts";
+import { standingOf, reportedStanding } from "../branches/naming.ts";
 import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import { incompleteSid } from "../leading/admit-learner.ts";
 import { EPOCH_JUMP_MAX, EPOCH_MAX } from "../leading/discovery.ts";
-import { acceptEpoch, type PeerContext, type Rejection } from "../peer-context.ts";
+import { acceptEpoch, saveVolume, type PeerContext, type Rejection } from "../peer-context.ts";
 import type { LinkId } from "../ready.ts";
 
 /** Returns why this server cannot follow even a renewed epoch (decision 0010). */
@@ -45,7 +46,10 @@ export class JoinHandshake {
   readonly #leader: bigint;
   #epoch = 0;
   #ensembleId: string | undefined;
-  #history: Pick<Standing, "historyId" | "branch"> = {};
+  #historyId: string | undefined;
+  #standing: Standing | undefined;
+  /** Whether the leader's history has diverged from this server's, but has all its writes. */
+  #isAbsorbed = false;
   #takesProgress = false;
   #ackEpochBody: Buffer | undefined;
   /** Whether a snapshot is required, because the log could not be truncated as requested. */
@@ -64,11 +68,6 @@ export class JoinHandshake {
   /** Identity of the ensemble, as reported by the leader. */
   get ensembleId(): string | undefined {
     return this.#ensembleId;
-  }
-
-  /** Name and branch of the leader's history, as far as it has reported them. */
-  get history(): Pick<Standing, "historyId" | "branch"> {
-    return this.#history;
   }
 
   /** Whether the leader understands PROGRESS. */
@@ -118,7 +117,7 @@ export class JoinHandshake {
    * @throws WireError
    */
   receiveLeaderInfo(packet: QuorumPacket): string | undefined {
-    const { acceptedEpoch, currentEpoch } = this.#context;
+    const { acceptedEpoch } = this.#context;
     const info = decodeLeaderInfo(packet.data);
     this.#context.shownEpoch = 0;
     this.#takesProgress = info.takesProgress === true;
@@ -126,7 +125,8 @@ export class JoinHandshake {
     this.#ensembleId = info.ensembleId;
     this.movesLoggedSince = info.movesLoggedSince;
     const { standing } = info;
-    this.#history = { historyId: info.historyId, branch: standing?.branch };
+    this.#historyId = info.historyId;
+    this.#standing = standing;
     this.#context.frameLimits.follow(info);
     this.#context.features.follow(info);
     const conflict = identityConflict(this.#context, this.#ensembleId);
@@ -147,21 +147,69 @@ export class JoinHandshake {
     if (!this.#isPlausible(this.#epoch)) {
       return `The leader's epoch ${this.#epoch} is far above the accepted ${acceptedEpoch}`;
     }
+    return this.#acceptEpoch(own, standing);
+  }
+
+  #acceptEpoch(own: Standing, standing: Standing | undefined): string | undefined {
+    const { acceptedEpoch, currentEpoch, volume } = this.#context;
+    this.#isAbsorbed = standing !== undefined && absorbs(standing, own);
     if (this.#epoch < acceptedEpoch) {
       if (currentEpoch > this.#epoch) this.#refuse(laterHistory(currentEpoch, this.#epoch));
       return `The leader's epoch ${this.#epoch} is below the accepted ${acceptedEpoch}`;
     }
+    if (standing && !volume.isIncomplete && losesWrites(own, standing))
+      return this.#refuseLoss(`Its history diverged after ${formatHex(forkPoint(standing, own))}`);
+    this.#context.epochs = epochsUpTo(own.ancestry, own.lastZxid);
     const body = Buffer.alloc(4);
     // In a new epoch the leader relies on the reported history, so it must be the true one.
     if (this.#epoch > acceptedEpoch) this.#wantsSnapshot = false;
+    // After the fork, equal zxids stand for different transactions.
+    this.#wantsSnapshot ||= this.#isAbsorbed;
     // In a new branch, a leader that starts from a later point in the old history is not behind.
-    const reported = standing !== undefined && isLater(standing, own) ? 0 : currentEpoch;
+    const reported = this.#isAbsorbed || (standing && isLater(standing, own)) ? 0 : currentEpoch;
     // -1, because a server that accepted the epoch before must not be counted for it a second time.
     body.writeInt32BE(this.#epoch === acceptedEpoch ? -1 : reported, 0);
     this.#ackEpochBody = body;
-    forgetOtherName(this.#context, info.historyId);
+    forgetOtherName(this.#context, this.#historyId);
     acceptEpoch(this.#context, this.#epoch);
     return undefined;
+  }
+
+  /** Records whose snapshot is about to replace a diverged history, so that a crash is harmless. */
+  beginAdoption(lastZxid: bigint): void {
+    // With an equal zxid, the disk could not tell whether it has the snapshot.
+    if (!this.#isAbsorbed || lastZxid === this.#context.history.last) return;
+    saveVolume(this.#context, { adopting: this.#standing && { ...this.#standing, lastZxid } });
+  }
+
+  /** Adopts the leader's name and ancestry, once this server has its history. */
+  adoptHistory(): void {
+    const context = this.#context;
+    const { ancestry, lastZxid } = this.#standing ?? {};
+    context.epochs = ancestry?.epochs ?? context.epochs;
+    // A snapshot does not show its last client write.
+    if (lastZxid === context.history.last) context.writeZxid = ancestry?.writeZxid ?? lastZxid;
+    else if (this.#isAbsorbed) context.writeZxid = context.history.last;
+    adoptHistory(context, { historyId: this.#historyId, branch: this.#standing?.branch });
+    if (!this.#isAbsorbed) return;
+    context.committedZxid = undefined;
+    saveVolume(context, {});
+  }
+
+  /** Whether nothing shows that the leader's snapshot at `lastZxid` has this server's commits. */
+  isUnproven(lastZxid: bigint): boolean {
+    const own = standingOf(this.#context);
+    if (this.#isAbsorbed && this.#standing !== undefined) {
+      const fork = forkPoint(own, this.#standing);
+      const isProven = isTagged(own, fork) && isTagged(this.#standing, fork);
+      return this.#context.writeZxid > 0n && !isProven;
+    }
+    if (own.lastZxid <= 0n || newOrigin(own) !== undefined) return false;
+    // Restored files that never served are no loss, and a rolling upgrade must leave no copies.
+    const isRestored = zxidEpoch(own.lastZxid) === own.branch?.origin?.epoch && !own.committedZxid;
+    const isSameName = own.historyId !== undefined && own.historyId === this.#historyId;
+    if (isSameName && (isRestored || this.#standing?.ancestry === undefined)) return false;
+    return !descendsFrom({ currentEpoch: this.#epoch, ...this.#standing, lastZxid }, own);
   }
 
   /** Returns the reason if the leader's DIFF, TRUNC or SNAP must be refused. */
@@ -169,7 +217,7 @@ export class JoinHandshake {
     if (this.#wantsSnapshot && type !== PacketType.snap) {
       return "A snapshot is required, but the leader did not send one";
     }
-    if (type === PacketType.diff) return undefined;
+    if (type === PacketType.diff || this.#isAbsorbed) return undefined;
     const { committedZxid, lostZxid, history } = this.#context;
     // What an incomplete disk has left of an earlier epoch may never have been committed.
     const isLostToo =
@@ -192,11 +240,14 @@ export class JoinHandshake {
    * reason if that would lose a committed transaction. This needs nothing from the leader.
    */
   #refuseTruncation(zxid: bigint, committedZxid: bigint | undefined): string | undefined {
-    const { nowMs, timing } = this.#context;
     if (committedZxid === undefined || zxid >= committedZxid) return undefined;
-    const reason =
-      `It lacks the transactions after ${formatHex(zxid)} up to ${formatHex(committedZxid)}, ` +
-      "which were committed. Run 'ensemble status' for options";
+    const range = `after ${formatHex(zxid)} up to ${formatHex(committedZxid)}`;
+    return this.#refuseLoss(`It lacks the transactions ${range}, which were committed`);
+  }
+
+  #refuseLoss(loss: string): string {
+    const { nowMs, timing } = this.#context;
+    const reason = `${loss}. Run 'ensemble status' for options`;
     const untilMs = nowMs + timing.initLimitTicks * timing.tickMs;
     this.#context.refused = { leader: this.#leader, untilMs };
     this.#refuse({ code: "lost-writes", reason });
@@ -206,6 +257,7 @@ export class JoinHandshake {
   /** Rejects the leader, unless an administrator accepted the loss of this server's history. */
   #refuse(rejection: Rejection): void {
     if (this.#context.volume.givesWay === true) yieldHistory(this.#context);
+    else if (this.#isAbsorbed) yieldHistory(this.#context, "The leader has all its writes");
     else this.#context.rejection = rejection;
   }
 

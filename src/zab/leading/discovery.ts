@@ -5,7 +5,7 @@
  */
 import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { Standing } from "../../wire/index.ts";
-import { nameHistory, reportedStanding } from "../branches/naming.ts";
+import { nameHistory, reportedStanding, tagEpoch } from "../branches/naming.ts";
 import { acceptEpoch, type PeerContext } from "../peer-context.ts";
 import type { Learner } from "./learner-table.ts";
 
@@ -122,7 +122,9 @@ export class Discovery {
   /** Counts a voter that accepts the epoch; returns false if it is ahead of this leader. */
   receiveAck(learner: Learner, currentEpoch: number): boolean {
     const { epoch, zxid } = this.#initial;
-    const isAhead = currentEpoch > epoch || (currentEpoch === epoch && learner.lastZxid > zxid);
+    // The start of the next epoch only asks for a snapshot.
+    const hasMore = learner.lastZxid > zxid && learner.lastZxid !== makeZxid(this.#epoch + 1, 0);
+    const isAhead = currentEpoch > epoch || (currentEpoch === epoch && hasMore);
     if (!isAhead) this.#votes |= this.#context.voters.bit(learner.sid);
     return !isAhead;
   }
@@ -132,6 +134,7 @@ export class Discovery {
     if (this.#epoch !== 0 || !voters.isQuorum(this.#votes, "epoch")) return;
     if (this.isExhausted) return;
     this.#epoch = 1 + this.#acceptedEpochMax;
+    tagEpoch(this.#context, this.#epoch);
     nameHistory(this.#context, this.#votes, this.#standings);
     this.#votes = voters.bit(sid);
     acceptEpoch(this.#context, this.#epoch);

@@ -6,6 +6,7 @@
  */
 import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { LearnerHistory } from "../../wire/index.ts";
+import { reportedStanding } from "../branches/naming.ts";
 import { acceptEpoch, type PeerContext } from "../peer-context.ts";
 import type { Learner } from "./learner-table.ts";
 
@@ -65,7 +66,8 @@ function isCovered(
  * Sends a learner the epoch that keeps it out, as ZooKeeper leaders do. The learner then closes the
  * link itself.
  */
-export function showEpoch({ outbox, volume }: PeerContext, { link }: Learner, epoch: number): void {
-  const body = encodeLeaderInfo({ ensembleId: volume.ensembleId ?? undefined });
-  outbox.send(link, PacketType.leaderInfo, makeZxid(epoch, 0), body);
+export function showEpoch(context: PeerContext, { link }: Learner, epoch: number): void {
+  const ensembleId = context.volume.ensembleId ?? undefined;
+  const body = encodeLeaderInfo({ ensembleId, ...reportedStanding(context) });
+  context.outbox.send(link, PacketType.leaderInfo, makeZxid(epoch, 0), body);
 }

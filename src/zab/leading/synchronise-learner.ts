@@ -4,7 +4,7 @@
  * the same step on the learner gets everything that follows, so that it misses nothing. Before that
  * it may have to wait for the result of a log lookup, and for its turn.
  */
-import { PacketType, formatHex, makeZxid, type Run } from "../../wire/index.ts";
+import { PacketType, formatHex, makeZxid, zxidCounter, type Run } from "../../wire/index.ts";
 import type { Membership } from "../membership.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LearnerParts } from "./leader-parts.ts";
@@ -58,6 +58,8 @@ export function endSynchronisation(learner: Learner, { pacing }: LearnerParts): 
 function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan | undefined {
   const { lastZxid, logPlace, link, wantsLog } = learner;
   if (logPlace === "asked") return undefined;
+  const wantsSnapshot = zxidCounter(lastZxid) === 0 && lastZxid > history.last;
+  if (wantsSnapshot) return planSync(history, lastZxid);
   // A snapshot would hide the loss of committed transactions. Send TRUNC, which the learner
   // rejects.
   const committed = learner.standing?.committedZxid ?? -1n;

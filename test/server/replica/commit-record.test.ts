@@ -24,7 +24,7 @@ test("a save of the peer loses neither the wrong digest nor the committed zxid",
 });
 
 test("the committed zxid is saved as soon as a new epoch serves", () => {
-  const peer = { currentEpoch: 1, isServing: true };
+  const peer = { currentEpoch: 1, isServing: true, lastZxid: 9n };
   const record = new CommitRecord(peer as never, {} as never, {} as never);
   const save = vi.spyOn(record, "save").mockResolvedValue();
   record.tick(0);
@@ -33,4 +33,30 @@ test("the committed zxid is saved as soon as a new epoch serves", () => {
   peer.currentEpoch = 2;
   record.tick(2);
   expect(save).toHaveBeenCalledTimes(2);
+});
+
+test.each([
+  ["not during an election", undefined, 500, 1],
+  ["during an outage", undefined, 10_000, 2],
+  ["at once after a refusal", { code: "later-history" }, 500, 2],
+])("the last commits are saved %s", (_, rejection, nowMs, count) => {
+  const peer = { currentEpoch: 1, isServing: true, lastZxid: 9n, rejection };
+  const record = new CommitRecord(peer as never, {} as never, {} as never);
+  const save = vi.spyOn(record, "save").mockResolvedValue();
+  record.tick(0);
+  peer.isServing = false;
+  record.tick(nowMs);
+  expect(save).toHaveBeenCalledTimes(count);
+});
+
+test("a new epoch is saved even if the log has not reached the disk yet", async () => {
+  const peer = { standing: { committedZxid: 9n, currentEpoch: 1 } };
+  const amendVolume = vi.fn(() => Promise.resolve());
+  const record = new CommitRecord(
+    peer as never,
+    { durableZxid: 9n } as never,
+    { amendVolume } as never,
+  );
+  for (peer.standing.currentEpoch of [1, 1, 2]) await record.save();
+  expect(amendVolume).toHaveBeenCalledTimes(2);
 });

@@ -15,11 +15,12 @@ const text = `dataDir=/data\ninitLimit=5\nsyncLimit=2\n${servers}`;
 const load = { recentCount: 0, activeConfig: () => null, mayBeginEmpty: true, logger: nullLogger };
 
 /** Returns a disk with one transaction in epoch 1. The next transaction begins epoch 2. */
-async function diskInEpoch2() {
+async function diskInEpoch2(startZxid?: bigint) {
   const folder = temporaryFolder();
   const storage = await openStorage(folder, { keepsFiles: true });
   await loadState(storage, load);
   const history = new ArchivedHistory();
+  history.zxid = startZxid ?? history.zxid;
   storage.append(runOf(history.create("/a", 1)));
   await storage.saveAcceptedEpoch(2);
   await storage.saveCurrentEpoch(2);
@@ -72,4 +73,19 @@ test("a standalone run without client writes is rolled back, also after a snapsh
 test("a disk that lost its volume record may have run alone, so its history is unknown", async () => {
   const { restartWith } = await diskInEpoch2();
   expect((await restartWith(null)).volume.historyId).toBe("unknown");
+});
+
+test("a standalone ZooKeeper has committed all that it has logged", async () => {
+  const { restartWith } = await diskInEpoch2(0n);
+  expect((await restartWith({})).volume.committedZxid).toBe(1n);
+});
+
+test.each([
+  [0x100000001n, "leader"],
+  [0x200000009n, "own"],
+])("a crash while adopting snapshot %s leaves the name '%s'", async (lastZxid, name) => {
+  const { restartWith } = await diskInEpoch2();
+  const adopting = { historyId: "leader", currentEpoch: 2, lastZxid };
+  const { volume } = await restartWith({ historyId: "own", adopting });
+  expect([volume.historyId, volume.adopting]).toEqual([name, undefined]);
 });

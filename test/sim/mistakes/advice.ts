@@ -30,6 +30,11 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /: stop all servers, run 'ensemble recover zoo.cfg --accept-data-loss' on .*/u,
     recover,
   ],
+  [
+    "restart others",
+    /^(?:or, )?to keep the data of .* then start them one at a time.*/u,
+    restartOthers,
+  ],
   ["recover", /^bring the lost disks back, or run 'ensemble recover zoo.cfg' on .*/u, recover],
   [
     "restore",
@@ -46,7 +51,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /^take .* out of the clients' connection strings, or correct its server.N lines/u,
     correctLines,
   ],
-  ["correct lines", /^stop .* for former voters: set the leader's/u, correctLines],
+  ["correct lines", /^stop .* for former voters: set the leader's.*/u, correctLines],
   // Here, only a server that was started alone has closed ports.
   [
     "correct lines",
@@ -74,6 +79,10 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     "warning",
     /^the leader changed \d+ times|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
+  ["accept lost logs", /^bring the lost logs back, or accept their loss: .*/u, acceptLostLogs],
+  ["begin empty", /^or, to begin with an empty tree/u],
+  ["unproven", /^check that no write is missing/u],
+  ["short log", /^unless you restored a hot copy/u],
   ["wait", /^wait (?:for|until) /u],
   [
     "look",
@@ -99,7 +108,7 @@ export function followAdvice(site: Site): void {
   site.expectWell("a recovered ensemble gets its voters back");
 }
 
-function takeStep(site: Site, status: Status): void {
+export function takeStep(site: Site, status: Status): void {
   const { stage } = site;
   const known = status.next.map((step) => {
     stage.note(0n, "ADVICE", step);
@@ -162,6 +171,26 @@ function restore(advised: Advised): boolean {
   return text.includes("failing that") && recover({ ...advised, named: advised.named.slice(-1) });
 }
 
+function restartOthers(advised: Advised): boolean {
+  const { site, named } = advised;
+  const others = site.members.filter((member) => !named.includes(member));
+  for (const member of others) member.hold();
+  site.startInOrder(others);
+  site.settle();
+  return named[0]!.machine.isServing || recover(advised);
+}
+
+function acceptLostLogs(advised: Advised): boolean {
+  const { site, named } = advised;
+  for (const member of site.members) member.hold();
+  const kept = named[0]!.writesOnDisk("in use");
+  site.ledger.consent((path) => !kept.has(path));
+  for (const member of site.members) member.initialize();
+  site.startInOrder([...named, ...site.members.filter((member) => !named.includes(member))]);
+  site.settle();
+  return named[0]!.machine.isServing || recover(advised);
+}
+
 function restoreBackup({ site }: Advised): boolean {
   const { stage, members, commands, backups } = site;
   for (const member of members) member.hold();
@@ -176,11 +205,12 @@ function restoreBackup({ site }: Advised): boolean {
   return isDone;
 }
 
-function correctLines({ site, status, named }: Advised): boolean {
+function correctLines({ site, status, text, named }: Advised): boolean {
   const leader = status.leader === null ? undefined : site.member(status.leader);
   const isUsable = leader?.lines.length === site.members.length;
   for (const member of named) {
     member.hold();
+    if (text.includes("activeConfig")) member.machine.disk.wipe(`${HOME}/activeConfig`);
     member.configure(isUsable ? leader.lines : linesOf(site.members));
     member.release();
   }

@@ -19,6 +19,14 @@ function only(...mistakes: MistakeName[]): Partial<MistakeOptions> {
   return { mistakes, voters: 3, rounds: 4, inRowMax: 1, absenceChance: 0, calmChance: 0 };
 }
 
+/** Ancestry would hide the loss of a guard that servers without that record still need. */
+function withoutAncestry(file: string, find: string, replace: string): Edit[] {
+  return [
+    ...edit(file, find, replace),
+    ...edit("src/wire/branch.ts", "!Array.isArray(list)", "true"),
+  ];
+}
+
 function edit(file: string, find: string, replace: string): Edit[] {
   return [{ file, find, replace }];
 }
@@ -32,7 +40,17 @@ export const defects: readonly Defect[] = [
     name: "any-history",
     defect: "all histories count as one",
     override: only("alone", "restore"),
-    edits: edit(compare, "a.historyId !== undefined && a.historyId === b.historyId", "true"),
+    edits: withoutAncestry(
+      compare,
+      "a.historyId !== undefined && a.historyId === b.historyId",
+      "true",
+    ),
+  },
+  {
+    name: "writes-absorbed",
+    defect: "a server follows another history although it has its own writes",
+    override: only("alone"),
+    edits: edit(compare, "theirs > fork", "false"),
   },
   {
     name: "any-vote",
@@ -40,8 +58,8 @@ export const defects: readonly Defect[] = [
     override: only("restore"),
     edits: edit(
       otherVoters,
-      "state }: Heard): boolean {",
-      "state }: Heard): boolean { return true;",
+      "standing, state }: Heard): boolean {",
+      "standing, state }: Heard): boolean { return true;",
     ),
   },
   {
@@ -64,25 +82,29 @@ export const defects: readonly Defect[] = [
     name: "alone-unmarked",
     defect: "a start alone keeps the name of the history",
     override: only("alone"),
-    edits: edit(startBranch, "{ ...volume, historyId: key,", "{ ...volume,"),
+    edits: withoutAncestry(startBranch, "{ ...volume, historyId: key,", "{ ...volume,"),
   },
   {
     name: "recovery-unmarked",
     defect: "a recovery keeps the name of the history",
     override: only("recover"),
-    edits: edit(naming, "{ ...volume, historyId: name,", "{ ...volume,"),
+    edits: withoutAncestry(naming, "{ ...volume, historyId: name,", "{ ...volume,"),
   },
   {
     name: "alone-writes-cut",
     defect: "a start alone is taken back although a client has written",
     override: only("alone"),
-    edits: edit(startBranch, "!OWN_TYPES.has(type)", "type === undefined"),
+    edits: edit(startBranch, "isClientWrite(type)", "type === undefined"),
   },
   {
     name: "alone-stays-out",
     defect: "a start alone is never taken back",
     override: only("alone"),
-    edits: edit(startBranch, "if (before === undefined) return undefined;", "return undefined;"),
+    edits: withoutAncestry(
+      startBranch,
+      "if (before === undefined) return undefined;",
+      "return undefined;",
+    ),
   },
   {
     name: "no-quorum-replaces",
@@ -112,7 +134,7 @@ export const defects: readonly Defect[] = [
     name: "commits-cut",
     defect: "a learner lets its leader cut what is committed",
     override: rolledBack,
-    edits: edit("src/zab/following/join-handshake.ts", "zxid >= committedZxid", "true"),
+    edits: withoutAncestry("src/zab/following/join-handshake.ts", "zxid >= committedZxid", "true"),
   },
   {
     name: "commits-unsaved",
@@ -124,7 +146,7 @@ export const defects: readonly Defect[] = [
     name: "snapshot-hides-cut",
     defect: "a leader sends a snapshot to a learner whose commits it lacks",
     override: laterEpoch,
-    edits: edit("src/zab/leading/synchronise-learner.ts", "shared < committed", "false"),
+    edits: withoutAncestry("src/zab/leading/synchronise-learner.ts", "shared < committed", "false"),
   },
   {
     name: "lost-commits-vote",

@@ -8,14 +8,14 @@
  *   copies while no server with another copy knew it to be committed, or
  * - `unknowable`: after a change of disks by hand, a quorum lacks it and has no sign of that, and
  *   no other server knows it to be committed, or
- * - `purged`: one does, but the log of that quorum's leader no longer reaches back to it.
+ * - `copied`: a mistake has destroyed the last copy, and left a log that looks like a hot copy.
  */
 import { newOrigin } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import { writesOf, type Image, type Member } from "./member.ts";
 import type { Stage } from "./stage.ts";
 
-type Clause = "served" | "consented" | "kept" | "reported" | "unknowable" | "purged";
+type Clause = "served" | "consented" | "kept" | "reported" | "unknowable" | "copied";
 
 interface Write {
   readonly path: string;
@@ -29,8 +29,8 @@ interface Write {
   isExposed?: boolean;
   /** The servers that still had it in use then. */
   holders?: readonly Member[];
-  /** Whether a leader has then searched its log in vain for a learner that had it. */
-  isBeyondLog?: boolean;
+  /** Whether a server has then started with a short log. */
+  isShort?: boolean;
   /** The clauses that have applied to it. */
   readonly clauses: Set<Clause>;
 }
@@ -55,6 +55,11 @@ export class Ledger {
     this.#open.add({ path, zxid, isExposed: this.isForked, clauses: new Set() });
   }
 
+  /** The acknowledged writes whose loss is not accounted for. */
+  get paths(): Set<string> {
+    return new Set(Array.from(this.#open, ({ path }) => path));
+  }
+
   /** Forgets all writes, because they belong to another ensemble. */
   clear(): void {
     this.#open.clear();
@@ -73,10 +78,9 @@ export class Ledger {
     }
   }
 
-  /** Notes that a leader's log does not reach back to the end of a learner's. */
-  noteShortLog(zxid: bigint): void {
-    for (const write of this.#open)
-      write.isBeyondLog ||= write.isExposed === true && write.zxid <= zxid;
+  /** Notes that a server has started with a log that ends shortly before its record. */
+  noteShortLog(): void {
+    for (const write of this.#open) write.isShort ||= write.isHarmed === true;
   }
 
   /** Notes the consent of a majority that waits with one restored moment. */
@@ -142,7 +146,7 @@ export class Ledger {
           write.isHarmed =
           write.isDestroyed =
           write.isExposed =
-          write.isBeyondLog =
+          write.isShort =
             false;
     }
     if (leader !== undefined && this.isForked) this.#forkedUntilMs = this.#stage.scheduler.nowMs;
@@ -168,7 +172,7 @@ export class Ledger {
     if (isExposed === true && !this.#members.some(isWitness)) return "unknowable";
     if (!isWell && isExposed === true && write.holders?.some(isWitness) === false)
       return "reported";
-    if (write.isBeyondLog === true) return "purged";
+    if (isDestroyed === true && write.isShort === true) return "copied";
     const rule = isConsented === true ? "what is given up is set aside" : "writes are kept";
     const where = isStored ? "only a disk has it" : "no disk has it";
     const state = isWell ? "WELL" : "not WELL";

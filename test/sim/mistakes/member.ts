@@ -54,6 +54,8 @@ export class Member {
   /** Whether the administrator is at work on it, so that nothing else stops or starts it. */
   isHeld = false;
   takesWrites = true;
+  /** Whether `configure` sets `reconfigEnabled`. */
+  isChangeable = false;
   /** The error with which the last start has ended. */
   refusal: Error | undefined;
   readonly #stage: Stage;
@@ -100,6 +102,7 @@ export class Member {
       ...{ dataDir: DATA, clientPort, tickTime: 100, initLimit: 10, syncLimit: 5 },
       ...{ snapCount, commitLogCount, preAllocSize: 1, maxClientCnxns: 0 },
       "admin.enableServer": false,
+      ...(this.isChangeable && { reconfigEnabled: true, skipACL: "yes" }),
       ...(lines.length > 0 && { standaloneEnabled: false, "ensemble.bootstrap": bootstrap }),
     };
     const text = Object.entries(settings).map(([key, value]) => `${key}=${value}`);

@@ -1,6 +1,5 @@
 /** Tells each machine which replica has started on it, and the ledger which logs were too short. */
 import { Replica } from "../../../src/server/replica/replica.ts";
-import { Storage } from "../../../src/storage/index.ts";
 import { runningProcess } from "../machine/process.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Member } from "./member.ts";
@@ -17,12 +16,7 @@ export function installObserver(): void {
   Replica.prototype.start = function (this: Replica, election): void {
     const here = run?.members.find(({ machine }) => machine.process === runningProcess());
     here?.machine.takesPart(this);
+    if (here?.volume.isShort === true) run?.ledger.noteShortLog();
     start.call(this, election);
-  };
-  const openHistory = Reflect.get(Storage.prototype, "openHistory");
-  Storage.prototype.openHistory = async function (this: Storage, zxid, isWhole) {
-    const history = await openHistory.call(this, zxid, isWhole);
-    if (history === null) run?.ledger.noteShortLog(zxid);
-    return history;
   };
 }

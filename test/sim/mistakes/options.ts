@@ -13,7 +13,13 @@ export type MistakeName =
   | "wipe"
   | "olderFiles"
   | "deleteFiles"
-  | "deleteInUse";
+  | "deleteInUse"
+  | "hotCopy"
+  | "survivor"
+  | "clones"
+  | "grow"
+  | "reconfigure"
+  | "zooKeeperDisk";
 
 export interface MistakeOptions {
   readonly voters: number;
@@ -43,7 +49,8 @@ export interface MistakeOptions {
 export const MISTAKES: readonly MistakeName[] = [
   ...(["alone", "alone", "restore", "restore", "restore", "undo", "undo", "recover"] as const),
   ...(["copy", "swap", "rollBack", "rollBack", "foreignDisk", "wipe", "deleteFiles"] as const),
-  ...(["olderFiles", "deleteInUse"] as const),
+  ...(["olderFiles", "deleteInUse", "hotCopy", "survivor", "clones", "zooKeeperDisk"] as const),
+  ...(["grow", "reconfigure"] as const),
 ];
 
 export function optionsOf(seed: number): MistakeOptions {

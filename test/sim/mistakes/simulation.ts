@@ -7,6 +7,7 @@ import { Violation } from "../violation.ts";
 import { followAdvice } from "./advice.ts";
 import { mistakes } from "./mistakes.ts";
 import { optionsOf, type MistakeOptions } from "./options.ts";
+import { expectCompleteHistory } from "./procedures.ts";
 import { Site } from "./site.ts";
 import { Stage } from "./stage.ts";
 
@@ -44,7 +45,7 @@ export function runSimulation({ seed, override, print }: MistakeRequest): Mistak
 /** The machines may first serve another ensemble, whose disks are kept. */
 function begin(site: Site): void {
   const { stage, members } = site;
-  if (stage.settings.mistakes.includes("foreignDisk") || stage.chance(0.3)) {
+  if (stage.settings.mistakes.some((name) => name.endsWith("Disk")) || stage.chance(0.3)) {
     site.form();
     site.work(2_000);
     site.expectWell("crashes heal");
@@ -89,6 +90,7 @@ function playRound(site: Site): void {
     site.work(settings.restarts > 0 ? 4_000 : 1_200);
     if (isWell && count === 1 && absent === undefined) expectation?.(site);
     else if (stage.chance(0.2)) site.backUp();
+    if (count === 1 && !["restore", "undo", "recover"].includes(name)) expectCompleteHistory(site);
   }
   followAdvice(site);
 }

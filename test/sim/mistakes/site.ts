@@ -65,6 +65,28 @@ export class Site {
     this.stage.wait(this.stage.between(msMax / 4, msMax));
   }
 
+  /** Starts servers one at a time, without clients. A later one may crash while it joins. */
+  startInOrder(members: readonly Member[], mayCrash = false): void {
+    const { stage } = this;
+    this.quieten();
+    for (const member of members) {
+      member.release();
+      if (mayCrash && member !== members[0] && stage.chance(stage.settings.killChance)) {
+        stage.until(() => member.machine.replica?.peer.role === "following", 1_000);
+        stage.wait(stage.between(0, 60 + 6 * stage.settings.delayMaxMs));
+        member.crash(stage.chance(0.5));
+        member.start();
+      }
+      stage.wait(1_500);
+    }
+  }
+
+  quieten(): void {
+    this.#isQuiet = true;
+    this.stage.network.unblockAll();
+    this.writers.pause();
+  }
+
   backUp(): void {
     for (const of of this.members) this.backups.push({ of, image: of.takeImage() });
   }
@@ -78,9 +100,7 @@ export class Site {
   /** Ends the faults, and returns the status once it is WELL or has had its time. */
   settle(): Status {
     const { stage, members } = this;
-    this.#isQuiet = true;
-    stage.network.unblockAll();
-    this.writers.pause();
+    this.quieten();
     for (const member of members) if (member.refusal === undefined) member.release();
     const untilMs = stage.scheduler.nowMs + SETTLE_MS;
     for (;;) {

@@ -34,9 +34,9 @@ export class Writers {
     this.#stage.until(() => this.#visits === 0, 2 * PATIENCE_MS);
   }
 
-  /** Sends one client to a server now. */
-  visit(member: Member): void {
-    this.#process.enter(() => this.#visit(member));
+  /** Sends one client to a server now, by default with random writes. */
+  visit(member: Member, given?: WriteRequest[]): void {
+    this.#process.enter(() => this.#visit(member, given));
   }
 
   #goOn(): void {
@@ -46,10 +46,10 @@ export class Writers {
     });
   }
 
-  #visit(member: Member): void {
+  #visit(member: Member, given?: WriteRequest[]): void {
     if (!member.isRunning) return;
     const socket = createConnection({ host: member.machine.host, port: clientPort });
-    const decoder = new FrameDecoder(1024);
+    const decoder = new FrameDecoder(4096);
     const send = (fill: (writer: JuteWriter) => void): void => {
       const writer = new JuteWriter(64);
       writer.writeInt(0);
@@ -61,7 +61,7 @@ export class Writers {
     let requests: WriteRequest[] | undefined;
     const receive = (reader: JuteReader): void => {
       if (requests === undefined) {
-        requests = readConnectResponse(reader).timeoutMs === 0 ? [] : this.#draw(member);
+        requests = readConnectResponse(reader).timeoutMs === 0 ? [] : (given ?? this.#draw(member));
         for (const [index, request] of requests.entries()) {
           send((writer) => {
             writer.writeInt(index + 1);

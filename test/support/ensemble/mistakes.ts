@@ -6,6 +6,7 @@ import { askFourLetterWord } from "../clients/four-letter-word.ts";
 import { ENTRY_POINT } from "../entry-point.ts";
 import { eventually } from "../eventually.ts";
 import { runCommand } from "../processes/run-command.ts";
+import type { Program } from "./programs.ts";
 import type { TestEnsemble } from "./test-ensemble.ts";
 
 export function command(...args: string[]) {
@@ -33,12 +34,13 @@ export async function runAlone(
   id: number,
   use: () => Promise<unknown>,
   ownLine = "",
+  program: Program = "ensemble",
 ): Promise<void> {
   const { zooCfgPath } = group.member(id);
   const text = readFileSync(zooCfgPath, "utf8");
   if (group.isRunning(id)) await group.stop(id);
   writeFileSync(zooCfgPath, text.replaceAll(/^server\..*\n/gmu, "") + ownLine);
-  await group.start("ensemble", id);
+  await group.start(program, id);
   await use();
   await group.stop(id);
   writeFileSync(zooCfgPath, text);

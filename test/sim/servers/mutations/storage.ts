@@ -85,7 +85,7 @@ export const storageMutations: readonly Mutation[] = [
     edits: [
       {
         file: replacement,
-        find: "      await untilSpace(() => snapshots.install(receipt));\n",
+        find: "      await untilSpace(() => snapshots.install(receipt, isUnproven));\n",
         replace:
           "      for await (const piece of receipt.pieces()) void [piece, snapshots, untilSpace];\n",
       },

@@ -1,0 +1,65 @@
+/** Advice on disks that have lost data, or may have. No I/O. */
+import { endOf } from "./branches.ts";
+import { isMemberListComplete } from "./conclude.ts";
+import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
+import { nameOf, namesOf } from "./member-names.ts";
+import { stepFor } from "./problems.ts";
+import type { MemberStatus } from "./status-result.ts";
+
+type Members = readonly MemberStatus[];
+
+const INITIALIZE = "create the empty file 'initialize' in each dataDir";
+
+/** Returns the step that serves the most data, if no quorum can form with the disks as they are. */
+export function adviseOnLostDisks(members: Members, observation: Observation): string[] {
+  const { probes } = observation;
+  const isMost = (some: readonly Probe[]): boolean =>
+    isMemberListComplete(observation) && some.length > probes.length / 2;
+  const seen = probes.filter(reportOf);
+  const usable = seen
+    .filter((probe) => !isIncomplete(probe) || endOf(probe) > 0n)
+    .sort((a, b) => Number(endOf(b) - endOf(a)) || +isIncomplete(a) - +isIncomplete(b));
+  const [best] = usable;
+  const member = members.find((_, index) => probes[index] === best);
+  if (best === undefined || member === undefined) {
+    if (!isMost(seen) || seen.length < probes.length) return [];
+    return [
+      "bring the lost disks back, or stop all servers, and restore a backup on each voter",
+      `or, to begin with an empty tree: stop all servers, move version-2 away, ${INITIALIZE}, ` +
+        "and start them",
+    ];
+  }
+  const lost = seen.filter((probe) => isIncomplete(probe) || endOf(probe) === 0n);
+  const isStuck =
+    members.some(({ problem }) => problem === "tooFewWholeDisks") ||
+    (leaderOf(probes) === undefined && isIncomplete(best) && isMost(lost));
+  if (!isStuck) return [];
+  const who = nameOf(member);
+  // Unlike a recovery, this needs no change of the configuration.
+  if (!isIncomplete(best) || !isMost(usable)) return [stepFor("tooFewWholeDisks", who)];
+  return [
+    `bring the lost logs back, or accept their loss: stop all servers, ${INITIALIZE}, and start ` +
+      `${who} first; failing that, run 'ensemble recover zoo.cfg' there`,
+  ];
+}
+
+export function adviseOnShortLogs(members: Members, { probes }: Observation): string[] {
+  const ranges = Map.groupBy(members, (_, index) => reportOf(probes[index])?.shortLog ?? null);
+  ranges.delete(null);
+  return Array.from(
+    ranges,
+    ([range, same]) =>
+      "unless you restored a hot copy, check that no write is missing: " +
+      `${namesOf(same)} started without the commits ${range}`,
+  );
+}
+
+export function adviseOnUnproven(members: Members, { probes }: Observation): string[] {
+  const named = members.filter((_, index) => reportOf(probes[index])?.unprovenCount);
+  if (named.length === 0) return [];
+  return [
+    "check that no write is missing, then remove version-2/given-up-unproven-* on " +
+      `${namesOf(named)}: a snapshot of unproven ancestry replaced that data, and the old files ` +
+      "were set aside",
+  ];
+}
