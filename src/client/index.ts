@@ -3,7 +3,7 @@
 export { checkArgument, checkOptions, is, type Rule, type Rules } from "./arguments.ts";
 export { createMarked, deleteForSure } from "./protected-create.ts";
 export type { CreatedNode } from "./protected-create.ts";
-export type { ChangeSet } from "./changes/follow-changes.ts";
+export { combineChanges, snapshotSink, type ChangeSet } from "./changes/follow-changes.ts";
 export { callGuarded } from "./client-events.ts";
 export type { ErrorListener, FailureContext, StateListener } from "./client-events.ts";
 export type { ClientLogger } from "./client-logger.ts";

@@ -33,7 +33,8 @@ export async function* walkSubtree<Node>(
     }
     const children = await Promise.all(batch.map((node) => visit(node)));
     const added = children.filter(({ length }) => length > 0).map((list) => list.toReversed());
-    const later = order === "depthFirst" ? lists.splice(head) : [];
+    const later = order === "depthFirst" ? lists.splice(0).slice(head) : [];
+    if (order === "depthFirst") head = 0;
     for (const list of added.concat(later)) lists.push(list);
     const found = children.flatMap((list) => list);
     known += found.length;

@@ -3,5 +3,6 @@ export { backoffMs, type BackoffRange } from "./backoff.ts";
 export type { Environment } from "./environment.ts";
 export { findMount, parseMounts } from "./mount-table.ts";
 export { ANSWER_BYTES_MAX, readAnswer, readStream } from "./read-stream.ts";
+export { SortedRecords } from "./sorted-records.ts";
 export { escapeForTerminal, escapeLine } from "./terminal-text.ts";
 export { pause, systemTimers, unlessAborted, type Timers } from "./timers.ts";

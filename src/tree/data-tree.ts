@@ -366,6 +366,7 @@ export class DataTree implements SnapshotSource {
   static restore(reads353 = false): {
     sink: SnapshotSink;
     finish(lastProcessedZxid: bigint): DataTree;
+    release: () => void;
   } {
     const tree = new DataTree(undefined, reads353);
     const store = new NodeStore(reads353);
@@ -397,7 +398,7 @@ export class DataTree implements SnapshotSource {
       tree.lastProcessedZxid = lastProcessedZxid;
       return tree;
     };
-    return { sink, finish };
+    return { sink, finish, release: () => store.nodes.memory.release() };
   }
 
   #insertEmpty(path: string, parent: ZNode | null): ZNode {

@@ -36,6 +36,7 @@ export class TreeRecovery {
    */
   #settlesAtZxid = 0n;
   #check: DigestCheck;
+  #release: (() => void) | undefined;
   readonly #txn = new TxnView();
   readonly #reads353: boolean;
 
@@ -54,8 +55,15 @@ export class TreeRecovery {
     return this.tree.lastProcessedZxid < this.#settlesAtZxid;
   }
 
+  /** Frees the tree, also a partly loaded one. It cannot be used afterwards. */
+  release(): void {
+    this.#release?.();
+    this.#release = undefined;
+  }
+
   beginSnapshot(): SnapshotReceiver {
     const restore = DataTree.restore(this.#reads353);
+    this.#release = restore.release;
     return {
       sink: restore.sink,
       finish: (lastProcessedZxid, digest) => {

@@ -131,7 +131,7 @@ test("prepareTree() ends sessions, begins an epoch, and gives no sequence number
   history.commit({ type: OpCode.createSession, timeoutMs: 1000 }, 7n);
   history.create("/n1/lock", 1, true);
   const counters = new Map<string, number>();
-  noteCounters(counters, new ArchivedHistory().create("/n1/later", 42));
+  noteCounters(tree, counters, new ArchivedHistory().create("/n1/later", 42));
   prepareTree(tree, 0x900000001n, findRaises(tree, counters));
   expect([...tree.globalSessions]).toEqual([]);
   expect(tree.getNode("/n1/lock")).toBeUndefined();

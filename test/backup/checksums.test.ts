@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { parseManifest } from "../../src/backup/archive/manifest-format.ts";
+import { streamLog } from "../../src/backup/archive/log-content.ts";
 import { readBaseLog, visitNodes } from "../../src/backup/archive/read-base.ts";
 import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { Replay } from "../../src/backup/point-in-time/rebuild-tree.ts";
@@ -33,9 +34,15 @@ test("an edited manifest is refused, also without its checksum", async () => {
 
 test("a base backup's log must match the manifest", async () => {
   const { store, find, base } = await archive();
+  const payloads: Buffer[] = [];
   const read = (sha256: string | null) =>
-    readBaseLog(store, { ...base, log: { ...base.snapshot, name: find("/log/")[0], sha256 } });
-  expect(await read(null)).toHaveLength(1);
+    readBaseLog(
+      store,
+      { ...base, log: { ...base.snapshot, name: find("/log/")[0], sha256 } },
+      (payload) => payloads.push(payload),
+    );
+  await read(null);
+  expect(payloads).toHaveLength(1);
   await expect(read("other")).rejects.toThrow("wrong checksum");
 });
 
@@ -47,6 +54,24 @@ test("a snapshot's own checksum is verified if the manifest has none", async () 
   store.objects.set(name, zstdCompressSync(bytes));
   const old = { ...base, snapshot: { ...base.snapshot, sha256: null } };
   await expect(visitNodes(store, old, () => undefined)).rejects.toThrow("wrong checksum");
+});
+
+test("a base backup's log is read in parts, and any damage to it is corruption", async () => {
+  const history = new ArchivedHistory();
+  const { store } = history;
+  const payloads = [1, 2, 3].map((count) => history.create(`/${"n".repeat(count * 1e5)}`, count));
+  await history.addSegment(1, 3);
+  const [[name, packed]] = [...store.objects] as [[string, Buffer]];
+  const parts = await Array.fromAsync(streamLog(store, name));
+  expect(parts.length).toBeGreaterThan(1);
+  expect(Buffer.concat(parts.flat()).equals(Buffer.concat(payloads))).toBe(true);
+  const short = zstdCompressSync(zstdDecompressSync(packed).subarray(0, -1));
+  for (const damaged of [short, packed.subarray(0, 40), Buffer.from("no zstd"), Buffer.alloc(0)]) {
+    store.objects.set(name, damaged);
+    await expect(Array.fromAsync(streamLog(store, name))).rejects.toMatchObject({
+      code: "damaged",
+    });
+  }
 });
 
 test("a wrapped key with a wrong tag is refused", async () => {
@@ -65,7 +90,7 @@ test("a transaction with a wrong digest is refused, in a segment and in a base b
   await history.addSegment(2, 2);
   await expect(readTreeAt(store, "demo", { kind: "latest" })).rejects.toThrow("wrong digest");
   const log = { ...base.snapshot, name: [...store.objects.keys()].at(-1) ?? "", sha256: null };
-  await expect(Replay.begin(store, { ...base, exactFrom: history.zxid, log })).rejects.toThrow(
+  await expect(Replay.begin({ store }, { ...base, exactFrom: history.zxid, log })).rejects.toThrow(
     "wrong digest",
   );
 });

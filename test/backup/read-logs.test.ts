@@ -101,5 +101,5 @@ test("readSegments() lets the log of a base be longer than a segment", async () 
     readSegments(store, [log, segment]),
     (it) => it.error?.message,
   );
-  expect(read).toEqual([undefined, expect.stringContaining("limit of 160 MiB")]);
+  expect(read).toEqual([undefined, undefined, expect.stringContaining("limit of 160 MiB")]);
 }, 60_000);

@@ -56,7 +56,7 @@ test("each of 20 backups under load is a moment of history, alone", async () => 
   expect(bases).toHaveLength(20);
   for (const base of bases) {
     // This also compares the digest after the last transaction.
-    const { tree } = await Replay.begin(store, base);
+    const { tree } = await Replay.begin({ store }, base);
     const valuesOf = (side: string): (string | undefined)[] =>
       Array.from({ length: PAIRS }, (_, pair) => tree.getNode(`/${side}${pair}`)?.data?.toString());
     expect(valuesOf("l")).toEqual(valuesOf("r"));

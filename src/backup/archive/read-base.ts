@@ -8,7 +8,7 @@ import { BackupError } from "../backup-error.ts";
 import { corruptObject, type ArchiveStore } from "../stores/store.ts";
 import { UnusableObject } from "./archive-reader.ts";
 import type { BadObject } from "./archive.ts";
-import { lastPointOf, misplaced, readLog } from "./log-content.ts";
+import { misplaced, scanLog } from "./log-content.ts";
 import { partsOf, type BasePart, type Manifest } from "./manifest-format.ts";
 import { isUnavailable } from "./store-failures.ts";
 
@@ -42,15 +42,18 @@ export function visitNodes(
   return readSnapshot(store, base, { session: ignore, acl: ignore, node });
 }
 
-/** Returns the transactions that make the snapshot exact. @throws UnusableObject */
-export async function readBaseLog(store: ArchiveStore, base: Manifest): Promise<Buffer[]> {
+/** Visits the transactions that make the snapshot exact. @throws UnusableObject */
+export async function readBaseLog(
+  store: ArchiveStore,
+  base: Manifest,
+  visit: (payload: Buffer) => void,
+): Promise<void> {
   const { log } = base;
-  if (log === null) return [];
-  return failAs(store, base, log, async () => {
+  if (log === null) return;
+  await failAs(store, base, log, async () => {
     await checkPart(store, log);
-    const payloads = await readLog(store, log.name);
-    if (lastPointOf(payloads).zxid === base.exactFrom) return payloads;
-    throw misplaced(store, log.name);
+    const { last } = await scanLog(store, log.name, visit);
+    if (last.zxid !== base.exactFrom) throw misplaced(store, log.name);
   });
 }
 

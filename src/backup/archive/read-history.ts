@@ -5,7 +5,7 @@ import { compareZxids } from "../names/recovery-point.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 import type { Archive } from "./archive.ts";
-import { isKeyMissing, lastPointOf, pointOfTxn, readLog } from "./log-content.ts";
+import { isKeyMissing, scanLog } from "./log-content.ts";
 import { readSegments } from "./read-logs.ts";
 import { chainFrom } from "./recovery-ranges.ts";
 
@@ -56,9 +56,7 @@ async function withBaseLogs(reader: ArchiveReader, zxid: bigint): Promise<Archiv
     if (chain.some((each) => each.previous <= previous && exactFrom <= each.last.zxid)) continue;
     const { name, bytes } = log;
     try {
-      const payloads = await readLog(reader.store, name);
-      const [first, last] = [pointOfTxn(payloads[0]!), lastPointOf(payloads)];
-      logs.push({ name, bytes, previous, first, last });
+      logs.push({ name, bytes, previous, ...(await scanLog(reader.store, name)) });
     } catch (error) {
       await reader.reject({ name, zxid: exactFrom, error: toError(error) });
     }

@@ -3,9 +3,9 @@
  * Each is decoded only in its turn, because it then needs many times the memory.
  */
 import { toError } from "../../base/index.ts";
-import type { Segment } from "../names/object-names-format.ts";
+import { parseBaseName, type Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { decodeSegment, fetchLog } from "./log-content.ts";
+import { decodeSegment, fetchLog, lastPointOf, streamLog } from "./log-content.ts";
 
 /** Segments that are fetched at a time. The largest have 8 MiB. */
 const SEGMENTS_MAX = 8;
@@ -19,7 +19,8 @@ export interface ReadSegment {
 
 interface Fetch {
   readonly segment: Segment;
-  readonly content: Promise<Buffer>;
+  /** Null for a base backup's log, which is yielded in parts. */
+  readonly content: Promise<Buffer> | null;
 }
 
 export async function* readSegments(
@@ -28,20 +29,25 @@ export async function* readSegments(
 ): AsyncGenerator<ReadSegment> {
   const begun: Fetch[] = [];
   for (const segment of segments) {
-    const content = fetchLog(store, segment.name);
+    const content = parseBaseName(segment.name) === null ? fetchLog(store, segment.name) : null;
     // A failure is reported in its turn, if the caller reads that far.
-    content.catch(() => undefined);
+    content?.catch(() => undefined);
     begun.push({ segment, content });
     const first = begun.length === SEGMENTS_MAX ? begun.shift() : undefined;
-    if (first !== undefined) yield await decode(store, first);
+    if (first !== undefined) yield* decode(store, first);
   }
-  for (const rest of begun) yield await decode(store, rest);
+  for (const rest of begun) yield* decode(store, rest);
 }
 
-async function decode(store: ArchiveStore, { segment, content }: Fetch): Promise<ReadSegment> {
+async function* decode(store: ArchiveStore, fetch: Fetch): AsyncGenerator<ReadSegment> {
+  let { segment } = fetch;
   try {
-    return { segment, payloads: decodeSegment(store, segment, await content), error: null };
+    const whole = fetch.content && [decodeSegment(store, segment, await fetch.content)];
+    for await (const payloads of whole ?? streamLog(store, segment.name)) {
+      yield { segment, payloads, error: null };
+      segment = { ...segment, previous: lastPointOf(payloads).zxid };
+    }
   } catch (error) {
-    return { segment, payloads: [], error: toError(error) };
+    yield { segment, payloads: [], error: toError(error) };
   }
 }

@@ -4,6 +4,7 @@ import { ArchiveReader, UnusableObject } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
+import type { Manifest } from "../archive/manifest-format.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
 import {
@@ -42,17 +43,19 @@ export async function verifyArchive(
     for (const name of replay.readNames) read.add(name);
     onGood({ from: pointOfBase(replay.base), to: replay.point });
   };
+  const load = (base: Manifest): Promise<Replay | undefined> =>
+    Replay.begin(reader, base).catch(async (error: unknown) => {
+      if (!(error instanceof UnusableObject)) throw error;
+      await reader.reject(error.damage);
+      return undefined;
+    });
   const bases = usableBases(reader.archive);
   for (const [index, base] of bases.entries()) {
-    try {
-      const next = await Replay.begin(store, base);
-      report();
-      replay = next;
-    } catch (error) {
-      if (!(error instanceof UnusableObject)) throw error;
-      // Fall back to the previous base.
-      await reader.reject(error.damage);
-    }
+    const next = await load(base);
+    // Fall back to the previous base, whose tree was freed to make room.
+    const again = !next && replay?.hasMismatch === false ? await load(replay.base) : undefined;
+    if (again === undefined) report();
+    replay = next ?? again;
     const limit = bases[index + 1]?.exactFrom ?? findKnownEnd(reader.archive);
     await reader.withFallback(async (archive) => {
       const target = { kind: "zxid", zxid: limit } as const;

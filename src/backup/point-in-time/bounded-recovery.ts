@@ -39,7 +39,7 @@ export class BoundedRecovery extends PointInTimeRecovery {
     bound: Bound,
     isForced: boolean,
   ): Promise<BoundedRecovery> {
-    const recovery = new BoundedRecovery();
+    const recovery = new BoundedRecovery(files);
     if (snapshot !== null) await recovery.#load(snapshot, files);
     const visit = (txn: LoggedTxn): boolean => recovery.#take(txn, bound, isForced);
     const { damage, tornFile } = await walkLogs(files, recovery.zxid, visit);

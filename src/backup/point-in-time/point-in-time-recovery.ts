@@ -8,6 +8,8 @@ import { BackupError } from "../backup-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
 
+const latestOf = new WeakMap<object, TreeRecovery>();
+
 export class PointInTimeRecovery extends TreeRecovery {
   /** The last transaction in the tree. */
   point: RecoveryPoint = { zxid: 0n, timeMs: 0 };
@@ -15,6 +17,16 @@ export class PointInTimeRecovery extends TreeRecovery {
   isLeaderTime = false;
   /** Zxid of the first transaction after the recovery point; null if none was read. */
   nextZxid: bigint | null = null;
+
+  /**
+   * Frees the previous tree from the same open archive or files, so that only one is in memory. The
+   * garbage collector would not: even the stack trace of a recorded error keeps a tree alive.
+   */
+  constructor(source: object) {
+    super();
+    latestOf.get(source)?.release();
+    latestOf.set(source, this);
+  }
 
   /** Applies a transaction, unless it is after the target. Returns whether it did. */
   take(payload: Buffer, point: RecoveryPoint, target: RecoveryTarget): boolean {

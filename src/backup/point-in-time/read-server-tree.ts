@@ -140,11 +140,8 @@ async function salvage(search: Search): Promise<Attempt | null> {
   if (files.logs.length === 0) return null;
   const recovery = await BoundedRecovery.run(files, null, bound, true);
   const none: Fault = { code: "damaged", clause: "no snapshot can be used, only the logs" };
-  return {
-    recovery,
-    faults: [none, ...(await evaluate(search, recovery, null))],
-    skipped: new Map(),
-  };
+  const checked = await evaluate(search, recovery, null);
+  return { ...checked, faults: [none, ...checked.faults], skipped: new Map() };
 }
 
 /** Yields a replay over each readable snapshot up to the bound, newest first. */
@@ -161,7 +158,7 @@ async function* attempts(search: Search, isForced: boolean): AsyncGenerator<Atte
       skipped.set(snapshot, warning);
       continue;
     }
-    yield { recovery, faults: await evaluate(search, recovery, snapshot), skipped };
+    yield { ...(await evaluate(search, recovery, snapshot)), skipped };
   }
 }
 
@@ -173,7 +170,7 @@ async function evaluate(
   search: Search,
   recovery: BoundedRecovery,
   snapshot: ServerFile | null,
-): Promise<Fault[]> {
+): Promise<Omit<Attempt, "skipped">> {
   const { files, bound, hasAllLogs } = search;
   const { zxid, nextZxid, consistentAt } = recovery;
   const at = formatHex(zxid);
@@ -199,8 +196,10 @@ async function evaluate(
     const next = await BoundedRecovery.run(files, snapshot, { upTo: nextZxid, next: null }, false);
     const clause = `the digest of ${formatHex(nextZxid)} shows that it does not follow ${at}`;
     if (!next.digestMatches) faults.push({ code: "gap", clause, hint });
+    // That check has replaced the tree in memory.
+    return { recovery: await BoundedRecovery.run(files, snapshot, bound, false), faults };
   }
-  return faults;
+  return { recovery, faults };
 }
 
 /** Looks for signs that the server had more than these logs. */

@@ -40,13 +40,16 @@ async function rebuildVerified(reader: ArchiveReader, target: RecoveryTarget): P
   return reader.withFallback(async () => {
     const plan = await planWithFullListing(reader, target);
     const { base, limit, unproven } = plan;
-    if (unproven !== undefined) await rebuildVerified(reader, { kind: "zxid", zxid: unproven });
+    if (unproven !== undefined) {
+      replay = undefined;
+      await rebuildVerified(reader, { kind: "zxid", zxid: unproven });
+    }
     // A long replay outlives segments that an archiver merges. It continues where it was.
     const isOfUse = replay?.base.snapshot.name === base.snapshot.name && !replay.hasMismatch;
     if (replay === undefined || !isOfUse || replay.point.zxid > limit) {
-      // Release this tree first, so that only one is in memory.
+      // Its tree is freed even if the next one fails to load.
       replay = undefined;
-      replay = await Replay.begin(reader.store, base);
+      replay = await Replay.begin(reader, base);
     }
     await replay.advance(reader.archive, plan);
     replay.recovery.requireTargetTxn(plan.target, "The archive");

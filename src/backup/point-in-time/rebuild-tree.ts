@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { setHashSecret, type DataTree } from "../../tree/index.ts";
 import { formatHex, zxidCounter } from "../../wire/index.ts";
-import { UnusableObject } from "../archive/archive-reader.ts";
+import { UnusableObject, type ArchiveReader } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
 import { pointOfTxn } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
@@ -31,11 +31,13 @@ export interface Rebuilt extends RecoveryPoint {
   readonly warnings: readonly string[];
 }
 
+type Source = Pick<ArchiveReader, "store">;
+
 /** Returns a recovery for a base backup, with a fresh secret against hash collisions. */
-export function newRecovery(base: Manifest): PointInTimeRecovery {
+export function newRecovery(reader: Source, base: Manifest): PointInTimeRecovery {
   setHashSecret(randomBytes(8));
   const { isLeaderTime } = base;
-  return Object.assign(new PointInTimeRecovery(), { point: pointOfBase(base), isLeaderTime });
+  return Object.assign(new PointInTimeRecovery(reader), { point: pointOfBase(base), isLeaderTime });
 }
 
 /** A replay in progress. */
@@ -52,13 +54,14 @@ export class Replay {
     this.recovery = recovery;
   }
 
-  /** @throws UnusableObject */
-  static async begin(store: ArchiveStore, base: Manifest): Promise<Replay> {
-    const recovery = newRecovery(base);
+  /** Frees the reader's previous tree. @throws UnusableObject */
+  static async begin(reader: Source, base: Manifest): Promise<Replay> {
+    const { store } = reader;
+    const recovery = newRecovery(reader, base);
     const loading = recovery.beginSnapshot();
     await readSnapshot(store, base, loading.sink);
     loading.finish(base.zxid, null);
-    for (const payload of await readBaseLog(store, base)) recovery.replay(payload);
+    await readBaseLog(store, base, (payload) => recovery.replay(payload));
     if (recovery.mismatchCount === 0) return new Replay(store, base, recovery);
     const { name } = base.snapshot;
     const error = corruptObject(store, name, `wrong digest at ${formatHex(base.exactFrom)}`);

@@ -12,7 +12,6 @@ import { findKnownEnd, usableBases } from "../archive/recovery-ranges.ts";
 import { isTransient } from "../archive/store-failures.ts";
 import { formatPoint, type RecoveryPoint } from "../names/recovery-point.ts";
 import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
-import type { ArchiveStore } from "../stores/store.ts";
 import type { PointInTimeRecovery } from "./point-in-time-recovery.ts";
 import { newRecovery, type Rebuilt } from "./rebuild-tree.ts";
 
@@ -62,32 +61,30 @@ export async function salvageTree(
 }
 
 /** Loads the newest intact base backup, or else salvages what it can of the newest. */
-async function loadBest(
-  { store, archive }: ArchiveReader,
-  target: RecoveryTarget,
-): Promise<Start | null> {
+async function loadBest(reader: ArchiveReader, target: RecoveryTarget): Promise<Start | null> {
+  const { archive } = reader;
   const early = archive.bases.filter((base) => isReached(target, base)).toReversed();
   const usable = usableBases(archive).filter((base) => early.includes(base));
   for (const base of usable.toReversed()) {
-    const start = await load(store, base);
+    const start = await load(reader, base);
     if (start?.warnings.length === 0) return start;
   }
   for (const base of early) {
-    const start = await load(store, base);
+    const start = await load(reader, base);
     if (start !== null) return start;
   }
   return null;
 }
 
-async function load(store: ArchiveStore, base: Manifest): Promise<Start | null> {
-  const recovery = newRecovery(base);
+async function load(reader: ArchiveReader, base: Manifest): Promise<Start | null> {
+  const { store } = reader;
+  const recovery = newRecovery(reader, base);
   const loading = recovery.beginSnapshot();
   const warnings: string[] = [];
   const saveFrom = (loss: () => string) => (error: unknown) => {
     if (!(error instanceof UnusableObject)) throw error;
     if (isTransient(error.damage.error)) throw error.damage.error;
     warnings.push(error.message, loss());
-    return [];
   };
   let count = 0;
   const { sink } = loading;
@@ -102,10 +99,9 @@ async function load(store: ArchiveStore, base: Manifest): Promise<Start | null> 
   if (count === 0) return null;
   loading.finish(base.zxid, null);
   const repairs = `${formatHex(base.zxid)} and ${formatHex(base.exactFrom)}`;
-  const log = await readBaseLog(store, base).catch(
+  await readBaseLog(store, base, (payload) => recovery.replay(payload)).catch(
     saveFrom(() => `Some changes between ${repairs} are missing`),
   );
-  for (const payload of log) recovery.replay(payload);
   return { base, recovery, warnings };
 }
 

@@ -91,7 +91,7 @@ export class FormerData implements KnownEpochs {
       last = zxid;
       if (zxid <= after) return true;
       if (damage !== null) this.#warn(damage);
-      noteCounters(this.#counters, payload);
+      noteCounters(this.#tree, this.#counters, payload);
       return true;
     });
     if (end.damage !== null) this.#warn(end.damage);

@@ -71,11 +71,12 @@ export function withMargin(raises: readonly Raise[], margin: number): Raise[] {
   });
 }
 
-/** Notes the counters that a later transaction has given out. */
-export function noteCounters(counters: Map<string, number>, payload: Buffer): void {
+/** Notes the counters that a later transaction has given out below nodes of `tree`. */
+export function noteCounters(tree: DataTree, counters: Map<string, number>, payload: Buffer): void {
   for (const part of effectiveParts(decodeTxn(payload).txn)) {
     if (!("parentCVersion" in part)) continue;
     const parent = parentPath(part.path);
+    if (tree.getNode(parent) === undefined) continue;
     counters.set(parent, Math.max(counters.get(parent) ?? 0, part.parentCVersion));
   }
 }

@@ -84,7 +84,8 @@ async function countAfter(
   zxid: bigint,
   { tree, counters }: Counted,
 ): Promise<string[]> {
-  for await (const { payload } of readTransactions(reader, zxid)) noteCounters(counters, payload);
+  for await (const { payload } of readTransactions(reader, zxid))
+    noteCounters(tree, counters, payload);
   const reached = await reader.withFallback(async (archive) => {
     const reachOf = (from: bigint): bigint => chainFrom(archive, from).at(-1)?.last.zxid ?? from;
     let end = reachOf(zxid);

@@ -1,11 +1,14 @@
 /** Prints the changes of a subtree until the command is stopped. */
 import { EnsembleError } from "../../base/index.ts";
-import { ZkError, hasCode, type ChangeSet } from "../../client/index.ts";
-import { formatHex } from "../../wire/index.ts";
+import { ZkError, combineChanges, hasCode, snapshotSink } from "../../client/index.ts";
+import type { ChangeSet } from "../../client/index.ts";
+import { SortedRecords } from "../../system/index.ts";
+import { formatHex, type Change } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
 import { formatFields, timeText } from "../shared/history/format-txn.ts";
 import { readDuration, readZxid } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
+import { dataToJson } from "../shared/output/json-line.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
 import { untilStopped } from "../shared/output/until-stopped.ts";
 
@@ -35,32 +38,50 @@ export async function runChanges(
     if (state === "disconnected") output.remark("The connection is lost");
     else if (state === "connected") output.remark(`Connected to ${client.server ?? ""}`);
   });
-  const print = async (): Promise<void> => {
-    for await (const set of client.changes(path, options)) {
-      output.result(describe(set), toText);
+  const onProgress = output.progress.of("Nodes read");
+  let snapshot = new SortedRecords<Change>(combineChanges);
+  let count = 0;
+  const sink = (change: Change): void => {
+    snapshot.add(change, "data" in change ? change.data?.length : 0);
+    onProgress(++count);
+  };
+  let printing = Promise.resolve();
+  const follow = async (): Promise<void> => {
+    for await (const set of client.changes(path, { ...options, ...{ [snapshotSink]: sink } })) {
+      const nodes = set.isSnapshot && snapshot.values().filter(({ type }) => type === "create");
+      // The snapshot's memory is freed once it is printed.
+      if (set.isSnapshot) snapshot = new SortedRecords();
+      await (printing = print(set, nodes || set.changes, output));
       await output.whenDrained();
     }
   };
   try {
-    await Promise.race([untilStopped(deps), print()]);
+    await Promise.race([untilStopped(deps), follow()]);
   } catch (error) {
     if (!(error instanceof ZkError) || !hasCode(error, "tooOld", "otherHistory")) throw error;
     throw new ZkError(error.code, `${error.message}. ${RESYNC_ADVICE}`, { cause: error });
   } finally {
     unsubscribe();
+    output.progress.end();
     await client.close();
   }
+  // Only a second signal truncates a change set.
+  await Promise.race([untilStopped(deps), printing]);
 }
 
-function describe({ zxid, history, timeMs, ...rest }: ChangeSet) {
-  return { zxid, history, time: timeMs === 0 ? null : timeText(timeMs), ...rest };
-}
-
-function toText({ zxid, time, isSnapshot, changes }: ReturnType<typeof describe>): string[] {
-  const lines = changes.map((change) => {
-    const value = "data" in change ? { version: change.version, data: change.data } : {};
-    const acl = change.type === "setAcl" ? { acl: change.acl } : {};
-    return `  ${change.type} ${formatFields({ path: change.path, ...value, ...acl })}`;
-  });
-  return [`${formatHex(zxid)} ${isSnapshot ? "snapshot" : (time ?? "no changes")}`, ...lines];
+function print(set: ChangeSet, changes: Iterable<Change>, output: Output): Promise<void> {
+  const { zxid, history, timeMs, ...rest } = set;
+  const time = timeMs === 0 ? null : timeText(timeMs);
+  const items = Iterator.from(changes).map((change) =>
+    "data" in change ? { ...change, data: change.data && dataToJson(change.data) } : change,
+  );
+  function* toText(): Generator<string> {
+    yield `${formatHex(zxid)} ${set.isSnapshot ? "snapshot" : (time ?? "no changes")}`;
+    for (const change of items) {
+      const value = "data" in change ? { version: change.version, data: change.data } : {};
+      const acl = change.type === "setAcl" ? { acl: change.acl } : {};
+      yield `  ${change.type} ${formatFields({ path: change.path, ...value, ...acl })}`;
+    }
+  }
+  return output.longResult({ zxid, history, time, ...rest, changes: [] }, items, toText());
 }

@@ -3,8 +3,10 @@
  * ZooKeeper's counterpart is SnapshotComparer, which has the same thresholds.
  */
 import { readKeyFile } from "../../storage/index.ts";
+import { SortedRecords } from "../../system/index.ts";
+import type { SnapshotNode } from "../../wire/index.ts";
 import type { Output } from "../shared/output/output.ts";
-import { formatTable } from "../shared/output/table.ts";
+import { tableLines } from "../shared/output/table.ts";
 import { readTreeSizes, type SubtreeSize } from "./tree-sizes.ts";
 
 /** The smallest differences that are shown. A subtree is shown if it reaches one of them. */
@@ -13,26 +15,19 @@ export interface Thresholds {
   readonly bytes: number;
 }
 
-type Sizes = ReadonlyMap<string, SubtreeSize>;
+type Size = Omit<SubtreeSize, "path">;
 
-interface Comparison {
-  readonly left: Size;
-  readonly right: Size;
-  /** Numbers of nodes. */
-  readonly onlyLeft: number;
-  readonly onlyRight: number;
-  readonly changed: number;
-  readonly subtrees: readonly Difference[];
-}
-
-type Size = Pick<SubtreeSize, "nodes" | "bytes">;
+/** The sizes of both trees, and numbers of nodes. */
+type Totals = Record<"left" | "right", Size> & Record<"onlyLeft" | "onlyRight" | "changed", number>;
 
 /** The size of a subtree on the right, and how much larger it is than on the left. */
-interface Difference extends Size {
-  readonly path: string;
+interface Difference extends SubtreeSize {
   readonly nodesAdded: number;
   readonly bytesAdded: number;
 }
+
+/** With the node's zxids and versions on each side; "" where it does not exist. */
+type Compared = Difference & Record<"left" | "right", string>;
 
 export async function compareSnapshots(
   leftFile: string,
@@ -41,55 +36,56 @@ export async function compareSnapshots(
   output: Output,
 ): Promise<void> {
   const keys = readKeyFile(keyFile);
-  const left = await readTreeSizes(leftFile, keys);
-  const right = await readTreeSizes(rightFile, keys);
-  const onlyIn = (these: Sizes, others: Sizes): number =>
-    [...these.keys()].filter((path) => !others.has(path)).length;
-  const changed = [...left].filter(([path, { version }]) => {
-    const other = right.get(path);
-    return other !== undefined && other.version !== version;
+  const all = new SortedRecords(addUp);
+  await readTreeSizes(leftFile, keys, output, ({ path, nodes, bytes }, stat) => {
+    const left = versionOf(stat);
+    all.add({ path, nodes: 0, bytes: 0, nodesAdded: -nodes, bytesAdded: -bytes, left, right: "" });
   });
-  const comparison = {
-    left: sizeOf(left, "/"),
-    right: sizeOf(right, "/"),
-    onlyLeft: onlyIn(left, right),
-    onlyRight: onlyIn(right, left),
-    changed: changed.length,
-    subtrees: differences(left, right, thresholds),
-  };
-  output.result(comparison, formatComparison);
+  await readTreeSizes(rightFile, keys, output, ({ path, nodes, bytes }, stat) => {
+    const right = versionOf(stat);
+    all.add({ path, nodes, bytes, nodesAdded: nodes, bytesAdded: bytes, left: "", right });
+  });
+  const empty = { nodes: 0, bytes: 0 };
+  const totals = { left: empty, right: empty, onlyLeft: 0, onlyRight: 0, changed: 0 };
+  const shown = new SortedRecords<Difference>();
+  const onProgress = output.progress.of("Nodes compared");
+  all.values().forEach(({ path, nodes, bytes, nodesAdded, bytesAdded, left, right }, index) => {
+    onProgress(index);
+    if (path === "/") {
+      totals.left = { nodes: nodes - nodesAdded, bytes: bytes - bytesAdded };
+      totals.right = { nodes, bytes };
+    }
+    if (left !== right) totals[left ? (right ? "changed" : "onlyLeft") : "onlyRight"] += 1;
+    if (nodesAdded === 0 && bytesAdded === 0) return;
+    if (Math.abs(nodesAdded) < thresholds.nodes && Math.abs(bytesAdded) < thresholds.bytes) return;
+    shown.add({ path, nodes, bytes, nodesAdded, bytesAdded });
+  });
+  await output.longResult({ ...totals, subtrees: [] }, shown.values(), toText(totals, shown));
 }
 
-function sizeOf(sizes: Sizes, path: string): Size {
-  const { nodes = 0, bytes = 0 } = sizes.get(path) ?? {};
-  return { nodes, bytes };
+function versionOf(stat?: SnapshotNode["stat"]): string {
+  return stat === undefined ? "" : [stat.czxid, stat.mzxid, stat.version, stat.aversion].join();
 }
 
-function differences(left: Sizes, right: Sizes, thresholds: Thresholds): Difference[] {
-  return [...new Set([...left.keys(), ...right.keys()])].sort().flatMap((path) => {
-    const [before, after] = [sizeOf(left, path), sizeOf(right, path)];
-    const nodesAdded = after.nodes - before.nodes;
-    const bytesAdded = after.bytes - before.bytes;
-    if (nodesAdded === 0 && bytesAdded === 0) return [];
-    const isLarge =
-      Math.abs(nodesAdded) >= thresholds.nodes || Math.abs(bytesAdded) >= thresholds.bytes;
-    return isLarge ? { path, ...after, nodesAdded, bytesAdded } : [];
-  });
+function addUp(one: Compared, other: Compared): Compared {
+  const sum = { ...one, left: one.left || other.left, right: one.right || other.right };
+  for (const key of ["nodes", "bytes", "nodesAdded", "bytesAdded"] as const) sum[key] += other[key];
+  return sum;
 }
 
-function formatComparison({ left, right, subtrees, ...counts }: Comparison): string[] {
-  const rows = subtrees.map(({ path, nodes, nodesAdded, bytes, bytesAdded }) => {
-    return [path, String(nodes), signed(nodesAdded), String(bytes), signed(bytesAdded)];
-  });
-  const heading = ["PATH", "NODES", "NODES+", "BYTES", "BYTES+"];
-  return [
-    `left: ${left.nodes} nodes, ${left.bytes} bytes`,
-    `right: ${right.nodes} nodes, ${right.bytes} bytes`,
-    `only left: ${counts.onlyLeft} nodes`,
-    `only right: ${counts.onlyRight} nodes`,
-    `changed: ${counts.changed} nodes`,
-    ...(rows.length === 0 ? [] : ["", ...formatTable(heading, rows)]),
-  ];
+function* toText(totals: Totals, shown: SortedRecords<Difference>): Generator<string> {
+  yield `left: ${totals.left.nodes} nodes, ${totals.left.bytes} bytes`;
+  yield `right: ${totals.right.nodes} nodes, ${totals.right.bytes} bytes`;
+  yield `only left: ${totals.onlyLeft} nodes`;
+  yield `only right: ${totals.onlyRight} nodes`;
+  yield `changed: ${totals.changed} nodes`;
+  if (shown.values().next().done === true) return;
+  yield "";
+  yield* tableLines(["PATH", "NODES", "NODES+", "BYTES", "BYTES+"], () =>
+    shown.values().map(({ path, nodes, nodesAdded, bytes, bytesAdded }) => {
+      return [path, String(nodes), signed(nodesAdded), String(bytes), signed(bytesAdded)];
+    }),
+  );
 }
 
 function signed(value: number): string {

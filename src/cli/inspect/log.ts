@@ -31,8 +31,8 @@ export async function inspectLog(file: string, flags: LogFlags, output: Output):
   }
   if (isFolder(file)) return dumpFolder(file, keys, flags, output);
   await requireFileKind(file, "log");
-  if (flags.recover === true) return recover(file, keys, flags.yes === true, output);
-  return dump(file, keys, flags, output);
+  if (flags.recover !== true) return dump(file, keys, flags, output);
+  return output.progress.during("Reading the log", recover(file, keys, flags.yes === true, output));
 }
 
 async function dumpFolder(

@@ -39,7 +39,7 @@ export async function inspectSnapshot(
       if (flags.summary !== true) printNode(node, flags, output);
     },
   };
-  const trailer = await readSnapshot(file, sink, readKeyFile(flags.keyFile));
+  const trailer = await readSnapshot(file, sink, readKeyFile(flags.keyFile), output);
   output.result({ summary: { ...counts, ...describeTrailer(trailer) } }, ({ summary }) =>
     Object.entries(summary).map(([key, value]) => `${key}: ${value}`),
   );
@@ -50,14 +50,24 @@ export async function readSnapshot(
   file: string,
   sink: SnapshotSink,
   keys: DiskKeys,
+  output: Output,
 ): Promise<SnapshotTrailer> {
   await requireFileKind(file, "snapshot");
+  const onProgress = output.progress.of("Nodes read");
+  let count = 0;
+  const node = (each: SnapshotNode): void => {
+    sink.node(each);
+    onProgress(++count);
+  };
+  const whenReady = (): Promise<void> | undefined => output.whenDrained();
   try {
-    return await readSnapshotFile(file, sink, keys);
+    return await readSnapshotFile(file, { ...sink, node, whenReady }, keys);
   } catch (error) {
     const cause = error instanceof StorageError ? error.cause : error;
     if (!(cause instanceof WireError)) throw error;
     throw new InspectError("damaged", `'${file}' is corrupt: ${cause.message}`);
+  } finally {
+    output.progress.end();
   }
 }
 

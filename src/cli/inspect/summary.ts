@@ -3,10 +3,11 @@
  * each node of a snapshot. ZooKeeper's counterpart is SnapshotRecursiveSummary.
  */
 import { readKeyFile } from "../../storage/index.ts";
+import { SortedRecords } from "../../system/index.ts";
 import type { Output } from "../shared/output/output.ts";
-import { formatTable } from "../shared/output/table.ts";
+import { tableLines } from "../shared/output/table.ts";
 import { InspectError } from "./inspect-error.ts";
-import { readTreeSizes } from "./tree-sizes.ts";
+import { readTreeSizes, type SubtreeSize } from "./tree-sizes.ts";
 
 interface SummaryOptions {
   readonly root: string;
@@ -20,19 +21,23 @@ export async function summarise(
   { root, depth, keyFile }: SummaryOptions,
   output: Output,
 ): Promise<void> {
-  const sizes = await readTreeSizes(file, readKeyFile(keyFile));
-  if (!sizes.has(root)) throw new InspectError("usage", `'${file}' has no node '${root}'`);
-  const prefix = root === "/" ? "/" : `${root}/`;
-  const subtrees: { path: string; below: number; bytes: number }[] = [];
-  for (const [path, { nodes, bytes }] of sizes) {
-    if (path !== root && !path.startsWith(prefix)) continue;
-    const level = path === root ? 0 : path.slice(prefix.length).split("/").length;
-    if (nodes === 1 && path !== root) continue;
-    if (depth === 0 || level <= depth) subtrees.push({ path, below: nodes - 1, bytes });
-  }
-  subtrees.sort((left, right) => (left.path < right.path ? -1 : 1));
-  output.result({ subtrees }, () => {
-    const rows = subtrees.map(({ path, below, bytes }) => [path, String(below), String(bytes)]);
-    return formatTable(["PATH", "BELOW", "BYTES"], rows);
+  const sizes = new SortedRecords<SubtreeSize>(({ path, nodes, bytes }, more) => {
+    return { path, nodes: nodes + more.nodes, bytes: bytes + more.bytes };
   });
+  const prefix = root === "/" ? "/" : `${root}/`;
+  const isBelow = (path: string): boolean =>
+    path.startsWith(prefix) &&
+    (depth === 0 || path.slice(prefix.length).split("/").length <= depth);
+  await readTreeSizes(file, readKeyFile(keyFile), output, (size) => {
+    if (size.path === root || isBelow(size.path)) sizes.add(size);
+  });
+  const [first] = sizes.values();
+  if (first?.path !== root) throw new InspectError("usage", `'${file}' has no node '${root}'`);
+  const subtrees = () =>
+    sizes.values().flatMap(({ path, nodes, bytes }) => {
+      return nodes > 1 || path === root ? [{ path, below: nodes - 1, bytes }] : [];
+    });
+  const rows = () => subtrees().map((subtree) => Object.values(subtree).map(String));
+  const lines = tableLines(["PATH", "BELOW", "BYTES"], rows);
+  await output.longResult({ subtrees: [] }, subtrees(), lines);
 }

@@ -1,43 +1,49 @@
 /** Computes the size of each subtree of a snapshot, in nodes and bytes. */
 import type { DiskKeys } from "../../storage/index.ts";
-import { parentPath, type SnapshotSink } from "../../wire/index.ts";
+import type { SnapshotNode } from "../../wire/index.ts";
+import type { Output } from "../shared/output/output.ts";
 import { readSnapshot } from "./snapshot.ts";
 
-/** The size of a node and all its descendants. */
+/** The size of a node and its descendants. */
 export interface SubtreeSize {
+  readonly path: string;
   /** The number of nodes, the node itself included. */
   nodes: number;
   /** The sum of the lengths of the nodes' data. */
   bytes: number;
-  /** The state of the node alone, to detect changes: its zxids, and its data and ACL versions. */
-  readonly version: string;
 }
 
 /**
- * Returns the sizes by path, parents before their children; the root is "/".
+ * Visits each subtree when the snapshot leaves it, so only the current node's ancestors are in
+ * memory. Unless the snapshot is in depth-first order, a subtree comes in several parts that add
+ * up, of which one has the node's stat.
  *
  * @throws InspectError `damaged`
  */
 export async function readTreeSizes(
   file: string,
   keys: DiskKeys,
-): Promise<Map<string, SubtreeSize>> {
-  const sizes = new Map<string, SubtreeSize>();
-  const ignore = (): void => undefined;
-  const sink: SnapshotSink = {
-    session: ignore,
-    acl: ignore,
-    node: ({ path, data, stat }) => {
-      const version = `${stat.czxid}/${stat.mzxid}/${stat.version}/${stat.aversion}`;
-      sizes.set(path === "" ? "/" : path, { nodes: 1, bytes: data?.length ?? 0, version });
-    },
+  output: Output,
+  visit: (size: SubtreeSize, stat?: SnapshotNode["stat"]) => void,
+): Promise<void> {
+  const open: (SubtreeSize & Partial<Pick<SnapshotNode, "stat">>)[] = [];
+  const leaveFor = (next: string): void => {
+    for (let top = open.at(-1); top !== undefined;) {
+      const { path, nodes, bytes, stat } = top;
+      if (next[path.length] === "/" && next.startsWith(path)) return;
+      visit({ path: path || "/", nodes, bytes }, stat);
+      open.pop();
+      top = open.at(-1);
+      if (top !== undefined) [top.nodes, top.bytes] = [top.nodes + nodes, top.bytes + bytes];
+    }
   };
-  await readSnapshot(file, sink, keys);
-  for (const [path, size] of [...sizes].reverse()) {
-    const parent = path === "/" ? undefined : sizes.get(parentPath(path));
-    if (parent === undefined) continue;
-    parent.nodes += size.nodes;
-    parent.bytes += size.bytes;
-  }
-  return sizes;
+  const node = ({ path, data, stat }: SnapshotNode): void => {
+    leaveFor(path);
+    for (let end = open.at(-1)?.path.length ?? -1; (end = path.indexOf("/", end + 1)) !== -1;) {
+      open.push({ path: path.slice(0, end), nodes: 0, bytes: 0 });
+    }
+    open.push({ path, nodes: 1, bytes: data?.length ?? 0, stat });
+  };
+  await readSnapshot(file, { session: () => undefined, acl: () => undefined, node }, keys, output);
+  leaveFor("");
 }

@@ -28,7 +28,8 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
   const target = new TreeRecovery();
   const logger = printingLogger(output);
   const source = { ...folders, logger, keys: readKeyFile(folders.keyFile) };
-  const state = await verifyFolders(source, target).catch((error: unknown) => {
+  const verifying = output.progress.during("Verifying", verifyFolders(source, target));
+  const state = await verifying.catch((error: unknown) => {
     if (isCorruption(error)) throw new InspectError("damaged", `${error.message}\n${NEXT_STEP}`);
     requireServerData(folders.dataDir);
     throw error;

@@ -39,11 +39,16 @@ interface ReadContext {
   readonly path: string;
 }
 
-/** The nodes of a snapshot while it is read. */
-interface PartialSnapshot {
-  readonly nodes: Map<string, Extract<Change, { type: "create" }>>;
-  hasHidden: boolean;
-}
+/**
+ * An internal option for huge subtrees: a function that receives a snapshot's changes as they are
+ * read, to be joined by `combineChanges`. The snapshot's own list is then empty.
+ */
+export const snapshotSink = Symbol("snapshotSink");
+
+type Sink = (change: Change) => void;
+
+/** Parents with more children are listed one at a time, so that few paths are in memory. */
+const CHILDREN_MAX = 100;
 
 /** @throws ZkError `badArguments`, at once. */
 export function followChanges(
@@ -59,13 +64,14 @@ export function followChanges(
 
 async function* changeSets(
   reading: ReadContext,
-  { after, history = null, progressMs, signal }: ChangesOptions,
+  given: ChangesOptions & { readonly [snapshotSink]?: Sink },
 ): AsyncGenerator<ChangeSet, void, undefined> {
+  const { after, history = null, progressMs, signal, [snapshotSink]: sink } = given;
   const options = signal === undefined ? {} : { signal };
   const from = { after: after ?? FROM_NOW, history };
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
-    if (after === undefined) yield await readSnapshot(reading, source, options);
+    if (after === undefined) yield await readSnapshot(reading, source, options, sink);
     for (let [reportedAtMs, hasHidden] = [-Infinity, false]; ;) {
       const batch = await source.pull();
       const sets = [...batch.txns];
@@ -98,21 +104,20 @@ async function readSnapshot(
   reading: ReadContext,
   source: ChangeSource,
   options: RequestOptions,
+  sink: Sink | undefined,
 ): Promise<ChangeSet> {
+  const nodes = new Map<string, Change>();
+  sink ??= (change) => nodes.set(change.path, combineChanges(nodes.get(change.path), change));
   await source.pull();
-  const found: PartialSnapshot = { nodes: new Map(), hasHidden: false };
-  const visit = (path: string): Promise<string[]> =>
-    source.withRetry(() => readNode({ ...reading, path }, found, options));
-  const { batchMax } = reading.caller;
-  await Array.fromAsync(walkSubtree([reading.path], visit, { batchMax }), () => null);
+  let hasHidden = await readNodes(reading, source, options, sink);
   const endZxid = reading.caller.session.lastZxidSeen;
   for (;;) {
     const batch = await source.pull();
-    for (const { changes } of batch.txns) for (const change of changes) replay(change, found);
-    found.hasHidden ||= batch.hasHidden;
+    for (const { changes } of batch.txns) for (const change of changes) sink(change);
+    hasHidden ||= batch.hasHidden;
     if (batch.position >= endZxid) {
-      const { nodes, hasHidden } = found;
-      const changes = [...nodes.values()].sort((one, other) => (one.path < other.path ? -1 : 1));
+      const changes = [...nodes.values()].filter(({ type }) => type === "create");
+      changes.sort((one, other) => (one.path < other.path ? -1 : 1));
       const { position: zxid, history } = batch;
       return { zxid, history, timeMs: 0, isSnapshot: true, hasHidden, changes };
     }
@@ -120,30 +125,44 @@ async function readSnapshot(
   }
 }
 
-/** Returns the paths of its children. */
-async function readNode(
-  { client, caller, path }: ReadContext,
-  found: PartialSnapshot,
+/** Returns whether a node was omitted because this client may not read it. */
+async function readNodes(
+  { client, caller, path: root }: ReadContext,
+  source: ChangeSource,
   options: RequestOptions,
-): Promise<string[]> {
-  if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
-  try {
+  sink: Sink,
+): Promise<boolean> {
+  let hasHidden = false;
+  const attempt = (read: (path: string) => Promise<string[]>) => async (path: string) => {
+    try {
+      return await source.withRetry(() => read(path));
+    } catch (error) {
+      hasHidden ||= hasCode(error, "noAuth");
+      if (hasCode(error, "noNode", "noAuth")) return [];
+      throw error;
+    }
+  };
+  const list = async (path: string): Promise<string[]> =>
+    (await client.getChildren(path, options)).children.map((name) => joinPath(path, name));
+  const wide: string[] = [];
+  const visit = attempt(async (path) => {
+    if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
     const reads = [client.getData(path, options), client.getAcl(path, options)] as const;
     const [{ data, stat }, { acl }] = await Promise.all(reads);
-    const { version, ephemeralOwner } = stat;
-    found.nodes.set(path, { type: "create", path, data, version, acl, ephemeralOwner });
-    if (stat.numChildren === 0) return [];
-    return (await client.getChildren(path, options)).children.map((name) => joinPath(path, name));
-  } catch (error) {
-    found.hasHidden ||= hasCode(error, "noAuth");
-    if (hasCode(error, "noNode", "noAuth")) return [];
-    throw error;
-  }
+    const { version, ephemeralOwner, numChildren } = stat;
+    sink({ type: "create", path, data, version, acl, ephemeralOwner });
+    if (numChildren > CHILDREN_MAX) wide.push(path);
+    return numChildren === 0 || numChildren > CHILDREN_MAX ? [] : list(path);
+  });
+  const order = { order: "depthFirst", batchMax: caller.batchMax } as const;
+  const walk = (paths: string[]) => Array.fromAsync(walkSubtree(paths, visit, order), () => null);
+  await walk([root]);
+  for (const parent of wide) await walk(await attempt(list)(parent));
+  return hasHidden;
 }
 
-function replay(change: Change, { nodes }: PartialSnapshot): void {
-  const node = nodes.get(change.path);
-  if (change.type === "create") nodes.set(change.path, change);
-  else if (change.type === "delete") nodes.delete(change.path);
-  else if (node !== undefined) nodes.set(change.path, { ...node, ...change, type: "create" });
+/** Returns the net effect of two changes of a node. The node exists if that is a `create`. */
+export function combineChanges(older: Change | undefined, newer: Change): Change {
+  if (older === undefined || newer.type === "create" || newer.type === "delete") return newer;
+  return { ...older, ...newer, type: older.type } as Change;
 }

@@ -20,18 +20,20 @@ const READ_BYTES = 256 * 1024;
 const MAGIC_BYTES = 8;
 
 /**
- * Reads a snapshot file, compressed or not, into `sink` and checks its checksums.
+ * Reads a snapshot file, compressed or not, into `sink` and checks its checksums. The sink can
+ * delay the next chunk with `whenReady`.
  * @throws WireError when it is corrupt; StorageError when it cannot be read.
  */
 export async function readSnapshotFile(
   file: string,
-  sink: SnapshotSink,
+  sink: SnapshotSink & { readonly whenReady?: () => Promise<void> | undefined },
   keys = noKeys,
   files: FileOps = nodeFiles,
 ): Promise<SnapshotTrailer> {
   const decoder = new SnapshotFileDecoder(sink);
   await forEachChunk(files, file, keys, (chunk) => {
     decoder.push(chunk);
+    return sink.whenReady?.();
   });
   return decoder.end();
 }
@@ -56,7 +58,7 @@ async function forEachChunk(
   files: FileOps,
   file: string,
   keys: DiskKeys,
-  take: (chunk: Buffer) => void,
+  take: (chunk: Buffer) => Promise<void> | void,
 ): Promise<void> {
   try {
     await readFile(files, file, async (opened) => {
@@ -65,7 +67,7 @@ async function forEachChunk(
         plain.chunks,
         decompressor(plain.compression),
         async (chunks: AsyncIterable<Buffer>) => {
-          for await (const chunk of chunks) take(chunk);
+          for await (const chunk of chunks) await take(chunk);
         },
       );
     });

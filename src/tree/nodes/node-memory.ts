@@ -68,6 +68,11 @@ export class NodeMemory implements KeyedRows<PathKey> {
     return this.#source.droppedBytes + this.rows.droppedBytes;
   }
 
+  /** Frees all nodes at once, whoever still refers to them. Any later access throws. */
+  release(): void {
+    for (const buffer of [...this.rows.buffers, ...this.#source.buffers]) buffer.transfer(0);
+  }
+
   /** Returns the row of a new node, whose stat and links are all 0. Copies path and data. */
   allocate(path: PathKey, data: EncodedData): number {
     const row = this.rows.take();

@@ -35,6 +35,10 @@ export class PageAllocator {
   droppedBytes = 0;
   readonly #chunks = new Set<Chunk>();
 
+  get buffers(): ArrayBuffer[] {
+    return Array.from(this.#chunks, ({ buffer }) => buffer);
+  }
+
   /** Returns a page, whose content is undefined. */
   take(length: number): Page {
     let roomy: Chunk | undefined;

@@ -69,6 +69,10 @@ export class StatPages {
     this.#blocks[index] = this.#makeBlock(block.firstRow, block.endRow);
   }
 
+  get buffers(): ArrayBuffer[] {
+    return this.#blocks.map(({ firstRow }) => this.pageOf(firstRow).buffer as ArrayBuffer);
+  }
+
   /** Returns the page of a row that has been handed out. */
   pageOf(row: number): DataView {
     return this.#pages[row >> PAGE_BITS]!;

@@ -33,10 +33,8 @@ export class TxnPrinter {
     const whole = asksForNodes ? this.#ephemerals.complete(decoded) : decoded;
     if (asksForNodes) this.#ephemerals.apply(decoded);
     const filtered = filterTxn(whole, this.#flags);
-    if (filtered === null) {
-      this.#onProgress(this.#readCount);
-      return undefined;
-    }
+    this.#onProgress(this.#readCount);
+    if (filtered === null) return undefined;
     this.#printedCount += 1;
     const fields = describeTxn(filtered, this.#flags.data === true);
     this.#output.result(fields, () => [formatFields(fields)]);

@@ -13,6 +13,15 @@ export function formatJsonLine(result: unknown): string {
   return markHidden(JSON.stringify(result, replace), escapeUnits).replace(/\p{Cc}/gu, escapeUnits);
 }
 
+/** Yields the line in pieces, with its end. `items` fills the last empty list of `head`. */
+export function* jsonLinePieces(head: object, items: Iterable<object>): Generator<string> {
+  const line = formatJsonLine(head);
+  const at = line.lastIndexOf("[]") + 1;
+  yield line.slice(0, at);
+  yield* Iterator.from(items).map((item, index) => (index > 0 ? "," : "") + formatJsonLine(item));
+  yield `${line.slice(at)}\n`;
+}
+
 function escapeUnits(character: string): string {
   const units = character.split("").map((unit) => unit.charCodeAt(0).toString(16));
   return units.map((digits) => `\\u${digits.padStart(4, "0")}`).join("");
@@ -22,6 +31,10 @@ function replace(this: Record<string, unknown>, key: string, value: unknown): un
   if (typeof value === "bigint") return formatHex(value);
   // `value` is what a buffer's own `toJSON` has made of it.
   const original = this[key];
-  if (!Buffer.isBuffer(original)) return value;
-  return isUtf8(original) ? { text: original.toString() } : { base64: original.toString("base64") };
+  return Buffer.isBuffer(original) ? dataToJson(original) : value;
+}
+
+/** Call it on bulk data beforehand: `JSON.stringify` first turns a buffer into an array. */
+export function dataToJson(data: Buffer): object {
+  return isUtf8(data) ? { text: data.toString() } : { base64: data.toString("base64") };
 }

@@ -3,17 +3,20 @@
  * as text or as a line of JSON. Standard output has the results, and standard error all else.
  * Colour appears only on terminals, and only stresses words that are there anyway.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { styleText } from "node:util";
 import { Option, type Command } from "commander";
 import { hideSecrets, markHidden } from "../../../base/index.ts";
 import type { CommandDeps, Screen } from "./command-deps.ts";
-import { formatJsonLine } from "./json-line.ts";
+import { formatJsonLine, jsonLinePieces } from "./json-line.ts";
 import { Progress } from "./progress.ts";
 
 export interface OutputFlags {
   readonly json?: boolean;
   readonly color?: "auto" | "always" | "never";
 }
+
+const BLOCK_LENGTH = 64 * 1024;
 
 const styles = {
   good: "green",
@@ -66,7 +69,23 @@ export class Output {
   result<Result extends object>(result: Result, toText: TextPrinter<Result>): void {
     const lines = this.isJson ? [formatJsonLine(result)] : toText(result, this.paint);
     this.progress.end();
-    if (lines.length > 0) writeLine(this.#stdout, lines.join("\n"));
+    if (lines.length > 0) write(this.#stdout, `${lines.join("\n")}\n`);
+  }
+
+  /** Prints a result of any size, at the reader's pace: see `jsonLinePieces`. */
+  async longResult(head: object, items: Iterable<object>, lines: Generator<string>): Promise<void> {
+    const pieces = this.isJson ? jsonLinePieces(head, items) : lines.map((line) => `${line}\n`);
+    this.progress.end();
+    let block = "";
+    for (const piece of pieces) {
+      block += piece;
+      if (block.length < BLOCK_LENGTH) continue;
+      write(this.#stdout, block);
+      block = "";
+      // Writes to a file never wait, but timers and signals need their turn.
+      await Promise.all([this.whenDrained(), nextTurn()]);
+    }
+    write(this.#stdout, block);
   }
 
   /**
@@ -83,11 +102,11 @@ export class Output {
   /** Prints a line that is not part of the result. */
   remark(line: string): void {
     this.progress.end();
-    writeLine(this.#stderr, hideSecrets(line));
+    write(this.#stderr, `${hideSecrets(line)}\n`);
   }
 }
 
 /** Any line may have the name of a node, so no hidden character reaches a terminal. */
-function writeLine(screen: Screen, text: string): void {
-  screen.write(`${screen.isTTY === true ? markHidden(text) : text}\n`);
+function write(screen: Screen, text: string): void {
+  screen.write(screen.isTTY === true ? markHidden(text) : text);
 }
