@@ -83,6 +83,7 @@ search guards-access npx node test/guards/main.ts access
 search guards-others npx node test/guards/main.ts checksums fsync preconditions safety
 slice power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
 slice faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
+slice life-cycle ALONE "${vitest[@]}" test/integration/life-cycle.test.ts
 search year-leak "${vitest[@]}" test/integration/year.test.ts
 
 # Fresh seeds
@@ -180,6 +181,7 @@ usual guards-access not measured
 usual guards-others not measured
 usual power-cuts 5m45s
 usual faults not measured
+usual life-cycle not measured
 usual year-leak not measured
 usual year not measured
 usual fresh-sims not measured

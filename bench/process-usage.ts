@@ -32,6 +32,12 @@ export function readProcessUsage(pid: number): ProcessUsage {
   };
 }
 
+/** Returns the CPU time of this process's children that have exited: cutime + cstime. */
+export function readEndedChildrenSeconds(): number {
+  const fields = fieldsOf(readFileSync("/proc/self/stat", "utf8"));
+  return (Number(fields[13]) + Number(fields[14])) / clockTicksPerSecond();
+}
+
 /** Returns the processor time of the threads that compile in a JVM or in V8; else 0. */
 export function readCompilerSeconds(pid: number): number {
   const compilers = readThreadFiles(pid, "stat").filter((stat) =>
@@ -80,9 +86,13 @@ export function parseBusyTicks(stat: string): number {
 
 /** Returns utime + stime in clock ticks, from the text of `/proc/<pid>/stat`. */
 export function parseCpuTicks(stat: string): number {
-  // The second field, the command in parentheses, may hold spaces and parentheses itself.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const fields = fieldsOf(stat);
   return Number(fields[11]) + Number(fields[12]);
+}
+
+function fieldsOf(stat: string): string[] {
+  // The second field, the command in parentheses, may hold spaces and parentheses itself.
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
 
 /** Returns the bytes of a `kB` line of `/proc/<pid>/status`, or 0 if the line is missing. */

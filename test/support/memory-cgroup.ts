@@ -1,4 +1,5 @@
 /** A cgroup with a memory limit, below the one of this process. It needs root and cgroup v1. */
+import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 
@@ -26,6 +27,7 @@ export class MemoryCgroup {
     mkdirSync(this.#folder);
     writeFileSync(`${this.#folder}/memory.limit_in_bytes`, String(limitBytes));
     writeFileSync(`${this.#folder}/memory.swappiness`, "0");
+    process.once("exit", this.#removeAtExit);
   }
 
   /** The words before a command that make it run in this cgroup. */
@@ -46,7 +48,14 @@ export class MemoryCgroup {
   /** Call it when the processes are gone. */
   remove(): void {
     rmdirSync(this.#folder);
+    process.off("exit", this.#removeAtExit);
   }
+
+  /** After an interruption, the processes that were started in this cgroup may still run. */
+  readonly #removeAtExit = (): void => {
+    const script = 'until rmdir "$0"; do xargs -r kill -9 < "$0/cgroup.procs"; sleep 0.1; done';
+    spawnSync("/bin/sh", ["-c", script, this.#folder], { timeout: 10_000 });
+  };
 
   #read(file: string, name: string): number {
     const text = readFileSync(`${this.#folder}/${file}`, "utf8");

@@ -20,7 +20,7 @@ export interface ProgramOptions {
   readonly jvmFlags?: readonly string[];
   /** Flags for Node.js itself. */
   readonly nodeFlags?: readonly string[];
-  /** Returns the words before Node.js, such as those that put it into a cgroup. */
+  /** Returns the words before Node.js or Java, such as those that put it into a cgroup. */
   readonly launcherOf?: (id: number) => readonly string[];
   /** Returns the arguments of Node.js after its flags. @default `ensemble server zoo.cfg` */
   readonly argsOf?: (member: MemberLayout) => readonly string[];
@@ -35,10 +35,11 @@ export async function commandOf(
   { jvmFlags, nodeFlags = [], argsOf, envOf, launcherOf }: ProgramOptions,
 ): Promise<{ words: string[]; env: Readonly<Record<string, string>> }> {
   const env = envOf?.(member.id) ?? {};
+  const launcher = launcherOf?.(member.id) ?? [];
   if (program === "ensemble") {
     const args = argsOf?.(member) ?? [ENTRY_POINT, "server", member.zooCfgPath];
     return {
-      words: [...(launcherOf?.(member.id) ?? []), process.execPath, ...nodeFlags, ...args],
+      words: [...launcher, process.execPath, ...nodeFlags, ...args],
       env: jvmFlags === undefined ? env : { SERVER_JVMFLAGS: jvmFlags.join(" "), ...env },
     };
   }
@@ -48,5 +49,5 @@ export async function commandOf(
   // Benchmarks run ZooKeeper as its users do.
   if (process.env["VITEST"] !== undefined) flags.push(...(await classArchiveFlags(apache)));
   const words = ["java", ...flags, "-cp", apache.classPath, SERVER_CLASS, member.zooCfgPath];
-  return { words, env };
+  return { words: [...launcher, ...words], env };
 }
