@@ -4,6 +4,17 @@ import type { EncodedData } from "./encoded-data.ts";
 /** Bytes of a node after its data: the ACL's index and the stat. */
 const NODE_END_BYTES = 68;
 
+/** Offsets in a persisted stat. */
+export const StatAt = {
+  czxid: 0,
+  mzxid: 8,
+  ctime: 16,
+  mtime: 24,
+  cversion: 36,
+  ephemeralOwner: 44,
+  pzxid: 52,
+} as const;
+
 /** The fields describe the node at `at`, after `read` has returned true. */
 export class EncodedNodes implements EncodedData {
   readonly view: DataView;

@@ -211,6 +211,6 @@ export {
 } from "./volume-record.ts";
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";
-export type { EncodedNodes } from "./encoded-nodes.ts";
+export { StatAt, type EncodedNodes } from "./encoded-nodes.ts";
 /** @public Version 0.1.0 offered this here. */
 export { setIntAt } from "./big-endian.ts";

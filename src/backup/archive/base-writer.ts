@@ -6,7 +6,8 @@ import { createHash } from "node:crypto";
 import { PassThrough, pipeline } from "node:stream";
 import { constants, createZstdCompress } from "node:zlib";
 import { SnapshotFileEncoder } from "../../storage/index.ts";
-import type { SnapshotNode } from "../../wire/index.ts";
+import { JuteWriter } from "../../wire/index.ts";
+import type { EncodedNodes, SnapshotNode, SnapshotSink } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { baseFolder } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
@@ -15,17 +16,19 @@ import { formatManifest, type BasePart, type Lineage, type Manifest } from "./ma
 import { StampReader, type EarlierSnapshot } from "./stamps.ts";
 
 /** Receives the body of a snapshot. */
-export interface SnapshotReceiver {
-  /** Takes a piece; returns false if no more should be read until `onDrain` calls back. */
+export interface SnapshotReceiver extends Pick<SnapshotSink, "node" | "takeEncoded"> {
+  /** Copies a piece; returns false if no more should be read until `onDrain` calls back. */
   write(chunk: Buffer): boolean;
   onDrain(resume: () => void): void;
-  /** Gets each node of the body. */
-  node(node: SnapshotNode): void;
   end(): void;
 }
 
 /** The snapshot does not know its digest: the transactions after it carry theirs. */
 const NO_DIGEST = { zxid: 0n, version: 2, digest: 0n };
+
+/** Each piece that enters or leaves the compressor costs a round trip to the thread pool. */
+const BATCH_BYTES = 512 * 1024;
+const ZSTD_OPTIONS = { chunkSize: BATCH_BYTES, params: { [constants.ZSTD_c_checksumFlag]: 1 } };
 
 interface BaseStart {
   readonly ensemble: string;
@@ -44,6 +47,7 @@ export class BaseWriter implements SnapshotReceiver {
   readonly #folder: string;
   readonly #zxid: bigint;
   readonly #encoder = new SnapshotFileEncoder();
+  readonly #batch = new JuteWriter();
   readonly #body = new PassThrough();
   readonly #snapshot: Promise<BasePart>;
   readonly #payloads: Buffer[] = [];
@@ -56,7 +60,7 @@ export class BaseWriter implements SnapshotReceiver {
     this.#folder = baseFolder(ensemble, zxid, beginMs);
     this.#zxid = zxid;
     this.#body.write(this.#encoder.header());
-    const compressed = createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } });
+    const compressed = createZstdCompress(ZSTD_OPTIONS);
     // An error ends the reading of `compressed`, and so reaches `finish`.
     pipeline(this.#body, compressed, () => undefined);
     this.#snapshot = this.#write("snapshot", compressed as AsyncIterable<Buffer>);
@@ -74,7 +78,8 @@ export class BaseWriter implements SnapshotReceiver {
   }
 
   write(chunk: Buffer): boolean {
-    return this.#body.write(this.#encoder.body(chunk));
+    this.#batch.writeRaw(this.#encoder.body(chunk));
+    return this.#batch.length < BATCH_BYTES || this.#body.write(this.#batch.takeCopy());
   }
 
   onDrain(resume: () => void): void {
@@ -86,8 +91,13 @@ export class BaseWriter implements SnapshotReceiver {
     this.stamps.node(node);
   }
 
+  takeEncoded(nodes: EncodedNodes): void {
+    for (; nodes.read() && this.stamps.tryEncoded(nodes); nodes.skip()) this.#nodeCount += 1;
+  }
+
   end(): void {
-    this.#body.end(this.#encoder.trailer(NO_DIGEST, this.#zxid));
+    this.#batch.writeRaw(this.#encoder.trailer(NO_DIGEST, this.#zxid));
+    this.#body.end(this.#batch.takeCopy());
   }
 
   /** Adds a transaction after the snapshot. */

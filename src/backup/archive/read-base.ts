@@ -20,7 +20,7 @@ export async function readSnapshot(
 ): Promise<void> {
   const decoder = new SnapshotFileDecoder(sink);
   await failAs(store, base, base.snapshot, async () => {
-    const unpacked = createZstdDecompress();
+    const unpacked = createZstdDecompress({ chunkSize: 512 * 1024 });
     const sum = createHash("sha256");
     await pipeline(summed(store, base.snapshot, sum), unpacked, async () => {
       // On Node.js 22 the output ends before the input, and a destroyed stream would fail the rest.

@@ -175,6 +175,7 @@ export class ArchiveLink implements TailReceiver {
         writer.onDrain(resume);
       },
       node: (node) => writer.node(node),
+      takeEncoded: (nodes) => writer.takeEncoded(nodes),
       end: () => {
         // A snapshot that never ends is not stored.
         const reason = this.place.proof?.evaluate(writer.stamps) ?? null;

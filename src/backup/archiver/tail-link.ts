@@ -159,9 +159,14 @@ export class TailLink {
     const receiver = this.#requireReceiver().snapshot();
     const ignore = (): void => undefined;
     return {
-      sink: { session: ignore, acl: ignore, node: (node) => receiver.node(node) },
+      sink: {
+        session: ignore,
+        acl: ignore,
+        node: (node) => receiver.node(node),
+        takeEncoded: (nodes) => receiver.takeEncoded?.(nodes),
+      },
       bytes: (chunk) => {
-        if (receiver.write(Buffer.from(chunk))) return;
+        if (receiver.write(chunk)) return;
         this.#socket.pause();
         receiver.onDrain(() => this.#socket.resume());
       },

@@ -3,7 +3,8 @@
  * must have the digest that the leader computed, so nothing corrupt or missing goes unnoticed.
  */
 import { randomBytes } from "node:crypto";
-import { setHashSecret, type DataTree } from "../../tree/index.ts";
+import { crc32 } from "node:zlib";
+import { setHashSecret, setLongCrc32, type DataTree } from "../../tree/index.ts";
 import { formatHex, zxidCounter } from "../../wire/index.ts";
 import { UnusableObject, type ArchiveReader } from "../archive/archive-reader.ts";
 import type { Archive } from "../archive/archive.ts";
@@ -36,6 +37,7 @@ type Source = Pick<ArchiveReader, "store">;
 /** Returns a recovery for a base backup, with a fresh secret against hash collisions. */
 export function newRecovery(reader: Source, base: Manifest): PointInTimeRecovery {
   setHashSecret(randomBytes(8));
+  setLongCrc32(crc32);
   const { isLeaderTime } = base;
   return Object.assign(new PointInTimeRecovery(reader), { point: pointOfBase(base), isLeaderTime });
 }

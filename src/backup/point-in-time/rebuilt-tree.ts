@@ -9,9 +9,9 @@ export function clearMembers(tree: DataTree): void {
 /** Returns the time of the last change to a node's data. */
 export function lastMtimeOf(tree: DataTree): number {
   let lastMs = 0;
-  for (const { path, mtimeMs } of tree.encodableNodes()) {
-    // Each server writes its configuration there by itself.
-    if (!path.startsWith("/zookeeper/")) lastMs = Math.max(lastMs, mtimeMs);
+  for (const { isSystem, mtimeMs } of tree.encodableNodes()) {
+    // Each server writes its configuration znode by itself.
+    if (!isSystem) lastMs = Math.max(lastMs, mtimeMs);
   }
   return lastMs;
 }

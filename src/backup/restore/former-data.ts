@@ -8,7 +8,8 @@ import { Folder, StorageError, versionDirOf, nodeFiles, readEpochs } from "../..
 import { readSnapshotFile, readVolumeRecord, type DiskKeys } from "../../storage/index.ts";
 import { FileError } from "../../system/files/index.ts";
 import type { DataTree } from "../../tree/index.ts";
-import { WireError, zxidEpoch, type SnapshotSink, type VolumeRecord } from "../../wire/index.ts";
+import { StatAt, WireError, zxidEpoch } from "../../wire/index.ts";
+import type { SnapshotSink, VolumeRecord } from "../../wire/index.ts";
 import { isAsideName } from "../point-in-time/aside-folders.ts";
 import { readRestoredNote } from "../point-in-time/restored-folder.ts";
 import { isServerFolder, listServerFiles, walkLogs } from "../point-in-time/server-files.ts";
@@ -105,6 +106,10 @@ export class FormerData implements KnownEpochs {
     const sink: SnapshotSink = {
       session: () => undefined,
       acl: () => undefined,
+      takeEncoded: (nodes) => {
+        const { view } = nodes;
+        while (nodes.read() && view.getInt32(nodes.statAt + StatAt.cversion) === 0) nodes.skip();
+      },
       node: ({ path: place, stat: { cversion } }) => {
         if (cversion === 0 || cversion <= (this.#tree.getNode(place)?.cversion ?? cversion)) return;
         found.set(place === "" ? "/" : place, cversion);

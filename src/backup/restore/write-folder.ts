@@ -14,12 +14,13 @@ import {
   createFolder,
 } from "../../system/files/index.ts";
 import { DIGEST_VERSION, TreeRecovery, type DataTree } from "../../tree/index.ts";
-import { encodeSnapshotBody } from "../../wire/index.ts";
+import { lendSnapshotBody } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { BranchStart } from "./begin-branch.ts";
 
 /** The beginning of the name of a directory in which data is being written. */
 const DRAFT_PREFIX = ".restoring-";
+const CHUNK_BYTES = 512 * 1024;
 
 export interface WriteOptions {
   readonly logger: Logger;
@@ -115,7 +116,8 @@ export async function writeDraft(
   try {
     await storage.recover(new TreeRecovery(), 0);
     const { lastProcessedZxid: zxid } = tree;
-    await storage.writeSnapshot(untilStopped(encodeSnapshotBody(tree), signal), {
+    const chunks = lendSnapshotBody(tree, () => CHUNK_BYTES);
+    await storage.writeSnapshot(untilStopped(chunks, signal), {
       lastProcessedZxid: zxid,
       digest: () => ({ zxid, version: DIGEST_VERSION, digest: tree.digest }),
     });

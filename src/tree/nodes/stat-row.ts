@@ -6,7 +6,7 @@
  *   52 ephemeralOwner   60 contentCrc (float64)   68 digest (int32)
  */
 import type { JuteWriter, StatPersisted } from "../../wire/index.ts";
-import { contentDigest } from "../digest.ts";
+import { UNCOUNTED, contentDigest } from "../digest.ts";
 
 export const STAT_ROW_BYTES = 72;
 
@@ -151,6 +151,11 @@ export class StatRow implements StatPersisted {
   /** False if `ephemeralOwner` is 0, as for most nodes. Saves them a bigint. */
   get hasOwner(): boolean {
     return (this.view.getInt32(this.at + 52) | this.view.getInt32(this.at + 56)) !== 0;
+  }
+
+  /** True below `/zookeeper/`. Saves decoding the path. */
+  get isSystem(): boolean {
+    return this.contentCrc === UNCOUNTED;
   }
 
   /** See `contentChecksum`. */
