@@ -60,7 +60,7 @@ groups:
           description: |-
             Each election pauses all requests, and may disconnect the old leader's clients.
             First step: Find what triggered the elections.
-              grep -E 'Looking for a leader' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'Looking for a leader'
             Runbook: ensemble runbook EnsembleLeaderFlaps{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleDiskFull
         expr: ensemble_disk_full{job="ensemble"} == 1
@@ -72,8 +72,8 @@ groups:
           description: |-
             The member acknowledges no writes. The others continue while they are a majority, but disks of the same size fill at about the same time.
             First step: Check disk usage.
-              df -h $DATA
-              du -sh $DATA/*/* | sort -h | tail
+              sudo df -h $DATA
+              sudo du -ah -t 1M $DATA
             Runbook: ensemble runbook EnsembleDiskFull{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleVolumeFills
         expr: (ensemble_disk_free_bytes{job="ensemble"} / ensemble_disk_size_bytes{job="ensemble"}) < 0.1 or ((ensemble_disk_free_bytes{job="ensemble"} / ensemble_disk_size_bytes{job="ensemble"}) < 0.4 and predict_linear(ensemble_disk_free_bytes{job="ensemble"}[6h], 3 * 86400) < 0)
@@ -85,8 +85,8 @@ groups:
           description: |-
             None yet. A member with a full disk acknowledges no writes.
             First step: Check disk usage.
-              df -h $DATA
-              du -sh $DATA/*/* | sort -h | tail
+              sudo df -h $DATA
+              sudo du -ah -t 1M $DATA
             Runbook: ensemble runbook EnsembleVolumeFills{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleDiskStalls
         expr: max_over_time(ensemble_disk_stalled{job="ensemble"}[5m]) == 1
@@ -122,7 +122,7 @@ groups:
           description: |-
             No data is lost. Without a new snapshot no log is removed, so the disk fills and the next start takes longer.
             First step: Read the error.
-              grep -E 'Snapshot failed|Snapshot put off|Purge failed' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'Snapshot failed|Snapshot put off|Purge failed'
             Runbook: ensemble runbook EnsembleSnapshotsFail{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleFilesDeleted
         expr: ensemble_missing_files{job="ensemble"} > 0 or increase(ensemble_deleted_files_total{job="ensemble"}[1h]) > 0
@@ -146,7 +146,7 @@ groups:
           description: |-
             Clients of this member may read wrong data. If it becomes the leader, that data spreads.
             First step: Find the transaction at which it diverged.
-              grep -E 'digest is not' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'digest is not'
             Runbook: ensemble runbook EnsembleTreesDiffer{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleHistoryDamaged
         expr: ensemble_resyncing_after_damage{job="ensemble"} == 1 or ensemble_quarantined_histories{job="ensemble"} > 0
@@ -194,7 +194,7 @@ groups:
           description: |-
             Locks and elections of applications are slow. A client's reads wait behind its writes.
             First step: Find the hot paths and the busiest clients.
-              ensemble top{{ with $labels.servers }} -s {{ . }}{{ end }}
+              ensemble top --once{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleWritesSlow{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleRequestsPileUp
         expr: outstanding_requests{job="ensemble"} > 100
@@ -206,7 +206,7 @@ groups:
           description: |-
             Latency rises. At `globalOutstandingLimit` the member stops reading from busy connections, and their clients may time out.
             First step: Find the hot paths and the busiest clients.
-              ensemble top{{ with $labels.servers }} -s {{ . }}{{ end }}
+              ensemble top --once{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleRequestsPileUp{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleSessionsExpire
         expr: round(sum by (ensemble, servers) (increase(stale_sessions_expired{job="ensemble"}[10m]))) > 10 + 0.1 * max by (ensemble, servers) (global_sessions{job="ensemble"})
@@ -218,7 +218,7 @@ groups:
           description: |-
             These clients have lost their ephemeral znodes, and so their locks and registrations.
             First step: Check the leader's log: did the sessions expire all at once, or one by one?
-              grep -E 'Session expired' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'Session expired'
             Runbook: ensemble runbook EnsembleSessionsExpire{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleConnectionsRefused
         expr: increase(connection_rejected{job="ensemble"}[5m]) > 0
@@ -230,7 +230,7 @@ groups:
           description: |-
             New clients cannot connect to this member. Connected clients are not affected.
             First step: Find the limit and the client address.
-              grep -E 'Too many|Refusing' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'Too many|Refusing'
             Runbook: ensemble runbook EnsembleConnectionsRefused{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleRequestsTooLarge
         expr: increase(ensemble_large_responses_total{job="ensemble"}[15m]) > 0 or increase(ensemble_large_requests_total{job="ensemble"}[15m]) > 0 or increase(large_requests_rejected{job="ensemble"}[15m]) > 0
@@ -242,7 +242,7 @@ groups:
           description: |-
             The client loses its connection. It usually reconnects and fails again, indefinitely.
             First step: Find the client and the path in the log.
-              grep -E 'jute.maxbuffer|invalid request|largeRequestMaxBytes' $LOG | tail
+              sudo journalctl -u ensemble -o cat | grep -E 'jute.maxbuffer|invalid request|largeRequestMaxBytes'
             Runbook: ensemble runbook EnsembleRequestsTooLarge{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleMemoryRunsOut
         expr: (process_resident_memory_bytes{job="ensemble"} / ensemble_memory_limit_bytes{job="ensemble"}) > 0.85 or (jvm_memory_bytes_used{job="ensemble",area="heap"} / jvm_memory_bytes_max{job="ensemble",area="heap"}) > 0.85
@@ -290,7 +290,7 @@ groups:
           description: |-
             After that, new connections fail. Open ones stay, so the outage may come only with the next restart or election.
             First step: See which certificate expires, and when.
-              curl -sS http://$ADMIN/commands/tls
+              curl -fsS $CURL $ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleCertificateExpires{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleCrlExpires
         expr: ensemble_tls_crl_left_seconds{job="ensemble"} < 6 * 3600
@@ -302,7 +302,7 @@ groups:
           description: |-
             After that, all new TLS handshakes with certificates from its CA fail.
             First step: See which list expires, and when.
-              curl -sS http://$ADMIN/commands/tls
+              curl -fsS $CURL $ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleCrlExpires{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleTlsFilesRefused
         expr: ensemble_tls_files_refused{job="ensemble"} == 1
@@ -314,7 +314,7 @@ groups:
           description: |-
             None yet. But the member may fail at its next start: do not restart it now.
             First step: Read the reason in the field `refusal`.
-              curl -sS http://$ADMIN/commands/tls
+              curl -fsS $CURL $ADMIN/commands/tls
             Runbook: ensemble runbook EnsembleTlsFilesRefused{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleLeftOpen
         expr: max by (ensemble, servers, code) (ensemble_safety_finding{job="ensemble",code!~".*_ends_soon"}) == 1 and max by (ensemble, servers, code) (ensemble_safety_finding{job="ensemble",code!~".*_ends_soon"} offset 1d) == 0
@@ -326,7 +326,7 @@ groups:
           description: |-
             Unauthorised clients may be able to connect, read or write. See the finding.
             First step: Read the finding and its advice.
-              curl -sS http://$ADMIN/commands/safety
+              curl -fsS $CURL $ADMIN/commands/safety
             Runbook: ensemble runbook EnsembleLeftOpen{{ with $labels.servers }} -s {{ . }}{{ end }}
   - name: ensemble-archivers
     rules:
@@ -340,7 +340,7 @@ groups:
           description: |-
             Clients are not affected, but recent changes are not backed up, so the RPO grows. The archive gets a gap if the outage outlasts the leader's log retention.
             First step: Read the archiver's last error.
-              curl -sS http://{{ $labels.instance }}/status
+              curl -fsS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleNotArchived{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleArchiveNotVerified
         expr: ensemble_backup_drill_age_seconds{job="ensemble-archiver"} > 8 * 86400
@@ -352,7 +352,7 @@ groups:
           description: |-
             The archive may not be restorable.
             First step: Read the archiver's last error.
-              curl -sS http://{{ $labels.instance }}/status
+              curl -fsS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleArchiveNotVerified{{ with $labels.servers }} -s {{ . }}{{ end }}
   - name: ensemble-operators
     rules:
@@ -366,7 +366,7 @@ groups:
           description: |-
             Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its certificates are not renewed.
             First step: Read the error in the operator's pod. Its `key` names the Ensemble.
-              kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
+              kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed'
             Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleStalled
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",type="Stalled",status="True"})

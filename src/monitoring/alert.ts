@@ -13,13 +13,16 @@ export type AlertSource = "member" | "archiver" | "operator";
  */
 export interface Step {
   readonly text: string;
-  /** Commands for `ensemble up` and `ensemble server`. */
+  /** Commands for a server under systemd. */
   readonly machine?: readonly string[];
+  /** `platforms.ts` derives these two from `machine`, unless they are set. */
+  readonly compose?: readonly string[];
+  readonly up?: readonly string[];
   readonly kubernetes?: readonly string[];
 }
 
 /** The place where an ensemble runs. */
-export type Platform = "machine" | "kubernetes";
+export type Platform = Exclude<keyof Step, "text">;
 
 export interface Alert {
   /** People route alerts by this name, so it never changes. */

@@ -75,7 +75,10 @@ function descriptionOf(alert: Alert, { ensemble }: Scope): string {
     ARCHIVER: label("instance"),
   };
   const commands = (first?.[place] ?? []).map((command) =>
-    fillVariables(command, values).replace(" -s $SERVERS", () => SERVERS_FLAG),
+    fillVariables(command.replace(" $ACCESS", ""), values).replace(
+      " -s $SERVERS",
+      () => SERVERS_FLAG,
+    ),
   );
   const name = ensemble === null ? "" : ` --kubernetes ${ensemble.namespace}/${ensemble.name}`;
   const flags = place === "machine" ? SERVERS_FLAG : `${name}${POD_FLAG}`;

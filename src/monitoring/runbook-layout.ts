@@ -3,7 +3,9 @@
  * own style.
  */
 import type { Platform, Step } from "./alert.ts";
+import { PLATFORMS } from "./platforms.ts";
 import type { Runbook } from "./runbook.ts";
+import { findVariables } from "./variables.ts";
 
 /** Turns each kind of part into lines. */
 export interface RunbookStyle {
@@ -16,26 +18,21 @@ export interface RunbookStyle {
   page(name: string): string;
 }
 
-const placeNames: readonly (readonly [Platform, string])[] = [
-  ["machine", "On a machine"],
-  ["kubernetes", "On Kubernetes"],
-];
-
 /** Returns the lines of a runbook after its title. */
 export function layOutRunbook(runbook: Runbook, style: RunbookStyle): string[] {
   const { severity, diagnosis, mitigation, variables } = runbook;
+  const steps = [...diagnosis, ...mitigation];
   // An interactive zsh runs a comment as a command. The semicolon lets it set the variable anyway.
   const settings = (place: Platform): string[] =>
-    variables
-      .filter((variable) => variable.place === place)
-      .map(({ name, example, meaning }) => `${name}=${example};  # ${meaning}`);
+    findVariables(steps.flatMap((step) => step[place] ?? [])).map(
+      ({ name, example, meaning }) => `${name}=${example};  # ${meaning}`,
+    );
   const setUp: Step = {
     text: "The commands use these variables. Set them to your values first.",
-    machine: settings("machine"),
-    kubernetes: settings("kubernetes"),
+    ...Object.fromEntries(PLATFORMS.map(([place]) => [place, settings(place)])),
   };
-  const places = placeNames.filter(([place]) =>
-    [...diagnosis, ...mitigation].some((step) => (step[place] ?? []).length > 0),
+  const places = PLATFORMS.filter(([place]) =>
+    steps.some((step) => (step[place] ?? []).length > 0),
   );
   const item = (step: Step, marker: string): string[][] => [
     style.text(step.text, marker),

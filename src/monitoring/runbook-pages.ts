@@ -30,6 +30,11 @@ five.
    The last line of each notification is a command that prints the page with your names in it.
 3. If the page does not help, run \`doctor\` in place of \`status\`.
 
+Run the commands on the member's machine, or beside \`compose.yaml\`. On a secured ensemble, set
+\`ACCESS\` to an administrator's [options](../tools/shell.md#tls-and-authentication); under Compose,
+their files must be in the container. In zsh, first run \`setopt shwordsplit interactivecomments\`.
+With \`ensemble up\`, use a machine's commands unless a step has its own.
+
 Three things make an incident worse:
 
 - Restarting a second member while one is down. That can cause quorum loss.

@@ -1,5 +1,6 @@
 /** The runbook of an alert, with the steps and commands for the place where the ensemble runs. */
 import type { Alert, Platform, Step } from "./alert.ts";
+import { PLATFORMS, commandsFor } from "./platforms.ts";
 import { fillVariables, findVariables, type Variable } from "./variables.ts";
 
 export interface Runbook extends Pick<
@@ -14,7 +15,7 @@ export interface Runbook extends Pick<
 
 /** The known facts about the reader's ensemble. */
 export interface RunbookContext {
-  /** Unless set, the runbook has the commands for both places. */
+  /** Unless set, the commands are for all platforms. `machine` excludes Kubernetes. */
   readonly place?: Platform;
   /** Values of variables, by name. */
   readonly values?: Readonly<Record<string, string | undefined>>;
@@ -24,11 +25,14 @@ export function buildRunbook(alert: Alert, { place, values = {} }: RunbookContex
   const { name, severity, condition, minutes, meaning, impact, pages } = alert;
   // The operator runs only on Kubernetes.
   const at = alert.source === "operator" ? undefined : place;
+  const fill = (step: Step, one: Platform): string[] => {
+    const isShown = at === undefined || (at === "kubernetes") === (one === "kubernetes");
+    return isShown ? commandsFor(step, one).map((line) => fillVariables(line, values)) : [];
+  };
   const adapt = (steps: readonly Step[]): Step[] =>
-    stepsAt(steps, at).map(({ text, machine = [], kubernetes = [] }) => ({
-      text,
-      machine: machine.map((command) => fillVariables(command, values)),
-      kubernetes: kubernetes.map((command) => fillVariables(command, values)),
+    stepsAt(steps, at).map((step) => ({
+      text: step.text,
+      ...Object.fromEntries(PLATFORMS.map(([one]) => [one, fill(step, one)])),
     }));
   const [diagnosis, mitigation] = [adapt(alert.diagnosis), adapt(alert.mitigation)];
   const variables = findVariables([...diagnosis, ...mitigation].flatMap(commandsOf));
@@ -36,15 +40,13 @@ export function buildRunbook(alert: Alert, { place, values = {} }: RunbookContex
   return { ...facts, variables, diagnosis, mitigation, pages };
 }
 
-/** Returns the steps that apply at a place, with only the commands for it. */
+/** Returns the steps that apply at a place. */
 export function stepsAt(steps: readonly Step[], place: Platform | undefined): readonly Step[] {
   if (place === undefined) return steps;
-  return steps
-    .filter((step) => step[place] !== undefined || commandsOf(step).length === 0)
-    .map((step) => ({ text: step.text, [place]: step[place] ?? [] }));
+  return steps.filter((step) => step[place] !== undefined || commandsOf(step).length === 0);
 }
 
 /** Returns the commands of a step for all places. */
-export function commandsOf({ machine = [], kubernetes = [] }: Step): string[] {
-  return [...machine, ...kubernetes];
+export function commandsOf(step: Step): string[] {
+  return PLATFORMS.flatMap(([place]) => commandsFor(step, place));
 }

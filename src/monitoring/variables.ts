@@ -8,12 +8,15 @@ export interface Variable {
   readonly meaning: string;
 }
 
-/** The examples fit `npm start` and `manifests/examples/three.yaml`. */
+/** The examples fit the files in `manifests/`. */
 const rows: readonly (readonly [Platform, name: string, example: string, meaning: string])[] = [
   ["machine", "SERVERS", "127.0.0.1:2181", "client addresses, separated by commas"],
-  ["machine", "ADMIN", "127.0.0.1:8080", "the admin address of the member"],
-  ["machine", "DATA", "data/default/quickstart/member-1/data", "the dataDir of the member"],
-  ["machine", "LOG", "data/default/quickstart/member-1/server.log", "the log of the member"],
+  ["machine", "ACCESS", '""', "TLS and login options, such as --tls-ca ca.pem --tls-cert me.pem"],
+  ["machine", "ADMIN", "http://127.0.0.1:8080", "the admin URL of the member"],
+  ["machine", "CURL", '""', "options for HTTPS, such as --cacert ca.pem --cert me.pem"],
+  ["machine", "DATA", "/var/lib/zookeeper", "the dataDir of the member; repeat for its dataLogDir"],
+  ["up", "MEMBER", "data/default/quickstart/member-1", "the directory of the member"],
+  ["compose", "SERVICE", "zk1", "the member; if it is down, use another one for exec"],
   ["machine", "ARCHIVE", "/backups", "the archive"],
   ["machine", "ARCHIVER", "127.0.0.1:8090", "the address of the archiver, from the alert"],
   ["kubernetes", "NS", "default", "the namespace"],
@@ -21,17 +24,12 @@ const rows: readonly (readonly [Platform, name: string, example: string, meaning
   ["kubernetes", "POD", "three-0", "the pod, from the alert or from the status"],
 ];
 
-const variables = rows.map(([place, name, example, meaning]) => ({
-  name,
-  place,
-  example,
-  meaning,
-}));
-
 /** Returns the variables that these commands use. */
 export function findVariables(commands: readonly string[]): Variable[] {
   const used = new Set(commands.flatMap((command) => command.match(/\$[A-Z]+/gu) ?? []));
-  return variables.filter(({ name }) => used.has(`$${name}`));
+  return rows
+    .filter(([, name]) => used.has(`$${name}`))
+    .map(([place, name, example, meaning]) => ({ name, place, example, meaning }));
 }
 
 /** Replaces the variables of a command whose values are known. */

@@ -24,19 +24,21 @@ test("lists all alerts, the critical ones first", async () => {
   expect(JSON.parse(await runbook("--json"))).toHaveProperty("alerts.length", ALERTS.length);
 });
 
-test("prints the commands for both places, and the variables that they need", async () => {
+test("prints the commands for all platforms, and the variables that they need", async () => {
   const text = await runbook("EnsembleDiskFull");
   expect(text.match(/^[A-Z]+$/gmu)).toEqual(["MEANING", "IMPACT", "DIAGNOSIS", "MITIGATION"]);
-  expect(text).toMatch(/# On a machine\n +df -h \$DATA\n/u);
+  expect(text).toMatch(/# On a machine\n +sudo df -h \$DATA\n/u);
   expect(text).toMatch(/# On Kubernetes\n +kubectl exec -n \$NS \$POD -- df/u);
-  expect(text.match(/[A-Z]+(?==)/gu)).toEqual(["SERVERS", "DATA", "NS", "NAME", "POD"]);
+  expect(text.match(/[A-Z]+(?==)/gu)?.join(" ")).toBe(
+    "SERVERS ACCESS DATA MEMBER SERVERS ACCESS SERVICE ACCESS NS NAME POD",
+  );
 });
 
 test("fills in the names that a notification gives, and leaves out the other place", async () => {
   const kubernetes = await runbook("disk-full", "--kubernetes", "prod/zk", "--pod", "zk-1");
   expect(kubernetes).toContain("kubectl exec -n prod zk-1 -- df -h");
   expect(kubernetes).toContain("kubectl patch ensemble zk -n prod");
-  expect(kubernetes).not.toContain("$");
+  expect(kubernetes).not.toMatch(/\$(?!ACCESS)|docker|sudo/u);
   const machine = await runbook("disk-full", "-s", "a:2181,[::1]:2181");
   expect(machine).toContain("ensemble status -s 'a:2181,[::1]:2181'");
   expect(machine).not.toMatch(/kubectl|StorageClass/u);
@@ -45,8 +47,11 @@ test("fills in the names that a notification gives, and leaves out the other pla
 test("prints the same runbook as JSON", async () => {
   expect(JSON.parse(await runbook("no-leader", "--json", "-s", "a:1"))).toMatchObject({
     name: "EnsembleHasNoLeader",
-    diagnosis: [{ machine: ["ensemble status -s a:1"] }, { machine: ["tail $LOG"] }],
-    variables: [{ name: "LOG" }],
+    diagnosis: [
+      { machine: ["ensemble status -s a:1 $ACCESS"] },
+      { machine: ["sudo journalctl -u ensemble -o cat -n 20"] },
+    ],
+    variables: [{ name: "ACCESS" }, { name: "MEMBER" }, { name: "SERVICE" }],
   });
 });
 

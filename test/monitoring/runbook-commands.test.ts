@@ -8,7 +8,9 @@ import { commandsOf } from "../../src/monitoring/runbook.ts";
 import { ownerWith } from "../operator/desired/support/owner.ts";
 
 const steps = ALERTS.flatMap(({ diagnosis, mitigation }) => [...diagnosis, ...mitigation]);
-const lines = [...new Set(steps.flatMap(commandsOf))];
+const lines = [...new Set(steps.flatMap(commandsOf))].map((line) =>
+  line.replace("$ACCESS", "--tls").replace(/ &&$/u, ""),
+);
 
 /** Returns what the first group of the pattern finds in each line. */
 function pick(pattern: RegExp): string[] {
@@ -27,7 +29,7 @@ test.each(pick(/^((?:kubectl )?ensemble [^|]*)/u))("the program accepts: %s", as
   await expect(program.parseAsync(words, { from: "user" })).rejects.toBe(parsed);
 });
 
-test.each(pick(/^ensemble shell -s \$SERVERS (.*)/u))("the shell accepts: %s", (line) => {
+test.each(pick(/^ensemble shell -s \$SERVERS --tls (.*)/u))("the shell accepts: %s", (line) => {
   const [name = "", ...words] = line.split(" ");
   const refuse = (complaint: unknown): never => expect.unreachable(String(complaint));
   const context = { isScript: true, isZkCli: false, remark: refuse, tolerate: refuse };
@@ -37,4 +39,10 @@ test.each(pick(/^ensemble shell -s \$SERVERS (.*)/u))("the shell accepts: %s", (
 test.each(pick(/^kubectl patch ensemble .* -p '(.*)'$/u))("an Ensemble accepts: %s", (patch) => {
   const { spec } = JSON.parse(patch) as { spec: object };
   expect(ownerWith(spec).ensemble.spec).toMatchObject(spec);
+});
+
+test("containers run only programs of the image, and no command hides a failure", () => {
+  const programs = pick(/^(?:docker compose exec \S+|kubectl exec .*? --) (\S+)/u);
+  expect(new Set(programs)).toEqual(new Set(["curl", "df", "du", "ensemble", "sh"]));
+  expect(lines.filter((line) => / \| (?!grep)|curl (?!-f)/u.test(line))).toEqual([]);
 });

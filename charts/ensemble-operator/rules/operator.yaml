@@ -12,7 +12,7 @@ groups:
           description: |-
             Members keep serving. But that Ensemble is not scaled, healed or upgraded, and its certificates are not renewed.
             First step: Read the error in the operator's pod. Its `key` names the Ensemble.
-              kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed' | tail
+              kubectl logs -n {{ $labels.namespace }} {{ $labels.pod }} | grep 'Work failed'
             Runbook: ensemble runbook EnsembleOperatorFails{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleStalled
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",type="Stalled",status="True"})

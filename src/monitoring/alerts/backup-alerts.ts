@@ -4,7 +4,7 @@ import { status } from "./steps.ts";
 
 const lastError: Step = {
   text: "Read the archiver's last error.",
-  machine: ["curl -sS http://$ARCHIVER/status"],
+  machine: ["curl -fsS http://$ARCHIVER/status"],
   kubernetes: ["kubectl describe ensemblebackupschedules -n $NS"],
 };
 
@@ -64,7 +64,7 @@ const archiveNotVerified: Alert = {
     },
     {
       text: "The archive is corrupt: take a new base backup now.",
-      machine: ["ensemble backup create $ARCHIVE -s $SERVERS"],
+      machine: ["ensemble backup create $ARCHIVE -s $SERVERS $ACCESS"],
     },
   ],
   pages: ["operate/backup.md", "kubernetes/backup.md"],

@@ -34,7 +34,7 @@ const treesDiffer: Alert = {
   mitigation: [
     {
       text: "Save the evidence first, for a bug report.",
-      kubernetes: ["kubectl ensemble report $NAME -n $NS"],
+      kubernetes: ["kubectl ensemble report $NAME -n $NS $ACCESS"],
     },
     ...replaceData,
   ],
@@ -70,7 +70,8 @@ const historyDamaged: Alert = {
     },
     {
       text: "The member is serving: check its disk and memory, then remove the corrupt files.",
-      machine: ["rm -r $DATA/version-2/quarantine-*"],
+      machine: ['sudo sh -c "rm -r $DATA/version-2/quarantine-*"'],
+      compose: ["docker compose exec $SERVICE sh -c 'rm -r /data*/version-2/quarantine-*'"],
       kubernetes: [
         "kubectl exec -n $NS $POD -- sh -c 'rm -r /var/lib/ensemble/*/version-2/quarantine-*'",
       ],
@@ -152,9 +153,9 @@ const counterRunsOut: Alert = {
         "Recreate the znode with its data, its ACL and its remaining children, and start the " +
         "clients. Ephemeral children are lost.",
       machine: [
-        "ensemble export /queue -s $SERVERS -o queue.jsonl",
-        "ensemble shell -s $SERVERS deleteall /queue",
-        "ensemble import queue.jsonl -s $SERVERS --no-counters",
+        "ensemble export /queue -s $SERVERS $ACCESS -o /var/tmp/queue.jsonl &&",
+        "ensemble shell -s $SERVERS $ACCESS deleteall /queue &&",
+        "ensemble import /var/tmp/queue.jsonl -s $SERVERS $ACCESS --no-counters",
       ],
     },
     {

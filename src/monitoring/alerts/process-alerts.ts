@@ -129,7 +129,7 @@ const operatorFails: Alert = {
   diagnosis: [
     {
       text: "Read the error in the operator's pod. Its `key` names the Ensemble.",
-      kubernetes: ["kubectl logs -n $NS $POD | grep 'Work failed' | tail"],
+      kubernetes: ["kubectl logs -n $NS $POD | grep 'Work failed'"],
     },
     {
       text: "See which Ensembles are not ready.",

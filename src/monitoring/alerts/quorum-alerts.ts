@@ -2,7 +2,8 @@
 import { LIMITS } from "../../health/index.ts";
 import type { Alert, Step } from "../alert.ts";
 import { LEADERS, SPARE_VOTERS, VOTERS_IN_SYNC } from "../expressions.ts";
-import { doctor, lostNode, searchAllLogs, startMember, status, whyStopped } from "./steps.ts";
+import { RUN_STOPPED, doctor, lostNode, searchAllLogs } from "./steps.ts";
+import { startMember, status, whyStopped } from "./steps.ts";
 
 const whoIsMissing: Step = { text: "See which members are missing, and why.", ...status };
 
@@ -42,9 +43,11 @@ const noLeader: Alert = {
       text:
         "Most disks are lost (`too-few-whole-disks`): bring them back if you can. Otherwise " +
         "rebuild the ensemble from one survivor, which may lose the last writes. These commands " +
-        "change nothing; they show what survives. " +
-        "On a machine, stop the server first. `ensemble docs operate/recovery` has the steps.",
-      machine: ["ensemble recover zoo.cfg"],
+        "change nothing; they show what survives. Outside Kubernetes, stop the server " +
+        "first. `ensemble docs operate/recovery` has the steps.",
+      machine: ["sudo -u zookeeper /usr/local/bin/ensemble recover /etc/zookeeper/zoo.cfg"],
+      up: ["ensemble recover $MEMBER/data/zoo.cfg"],
+      compose: [`${RUN_STOPPED} recover zoo.cfg`],
       kubernetes: ["kubectl get ensemble $NAME -n $NS -o jsonpath='{.status.members}'"],
     },
   ],

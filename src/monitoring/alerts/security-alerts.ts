@@ -2,12 +2,11 @@
 import { LIMITS } from "../../health/index.ts";
 import type { Alert, Step } from "../alert.ts";
 
-/** Calls the admin server of the member. The image has Node.js, but no curl. */
+/** Calls the admin server of the member. In a pod, it always accepts plain HTTP. */
 function askMember(command: string, pod = "$POD"): Omit<Step, "text"> {
-  const script = `fetch("http://127.0.0.1:8080/commands/${command}").then(r=>r.text())`;
   return {
-    machine: [`curl -sS http://$ADMIN/commands/${command}`],
-    kubernetes: [`kubectl exec -n $NS ${pod} -- node -e '${script}.then(console.log)'`],
+    machine: [`curl -fsS $CURL $ADMIN/commands/${command}`],
+    kubernetes: [`kubectl exec -n $NS ${pod} -- curl -fsS 127.0.0.1:8080/commands/${command}`],
   };
 }
 

@@ -1,41 +1,43 @@
 /** Commands and steps that several runbooks share. */
 import type { Step } from "../alert.ts";
+import { JOURNAL } from "../platforms.ts";
 
-/** The commands of a step, for both places. */
-type Commands = Required<Omit<Step, "text">>;
+/** The commands of a step, for all platforms. */
+type Commands = Omit<Step, "text"> & Required<Pick<Step, "machine" | "kubernetes">>;
 
-function diagnosticCommand(command: string, flags = ""): Commands {
+function diagnosticCommand(command: string): Commands {
   return {
-    machine: [`ensemble ${command} -s $SERVERS${flags}`],
-    kubernetes: [`kubectl ensemble ${command} $NAME -n $NS${flags}`],
+    machine: [`ensemble ${command} -s $SERVERS $ACCESS`],
+    kubernetes: [`kubectl ensemble ${command} $NAME -n $NS $ACCESS`],
   };
 }
 
 export const status = diagnosticCommand("status");
 export const doctor = diagnosticCommand("doctor");
-export const top = diagnosticCommand("top");
+export const top = diagnosticCommand("top --once");
 
 /** Runs a command of the shell. */
 export function shell(line: string): Commands {
   return {
-    machine: [`ensemble shell -s $SERVERS ${line}`],
-    kubernetes: [`kubectl ensemble shell $NAME -n $NS -- ${line}`],
+    machine: [`ensemble shell -s $SERVERS $ACCESS ${line}`],
+    kubernetes: [`kubectl ensemble shell $NAME -n $NS $ACCESS -- ${line}`],
   };
 }
 
-/** Prints the member's last log records that match a pattern. */
+/** Prints the member's matching log records. Fails without a match or a readable log. */
 export function searchLog(pattern: string): Commands {
   return {
-    machine: [`grep -E '${pattern}' $LOG | tail`],
-    kubernetes: [`kubectl logs -n $NS $POD | grep -E '${pattern}' | tail`],
+    machine: [`${JOURNAL} | grep -E '${pattern}'`],
+    kubernetes: [`kubectl logs -n $NS $POD | grep -E '${pattern}'`],
   };
 }
 
-/** Like `searchLog`, but on Kubernetes for all members. */
+/** Like `searchLog`, but for all members where one command can read their logs. */
 export function searchAllLogs(pattern: string): Commands {
   return {
     ...searchLog(pattern),
-    kubernetes: [`kubectl ensemble logs $NAME -n $NS --since 1h | grep -E '${pattern}' | tail`],
+    compose: [`docker compose logs | grep -E '${pattern}'`],
+    kubernetes: [`kubectl ensemble logs $NAME -n $NS --since 1h | grep -E '${pattern}'`],
   };
 }
 
@@ -47,7 +49,13 @@ export function patchSpec(spec: object): string {
 /** Applies a key that needs no restart. On a machine, the reader has put it into the file. */
 export function setLive(key: string, value: number): Commands {
   return {
-    machine: [`curl -sS -X POST -H 'Authorization: ip' http://$ADMIN/commands/reload`],
+    machine: ["sudo systemctl reload ensemble"],
+    up: [`# Set ${key} in spec.config of the manifest. It applies automatically`],
+    compose: [
+      "docker compose exec $SERVICE ensemble reload",
+      "# A changed variable needs a new container instead, one member at a time",
+      "docker compose up --detach --no-deps $SERVICE",
+    ],
     kubernetes: [patchSpec({ config: { [key]: String(value) } })],
   };
 }
@@ -55,16 +63,21 @@ export function setLive(key: string, value: number): Commands {
 export const largeParents = shell("find / --sort children --limit 10");
 
 export const diskUsage: Commands = {
-  machine: ["df -h $DATA", "du -sh $DATA/*/* | sort -h | tail"],
+  machine: ["sudo df -h $DATA", "sudo du -ah -t 1M $DATA"],
+  compose: ["df -h", "du -ah -t 1M"].map(
+    (one) => `docker compose exec $SERVICE ${one} /data /datalog`,
+  ),
   kubernetes: [
     "kubectl exec -n $NS $POD -- df -h /var/lib/ensemble/data",
-    "kubectl exec -n $NS $POD -- sh -c 'du -sh /var/lib/ensemble/*/*/* | sort -h | tail'",
+    "kubectl exec -n $NS $POD -- du -ah -t 1M --exclude=lost+found /var/lib/ensemble",
   ],
 };
 
 export const whyStopped: Step = {
   text: "If a member is down, check the end of its log for the cause.",
-  machine: ["tail $LOG"],
+  machine: [`${JOURNAL} -n 20`],
+  up: ["tail $MEMBER/server.log $MEMBER/console.log"],
+  compose: ["docker compose logs --tail 20 $SERVICE"],
   kubernetes: ["kubectl describe pod -n $NS $POD", "kubectl logs -n $NS $POD --previous --tail 10"],
 };
 
@@ -74,6 +87,7 @@ export const startMember: Step = {
     "automatically. `ensemble up` and Kubernetes restart members for you.",
 };
 
+export const RUN_STOPPED = "docker compose run --rm --no-deps $SERVICE";
 export const MOVE_MEMBER = "kubectl ensemble move $NAME -n $NS --member $POD";
 
 export const lostNode: Step = {
@@ -104,7 +118,7 @@ export const makeSpace: Step = {
 
 export const moveLeader: Step = {
   text: "The member is the leader: transfer leadership. Clients keep their connections.",
-  machine: ["ensemble transfer-leader -s $SERVERS"],
+  machine: ["ensemble transfer-leader -s $SERVERS $ACCESS"],
   kubernetes: ["kubectl ensemble transfer-leader $NAME -n $NS"],
 };
 
@@ -116,7 +130,10 @@ export const replaceData: readonly Step[] = [
       "and move its data aside, in `dataLogDir` too. Start it with " +
       "`ensemble.bootstrap=explicit`, so that it votes only after the leader has sent all data. " +
       "Under `ensemble up`, stop and start the whole command.",
-    machine: ["mv $DATA/version-2 $DATA/before-$(date +%s)"],
+    machine: ["sudo mv $DATA/version-2 $DATA/before-$(date +%s)"],
+    compose: ["/data", "/datalog"].map(
+      (folder) => `${RUN_STOPPED} /bin/mv ${folder}/version-2 ${folder}/before-$(date +%s)`,
+    ),
   },
   {
     text:

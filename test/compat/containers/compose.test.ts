@@ -5,6 +5,7 @@ import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import { FILES } from "../../../scripts/release/files.ts";
 import { manifest } from "../../../src/system/installation.ts";
+import { OFFLINE, findFailingSteps, runbookScripts } from "../../support/runbook-steps.ts";
 import { PLAIN, Project, ROOT, podman, release, useEngine } from "./engine.ts";
 
 const POLL = { timeout: 90_000, interval: 1000 };
@@ -165,4 +166,31 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   await project.run("stop");
   await up(JSON.stringify(file), ...all, "zk4");
   expect(await project.shell("zk4", "ls /orders")).toBe("[after]");
+}, 600_000);
+
+test("the runbooks' steps work on our compose file, with an ACL on the root", async () => {
+  const project = new Project();
+  const text = readFileSync(join(release, FILES.compose), "utf8");
+  writeFileSync(join(project.folder, "compose.yaml"), text.replace(/^name: .*/mu, ""));
+  writeFileSync(join(project.folder, ".env"), "ENSEMBLE_ID=shop\n");
+  await project.run("up --detach");
+  await project.whenServing("zk1", "zk2", "zk3");
+  const isReady = async () => (await podman("healthcheck", "run", "app_archiver_1")).exitCode;
+  await expect.poll(isReady, POLL).toBe(0);
+  const values = { SERVERS: "zk1,zk2,zk3", ACCESS: "--auth-file /tmp/auth" };
+  for (const one of ["zk1", "archiver"]) await project.exec(one, "echo digest:admin:pw >/tmp/auth");
+  // The archiver has no login, and needs these permissions beside a digest entry.
+  const restrict = "setAcl / auth::cdrwa,world:anyone:ra";
+  for (const line of ["create /app", "create /queue", "setquota -N 9 /app", restrict]) {
+    await project.shell("zk1", `${values.ACCESS} ${line}`);
+  }
+  await project.exec("zk1", "mkdir /data/version-2/quarantine-1");
+  const failing = (isOffline: boolean) => {
+    const scripts = runbookScripts("compose").filter((one) => OFFLINE.test(one) === isOffline);
+    return findFailingSteps(scripts, values, (script) => project.script(script));
+  };
+  expect(await failing(false)).toEqual([]);
+  expect(await project.run("logs zk1")).toMatch(/binding to port.*Configuration reloaded/su);
+  await project.run("stop zk1");
+  expect(await failing(true)).toEqual([]);
 }, 600_000);

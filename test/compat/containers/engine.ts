@@ -110,6 +110,16 @@ export class Project {
     return runCommand("sh", ["-c", `docker-compose ${line}`], options);
   }
 
+  /** Runs a script with `docker compose` commands, without a terminal. */
+  async script(text: string) {
+    const script = text
+      .replaceAll("docker compose", "docker-compose")
+      .replaceAll(/(?<=compose (?:exec|run)) /gu, " -T ");
+    const options = { cwd: this.folder, env, timeoutMs, allowFailure: true };
+    const { exitCode, stdout, stderr } = await runCommand("sh", ["-ec", script], options);
+    return { code: exitCode, text: stdout + stderr };
+  }
+
   async run(line: string): Promise<string> {
     return (await this.try(line, false)).stdout;
   }
