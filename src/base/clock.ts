@@ -11,3 +11,11 @@ export interface Clock {
   /** Milliseconds since 1970 UTC; may jump. */
   wallMs(): number;
 }
+
+/** Tolerated clock skew between machines. */
+const SKEW_MS = 5 * 60_000;
+
+/** True if a stored time can only come from a wrong clock, and so counts as unknown. */
+export function isFuture(timeMs: number, nowMs: number): boolean {
+  return timeMs > nowMs + SKEW_MS;
+}

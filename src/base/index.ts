@@ -9,7 +9,7 @@ export {
 } from "./addresses.ts";
 export { assert, assertDefined } from "./assert.ts";
 export { capitalise } from "./capitalise.ts";
-export type { Clock } from "./clock.ts";
+export { isFuture, type Clock } from "./clock.ts";
 export { TextError, decodeText, decodeTextOrLatin1, isUtf16, toUtf8 } from "./decode-text.ts";
 export {
   derBounds,

@@ -112,3 +112,26 @@ test.each([
   expect(status.report().lastError).toBeNull();
   expect((await listHistories(store)).names).toEqual(expected);
 });
+
+test("a base from an archiver that was a year ahead delays expiry only until two clocks agree", async () => {
+  const store = new MemoryStore();
+  await archive(store, "old");
+  await drill(store, "old", { nowMs: START_MS + 365 * DAY_MS });
+  const options = { nowMs: START_MS + 8 * DAY_MS, retention: WEEK, graceMs: 0 };
+  await prune(store, "old", options);
+  expect(await minutesOf(store)).toHaveProperty("old");
+  await prune(store, "old", { ...options, leaderMs: options.nowMs });
+  expect(await minutesOf(store)).toEqual({});
+});
+
+test("a base dated a year ahead displaces no daily base", async () => {
+  const history = new ArchivedHistory(new MemoryStore(), "old");
+  for (const day of [0, 365, 1]) {
+    history.skewMs = day * DAY_MS;
+    history.create(`/n${day}`, 1);
+    await history.addBase();
+  }
+  const retention = { keepMs: null, daily: 2, weekly: 0, monthly: 0 };
+  const options = { nowMs: START_MS + 2 * DAY_MS, retention, graceMs: 0 };
+  expect(await prune(history.store, "old", options)).toMatchObject({ removedCount: 0 });
+});

@@ -100,6 +100,36 @@ describe("Upkeep", () => {
     expect(await look()).toEqual([]);
   });
 
+  test.each([false, true])(
+    "resumes its schedule after a clock correction (restart: %s)",
+    async (restarts) => {
+      const options = { schedule: new Schedule("30 2 * * *", "UTC") };
+      let look = start(options);
+      follow();
+      await look();
+      nowMs += 365 * 24 * HOUR_MS;
+      expect(await look()).toEqual(["drilled"]);
+      if (restarts) look = start(options);
+      const hours: number[] = [];
+      for (let hour = 5; hour < 77; hour++) {
+        nowMs = START_MS + hour * HOUR_MS;
+        if ((await look()).includes("drilled")) hours.push(hour);
+      }
+      expect(hours).toEqual([5, 27, 51, 75]);
+    },
+  );
+
+  test("measures the lag across a clock correction", () => {
+    let aheadMs = 365 * 24 * HOUR_MS;
+    status = new ArchiverStatus(history.store, {
+      wallMs: () => nowMs + aheadMs,
+      monotonicMs: () => nowMs,
+    });
+    receive({ kind: "archived", zxid: null, timeMs: null, atMs: nowMs + aheadMs });
+    [aheadMs, nowMs] = [0, nowMs + HOUR_MS];
+    expect(status.lagSeconds).toBe(3600);
+  });
+
   test("counts no gap where a retention has removed the log", async () => {
     for (const count of [6, 7, 8]) history.create(`/n${count}`, count);
     await history.addBase();

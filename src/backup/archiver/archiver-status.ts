@@ -7,6 +7,7 @@ import {
   describeStreak,
   extendStreak,
   hideSecrets,
+  isFuture,
   type Clock,
   type Streak,
 } from "../../base/index.ts";
@@ -23,7 +24,7 @@ import {
   type RecoveryRange,
 } from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
-import { isFuture, type RecoveryPoint } from "../names/recovery-point.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import type { ArchiverEvent } from "./archiver.ts";
 import type { ArchiverTask, MaintenanceEvent } from "./maintenance-event.ts";
@@ -74,6 +75,7 @@ export class ArchiverStatus {
   #brokenCount = 0;
   #verifiedMs: number | null = null;
   #end: RecoveryPoint | null = null;
+  /** In monotonic ms. */
   #completeMs: number | null = null;
   #newCount = 0;
   readonly #startedMs: number;
@@ -146,7 +148,7 @@ export class ArchiverStatus {
   /** Time since the archive was last known to be complete; null if it never was. */
   get lagSeconds(): number | null {
     if (this.#completeMs === null) return null;
-    return Math.max(0, this.#clock.wallMs() - this.#completeMs) / 1000;
+    return Math.round(this.#clock.monotonicMs() - this.#completeMs) / 1000;
   }
 
   receive(event: ArchiverEvent | MaintenanceEvent): void {
@@ -158,7 +160,10 @@ export class ArchiverStatus {
         this.#isOutdated = true;
         break;
       case "archived":
-        this.#completeMs = event.atMs ?? this.#completeMs;
+        if (event.atMs !== null) {
+          const ageMs = Math.max(0, this.#clock.wallMs() - event.atMs);
+          this.#completeMs = this.#clock.monotonicMs() - ageMs;
+        }
         this.#errors.delete("archive");
         if (event.zxid !== null && event.timeMs !== null) {
           this.#advance({ zxid: event.zxid, timeMs: event.timeMs });

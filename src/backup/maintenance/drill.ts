@@ -2,7 +2,7 @@
  * The restore test: rebuilds the latest state in memory and stores it as the next base backup. This
  * verifies the archive and shortens later restores, without a snapshot from the ensemble.
  */
-import { toError } from "../../base/index.ts";
+import { isFuture, toError } from "../../base/index.ts";
 import { encodeSnapshotBody } from "../../wire/index.ts";
 import { ArchiveReader } from "../archive/archive-reader.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
@@ -12,7 +12,6 @@ import { chainFrom } from "../archive/recovery-ranges.ts";
 import { findOrigin } from "../archive/find-origin.ts";
 import { rebuildTreeAt } from "../point-in-time/read-tree.ts";
 import type { Rebuilt } from "../point-in-time/rebuild-tree.ts";
-import { isFuture } from "../names/recovery-point.ts";
 import { parseVerifiedName, verifiedName } from "../names/object-names-format.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { mergeSegments } from "./merge-segments.ts";

@@ -3,13 +3,12 @@
  * archiving.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { toError, type Clock } from "../../base/index.ts";
+import { isFuture, toError, type Clock } from "../../base/index.ts";
 import { beginOf, type Manifest } from "../archive/manifest-format.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import type { ArchiverStatus } from "../archiver/archiver-status.ts";
 import type { ArchiverEvent } from "../archiver/archiver.ts";
 import type { ArchiverTask, MaintenanceEvent } from "../archiver/maintenance-event.ts";
-import { isFuture } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
@@ -59,9 +58,9 @@ export function drillIntervalMs(retention: Retention | null): number {
   return Math.max(GRACE_MS, Math.min(DAY_MS, retention?.keepMs ?? DAY_MS));
 }
 
-/** A deadline more than `pauseMs` away was set by a wrong clock, and is ignored. */
-function isWaiting(untilMs: number, pauseMs: number, nowMs: number): boolean {
-  return nowMs < untilMs && untilMs <= nowMs + pauseMs;
+/** Returns the latest of some stored times, ignoring those of a clock that was ahead. */
+function latestOf(times: readonly number[], nowMs: number): number {
+  return Math.max(0, ...times.filter((timeMs) => !isFuture(timeMs, nowMs)));
 }
 
 export class Maintenance {
@@ -70,9 +69,9 @@ export class Maintenance {
   readonly #onEvent: (event: ArchiverEvent | MaintenanceEvent) => void;
   /** The next time of the schedule; undefined before the archive was read. */
   #slotMs: number | undefined;
-  /** When to try again to make a base backup; null if the last attempt succeeded. */
+  /** When to retry a base backup, in monotonic ms; null if the last attempt succeeded. */
   #baseRetryMs: number | null = null;
-  #readRetryMs = 0;
+  #readRetryMs = -Infinity;
   #checkedMs: { base: number; all: number } | undefined;
   /** When this archiver last ran a restore test or took a base backup, in ms. */
   #renewedMs = 0;
@@ -117,7 +116,7 @@ export class Maintenance {
     const isSame = this.#status.base?.snapshot.name === base?.snapshot.name;
     const hasHelped = isRenewed && !(isSame && this.#status.newCount >= baseAfter);
     this.#renewedMs = clock.wallMs();
-    this.#baseRetryMs = hasHelped ? null : this.#renewedMs + BASE_RETRY_MS;
+    this.#baseRetryMs = hasHelped ? null : clock.monotonicMs() + BASE_RETRY_MS;
   }
 
   /** Pruning is retried, and also runs while archiving keeps failing: the store may be full. */
@@ -144,10 +143,10 @@ export class Maintenance {
   }
 
   async #readArchive(): Promise<void> {
-    const nowMs = this.#options.clock.wallMs();
-    if (!this.#status.isOutdated || isWaiting(this.#readRetryMs, READ_RETRY_MS, nowMs)) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (!this.#status.isOutdated || nowMs < this.#readRetryMs) return;
     const error = await this.#try("status", () => this.#status.refresh());
-    this.#readRetryMs = error === null ? 0 : nowMs + READ_RETRY_MS;
+    this.#readRetryMs = error === null ? -Infinity : nowMs + READ_RETRY_MS;
   }
 
   #isDue(): boolean {
@@ -155,11 +154,13 @@ export class Maintenance {
     const { base, verifiedMs, newCount } = this.#status;
     if (base === null) return false;
     const nowMs = clock.wallMs();
-    if (this.#baseRetryMs !== null) return !isWaiting(this.#baseRetryMs, BASE_RETRY_MS, nowMs);
+    if (this.#baseRetryMs !== null) return clock.monotonicMs() >= this.#baseRetryMs;
     if (this.#status.needsNewBase) return clock.monotonicMs() >= this.#repair.untilMs;
+    // The clock was set back, so the recorded time of the last run is useless.
+    if (isFuture(this.#renewedMs, nowMs)) return true;
     if (schedule !== null) {
       // Catch up on a run that was missed while no archiver was running.
-      this.#slotMs ??= schedule.nextMs(Math.min(nowMs, Math.max(base.timeMs, verifiedMs ?? 0)));
+      this.#slotMs ??= schedule.nextMs(latestOf([base.timeMs, verifiedMs ?? 0], nowMs));
       this.#slotMs = Math.min(this.#slotMs, schedule.nextMs(nowMs));
       if (this.#slotMs <= nowMs) {
         const nextMs = schedule.nextMs(this.#slotMs);
@@ -168,8 +169,7 @@ export class Maintenance {
       }
     }
     // Uses the archiver's clock, because the leader's may be skewed.
-    const times = [beginOf(base), verifiedMs ?? 0, this.#renewedMs];
-    const lastMs = Math.max(0, ...times.filter((timeMs) => !isFuture(timeMs, nowMs)));
+    const lastMs = latestOf([beginOf(base), verifiedMs ?? 0, this.#renewedMs], nowMs);
     const isLate = schedule === null && nowMs >= lastMs + drillIntervalMs(retention);
     return isLate || newCount >= baseAfter;
   }

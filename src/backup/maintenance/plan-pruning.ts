@@ -1,4 +1,5 @@
 /** Decides which archive objects the retention policy no longer needs. */
+import { isFuture } from "../../base/index.ts";
 import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { beginOf, objectsOf, type Manifest } from "../archive/manifest-format.ts";
 import { findKnownEnd, usableBases } from "../archive/recovery-ranges.ts";
@@ -42,7 +43,10 @@ export function planPruning(
   if (isStale && !isFormer(archive, retention)) return null;
   const needed = bases.findLast((base) => isOlder(archive, base, keepFromMs));
   if (needed === undefined) return null;
-  const kept = new Set(periodsOf(retention).flatMap((periods) => firstOfEach(bases, periods)));
+  // A base dated in the future must not displace another. It stays too: this clock may be behind.
+  const past = bases.filter(({ timeMs }) => !isFuture(timeMs, nowMs));
+  const keptOf = (some: Manifest[]) => periodsOf(retention).flatMap((of) => firstOfEach(some, of));
+  const kept = new Set([bases, past].flatMap(keptOf));
   const oldBases = archive.bases.slice(0, archive.bases.indexOf(needed));
   // The newest segment stays, because an archiver of format 1 (0.1.0) may have left no other proof.
   const oldSegments = archive.segments
@@ -55,16 +59,18 @@ export function planPruning(
 }
 
 /** Whether a former history has ended before all the times that the retention keeps. */
-export function isExpired(archive: Archive, retention: Retention, nowMs: number): boolean {
+export function isExpired(archive: Archive, retention: Retention, clocksMs: number[]): boolean {
   const { keepMs } = retention;
   if (keepMs === null || !isFormer(archive, retention)) return false;
   const { bases, notes, damage } = archive;
-  // The leaders' clocks and those of the archivers must all agree.
+  const nowMs = Math.min(...clocksMs);
+  const isPlausible = (timeMs: number): boolean => !isFuture(timeMs, Math.max(...clocksMs));
+  // Leaders and archivers must agree, except an archiver that was ahead of all current clocks.
   const endMs = [
     latestTimeUpTo(archive, findKnownEnd(archive)),
-    ...bases.map(beginOf),
+    ...bases.map(beginOf).filter(isPlausible),
     ...notes.map(({ untilMs }) => untilMs),
-    ...[...damage.keys()].map((name) => parseBaseName(name)?.beginMs ?? 0),
+    ...[...damage.keys()].map((name) => parseBaseName(name)?.beginMs ?? 0).filter(isPlausible),
   ].reduce((left, right) => Math.max(left, right));
   const isPast = ({ count, numberOf }: Periods): boolean =>
     numberOf(endMs) <= numberOf(nowMs) - count;

@@ -3,14 +3,13 @@
  * restore in progress can still read them. Only a full store, which cannot store the mark, is
  * pruned immediately.
  */
-import { toError } from "../../base/index.ts";
+import { isFuture, toError } from "../../base/index.ts";
 import { withBadObjects, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import { listUnfinished, openArchive } from "../archive/open-archive.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { isStoreFull, isUnavailable } from "../archive/store-failures.ts";
-import { isFuture } from "../names/recovery-point.ts";
 import {
   isManifestName,
   isObjectName,
@@ -55,8 +54,9 @@ export async function prune(
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
-  const ages = { ...options, nowMs: Math.min(nowMs, options.leaderMs ?? nowMs) };
-  const isAllExpired = isExpired(archive, ages.retention, ages.nowMs) && findFork(archive) === null;
+  const clocksMs = [nowMs, options.leaderMs ?? Infinity];
+  const ages = { ...options, nowMs: Math.min(...clocksMs) };
+  const isAllExpired = isExpired(archive, ages.retention, clocksMs) && findFork(archive) === null;
   const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
   const { due, waiting, dueMarks } = await readMarks(store, ensemble, options);
   const unneeded = isAllExpired ? await listContent(store, ensemble) : (plan?.names ?? []);

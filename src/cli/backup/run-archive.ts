@@ -99,7 +99,7 @@ export async function runArchive(
     if (event.kind === "warning") output.remark(`warning: ${event.message}`);
     const line = describeArchiverEvent(event) ?? last;
     // While no server answers, each try fails in the same way.
-    if (line !== last) report(event.kind, line);
+    if (line !== last || event.kind === "drilled") report(event.kind, line);
     last = line;
     const failures = event.kind === "lost" ? status.failuresOf("archive") : undefined;
     if (failures === undefined || !isWorthLogging(failures)) return;

@@ -4,6 +4,7 @@
  * documentation is generated from it too. A condition states what holds; an event reports what was
  * done.
  */
+import { isFuture } from "../../base/index.ts";
 import { FEATURE_CONDITIONS, HIBERNATED, PAUSED } from "./feature-conditions.ts";
 
 /** The possible values of a condition's status. */
@@ -308,6 +309,9 @@ export function mergeConditions(
   return next.map((condition) => {
     const old = before.find(({ type }) => type === condition.type);
     if (old?.status !== condition.status) return condition;
-    return { ...condition, lastTransitionTime: old.lastTransitionTime };
+    const { lastTransitionTime } = old;
+    const nowMs = Date.parse(condition.lastTransitionTime);
+    if (isFuture(Date.parse(lastTransitionTime), nowMs)) return condition;
+    return { ...condition, lastTransitionTime };
   });
 }

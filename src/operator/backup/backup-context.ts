@@ -21,6 +21,7 @@ export interface BackupTools extends WriterTools {
   /** The last applied form of the children that are not watched. */
   readonly unwatched: Map<string, string>;
   readonly timers: Timers;
+  readonly ageMsOf: (timeMs: number) => number;
   /** The operator's own image. */
   readonly image: string;
   /** Fetches JSON from a pod; rejects on a timeout. */

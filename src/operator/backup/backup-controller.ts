@@ -22,6 +22,7 @@ import { syncFinalizer, reconcileRestore } from "./reconcile-restore.ts";
 import { reconcileSchedule } from "./reconcile-schedule.ts";
 import { reconcileStore } from "./reconcile-store.ts";
 import { BACKUP, CACHED_TYPES, RESTORE, SCHEDULE, STORE, ownerOf } from "./resources.ts";
+import { trackAges } from "./timestamp-ages.ts";
 import { findWantedRestore } from "./wanted-restore.ts";
 
 const WORKERS_MAX = 4;
@@ -59,7 +60,8 @@ export class BackupController extends ControllerBase {
     super(options, CACHED_TYPES, WORKERS_MAX);
     this.#options = options;
     const memory = { applied: new AppliedChildren(), unwatched: new Map<string, string>() };
-    this.#tools = { ask: askPod, ...options, ...memory, cache: this.cache };
+    const ageMsOf = trackAges(options.timers);
+    this.#tools = { ask: askPod, ...options, ...memory, ageMsOf, cache: this.cache };
   }
 
   /** Returns the archived data that is ready for an `Ensemble`; null if there is none. */

@@ -16,7 +16,7 @@ import { lostNodeOf } from "./backup-pods.ts";
  * until the next one is due; Infinity if there is none.
  */
 export async function abandonLostPods(tools: BackupTools, namespace: string): Promise<number> {
-  const { cache, client, timers } = tools;
+  const { cache, client, ageMsOf } = tools;
   const isLeft = (pod: KubeObject): boolean =>
     pod.metadata.namespace === namespace && isBeingDeleted(pod) && !isAbandoned(pod);
   let nextMs = Infinity;
@@ -24,7 +24,7 @@ export async function abandonLostPods(tools: BackupTools, namespace: string): Pr
     if (lostNodeOf(pod) === null) continue;
     const { metadata } = pod;
     // The time stamp includes the grace period.
-    const dueInMs = Date.parse(String(metadata["deletionTimestamp"])) - timers.wallMs();
+    const dueInMs = -ageMsOf(Date.parse(String(metadata["deletionTimestamp"])));
     if (dueInMs > 0) {
       nextMs = Math.min(nextMs, dueInMs);
       continue;

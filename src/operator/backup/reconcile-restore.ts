@@ -151,7 +151,7 @@ async function prepare(
     const began = readStatus(object).refusedFor === undefined ? object : deployment;
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
-    const ageMs = timers.wallMs() - Date.parse(String(since));
+    const ageMs = tools.ageMsOf(Date.parse(String(since)));
     if (ageMs > deadlineMsOf(owner, recorded) && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };

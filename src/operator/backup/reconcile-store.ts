@@ -38,7 +38,7 @@ type Result = WorkResult & { readonly report: Report | null };
 
 /** @throws Refusal, OperatorError, KubeError. */
 export async function reconcileStore(object: KubeObject, tools: BackupTools): Promise<Result> {
-  const { cache, image, timers } = tools;
+  const { cache, image, ageMsOf } = tools;
   const owner = readOwner<StoreSpec>(object);
   const { name, namespace } = owner;
   const store = findStore(tools, name, namespace);
@@ -60,8 +60,8 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   const pauseMs =
     status.triedFor !== digest ? PAUSE_MS_MIN : status.phase === "Listed" ? PAUSE_MS : RETRY_MS;
   // The users of a new store may be in the same file, and have the settings for its pod.
-  const firstMs = createdMsOf(object) + (user === undefined ? USERS_MS : 0);
-  const waitMs = (Date.parse(status.triedTime ?? "") + pauseMs || firstMs) - timers.wallMs();
+  const firstMs = (user === undefined ? USERS_MS : 0) - ageMsOf(createdMsOf(object));
+  const waitMs = status.triedTime ? pauseMs - ageMsOf(Date.parse(status.triedTime)) : firstMs;
   const report = status.phase === "Refused" ? listing : null;
   if (waitMs > 0) return { report, requeueAfterMs: waitMs };
   await syncChild(tools, wanted);
@@ -98,7 +98,7 @@ async function follow(
   }
   const { hasFailed, problem } = await inspectJob(tools, job, pod);
   // A Job that has succeeded may have lost its pod.
-  if (hasFailed || tools.timers.wallMs() > Date.parse(triedTime) + PAUSE_MS) {
+  if (hasFailed || tools.ageMsOf(Date.parse(triedTime)) > PAUSE_MS) {
     const message = problem ?? "The listing pod returned no result";
     return { report: { phase: "NotListed", message, facts: { triedTime, triedFor } } };
   }

@@ -44,8 +44,9 @@ export function isRefused(attempt: Attempt, wallMs: number): boolean {
   if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
   const { ensembleUid, deadlineSeconds } = readOwner<RestoreSpec>(attempt.object).spec;
   const since = conditions?.find(({ type }) => type === "Stalled")?.lastTransitionTime ?? "";
-  // A key rotation must not let a forgotten restore replace live data.
-  if (ensembleUid !== undefined && wallMs - Date.parse(since) > deadlineSeconds * 1000) return true;
+  const distanceMs = Math.abs(wallMs - Date.parse(since));
+  // A key rotation must not let a forgotten or misdated restore replace live data.
+  if (ensembleUid !== undefined && distanceMs > deadlineSeconds * 1000) return true;
   // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
   return refusedFor === keyless || refusedFor === digestOf(attempt);
 }

@@ -5,6 +5,7 @@
  * Clients cannot report, so they get time instead. No step needs a quorum, because an expired
  * certificate may be the reason why there is none.
  */
+import { isFuture } from "../../base/index.ts";
 import type { CertificateAction, EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
 import type { Fingerprints, Lifetime, ObservedStores } from "./tls-observed.ts";
@@ -68,7 +69,8 @@ function planStores(
   if (!includesAll(stores.trusted, source.trusted)) {
     return change("trust", `There is a new CA ${purpose}`);
   }
-  if (!stores.isCurrent || source.isNew || (source.isOwn && age > RENEWAL_AGE)) {
+  const isDue = age > RENEWAL_AGE || isPostdated(view, stores, nowMs);
+  if (!stores.isCurrent || source.isNew || (source.isOwn && isDue)) {
     if (source.hasSameIssuer) return change("renew", `The certificate ${purpose} is out of date`);
     // A user who names another Secret has clients that expect its certificate.
     const isUrgent = source.isNew || age > URGENT_AGE;
@@ -110,6 +112,12 @@ function findBehind(
     return loaded !== null && !has(loaded);
   });
   return behind.map(({ sid }) => sid);
+}
+
+/** Whether a clock that was ahead issued it. If the CA seems so too, this clock may be behind. */
+function isPostdated({ observed }: EnsembleView, { startsMs }: Lifetime, nowMs: number): boolean {
+  const authority = observed.certificates?.authority;
+  return typeof authority === "object" && authority.startsMs <= nowMs && isFuture(startsMs, nowMs);
 }
 
 /** Returns the elapsed fraction of a lifetime. */

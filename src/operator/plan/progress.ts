@@ -4,6 +4,7 @@
  * since the spec changed. So members that fail and recover do not restart the clock. The
  * status records when that number was reached, so it does not matter which operator looks.
  */
+import { isFuture } from "../../base/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { EnsembleObserved } from "./ensemble-observed.ts";
 import {
@@ -46,7 +47,8 @@ export function followProgress(context: ProgressContext, before: Progress | null
   const { wanted, observed, step, now } = context;
   if (step.action.kind === "none") return null;
   const remaining = countRemaining(viewEnsemble(wanted, observed));
-  return before !== null && before.remaining <= remaining ? before : { remaining, since: now };
+  const isValid = before !== null && !isFuture(Date.parse(before.since), Date.parse(now));
+  return isValid && before.remaining <= remaining ? before : { remaining, since: now };
 }
 
 /** Whether there has been no progress for longer than `deadlineSeconds`. */

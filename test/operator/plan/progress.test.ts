@@ -73,3 +73,8 @@ test("isOverdue() counts from the recorded time, and ignores an invalid one", ()
   expect(isOverdue({ ...progress, since: LATER }, EARLY, 1)).toBe(false);
   expect(isOverdue({ ...progress, since: "" }, LATER, 1)).toBe(false);
 });
+
+test("progress recorded by a clock that was ahead starts again", () => {
+  const before = { remaining: 1, since: "2027-01-01T00:00:00Z" };
+  expect(follow(withMembers(outdated(1)), EARLY, before)).toEqual({ remaining: 1, since: EARLY });
+});
