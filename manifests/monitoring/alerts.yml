@@ -51,16 +51,16 @@ groups:
               ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleFollowersNotInSync{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleLeaderFlaps
-        expr: round(sum by (ensemble, servers) (increase(leader_unavailable_time_count{job="ensemble"}[30m]))) > 3
+        expr: round(sum by (ensemble, servers) (increase(ensemble_elections_won_total{job="ensemble"}[30m]) or increase(leader_unavailable_time_count{job="ensemble"}[30m]))) > 3 or round(max by (ensemble, servers) (increase(ensemble_rejoins_total{job="ensemble"}[30m]))) > 4
         for: 0m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.ensemble }} has had {{ $value }} leader changes in 30 minutes'
+          summary: '{{ $labels.ensemble }} has had {{ $value }} leader changes or rejoins of one member in 30 minutes'
           description: |-
-            Each election pauses all requests, and may disconnect the old leader's clients.
-            First step: Find what triggered the elections.
-              sudo journalctl -u ensemble -o cat | grep -E 'Looking for a leader'
+            Each election pauses all requests. A member that drops out may disconnect its clients.
+            First step: See which member rejoins, and why.
+              ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleLeaderFlaps{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleDiskFull
         expr: ensemble_disk_full{job="ensemble"} == 1
@@ -71,7 +71,7 @@ groups:
           summary: The disk of member {{ $labels.instance }} of {{ $labels.ensemble }} is full
           description: |-
             The member acknowledges no writes. The others continue while they are a majority, but disks of the same size fill at about the same time.
-            First step: Check disk usage.
+            First step: Check disk usage. `df -i` shows free inodes.
               sudo df -h $DATA
               sudo du -ah -t 1M $DATA
             Runbook: ensemble runbook EnsembleDiskFull{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -84,7 +84,7 @@ groups:
           summary: 'The {{ $labels.folder }} disk of member {{ $labels.instance }} of {{ $labels.ensemble }} is filling up: {{ $value | humanizePercentage }} is free'
           description: |-
             None yet. A member with a full disk acknowledges no writes.
-            First step: Check disk usage.
+            First step: Check disk usage. `df -i` shows free inodes.
               sudo df -h $DATA
               sudo du -ah -t 1M $DATA
             Runbook: ensemble runbook EnsembleVolumeFills{{ with $labels.servers }} -s {{ . }}{{ end }}
@@ -221,16 +221,16 @@ groups:
               sudo journalctl -u ensemble -o cat | grep -E 'Session expired'
             Runbook: ensemble runbook EnsembleSessionsExpire{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleConnectionsRefused
-        expr: increase(connection_rejected{job="ensemble"}[5m]) > 0
+        expr: increase(connection_rejected{job="ensemble"}[5m]) > 0 or increase(ensemble_client_rejections_total{job="ensemble",reason!="limit"}[5m]) > 4
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} is rejecting connections
+          summary: Member {{ $labels.instance }} of {{ $labels.ensemble }} is rejecting clients
           description: |-
-            New clients cannot connect to this member. Connected clients are not affected.
-            First step: Find the limit and the client address.
-              sudo journalctl -u ensemble -o cat | grep -E 'Too many|Refusing'
+            These clients cannot use this member. Other clients are not affected.
+            First step: Find the reason and the last client address.
+              ensemble status{{ with $labels.servers }} -s {{ . }}{{ end }}
             Runbook: ensemble runbook EnsembleConnectionsRefused{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleRequestsTooLarge
         expr: increase(ensemble_large_responses_total{job="ensemble"}[15m]) > 0 or increase(ensemble_large_requests_total{job="ensemble"}[15m]) > 0 or increase(large_requests_rejected{job="ensemble"}[15m]) > 0

@@ -77,6 +77,8 @@ export interface ServerReport {
   readonly peerFailures: readonly PeerFailure[];
   /** For how long its ports have been open. */
   readonly openMs: number | null;
+  /** `tickTime`, `initLimit` and `syncLimit`. */
+  readonly timing: ReadonlyMap<string, string>;
   /** How often its last reloads have failed, since when, and why. */
   readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
@@ -131,6 +133,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     causes: all("Cause", "([a-z-]+): (.*)").map(([code = "", message = ""]) => ({ code, message })),
     peerFailures: all("Failing", "(\\d+) (\\w+) (\\w+) (\\S+) (.*)").flatMap(peerFailureOf),
     openMs: count("Ports open"),
+    timing: new Map(all("Setting", "(\\w+)=(.*)").map(([key = "", value = ""]) => [key, value])),
     failedReloads: one("Reloads"),
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     dataRoom: roomOf(

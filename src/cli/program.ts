@@ -31,6 +31,7 @@ import { addExamples } from "./shared/examples.ts";
 import { layOutHelp } from "./shared/help.ts";
 import { ExitCode, setUsageExitCode } from "./exit-code.ts";
 import type { ServeDeps } from "./shared/serve.ts";
+import { summaries } from "./shell/command-list.ts";
 import { registerShell } from "./shell/command.ts";
 import { registerStatus } from "./status/command.ts";
 import { registerAdminCommands } from "./admin/command.ts";
@@ -81,10 +82,15 @@ export function createPlugin(deps: ProgramDeps): Command {
 }
 
 function createRoot(name: string, { version }: ProgramDeps): Command {
-  const program = new Command(name)
+  const program: Command = new Command(name)
     .version(version, "-V, --version", "print the version")
     .configureOutput({
-      outputError: (text, write) => write(hideSecrets(text.replace(/^error: /u, "ensemble: "))),
+      outputError: (text, write) => {
+        const word = summaries.find((one) => one.name === program.args[0])?.name;
+        const isForShell = word !== undefined && text.includes(`unknown command '${word}'`);
+        const hint = `error: unknown command '${word}': run it in '${name} shell'\n`;
+        write(hideSecrets((isForShell ? hint : text).replace(/^error: /u, "ensemble: ")));
+      },
     })
     .commandsGroup("Other:");
   return layOutHelp(setUsageExitCode(program, ExitCode.usage));

@@ -5,7 +5,7 @@
 import { formatBytes, formatCount, formatDuration } from "../base/index.ts";
 import type { AlertName, ALERT_CATALOG } from "./alert-catalog.ts";
 import { LIMITS } from "./limits.ts";
-import type { Counts, Vitals } from "./vitals.ts";
+import { REJECTIONS, type Counts, type Tally, type Vitals } from "./vitals.ts";
 
 /** An active alert. */
 export interface ActiveAlert {
@@ -81,11 +81,8 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     const fault = "its data diverged from the quorum in the last hour, and was quarantined";
     return wasWrong ? { fault } : "it has quarantined corrupt files";
   },
-  EnsembleLeaderFlaps: (subject) => {
-    const { count, minutes } = LIMITS.newLeaders;
-    const leaders = growth(subject, "newLeaders", minutes);
-    return leaders > count && inLastMinutes(`the leader changed ${leaders} times`, minutes);
-  },
+  EnsembleLeaderFlaps: evaluateFlaps,
+  EnsembleConnectionsRefused: evaluateRejections,
   EnsembleQuotaNearlyUsed: ({ now: { quotas = [] }, nameOf }) => {
     const [worst] = quotas.toSorted((left, right) => right.share - left.share);
     if (worst === undefined || worst.share <= LIMITS.quotaShare) return false;
@@ -103,9 +100,6 @@ const RULES: Readonly<Record<MemberAlert, Rule>> = {
     const isMany = expired > count + share * (subject.now.sessions ?? 0);
     return isMany && inLastMinutes(`${formatCount(expired)} sessions expired`, minutes);
   },
-  EnsembleConnectionsRefused: (subject) =>
-    growth(subject, "refusedConnections", LIMITS.refusalMinutes) > 0 &&
-    inLastMinutes("it hit a limit and rejected connections", LIMITS.refusalMinutes),
   EnsembleRequestsTooLarge: (subject) =>
     growth(subject, "tooLarge", LIMITS.tooLargeMinutes) > 0 &&
     inLastMinutes("a reply or a request was too large", LIMITS.tooLargeMinutes),
@@ -149,6 +143,24 @@ export function evaluateHealth(
     const isFault = typeof found !== "string";
     return { alert, isFault, message: isFault ? found.fault : found };
   });
+}
+
+function evaluateFlaps(subject: Subject): ReturnType<Rule> {
+  const { newLeaders, rejoins } = LIMITS;
+  const found = tallyGrowth(subject, (vitals) => vitals.rejoins, newLeaders.minutes)
+    .filter(({ count }) => count > rejoins)
+    .map(({ key, count, last }) => `server ${key} rejoined ${count} times (last reason: ${last})`);
+  const leaders = growth(subject, "newLeaders", newLeaders.minutes);
+  if (leaders > newLeaders.count) found.unshift(`the leader changed ${leaders} times`);
+  return found.length > 0 && inLastMinutes(found.join(" and "), newLeaders.minutes);
+}
+
+function evaluateRejections(subject: Subject): ReturnType<Rule> {
+  const found = tallyGrowth(subject, (vitals) => vitals.rejections, LIMITS.refusalMinutes)
+    .filter(({ key, count }) => count > (key === "limit" ? 0 : LIMITS.rejections))
+    .map(({ key, count, last }) => `${REJECTIONS[key]}: ${formatCount(count)}, last from ${last}`);
+  const what = inLastMinutes("it rejected clients", LIMITS.refusalMinutes);
+  return found.length > 0 && `${what} (${found.join("; ")})`;
 }
 
 function evaluateSpace(subject: Subject): ReturnType<Rule> {
@@ -212,6 +224,18 @@ function growth({ now, past }: Subject, name: keyof Counts, minutes: number): nu
   const [count, before] = [now.counts?.[name] ?? 0, then?.counts?.[name] ?? 0];
   // `srst` resets some counts.
   return count < before ? count : count - before;
+}
+
+/** Like `growth`, for each key of a tally. */
+function tallyGrowth<Key>(
+  { now, past }: Subject,
+  read: (vitals: Vitals) => Tally<Key> | undefined,
+  minutes: number,
+) {
+  const then = past.hour.findLast(({ atMs }) => atMs <= now.atMs - minutes * MINUTE_MS);
+  return Array.from(read(now) ?? [], ([key, { count, last }]) => {
+    return { key, last, count: count - ((then && read(then)?.get(key)?.count) ?? 0) };
+  });
 }
 
 /** Extrapolates a metric by `days` with linear regression; NaN without enough history. */

@@ -5,6 +5,8 @@
 
 export const LIMITS = {
   newLeaders: { count: 3, minutes: 30 },
+  /** Tolerated for each member, in the minutes of `newLeaders`. */
+  rejoins: 4,
   diskFree: { share: 0.1, trendShare: 0.4, earlyDays: 30, trendDays: 3, spareBytes: 2 ** 20 },
   diskStallMinutes: 5,
   /** The 99th percentiles of the last `latencyMinutes`. */
@@ -29,6 +31,8 @@ export const LIMITS = {
   /** So many sessions may expire, and this share of the open ones on top. */
   expiredSessions: { count: 10, share: 0.1, minutes: 10 },
   refusalMinutes: 5,
+  /** Tolerated in `refusalMinutes`, unless the server is at a connection limit. */
+  rejections: 4,
   tooLargeMinutes: 15,
   memoryShare: 0.85,
   dataRoomShare: 0.8,

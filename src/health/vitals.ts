@@ -1,10 +1,33 @@
 /** The metrics that determine a member's health. An absent metric raises no alert. */
 
+/** Why clients are rejected. Unauthenticated callers see these texts, so they are constant. */
+export const REJECTIONS = {
+  limit: "a connection limit was reached, such as maxClientCnxns",
+  identity_limit: "an identity reached ensemble.limits.connections",
+  sasl: "SASL authentication failed",
+  digest: "a digest password does not match the ACLs",
+  jwt: "token authentication failed",
+  tls: "the TLS certificate or protocol was not accepted",
+  auth: "authentication was missing or unsupported",
+  session: "the session password was wrong",
+  ensemble: "the client expects another ensembleAuthName",
+  zxid: "the client has seen a later zxid, as after the ensemble was rebuilt",
+} as const;
+
+export type RejectionReason = keyof typeof REJECTIONS;
+
+/** Event counts since the start of the server, each with a detail of its last event. */
+export type Tally<Key> = ReadonlyMap<Key, { readonly count: number; readonly last: string }>;
+
 export interface Vitals {
   /** By a monotonic clock. */
   readonly atMs: number;
   /** Counts since the start of the server. */
   readonly counts?: Counts;
+  /** With the client's address. */
+  readonly rejections?: Tally<RejectionReason>;
+  /** By server id, with the reason why it left. */
+  readonly rejoins?: Tally<bigint>;
   /** Whether its tree differs now from the leader's, or from a quorum's. */
   readonly hasDiverged?: boolean;
   readonly disks?: readonly Disk[];
@@ -40,7 +63,6 @@ export interface Counts {
   /** Times that it has replaced its tree with that of a quorum. */
   readonly repairs: number;
   readonly expiredSessions: number;
-  readonly refusedConnections: number;
   readonly tooLarge: number;
 }
 

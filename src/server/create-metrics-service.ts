@@ -74,6 +74,7 @@ function readGauges(parts: ServerParts): ServerGauges {
     uptimeMs: processor.nowMs() - processor.metrics.startedAtMs,
     nodes: tree.nodeCount,
     watches: watches.watchCount,
+    changeReaders: processor.feeds.changes.count,
     ephemerals: tree.ephemeralCount,
     dataBytes: tree.approximateDataBytes,
     globalSessions: tree.globalSessions.size,

@@ -40,13 +40,12 @@ export function recordHistory(
 }
 
 function watchHealth(facts: ServerFacts): HealthWatch {
-  const { clock, config, events, replica } = facts;
+  const { clock, config, replica } = facts;
   const reader = new VitalsReader({
     clock,
     sources: facts.metrics.sources,
     hasDiverged: () => replica.hasDiverged,
     isDiskStalled: () => replica.diskCondition.syncingForMs >= config.diskStallLimitMs,
-    leaderCount: () => events.leaderCount,
   });
   return new HealthWatch(reader, clock);
 }

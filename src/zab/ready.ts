@@ -200,6 +200,7 @@ export type PeerEvent =
       readonly link: LinkId;
       readonly sid: bigint;
       readonly cause: DropCause | undefined;
+      readonly wasSynced: boolean;
     }
   /**
    * The known configurations have changed: `active` is in force, and `lastSeen`, if any, is

@@ -55,7 +55,7 @@ test("prints the state, the table, the server's own words, and the steps", () =>
     "3   follower  zk3:2181  serves     0x100000010  0    -          -      2",
     "",
     String.raw`zk2:2181: The disk is \x1b[2Jfull`,
-    "Next: free up disk space on server 2 (zk2:2181); it resumes automatically",
+    "Next: free up space or inodes on server 2 (zk2:2181); it resumes automatically",
     "Then: if the cause is still unclear, run 'doctor'",
   ]);
 });

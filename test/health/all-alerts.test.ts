@@ -58,7 +58,10 @@ const tls = (changes: object) => ({ credentials: [{ ...healthy.credentials[0]!, 
 type Case = readonly [state: "well" | "degraded", now: Partial<Vitals>, past?: VitalsHistory];
 
 const ON_A_MEMBER: Record<string, readonly Case[]> = {
-  EnsembleLeaderFlaps: [["well", counted({ newLeaders: 4 })]],
+  EnsembleLeaderFlaps: [
+    ["well", counted({ newLeaders: 4 })],
+    ["well", { rejoins: new Map([[2n, { count: 5, last: "it timed out" }]]) }],
+  ],
   EnsembleVolumeFills: [
     ["degraded", disk(0)],
     ["well", disk(9e9)],
@@ -87,7 +90,10 @@ const ON_A_MEMBER: Record<string, readonly Case[]> = {
   EnsembleWritesSlow: [["well", counted({ slowWrites: 11 })]],
   EnsembleRequestsPileUp: [["well", { outstanding: 101 }]],
   EnsembleSessionsExpire: [["well", counted({ expiredSessions: 21 })]],
-  EnsembleConnectionsRefused: [["well", counted({ refusedConnections: 1 })]],
+  EnsembleConnectionsRefused: [
+    ["well", { rejections: new Map([["limit", { count: 1, last: "10.0.0.7" }]]) }],
+    ["well", { rejections: new Map([["sasl", { count: 9, last: "10.0.0.7" }]]) }, ago(HOUR_MS)],
+  ],
   EnsembleRequestsTooLarge: [["well", counted({ tooLarge: 1 })]],
   EnsembleMemoryRunsOut: [
     ["well", { memoryShare: 0.86 }],
@@ -214,4 +220,10 @@ test.each(Object.entries(OF_AN_ARCHIVER))("status --archiver names %s", async (a
   for (const changes of cases) {
     expect(await stepsWithArchiver(changes)).toEqual([expect.stringContaining(alert)]);
   }
+});
+
+test("rejections and rejoins are forgotten once they stop", () => {
+  const many = { count: 50, last: "x" };
+  const old = { rejections: new Map([["sasl", many]] as const), rejoins: new Map([[2n, many]]) };
+  expect(statusWith(old, ago(HOUR_MS, old)).alerts).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
 import type { ChangeSet, ChangesOptions, EnsembleClient, ZkError } from "../../src/index.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { startLeader } from "./support/in-process-server.ts";
@@ -313,4 +314,23 @@ test("the command prints a line for each transaction, and goes on after a zxid",
   const wrong = run("--after", "0x900000001");
   expect(await wrong.exit).toBe(5);
   expect(wrong.output).toMatch(/has no transaction 0x900000001.*without --after/u);
+});
+
+test("a reader counts as a watch of its identity, and shows in the metrics and in top", async () => {
+  // The client also watches the member list.
+  const { address, client } = await start(
+    "ensemble.limits.watches=2\n4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=0",
+  );
+  const follow = () => client.changes("/app", { progressMs: 5 });
+  const metrics = () => askFourLetterWord("127.0.0.1", Number(address.split(":")[1]), "mntr");
+  const first = follow();
+  await first.next();
+  await expect(follow().next()).rejects.toMatchObject({ code: "quotaExceeded" });
+  expect(await metrics()).toMatch(/ensemble_change_readers\t1/u);
+  const top = new CommandRun(".", "top", "-s", address, "--json");
+  const pull = () => first.next().then(() => top.output);
+  await expect.poll(pull, { timeout: 30_000 }).toContain('"/app"');
+  await first.return();
+  await expect.poll(metrics).toMatch(/ensemble_change_readers\t0/u);
+  await follow().next();
 });

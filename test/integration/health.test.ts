@@ -1,7 +1,8 @@
 /** `status` and `doctor` on real servers whose trouble no role shows. */
-import { writeFileSync } from "node:fs";
+import { appendFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { enableAdminServers } from "../support/clients/admin-client.ts";
 import { spoilLog } from "../support/ensemble/spoil-log.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
@@ -82,4 +83,52 @@ test("on one host, a copied myid is named, and servers that are down count once"
     .poll(() => statusOf(servers), PATIENCE)
     .toMatchObject({ reason: "is not serving: it has no leader, and 1 of 3 servers responded" });
   expect((await statusOf(ensemble.connectString(2))).state).toBe("unknown");
+});
+
+async function flapsOf(ensemble: TestEnsemble): Promise<string> {
+  const { alerts } = await statusOf(ensemble.connectString());
+  return alerts.find(({ alert }) => alert === "EnsembleLeaderFlaps")?.message ?? "";
+}
+
+test("a member that keeps crashing rejoins, but transfers and a rolling restart do not count", async () => {
+  const ensemble = await TestEnsemble.layOut(3, { preAllocSize: 64 });
+  onTestFinished(() => ensemble.dispose());
+  await enableAdminServers(ensemble);
+  await ensemble.start("ensemble");
+  for (let count = 0; count < 5; count++) {
+    const transfer = new CommandRun(".", "transfer-leader", "-s", ensemble.connectString());
+    expect(await transfer.exit).toBe(0);
+    await ensemble.whenServing();
+  }
+  for (const id of ensemble.ids) {
+    expect(await flapsOf(ensemble)).toBe("");
+    await ensemble.stop(id);
+    await ensemble.start("ensemble", id);
+  }
+  const [id = 0] = await ensemble.followers();
+  for (let count = 0; count < 5; count++) {
+    await ensemble.kill(id);
+    await ensemble.start("ensemble", id);
+  }
+  await expect
+    .poll(() => flapsOf(ensemble), PATIENCE)
+    .toMatch(new RegExp(`^server ${id} rejoined [56] times .*process exited`, "u"));
+}, 180_000);
+
+test("a member with a shorter tick keeps rejoining, and the doctor names the setting", async () => {
+  const config = { tickTime: 2000, syncLimit: 5, "ensemble.election.timeout": 0 };
+  const ensemble = await TestEnsemble.layOut(3, {
+    preAllocSize: 64,
+    ...config,
+    "4lw.commands.whitelist": "srvr",
+  });
+  onTestFinished(() => ensemble.dispose());
+  appendFileSync(ensemble.member(1).zooCfgPath, "\ntickTime=100\n");
+  await ensemble.start("ensemble", [2, 3]);
+  await ensemble.startServer(1);
+  await expect
+    .poll(() => flapsOf(ensemble), { ...PATIENCE, interval: 500 })
+    .toMatch(/^server 1 rejoined \d+ times/u);
+  const { findings } = await runDoctor("-s", ensemble.connectString(), "--only", "lists");
+  expect(findings("lists")).toEqual([expect.stringMatching(/tickTime differs.* 100 on /u)]);
 });

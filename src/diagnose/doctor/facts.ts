@@ -75,6 +75,8 @@ export interface ServerFacts extends Subject {
   /** The paths of the data directories, which ZooKeeper reports too. */
   readonly folders: Known<readonly { readonly key: string; readonly path: string }[]>;
   readonly connections: Known<Connections>;
+  /** The settings that the client port reports, which needs no access to the admin port. */
+  readonly conf?: ReadonlyMap<string, string>;
   /** `maxSessionTimeout`. */
   readonly sessionTimeoutMaxMs: Known<number>;
   readonly openFiles: Known<{ readonly open: number; readonly max: number }>;

@@ -39,7 +39,7 @@ const wordings = {
     "too few disks",
     (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,
   ],
-  diskFull: ["disk full", (who) => `free up disk space on ${who}; it resumes automatically`],
+  diskFull: ["disk full", (who) => `free up space or inodes on ${who}; it resumes automatically`],
   diskStalled: [
     "disk stalled",
     (who) => `check the disk of ${who} with 'iostat -x 1' and 'dmesg', or replace it`,

@@ -102,19 +102,25 @@ const connectionsRefused: Alert = {
   name: "EnsembleConnectionsRefused",
   source: "member",
   severity: "warning",
-  expression: `increase(connection_rejected{$scope}[${LIMITS.refusalMinutes}m]) > 0`,
+  expression:
+    `increase(connection_rejected{$scope}[${LIMITS.refusalMinutes}m]) > 0 or ` +
+    'increase(ensemble_client_rejections_total{$scope,reason!="limit"}' +
+    `[${LIMITS.refusalMinutes}m]) > ${LIMITS.rejections}`,
   minutes: 5,
-  condition: "a member keeps rejecting connections",
-  summary: "Member $member of $ensemble is rejecting connections",
+  condition: "a member keeps rejecting clients",
+  summary: "Member $member of $ensemble is rejecting clients",
   meaning:
-    "The member is at a limit: `maxClientCnxns` for one address, `maxCnxns` for all, its file " +
-    "descriptors, or the connection throttle.",
-  impact: "New clients cannot connect to this member. Connected clients are not affected.",
+    "Clients keep failing authentication, or have seen a later zxid. Or the member is at " +
+    "`maxClientCnxns`, `maxCnxns`, its file descriptor limit, or the connection throttle.",
+  impact: "These clients cannot use this member. Other clients are not affected.",
   diagnosis: [
-    { text: "Find the limit and the client address.", ...searchLog("Too many|Refusing") },
+    { text: "Find the reason and the last client address.", ...status },
+    { text: "Find details.", ...searchLog("Too many|Refusing|authentication failed|handshake") },
     { text: "See who is connected.", ...top },
   ],
   mitigation: [
+    { text: "Authentication fails: renew the client's password, keytab, token or certificate." },
+    { text: "A client has seen a later zxid: if the data was reset on purpose, restart it." },
     { text: "One program leaks connections: restart it. A process needs only one connection." },
     {
       text:

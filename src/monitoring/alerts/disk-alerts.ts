@@ -13,7 +13,7 @@ import {
   status,
 } from "./steps.ts";
 
-const whatTakesSpace: Step = { text: "Check disk usage.", ...diskUsage };
+const whatTakesSpace: Step = { text: "Check disk usage. `df -i` shows free inodes.", ...diskUsage };
 
 const whenSlow: Step = {
   text: "Find the slow fsyncs in the log, and correlate them with other I/O on that disk.",

@@ -127,30 +127,35 @@ const followersNotInSync: Alert = {
   pages: ["operate/troubleshooting.md", "reference/admin-api.md"],
 };
 
+const FLAP_RANGE = `{$scope}[${LIMITS.newLeaders.minutes}m]`;
+
 const leaderFlaps: Alert = {
   name: "EnsembleLeaderFlaps",
   source: "member",
   severity: "warning",
-  // A server adds to this count when it begins to lead. One that only searches does not.
+  // ZooKeeper and earlier releases have only the second metric, which includes transfers.
   expression:
-    "round(sum by ($group) (increase(leader_unavailable_time_count{$scope}" +
-    `[${LIMITS.newLeaders.minutes}m]))) > $<newLeaders>`,
+    `round(sum by ($group) (increase(ensemble_elections_won_total${FLAP_RANGE}) or ` +
+    `increase(leader_unavailable_time_count${FLAP_RANGE}))) > $<newLeaders> or ` +
+    `round(max by ($group) (increase(ensemble_rejoins_total${FLAP_RANGE}))) > ${LIMITS.rejoins}`,
   minutes: 0,
-  condition: "more than three leader changes in 30 minutes",
-  summary: "$ensemble has had {{ $value }} leader changes in 30 minutes",
+  condition: "more than three leader changes, or four rejoins of one member, in 30 minutes",
+  summary: "$ensemble has had {{ $value }} leader changes or rejoins of one member in 30 minutes",
   meaning:
-    "The leader changes frequently. A rolling restart changes it once or twice, so several " +
-    "rolling restarts in a row also fire this alert.",
-  impact: "Each election pauses all requests, and may disconnect the old leader's clients.",
+    "The leader changes frequently, or a member keeps dropping out and rejoining. Leadership " +
+    "transfers and rolling restarts do not fire this alert.",
+  impact: "Each election pauses all requests. A member that drops out may disconnect its clients.",
   diagnosis: [
+    { text: "See which member rejoins, and why.", ...status },
     { text: "Find what triggered the elections.", ...searchAllLogs("Looking for a leader") },
     { text: "Check disks, memory and timeouts.", ...doctor },
   ],
   mitigation: [
+    { text: "A link keeps closing: check firewalls, and use the same `tickTime` on all members." },
     { text: "The reason is a stalled disk: follow the EnsembleDiskStalls runbook." },
     {
       text:
-        "The leader's process restarts: check the end of its log. If it is OOM-killed, follow " +
+        "A member's process restarts: check the end of its log. If it is OOM-killed, follow " +
         "the EnsembleMemoryRunsOut runbook.",
     },
     {

@@ -5,7 +5,7 @@ import type { ReadinessCause, ReadinessCheck } from "./readiness.ts";
 
 const full: ReadinessCause = {
   code: "disk-full",
-  message: "The disk is full: nothing can be acknowledged",
+  message: "The disk is full: nothing can be acknowledged. Check space and inodes (df -h, df -i)",
 };
 
 const quarantined: ReadinessCause = {

@@ -33,6 +33,8 @@ export function formatDetails(
   const learners = [...(parts?.replica.peer.leader?.learners() ?? [])];
   const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, caller);
   const members = showsMembers ? formatQuorumConfig(facts.members).split("\n") : [];
+  const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
+  const timing = { tickTime, initLimit, syncLimit };
   const lines = [
     `Server id: ${config.replicated ? facts.sid : "none"}`,
     `Feeds: ${parts?.clients.feeds.count ?? 0}`,
@@ -46,6 +48,7 @@ export function formatDetails(
     ...(isLoopback(config.admin.address) ? [`Admin address: ${config.admin.address}`] : []),
     ...(facts.tls.admin?.settings.takesPlain === false ? ["Admin HTTPS: required"] : []),
     ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),
+    ...(showsMembers ? Object.entries(timing).map((pair) => `Setting: ${pair.join("=")}`) : []),
     ...formatFailures(facts),
     ...learners
       .filter(({ stage }) => stage === "synced")
@@ -92,7 +95,7 @@ function formatAlerts(facts: ServerFacts, caller: ClientConnection): string[] {
   return [
     `Alerts: ${concerns.length}`,
     ...concerns.map(({ alert, isFault, message }) => {
-      return `Alert: ${alert} ${isFault ? "fault" : "warning"}: ${message}`;
+      return `Alert: ${alert} ${isFault ? "fault" : "warning"}: ${message.replaceAll("\n", " ")}`;
     }),
   ];
 }

@@ -2,7 +2,8 @@
  * Decides which clients may open or resume a session here: what the server can serve, and how fast.
  */
 import { seededRandom, type Clock } from "../../base/index.ts";
-import { formatHex, type ConnectRequest } from "../../wire/index.ts";
+import type { DataTree } from "../../tree/index.ts";
+import { formatHex, type ConnectRequest, type Id } from "../../wire/index.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { ConnectionThrottle, type RateLimitedLog } from "../limits/index.ts";
@@ -25,10 +26,16 @@ export interface ServiceState {
   readonly lastZxid: bigint;
 }
 
+/** A server that merely lags, as in a failover, reaches a client's zxid within this time. */
+const CATCH_UP_MS = 3000;
+
 export class ClientAdmission {
   readonly #options: ClientAdmissionOptions;
   readonly #statistics: ConnectionStatistics;
   readonly #throttle: ConnectionThrottle;
+  readonly #hasWrongDigest = new WeakMap<readonly Id[], boolean>();
+  /** Rejections for a later zxid. They count unless this server reaches the first one's zxid. */
+  #ahead: { zxid: bigint; sinceMs: number; count: number; address: string } | undefined;
 
   constructor(options: ClientAdmissionOptions, statistics: ConnectionStatistics) {
     this.#options = options;
@@ -44,11 +51,16 @@ export class ClientAdmission {
   /** Returns whether the client may connect here; if not, it must try another server. */
   admits(connection: ClientConnection, request: ConnectRequest, state: ServiceState): boolean {
     const { metrics, limitedLog, config, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
     metrics.connectionRequests += 1;
     if (request.sessionId !== 0n) metrics.connectionRevalidations += 1;
     const mayServe = state.isReadOnly ? request.readOnly === true : state.isServing;
     if (!mayServe || request.lastZxidSeen > state.lastZxid) {
       metrics.connectionsNotServed += 1;
+      if (state.isServing) {
+        const { zxid = request.lastZxidSeen, sinceMs = nowMs, count = 0 } = this.#ahead ?? {};
+        this.#ahead = { zxid, sinceMs, count: count + 1, address: connection.remoteAddress };
+      }
       limitedLog.warn(explainRefusal(request, state), {
         remote: connection.remoteAddress,
         serving: state.isServing,
@@ -60,17 +72,35 @@ export class ClientAdmission {
     }
     const isLocal = state.isReadOnly || config.localSessionsEnabled;
     const kind = request.sessionId === 0n ? (isLocal ? "local" : "global") : "renewed";
-    const isAdmitted = this.#throttle.admits(kind, clock.monotonicMs());
+    const isAdmitted = this.#throttle.admits(kind, nowMs);
     metrics.connectionDropChance = this.#throttle.dropChance;
     if (isAdmitted) {
       metrics.tokenDeficit.add(this.#throttle.deficit);
       return true;
     }
     this.#statistics.throttledConnections += 1;
+    metrics.noteRejection("limit", connection.remoteAddress);
     limitedLog.warn("Refusing client: connection_throttle_tokens exhausted", {
       remote: connection.remoteAddress,
     });
     return false;
+  }
+
+  tick(replica: { readonly isServing: boolean; readonly tree: DataTree }): void {
+    if (this.#ahead === undefined) return;
+    const { zxid, sinceMs, count, address } = this.#ahead;
+    if (replica.isServing && replica.tree.lastProcessedZxid < zxid) {
+      if (this.#options.clock.monotonicMs() - sinceMs < CATCH_UP_MS) return;
+      this.#options.metrics.noteRejection("zxid", address, count);
+    }
+    this.#ahead = undefined;
+  }
+
+  /** Digest authentication accepts any password, so a wrong one shows only in denied requests. */
+  denied({ authInfo, remoteAddress }: ClientConnection, tree: DataTree): void {
+    const isWrong = this.#hasWrongDigest.get(authInfo) ?? tree.hasOtherDigest(authInfo);
+    this.#hasWrongDigest.set(authInfo, isWrong);
+    if (isWrong) this.#options.metrics.noteRejection("digest", remoteAddress);
   }
 }
 

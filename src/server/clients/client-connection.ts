@@ -8,7 +8,8 @@
  * whose answer comes from elsewhere (a write, a sync), or a read that waits for its round.
  */
 import { SampledTimer } from "../../base/index.ts";
-import { ReplyLimitError, type WaitingRequest } from "../../tree/index.ts";
+import type { RejectionReason } from "../../health/index.ts";
+import { CONFIG_PATH, ReplyLimitError, type WaitingRequest } from "../../tree/index.ts";
 import type { ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
@@ -24,6 +25,7 @@ import type { ConnectionActivity } from "../metrics/statistics.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import { ConnectionLease } from "../sessions/connection-lease.ts";
+import { pathOfRequest } from "../traffic/traffic-paths.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
@@ -40,6 +42,7 @@ import { RequestCount } from "./request-count.ts";
 type RequestRoute = "write" | "sync" | "round" | "local";
 
 const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client expects a different ensemble" };
+const NAMED_SCHEMES = ["sasl", "jwt", "ensemble"] as const;
 const noBody = Buffer.alloc(0);
 /** After a read that has looked at more nodes, the next request waits for the next turn. */
 const SHORT_SEARCH_NODES = 1000;
@@ -224,6 +227,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       return;
     }
     this.#gate.traffic.ended(head.counted, outcome);
+    if (outcome === ErrorCode.noAuth) this.#gate.denied?.(this);
     // A leader on another server does not know local sessions, and takes them for expired.
     const isUnknown = this.isLocal && reply.err === ErrorCode.sessionExpired;
     const err = isUnknown ? ErrorCode.ephemeralOnLocalSession : reply.err;
@@ -350,11 +354,14 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
       this.#gate.audit?.loginRefused("client", this, NO_LOGIN);
+      const lacksToken = this.identity.refusalError !== ErrorCode.sessionClosedRequireSaslAuth;
+      if (!isProbe(type, reader)) this.#noteRejection(lacksToken ? "jwt" : "auth");
     } else if (!this.meter.countConnection(this.#isNewSession && !this.isMovedAway)) {
       // The session owns nothing yet. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
       this.end();
+      this.#noteRejection("identity_limit");
     } else if (this.#wait.isTooLong(type)) {
       this.#refuse(xid, type, ErrorCode.throttledOp);
     } else if (this.lacksKey && isWriteOp(type, true) && type !== OpCode.closeSession) {
@@ -372,8 +379,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   /** Answers `auth` or `sasl`. Without an answer, the connection is closed at once. */
   #answerLogin(xid: number, answer: AuthReply | null): void {
-    if (answer?.isLast !== false) this.#gate.metrics.authFailures += 1;
     const refusal = answer === null ? OTHER_ENSEMBLE : answer.refusal;
+    if (answer?.isLast !== false) {
+      this.#gate.metrics.authFailures += 1;
+      this.#noteRejection(NAMED_SCHEMES.find((scheme) => scheme === refusal?.scheme) ?? "auth");
+    }
     if (refusal !== undefined) this.#gate.audit?.loginRefused("client", this, refusal);
     if (answer === null) {
       this.destroy();
@@ -384,6 +394,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.markDirty();
     this.#replies.end(frame);
     if (answer.isLast) this.end();
+  }
+
+  #noteRejection(reason: RejectionReason): void {
+    this.#gate.metrics.noteRejection(reason, this.remoteAddress);
   }
 
   #routeOf(type: number): RequestRoute {
@@ -480,12 +494,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const err = this.#writeReadReply(type, reader);
     if (err !== ErrorCode.ok) this.#replies.fail(body, err);
     const bytes = this.#endReply(frame);
-    if (type === CHANGES_OP) return;
+    if (err === ErrorCode.noAuth) this.#gate.denied?.(this);
     if (this.#gate.traffic.picksRead(bytes)) {
       reader.rewind(start);
       this.#gate.traffic.countRead(this, type, reader, { bytes, err });
     }
-    if (bytes <= this.#frameBytesMax) return;
+    if (bytes <= this.#frameBytesMax || type === CHANGES_OP) return;
     reader.rewind(start);
     const path = type === OpCode.multiRead ? "" : (reader.readString() ?? "");
     this.#gate.outputTooLong(this, { type, path, bytes });
@@ -562,4 +576,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.isDirty = true;
     this.#gate.hasOutput(this);
   }
+}
+
+/** Health checks such as `status` close their session at once, or read the members unwatched. */
+function isProbe(type: number, body: JuteReader): boolean {
+  if (type !== OpCode.getData) return type === OpCode.closeSession;
+  return pathOfRequest(type, body) === CONFIG_PATH && body.remaining > 0 && !body.readBool();
 }

@@ -125,9 +125,10 @@ export class ClientPorts {
     const endpoint = { host: address ?? "0.0.0.0", port };
     const count = new ConnectionCount(this.#config.live);
     const admit = (socket: ClientSocket): boolean => {
-      const isAdmitted = this.#reserve.admit(socket) && this.#isWithin(count, socket);
-      if (!isAdmitted) this.#gate.metrics.connectionsRejected += 1;
-      return isAdmitted;
+      if (this.#reserve.admit(socket) && this.#isWithin(count, socket)) return true;
+      this.#gate.metrics.connectionsRejected += 1;
+      this.#gate.metrics.noteRejection("limit", peerAddress(socket));
+      return false;
     };
     const take = (socket: Socket): void => {
       const worker = this.#workers.choose();
@@ -167,7 +168,8 @@ export class ClientPorts {
         const isSecure = this.#secure !== null && socket.localPort === this.#secure.port;
         this.#add(socket, { subject, uris, isSecure });
       },
-      refused: (remoteAddress, refusal) => {
+      refused: (remoteAddress, refusal, speaksTls) => {
+        if (speaksTls) this.#gate.metrics.noteRejection("tls", remoteAddress);
         this.#gate.metrics.authFailures += 1;
         this.#gate.metrics.failedHandshakes += 1;
         if (refusal !== null) this.#gate.audit?.loginRefused("client", { remoteAddress }, refusal);

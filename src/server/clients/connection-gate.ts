@@ -68,6 +68,8 @@ export interface ConnectionGate<Connection> {
   mayRead(acl: readonly Acl[], authInfo: readonly Id[]): boolean;
   /** Notes output to flush at the end of the turn. An event alone may wait for a later turn. */
   hasOutput(connection: Connection, isEvent?: boolean): void;
+  /** Reports a request that an ACL has denied. */
+  denied?(connection: Connection): void;
   /** Reports input that cannot be read; the connection is being closed. */
   refused(connection: Connection, error: WireError): void;
   /** Reports output that is too long for clients, or for the server. */

@@ -13,7 +13,6 @@ export interface VitalsReaderOptions {
   readonly sources: MetricSources;
   readonly hasDiverged: () => boolean;
   readonly isDiskStalled: () => boolean;
-  readonly leaderCount: () => number;
 }
 
 const MEASURE_EVERY_MS = 1000;
@@ -60,6 +59,8 @@ export class VitalsReader implements VitalsSource {
     return {
       atMs: clock.monotonicMs(),
       counts: this.#count(gauges),
+      rejections: new Map(sources.counters.rejections),
+      rejoins: new Map(sources.counters.flaps.rejoins),
       // The count returns to 0 when a quorum confirms the tree, even without a transaction.
       hasDiverged: sources.counters.digestMismatches > 0 && this.#options.hasDiverged(),
       ...(machine && {
@@ -93,7 +94,7 @@ export class VitalsReader implements VitalsSource {
     const { counters, syncMs } = this.#options.sources;
     const writeMs = counters.requestTimes.updates();
     return {
-      newLeaders: this.#options.leaderCount(),
+      newLeaders: counters.flaps.leaderCount,
       stalledSeconds: this.#stalledSeconds,
       syncs: syncMs.count,
       slowSyncs: countAbove(syncMs, LIMITS.syncMs),
@@ -104,7 +105,6 @@ export class VitalsReader implements VitalsSource {
       mismatches: counters.digestMismatches,
       repairs: this.#repairs,
       expiredSessions: counters.sessionsExpired,
-      refusedConnections: counters.connectionsRejected + gauges.connectionsThrottled,
       tooLarge: gauges.largeReplies + gauges.longRequests + gauges.largeRequestsRefused,
     };
   }

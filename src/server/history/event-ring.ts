@@ -56,7 +56,7 @@ export class EventRing {
   readonly #entries = new Fifo<Entry>();
   #lastId = 0;
   #isServing = false;
-  #leader = { id: -1n, epoch: -1, count: 0 };
+  #leaderId = -1n;
   #heartbeatMs: number | undefined;
   #resumedMs = -Infinity;
 
@@ -68,11 +68,6 @@ export class EventRing {
 
   get lastId(): number {
     return this.#lastId;
-  }
-
-  /** The leaders under which this server has served. */
-  get leaderCount(): number {
-    return this.#leader.count;
   }
 
   /** Call once a second, to detect process pauses. */
@@ -95,11 +90,10 @@ export class EventRing {
   addRole(event: PeerEvent & { kind: "role" }): void {
     const { role, serving, epoch, leader = -1n, isHandOver, reason = "" } = event;
     if (serving && role !== "looking") {
-      const count = this.#leader.count + Number(epoch !== this.#leader.epoch);
-      this.#leader = { id: leader, epoch, count };
+      this.#leaderId = leader;
       this.add({ kind: "serving", role: modes[role], leader_id: leader, epoch });
     } else if (this.#isServing) {
-      const cause = { leader_id: this.#leader.id, reason, stood_still: this.#hasJustResumed() };
+      const cause = { leader_id: this.#leaderId, reason, stood_still: this.#hasJustResumed() };
       this.add({ kind: "looking", hand_over: isHandOver, ...cause });
     }
     this.#isServing = serving;

@@ -1,6 +1,9 @@
 /** Metrics about clients: their connections, sessions and requests. */
+import { REJECTIONS, type RejectionReason } from "../../health/index.ts";
 import { ErrorCode } from "../../wire/index.ts";
 import { counter, detailed, gauge, summary, type MetricRow, type Reading } from "./metric-row.ts";
+
+const REASONS = Object.keys(REJECTIONS) as RejectionReason[];
 
 export const clientRows: readonly MetricRow[] = [
   gauge("avg_latency", "Mean request latency, in ms", (at) => at.gauges.latencyMeanMs),
@@ -108,6 +111,15 @@ export const clientRows: readonly MetricRow[] = [
     (at) => at.counters.sessionsExpired,
   ),
   gauge("global_sessions", "Sessions of the ensemble", (at) => at.gauges.globalSessions),
+  gauge("ensemble_change_readers", "Open change feeds", (at) => at.gauges.changeReaders),
+  {
+    type: "counter",
+    name: "ensemble_client_rejections_total",
+    help: "Client rejections, excluding those of probes and failovers",
+    label: "reason",
+    readAll: ({ counters }) =>
+      REASONS.map((reason) => [reason, counters.rejections.get(reason)?.count ?? 0] as const),
+  },
 ];
 
 function errors(at: Reading, code: number): number {

@@ -250,6 +250,19 @@ const ownRows: readonly MetricRow[] = [
     "1 while the server cannot bind its quorum port, and so does not stand for election",
     (at) => Number(at.gauges.isQuorumPortMissing),
   ),
+  counter(
+    "ensemble_elections_won_total",
+    "Times this server became leader, excluding leadership transfers",
+    (at) => at.counters.flaps.electionsWon,
+  ),
+  {
+    type: "counter",
+    name: "ensemble_rejoins_total",
+    help: "Times this server or one of its learners returned to the same leader",
+    label: "peer",
+    readAll: ({ counters }) =>
+      Array.from(counters.flaps.rejoins, ([sid, { count }]) => [String(sid), count] as const),
+  },
   gauge("ensemble_disk_full", "1 while the disk is full, and nothing can be acknowledged", (at) =>
     Number(at.gauges.isDiskFull),
   ),

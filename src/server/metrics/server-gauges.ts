@@ -41,6 +41,7 @@ export interface ServerGauges {
   readonly requestsHeld: number;
   /** Sessions that the connection throttle refused. */
   readonly connectionsThrottled: number;
+  readonly changeReaders: number;
   readonly fileDescriptors: FileDescriptors | null;
   readonly uptimeMs: number;
   readonly nodes: number;

@@ -7,8 +7,10 @@
  * here but are in `ServerGauges`.
  */
 import { Summary } from "../../base/index.ts";
+import type { RejectionReason } from "../../health/index.ts";
 import { NamespaceLoad } from "../../tree/index.ts";
 import { EventType } from "../../wire/index.ts";
+import { Flaps } from "./flaps.ts";
 import { RequestTimes } from "./request-times.ts";
 import { RoleMetrics } from "./role-metrics.ts";
 import { SizeSummary } from "./statistics.ts";
@@ -17,6 +19,7 @@ export class ServerMetrics {
   /** When the server began to start, on its monotonic clock. */
   readonly startedAtMs: number;
   readonly roles: RoleMetrics;
+  readonly flaps = new Flaps();
 
   // Clients' connections and sessions
   /** Connections without TLS that were accepted from this machine, and from others. */
@@ -47,6 +50,7 @@ export class ServerMetrics {
   /** Session revalidations that learners requested from this server as their leader. */
   revalidations = 0;
   authFailures = 0;
+  readonly rejections = new Map<RejectionReason, { count: number; last: string }>();
 
   // Requests
   readonly requestTimes = new RequestTimes();
@@ -128,6 +132,11 @@ export class ServerMetrics {
     if (!isOwn) return;
     this.commits += 1;
     this.quorumAckMs.add(sinceRequestMs);
+  }
+
+  noteRejection(reason: RejectionReason, address: string, times = 1): void {
+    const count = (this.rejections.get(reason)?.count ?? 0) + times;
+    this.rejections.set(reason, { count, last: address });
   }
 
   noteError(code: number): void {

@@ -229,6 +229,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.connect(connection, request);
   }
 
+  denied(connection: ClientConnection): void {
+    this.#admission.denied(connection, this.replica.tree);
+  }
+
   submit(connection: ClientConnection, request: PendingRequest, written: Buffer): void {
     if (connection.isMovedAway) {
       connection.destroy();
@@ -353,15 +357,23 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (event.kind === "role") this.#changeRole(event);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner disconnected", { learner: event.sid });
-      // Archivers come and go.
-      if (this.replica.peer.membership.config?.servers.has(event.sid) === true)
-        this.#options.events.addLoss(event);
+      if (!this.#isMember(event.sid)) return;
+      this.#options.events.addLoss(event);
+      this.metrics.flaps.lost(event);
+    } else if (event.kind === "learner-admitted" && this.#isMember(event.sid)) {
+      this.metrics.flaps.joined(event.sid);
     }
+  }
+
+  /** Other learners, such as archivers, come and go. */
+  #isMember(sid: bigint): boolean {
+    return this.replica.peer.membership.config?.servers.has(sid) === true;
   }
 
   flush(): void {
     this.sessions.enforceLeases(this.turnMs());
     this.#hold.tick(this.turnMs());
+    this.#admission.tick(this.replica);
     if (this.#retention.isOverdue(this.turnMs())) this.#dropClients();
     if (this.#readOnly.isDue(this.replica, this.turnMs())) {
       if (this.#retention.isOn) this.#dropClients();
@@ -434,6 +446,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #changeRole(event: Extract<PeerEvent, { kind: "role" }>): void {
     const { role, serving, epoch, leader, isHandOver } = event;
     this.metrics.roles.changed(event, this.nowMs());
+    this.metrics.flaps.roleChanged(event, this.#options.config.myId ?? 0n);
     this.#options.events.addRole(event);
     this.#options.logger.info("Role changed", { role, serving, epoch, leader });
     if (serving) {

@@ -399,6 +399,7 @@ export class SessionService {
       });
       const reason = `wrong password for session ${formatHex(sessionId)}`;
       this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
+      this.#options.metrics.noteRejection("session", connection.remoteAddress);
       connection.sendConnectResponse(0n, 0);
       return;
     }

@@ -9,7 +9,7 @@ import { reverse } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TlsOptions, type TLSSocket } from "node:tls";
 import type { DetailedPeerCertificate } from "node:tls";
-import { messageOf } from "../../base/index.ts";
+import { errnoOf, messageOf } from "../../base/index.ts";
 import type { TlsSettings } from "../../config/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
@@ -45,12 +45,15 @@ export interface TlsHandlers<Secured = TLSSocket> {
    * Called when a handshake failed; its socket is being closed.
    *
    * @param refusal - null if the other end just hung up, as a health check does.
+   * @param speaksTls - false for a probe or a port scan, which sends nothing, or no TLS.
    */
-  refused(remoteAddress: string, refusal: LoginRefusal | null): void;
+  refused(remoteAddress: string, refusal: LoginRefusal | null, speaksTls: boolean): void;
 }
 
 /** Node's message for a connection that ends during the handshake. */
 const HANG_UP = "socket hang up";
+/** Error codes of handshakes that failed over a certificate, a version or a cipher. */
+const MISMATCH = /CERT|UNKNOWN_CA|UNSUPPORTED_PROTOCOL|NO_SHARED/u;
 
 export class TlsAcceptor {
   readonly #log: Warnings;
@@ -95,7 +98,8 @@ export class TlsAcceptor {
     if (plan.lists.length > 0) server.on("keylog", (_line, socket) => this.#noteChain(socket));
     server.on("tlsClientError", (error, socket) => {
       const reason = socket.authorizationError ?? error;
-      this.#refuse(socket, credentials, typeof reason === "string" ? reason : reason.message);
+      if (typeof reason === "string") this.#refuse(socket, credentials, reason);
+      else this.#refuse(socket, credentials, reason.message, MISMATCH.test(errnoOf(reason) ?? ""));
     });
     this.#servers.set(accepting, server);
     return server;
@@ -128,15 +132,15 @@ export class TlsAcceptor {
         revocationProblem(this.#sent.get(socket) ?? null, trust, Date.now());
       // The client may have disconnected during the reverse lookup.
       if (problem === null && !socket.destroyed) this.#handlers.secured(socket, certificate);
-      else this.#refuse(socket, credentials, problem ?? HANG_UP);
+      else this.#refuse(socket, credentials, problem ?? HANG_UP, problem !== null);
     } catch (error) {
       this.#refuse(socket, credentials, messageOf(error));
     }
   }
 
-  #refuse(socket: TLSSocket, { use }: AcceptorCredentials, reason: string): void {
+  #refuse(socket: TLSSocket, { use }: AcceptorCredentials, reason: string, speaksTls = true): void {
     const remote = this.#addresses.get(acceptedSocketOf(socket)) ?? peerAddress(socket);
-    reportFailedHandshake({ use, remote, reason }, this.#handlers, this.#log);
+    reportFailedHandshake({ use, remote, reason }, this.#handlers, this.#log, speaksTls);
     socket.destroy();
   }
 }
@@ -150,9 +154,11 @@ export function reportFailedHandshake(
   failure: { readonly use: TlsUse; readonly remote: string; readonly reason: string },
   handlers: Pick<TlsHandlers, "refused">,
   log: Warnings,
+  speaksTls = true,
 ): void {
   const { use, remote, reason } = failure;
-  handlers.refused(remote, reason === HANG_UP ? null : { scheme: "tls", reason: reason.trim() });
+  const refusal = reason === HANG_UP ? null : { scheme: "tls", reason: reason.trim() };
+  handlers.refused(remote, refusal, speaksTls);
   log.warn("TLS handshake failed", failure, use);
 }
 

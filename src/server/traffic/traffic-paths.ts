@@ -1,4 +1,5 @@
 /** Finds the path under which a request is counted. */
+import { CHANGES_OP, readChangesRequest } from "../../wire/index.ts";
 import { OpCode, WireError, opCodesWhere, type JuteReader } from "../../wire/index.ts";
 
 const DEPTH_MAX = 3;
@@ -13,6 +14,7 @@ const withoutPath = opCodesWhere((op) => op.noPath);
 export function pathOfRequest(type: number, body: JuteReader): string | null {
   if (withoutPath.has(type)) return null;
   try {
+    if (type === CHANGES_OP) return readChangesRequest(body).path;
     if (type !== OpCode.multi && type !== OpCode.multiRead) return body.readString();
     for (let path: string | null = null; ; body.readInt()) {
       const part = body.readInt();

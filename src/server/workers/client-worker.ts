@@ -149,7 +149,7 @@ export class ClientWorker {
     if (message instanceof ArrayBuffer) readBatch(message, this.#sockets);
     else if (message.type === "plain") this.#options.plain(this.#socketOf(message.id));
     else if (message.type === "secured") this.#secured(message.id, message.certificate);
-    else if (message.type === "refused") this.#options.refused(message.address, message.refusal);
+    else if (message.type === "refused") this.#options.refused(...message.failure);
     else if (message.type === "warning") this.#options.limitedLog.warn(...message.line);
     else if (message.type === "ready") this.#ready.resolve(undefined);
     else this.#waiters.shift()?.();

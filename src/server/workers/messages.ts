@@ -6,10 +6,10 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Transferable } from "node:worker_threads";
 import type { TlsSettings } from "../../config/index.ts";
-import type { LoginRefusal } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { PortKind } from "../net/route-client.ts";
 import type { AcceptPlan } from "../tls/handshakes.ts";
+import type { TlsHandlers } from "../tls/tls-acceptor.ts";
 
 export interface WorkerSettings {
   readonly silenceTimeoutMs: number;
@@ -33,7 +33,7 @@ export type FromWorker =
   | { readonly type: "ready" }
   | { readonly type: "plain"; readonly id: number }
   | { readonly type: "secured"; readonly id: number; readonly certificate: X509Certificate | null }
-  | { readonly type: "refused"; readonly address: string; readonly refusal: LoginRefusal | null }
+  | { readonly type: "refused"; readonly failure: Parameters<TlsHandlers["refused"]> }
   | { readonly type: "warning"; readonly line: Parameters<RateLimitedLog["warn"]> }
   /** All before "catch-up" is passed on: output to the sockets, and their events to here. */
   | { readonly type: "caught-up" };

@@ -38,7 +38,7 @@ const acceptor = new TlsAcceptor(
       // The client may have left while its name was looked up.
       if (id !== undefined) open(socket, { type: "secured", id, certificate });
     },
-    refused: (address, refusal) => post({ type: "refused", address, refusal }),
+    refused: (...failure) => post({ type: "refused", failure }),
   },
 );
 

@@ -25,3 +25,4 @@ export {
 export { copyOwnership } from "./copy-ownership.ts";
 export { pathExists } from "./path-exists.ts";
 export { RotatingFile } from "./rotating-file.ts";
+export { explainDenial } from "./explain-denial.ts";

@@ -5,7 +5,7 @@
  * moments. An ACL leaves the table with the last node that uses it.
  */
 import { assertDefined } from "../../base/index.ts";
-import { openAcl, type Acl } from "../../wire/index.ts";
+import { openAcl, type Acl, type Id } from "../../wire/index.ts";
 import { aclFootprint } from "../nodes/footprint.ts";
 import { ClosedNodes, publicPerms } from "./open-nodes.ts";
 import { PastAcls } from "./past-acls.ts";
@@ -15,6 +15,9 @@ export const OPEN_ACL_INDEX = -1;
 
 /** An ACL that lets nobody do anything. */
 const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
+
+/** Most ACL entries that a denied request may cause to be searched. */
+const SEARCHED_MAX = 2000;
 
 interface Entry {
   readonly acl: readonly Acl[];
@@ -39,6 +42,20 @@ export class AclTable {
 
   has(acl: readonly Acl[]): boolean {
     return this.#indexes.has(keyOf(acl));
+  }
+
+  /** Whether ACLs name the last digest user of `ids`, but only with other passwords. */
+  hasOtherDigest(ids: readonly Id[]): boolean {
+    const own = ids.findLast(({ scheme }) => scheme === "digest")?.id;
+    if (own === undefined) return false;
+    const user = own.slice(0, own.indexOf(":") + 1);
+    let [isNamed, searched] = [false, 0];
+    for (const { acl } of this.#entries.values()) {
+      if (acl.some(({ id }) => id.id === own)) return false;
+      isNamed ||= acl.some(({ id }) => id.id.startsWith(user));
+      if ((searched += acl.length) > SEARCHED_MAX) break;
+    }
+    return isNamed;
   }
 
   /** Returns the ACL with this number, which must be in use. */

@@ -161,7 +161,8 @@ export class LearnerTable {
       this.#context.frameLimits.forget(sid);
       this.#context.memoryLimits.forget(sid);
     }
-    this.#context.outbox.pending.events.push({ kind: "learner-lost", link, sid, cause });
+    const wasSynced = learner.stage === "synced";
+    this.#context.outbox.pending.events.push({ kind: "learner-lost", link, sid, cause, wasSynced });
   }
 
   /** Closes the learner's link. */

@@ -29,3 +29,25 @@ test.each([
     [expect.stringContaining(text), { lastZxidSeen: "0x9", lastZxid: "0x5" }],
   ]);
 });
+
+test.each([
+  ["counts if the server stays behind", true, 8n, 20],
+  ["does not count if the server catches up", true, 9n, undefined],
+  ["does not count during an election", false, 8n, undefined],
+])("a later zxid %s", (_, isServing, lastProcessedZxid, expected) => {
+  let nowMs = 0;
+  const options = {
+    config: { live: { connectionThrottle: { tokens: 0 } } },
+    clock: { wallMs: () => 0, monotonicMs: () => nowMs },
+    metrics: new ServerMetrics(0),
+    limitedLog: { warn: () => undefined },
+  };
+  const admission = new ClientAdmission(options, new ConnectionStatistics());
+  for (; nowMs < 2000; nowMs += 100) {
+    admission.admits({}, { sessionId: 0n, lastZxidSeen: 9n }, { isServing, lastZxid: 5n });
+    admission.tick({ isServing, tree: { lastProcessedZxid: 5n } });
+  }
+  nowMs = 3000;
+  admission.tick({ isServing: true, tree: { lastProcessedZxid } });
+  expect(options.metrics.rejections.get("zxid")?.count).toBe(expected);
+});

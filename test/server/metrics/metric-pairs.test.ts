@@ -26,6 +26,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       largeRequestsRefused: 0,
       requestsHeld: 0,
       connectionsThrottled: 0,
+      changeReaders: 0,
       fileDescriptors: null,
       uptimeMs: 0,
       nodes: 5,

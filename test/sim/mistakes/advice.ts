@@ -77,7 +77,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
   ],
   [
     "warning",
-    /^the leader changed \d+ times|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
+    /EnsembleLeaderFlaps|EnsembleConnectionsRefused|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
   ["accept lost logs", /^bring the lost logs back, or accept their loss: .*/u, acceptLostLogs],
   ["begin empty", /^or, to begin with an empty tree/u],

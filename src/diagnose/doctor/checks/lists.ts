@@ -1,9 +1,18 @@
-/** Finds servers with different lists of members, and servers of more than one ensemble. */
+/** Finds servers with different member lists or settings, and servers of more than one ensemble. */
 import { isWildcard } from "../../../base/index.ts";
 import type { QuorumConfig, ServerSpec } from "../../../wire/index.ts";
 import { NEEDS_ENSEMBLE, error, gap, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
 import { UnavailableFact, type Facts, type ServerFacts, type Subject } from "../facts.ts";
+import { textOf } from "../settings.ts";
+
+/** If these differ, members drop out, or a client's results depend on its server or the leader. */
+const MUST_AGREE = [
+  ...["tickTime", "initLimit", "syncLimit", "jute.maxbuffer", "observerMasterPort", "sslQuorum"],
+  ...["reconfigEnabled", "extendedTypesEnabled", "emulate353TTLNodes", "closeSessionTxn.enabled"],
+  ...["localSessionsEnabled", "enforceQuota", "skipACL", "DigestAuthenticationProvider.digestAlg"],
+  ...["quorum.auth.enableSasl", "enforce.auth.enabled", "sessionRequireClientSASLAuth"],
+];
 
 const SAME_LINES = "Give all servers the same server.N lines, and restart them one at a time";
 
@@ -13,7 +22,7 @@ export const lists: Check = {
   run: (facts) => {
     if (facts.servers.length === 0) return [gap([], NEEDS_ENSEMBLE)];
     const ensembles = findEnsembles(facts.servers);
-    return ensembles.length > 0 ? ensembles : compareLists(facts);
+    return ensembles.length > 0 ? ensembles : [...compareLists(facts), ...compareSettings(facts)];
   },
 };
 
@@ -34,6 +43,20 @@ function findEnsembles(servers: readonly ServerFacts[]): Outcome[] {
   if (marked.size > 1) return [error([...marked.values()].flatMap(first), problem, fix)];
   const own = first(answers.filter(({ isForeign }) => !isForeign));
   return foreign.length > 0 ? [error([...own, ...foreign], problem, fix)] : [];
+}
+
+function compareSettings({ servers }: Facts): Outcome[] {
+  return MUST_AGREE.flatMap((key) => {
+    const known = servers.flatMap(({ name, conf, settings }) => {
+      const all = optional(settings);
+      const value = conf?.get(key) ?? (all && textOf(all, key));
+      return value ? { name, value } : [];
+    });
+    if (new Set(known.map(({ value }) => value.toLowerCase())).size <= 1) return [];
+    const values = known.map(({ name, value }) => `${value} on ${name}`).join(", ");
+    const fix = "Set the same value on all servers, and restart them one at a time";
+    return warning([], `${key} differs between servers: ${values}`, fix);
+  });
 }
 
 function first<Item>(items: readonly Item[]): Item[] {

@@ -3,6 +3,7 @@ import type { Member } from "../../../admin/index.ts";
 import { quorumConfigOf, generalWarning, loadFile, readLaunch } from "../../../config/index.ts";
 import type { ConfigSource, Launch, ServerConfig } from "../../../config/index.ts";
 import { checkSafety, checkEnvironment, readHost } from "../../../server/index.ts";
+import { explainDenial } from "../../../system/files/index.ts";
 import { UnavailableFact, type FileFacts, type Known } from "../facts.ts";
 import { findCorruption } from "./find-corruption.ts";
 import { findOwnServer } from "./find-own-server.ts";
@@ -68,7 +69,7 @@ async function examineEnvironment(config: ServerConfig, { clock }: GatherOptions
   } catch (error) {
     // Only errors that are meant for users have a code.
     if (!(error instanceof Error && "code" in error)) throw error;
-    return { refusal: error.message, warnings: [] };
+    return { refusal: [error.message, ...explainDenial(error)].join(". "), warnings: [] };
   }
 }
 

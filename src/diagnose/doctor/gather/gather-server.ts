@@ -70,7 +70,7 @@ async function askAll(
     properties: details.properties,
     host: orElse(details.host, local?.host),
     reachedAt: placement === undefined ? await resolveHost(address.host) : [],
-    ...(await askLimits(queries, report.openMs !== null)),
+    ...(await askLimits(queries, report)),
     syncs: syncs
       ? { ...syncs, p99Ms: syncs.p99Ms ?? details.process?.syncP99Ms ?? null }
       : metrics.syncs,
@@ -115,15 +115,15 @@ async function askClockIf(
 
 async function askLimits(
   queries: ServerQueries,
-  reportsRequestedTimeout: boolean,
-): Promise<Pick<ServerFacts, "folders" | "connections" | "sessionTimeoutMaxMs">> {
+  { openMs, timing }: ServerReport,
+): Promise<Pick<ServerFacts, "folders" | "connections" | "sessionTimeoutMaxMs" | "conf">> {
   const conf = await queries.word(
     ["conf", "configuration"],
     (text) => parseConf(text).settings,
     textsOf,
   );
   if (conf instanceof UnavailableFact) {
-    return { folders: conf, connections: conf, sessionTimeoutMaxMs: conf };
+    return { folders: conf, connections: conf, sessionTimeoutMaxMs: conf, conf: timing };
   }
   const read = (key: string): string | undefined =>
     conf.get(key) ?? conf.get(key.replaceAll(/[A-Z]/gu, (letter) => `_${letter.toLowerCase()}`));
@@ -139,9 +139,11 @@ async function askLimits(
   const askedMs = new Map(
     optional(clients)?.map((one) => [one.session, one.askedMs ?? one.timeoutMs]),
   );
+  const reportsRequestedTimeout = openMs !== null;
   const counts = { byAddress, timeoutsMs, ...(reportsRequestedTimeout && { askedMs }) };
   const connections = perAddressMax === null ? NOT_REPORTED : { ...counts, perAddressMax };
   return {
+    conf: new Map([...timing, ...conf]),
     // Servers report the directory `version-2` inside.
     folders: folders.map(([key, folder]) => ({ key, path: path.posix.dirname(folder) })),
     connections: clients instanceof UnavailableFact ? clients : connections,

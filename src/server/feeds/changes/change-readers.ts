@@ -42,6 +42,10 @@ export class ChangeReaders {
     this.#behind = new CatchUp(replica, (reader) => this.#goLive(reader));
   }
 
+  get count(): number {
+    return this.#all.size;
+  }
+
   pull(client: ChangesClient, request: ChangesRequest): ChangeBatch | ChangesRefusal {
     const { id, path, after } = request;
     const known = this.#byClient.get(client)?.get(id);
@@ -54,6 +58,9 @@ export class ChangeReaders {
     const access = new FeedAccess(client.authInfo, this.#config.skipAcl);
     const refusal = this.#refusalOf({ ...request, path }, access, !isContinuing);
     if (refusal !== undefined) return refusal;
+    if (!isContinuing && client.meter?.grantWatch() === false) {
+      return { code: "quotaExceeded", reason: "this identity has reached ensemble.limits.watches" };
+    }
     return this.#nextBatch(
       isContinuing ? known : this.#begin(client, { ...request, path }),
       access,
@@ -125,6 +132,7 @@ export class ChangeReaders {
     const others = this.#byClient.get(client) ?? new Map<number, ChangeReader>();
     this.#byClient.set(client, others.set(reader.id, reader));
     this.#all.add(reader);
+    client.meter?.countWatches(1);
     return reader;
   }
 
@@ -202,7 +210,7 @@ export class ChangeReaders {
     const others = this.#byClient.get(reader.client);
     others?.delete(reader.id);
     if (others?.size === 0) this.#byClient.delete(reader.client);
-    this.#all.delete(reader);
+    if (this.#all.delete(reader)) reader.client.meter?.countWatches(-1);
     reader.leaveSource();
     while (reader.peek() !== undefined) reader.shift();
     reader.wake();
