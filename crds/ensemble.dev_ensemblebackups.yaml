@@ -71,7 +71,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Timeout for the backup, in seconds.
+                  description: Seconds without progress before the backup fails.
                   format: int32
                   default: 3600
                 resources:

@@ -469,6 +469,10 @@ spec:
                         type: string
                         maxLength: 1024
                         description: The name of that Ensemble.
+                      restoreMemoryMiB:
+                        type: integer
+                        description: The memory that a restore from it requests, if above 256.
+                        format: int64
                       ranges:
                         type: array
                         items:

@@ -114,7 +114,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Timeout for reading the archive, in seconds.
+                  description: Seconds that reading the archive may stall.
                   format: int32
                   default: 3600
                 resources:

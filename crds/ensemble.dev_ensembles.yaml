@@ -1616,6 +1616,10 @@ spec:
                       maxLength: 32
                       description: Size of the largest log volume.
                   description: The largest volumes of the members. The spec cannot ask for less.
+                restoreMemoryMiB:
+                  type: integer
+                  description: The memory that a restore or a restore test requests, if above 256.
+                  format: int32
                 target:
                   type: object
                   properties:

@@ -1626,6 +1626,10 @@ spec:
                       maxLength: 32
                       description: Size of the largest log volume.
                   description: The largest volumes of the members. The spec cannot ask for less.
+                restoreMemoryMiB:
+                  type: integer
+                  description: The memory that a restore or a restore test requests, if above 256.
+                  format: int32
                 target:
                   type: object
                   properties:
@@ -2301,6 +2305,10 @@ spec:
                         type: string
                         maxLength: 1024
                         description: The name of that Ensemble.
+                      restoreMemoryMiB:
+                        type: integer
+                        description: The memory that a restore from it requests, if above 256.
+                        format: int64
                       ranges:
                         type: array
                         items:
@@ -2692,7 +2700,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Timeout for the backup, in seconds.
+                  description: Seconds without progress before the backup fails.
                   format: int32
                   default: 3600
                 resources:
@@ -2899,7 +2907,7 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Timeout for reading the archive, in seconds.
+                  description: Seconds that reading the archive may stall.
                   format: int32
                   default: 3600
                 resources:

@@ -55,6 +55,7 @@ export const memberState = v.union([
       v.object({
         state: v.picklist(["ample", "low", "full"]),
         server_id: whole,
+        used_bytes: v.optional(whole),
         memory_bytes: whole,
         largest: v.array(v.object({ path: text })),
       }),

@@ -182,6 +182,18 @@ describe("S3Store", () => {
     expect((await readWhole(single, "a/1")).toString()).toBe("one");
   });
 
+  test("gives a large upload more time", async () => {
+    const limits = { connectMs: 5000, idleMs: 5000, answerMs: 500 };
+    const store = await S3Store.open(locationOf(), {}, limits);
+    s3.fault = (request, response) => {
+      if (request.url?.includes("large") !== true) return false;
+      request.resume();
+      setTimeout(() => response.end(), 600);
+      return true;
+    };
+    expect(await store.create("a/large", [Buffer.alloc(4e6)])).toBe(true);
+  });
+
   test("gives up on a store that does not answer, and says what and why", async () => {
     const limits = { connectMs: 200, idleMs: 200, answerMs: 200 };
     const store = await S3Store.open(locationOf(), {}, limits);

@@ -1,6 +1,6 @@
 /** Progress of commands that take long, as a terminal, a program and a plain log see it. */
-import { Writable } from "node:stream";
-import { expect, test } from "vitest";
+import { PassThrough, Writable } from "node:stream";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { drill } from "../../src/backup/maintenance/drill.ts";
 import { watchStore } from "../../src/cli/backup/watch-store.ts";
 import { Output } from "../../src/cli/shared/output/output.ts";
@@ -58,4 +58,29 @@ test("a log has a plain line every few seconds", async () => {
   const { err, out } = await drillOn(false, false);
   expect(err).toMatch(/^(\d+ objects read, [\w .;]+\n){1,3}$/u);
   expect(out).toEqual([]);
+});
+
+test("the stall timeout counts from the last traffic, and silent work shows its time", async () => {
+  vi.useFakeTimers({
+    toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date"],
+  });
+  onTestFinished(() => void vi.useRealTimers());
+  const stderr = new PassThrough({ encoding: "utf8" });
+  const clock = { monotonicMs: () => Date.now(), wallMs: () => 0 };
+  const output = new Output({}, { clock, env: {}, stdout: stderr, stderr });
+  const run = (pauseMs: number) =>
+    watchStore(
+      new ArchivedHistory().store,
+      output,
+      async (store) => {
+        for (const name of ["a", "b", "c"]) {
+          vi.advanceTimersByTime(pauseMs);
+          await store.create(name, [Buffer.of(1)]);
+        }
+      },
+      "10s",
+    );
+  await output.progress.during("Restoring", run(9000));
+  expect(stderr.read()).toMatch(/^Restoring {2}\d/mu);
+  await expect(run(11_000)).rejects.toThrow("No progress for 10 s");
 });

@@ -52,6 +52,7 @@ export class BaseWriter implements SnapshotReceiver {
   readonly #snapshot: Promise<BasePart>;
   readonly #payloads: Buffer[] = [];
   #nodeCount = 0;
+  #dataBytes = 0;
 
   constructor(store: ArchiveStore, { ensemble, zxid, beginMs, lineage, earlier }: BaseStart) {
     this.stamps = new StampReader(earlier);
@@ -78,6 +79,7 @@ export class BaseWriter implements SnapshotReceiver {
   }
 
   write(chunk: Buffer): boolean {
+    this.#dataBytes += chunk.length;
     this.#batch.writeRaw(this.#encoder.body(chunk));
     return this.#batch.length < BATCH_BYTES || this.#body.write(this.#batch.takeCopy());
   }
@@ -126,6 +128,7 @@ export class BaseWriter implements SnapshotReceiver {
       timeMs,
       isLeaderTime: this.hasLog || time.isLeaderTime,
       nodeCount: this.#nodeCount,
+      dataBytes: this.#dataBytes,
       snapshot,
       log,
       lineage: { ...this.#lineage, latestMs },

@@ -34,6 +34,8 @@ export interface Manifest {
   /** Whether `timeMs` is that of the transaction `exactFrom`, and not of an archiver's clock. */
   readonly isLeaderTime: boolean;
   readonly nodeCount: number;
+  /** The uncompressed size of the snapshot. Absent up to 0.3.0. */
+  readonly dataBytes?: number;
   readonly snapshot: BasePart;
   /** Null if the snapshot is exact by itself. */
   readonly log: BasePart | null;
@@ -69,6 +71,7 @@ export function formatManifest(manifest: Manifest & { lineage: Lineage; stamps: 
     time: new Date(timeMs).toISOString(),
     isLeaderTime,
     nodeCount,
+    dataBytes: manifest.dataBytes,
     snapshot,
     log,
     origin: lineage.origin,
@@ -101,6 +104,7 @@ export function parseManifest(text: string, name: string): Manifest {
     timeMs: readTime(content["time"]),
     isLeaderTime: isOld ? log !== null : content["isLeaderTime"] === true,
     nodeCount: Number(content["nodeCount"]),
+    ...("dataBytes" in content && { dataBytes: Number(content["dataBytes"]) }),
     snapshot: readPart(content["snapshot"], name),
     log,
     lineage: isOld ? null : readLineage(content),

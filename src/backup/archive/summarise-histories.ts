@@ -16,7 +16,14 @@ export interface HistorySummary {
   readonly spans: readonly (readonly [number, number])[];
   /** The time of its last known transaction, restorable or not. */
   readonly endMs?: number | undefined;
+  /** The estimated memory for the tree of its largest base backup. */
+  readonly footprintBytes?: number;
 }
+
+/** How much more a znode takes in memory than in a snapshot. */
+const NODE_EXTRA_BYTES = 76;
+/** The assumed size in a snapshot, where a manifest does not state it. */
+const NODE_TYPICAL_BYTES = 300;
 
 /** The warnings name the directories that cannot be read. @throws if the store cannot be listed. */
 export async function summariseHistories(
@@ -31,7 +38,11 @@ export async function summariseHistories(
       const name = membersOfFamily(names, folder).length > 1 ? `${folder}~1` : folder;
       const { members } = await findOrigin(store, archive);
       const endMs = findKnownPoints(archive).at(-1)?.timeMs;
-      histories.push({ name, members, spans: findSpans(archive), endMs });
+      const footprintBytes = archive.bases.reduce((most, { nodeCount, dataBytes, snapshot }) => {
+        const bytes = dataBytes ?? snapshot.bytes + nodeCount * NODE_TYPICAL_BYTES;
+        return Math.max(most, bytes + nodeCount * NODE_EXTRA_BYTES);
+      }, 0);
+      histories.push({ name, members, spans: findSpans(archive), endMs, footprintBytes });
     } catch (error) {
       warnings.push(`${folder}: ${toError(error).message}`);
     }

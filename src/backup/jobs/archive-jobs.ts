@@ -5,6 +5,7 @@ import { BackupError, type BackupErrorCode } from "../backup-error.ts";
 import { exportFromArchive } from "../point-in-time/export-tree.ts";
 import type { RecoveryTarget } from "../names/recovery-target.ts";
 import { findRecentDeletions, type RecentDeletion } from "../search/recent-deletions.ts";
+import { ObservedStore } from "../stores/observed-store.ts";
 import { openStore, type StoreKeys } from "../stores/open-store.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { drill, type DrillOptions, type Drilled } from "../maintenance/drill.ts";
@@ -49,12 +50,13 @@ const jobs: {
   },
 };
 
-export async function runJob<Name extends JobName>({
-  name,
-  order,
-}: Job<Name>): Promise<JobOutcome<Name>> {
+export async function runJob<Name extends JobName>(
+  { name, order }: Job<Name>,
+  onProgress: () => void,
+): Promise<JobOutcome<Name>> {
   try {
-    return { result: await jobs[name](await openStore(order.archive, order.keys), order) };
+    const store = new ObservedStore(await openStore(order.archive, order.keys), onProgress);
+    return { result: await jobs[name](store, order) };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     const code = error instanceof BackupError ? error.code : "refused";

@@ -1,5 +1,6 @@
-/** The thread of `runInWorker()`: executes one job, and posts the outcome. */
+/** The thread of `runInWorker()`: runs one job, posts null for progress, then the outcome. */
 import { parentPort, workerData } from "node:worker_threads";
 import { runJob, type Job, type JobName } from "./archive-jobs.ts";
 
-parentPort?.postMessage(await runJob(workerData as Job<JobName>));
+const onProgress = (): void => parentPort?.postMessage(null);
+parentPort?.postMessage(await runJob(workerData as Job<JobName>, onProgress));

@@ -5,7 +5,7 @@ import type { StoreKeys } from "../stores/open-store.ts";
 import type { MaintenanceOptions } from "../maintenance/maintenance.ts";
 import { drillInWorker } from "./drill-in-worker.ts";
 
-/** Restore test timeout. A base backup from the ensemble is then taken instead. */
+/** A restore test may stall for so long. A base backup from the ensemble is then taken instead. */
 const DRILL_MS_MAX = 3_600_000;
 
 export interface MaintenanceSpec extends Pick<

@@ -15,6 +15,7 @@ export async function runInWorker<Name extends JobName>(
   name: Name,
   order: JobInput<Name>,
   signal: AbortSignal,
+  onProgress?: () => void,
 ): Promise<JobResult<Name>> {
   signal.throwIfAborted();
   const worker = new Worker(WORKER, { workerData: { name, order } satisfies Job<Name> });
@@ -23,7 +24,7 @@ export async function runInWorker<Name extends JobName>(
     reject(signal.reason ?? new BackupError("refused", "The archive worker exited unexpectedly"));
   };
   signal.addEventListener("abort", stop);
-  worker.once("message", resolve);
+  worker.on("message", (end: JobOutcome<Name> | null) => (end ? resolve(end) : onProgress?.()));
   // Such as a lack of memory, which ends only the thread.
   worker.once("error", reject);
   worker.once("exit", stop);

@@ -12,7 +12,7 @@ export interface S3Limits {
   readonly connectMs: number;
   /** For a silent connection. */
   readonly idleMs: number;
-  /** From the beginning of a request to that of the response. */
+  /** From the beginning of a request to that of the response, and again per `BODY_STEP_BYTES`. */
   readonly answerMs: number;
 }
 
@@ -25,6 +25,7 @@ export interface TransportOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+const BODY_STEP_BYTES = 256 * 1024;
 const LIMITS: S3Limits = { connectMs: 5000, idleMs: 30_000, answerMs: 120_000 };
 
 /** As the SDK's own agents. */
@@ -48,8 +49,10 @@ export class S3Transport extends NodeHttpHandler {
   override async handle(
     ...[request, given]: Parameters<NodeHttpHandler["handle"]>
   ): ReturnType<NodeHttpHandler["handle"]> {
-    const { proxies, signal } = this.#options;
-    const options = { ...given, ...(signal && { abortSignal: signal }) };
+    const { proxies, signal, limits = LIMITS } = this.#options;
+    const steps = Math.floor(Number(request.headers["content-length"] ?? 0) / BODY_STEP_BYTES);
+    const requestTimeout = limits.answerMs * (1 + steps);
+    const options = { ...given, requestTimeout, ...(signal && { abortSignal: signal }) };
     const proxy = chooseProxy(request, proxies);
     if (proxy === null) return super.handle(request, options);
     const handler = this.#proxied.get(proxy) ?? this.#createProxied(proxy);
@@ -77,7 +80,6 @@ function timeoutsOf({ limits = LIMITS }: TransportOptions): object {
   return {
     connectionTimeout: limits.connectMs,
     socketTimeout: limits.idleMs,
-    requestTimeout: limits.answerMs,
     throwOnRequestTimeout: true,
   };
 }

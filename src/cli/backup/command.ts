@@ -28,6 +28,7 @@ import type { ServeFlags } from "./run-serve.ts";
 import type { SummaryFlags } from "./run-summary.ts";
 import type { PruneFlags } from "./run-maintenance.ts";
 
+const STALL_OPTION = ["--stall-timeout <duration>", "fail after no progress for so long"] as const;
 const ONE_OPTION = ["--ensemble <name>", "only this history, instead of all"] as const;
 
 const NAMESPACE_OPTION = [
@@ -74,6 +75,7 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
   const create = following("create", "take a base backup")
     .option("--report <file>", "write a JSON report to this file")
     .option("--wait <duration>", "how long to retry while no server accepts the connection", "0s")
+    .option(...STALL_OPTION)
     .action(async (archive: string, flags: CreateFlags) => {
       const { runCreate } = await import("./run-archive.ts");
       await runCreate(archive, flags, deps);
@@ -178,6 +180,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     .option("--newest-of <name>", "prefer the newest history of this Ensemble in the namespace")
     .option("--own-only", "with --newest-of, never read another Ensemble's history")
     .option("--report <file>", "write the cause of a permanent failure to this file")
+    .option(...STALL_OPTION)
     .option(...NAMESPACE_OPTION)
     .action(async (archive: string, folder: string, flags: OfferFlags) => {
       const { runOffer } = await import("./run-offer.ts");

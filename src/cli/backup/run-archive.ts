@@ -37,6 +37,7 @@ interface FollowFlags extends SourceFlags, StoreKeys, OutputFlags {
 export interface CreateFlags extends FollowFlags {
   readonly report?: string;
   readonly wait: string;
+  readonly stallTimeout?: string;
 }
 
 export interface ArchiveFlags extends FollowFlags, RetentionFlags {
@@ -57,8 +58,11 @@ export async function runCreate(
   const output = new Output(flags, deps);
   const waitMs = readDuration("--wait", flags.wait);
   const options = await readOptions(archive, flags, deps, { output });
-  const { ensemble, manifest, notices } = await watchStore(options.store, output, (store) =>
-    createBase({ ...options, store }, waitMs),
+  const { ensemble, manifest, notices } = await watchStore(
+    options.store,
+    output,
+    (store) => createBase({ ...options, store }, waitMs),
+    flags.stallTimeout,
   );
   for (const notice of notices) output.remark(`warning: ${notice}`);
   const { exactFrom: zxid, timeMs, nodeCount } = manifest;

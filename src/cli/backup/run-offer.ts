@@ -23,6 +23,7 @@ import { chooseEnsemble } from "./choose-ensemble.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
 import { readPort, readZxid } from "../shared/option-values.ts";
 import { readTarget, type RecoveryTargetFlags } from "./read-target.ts";
+import { watchStore } from "./watch-store.ts";
 
 export interface OfferFlags extends RecoveryTargetFlags {
   readonly token: string;
@@ -31,6 +32,7 @@ export interface OfferFlags extends RecoveryTargetFlags {
   readonly newestOf?: string;
   readonly ownOnly?: boolean;
   readonly report?: string;
+  readonly stallTimeout?: string;
   readonly namespace: string;
 }
 
@@ -77,16 +79,18 @@ export async function runOffer(
     }
     throw error;
   };
-  const wanted = await findWanted(store, flags, target).catch(refuse(null));
+  const watch = <Result>(work: (watched: ArchiveStore) => Promise<Result>): Promise<Result> =>
+    watchStore(store, output, work, flags.stallTimeout);
+  const wanted = await watch((watched) => findWanted(watched, flags, target)).catch(refuse(null));
   // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
   const choice = chooseEnsemble(store, wanted, output, { isStrict: target.kind !== "zxid" });
-  const ensemble = await choice.catch(refuse(null));
+  const ensemble = await watch(() => choice).catch(refuse(null));
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
   const dataDir = await mkdtemp(path.join(folder, "restored-"));
   try {
     const logger = printingLogger(output);
     const { clock } = deps;
-    const readOnce = () => readForRestore(store, ensemble, target);
+    const readOnce = () => watch((watched) => readForRestore(watched, ensemble, target));
     const onWait = () => output.remark("The archive has not reached the recovery target yet");
     let footprintBytes = 0;
     const read = async (): ReturnType<typeof readForRestore> => {
@@ -98,7 +102,8 @@ export async function runOffer(
       ({ footprintBytes } = input.tree);
       return input;
     };
-    const restored = await restore({ read, dataDir, logger, clock, lastZxid });
+    const restoring = restore({ read, dataDir, logger, clock, lastZxid });
+    const restored = await output.progress.during("Restoring", restoring);
     const { nodeCount, warnings } = restored;
     for (const warning of warnings) output.remark(`warning: ${warning}`);
     const { token } = flags;

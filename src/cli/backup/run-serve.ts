@@ -10,6 +10,7 @@ import { chooseEnsemble } from "./choose-ensemble.ts";
 import { describeRecoveryPoint, toShownPoint } from "./recovery-point-text.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
 import { readTarget, type RecoveryTargetFlags } from "./read-target.ts";
+import { watchStore } from "./watch-store.ts";
 
 export interface ServeFlags extends RecoveryTargetFlags {
   readonly host: string;
@@ -38,7 +39,9 @@ export async function runServe(
   void stopped.promise.then(() => stop.abort());
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
   const ensemble = await chooseEnsemble(store, flags.ensemble, output, { target });
-  const { tree, zxid, timeMs, warnings } = await readTreeAt(store, ensemble, target);
+  const { tree, zxid, timeMs, warnings } = await watchStore(store, output, (watched) =>
+    readTreeAt(watched, ensemble, target),
+  );
   for (const warning of warnings) output.remark(`warning: ${warning}`);
   clearMembers(tree);
   const { TreeServer } = await import("../../server/index.ts");

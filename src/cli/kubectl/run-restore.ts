@@ -79,6 +79,10 @@ export async function runRestore(
     await cluster.set(RESTORE, object, "/spec/ensembleUid", ensembleUid);
   } catch (error) {
     if (!(error instanceof EnsembleError)) throw error;
+    if (error.code === "timedOut" && !waiter.stop.aborted) {
+      const next = `${RESTORE.kind} ${name} continues, but changes nothing until you confirm it`;
+      throw new EnsembleError(error.code, `${error.message}\n${next}: see its status`);
+    }
     const failure = await attempt(cluster.delete(RESTORE, object));
     const rest =
       failure instanceof EnsembleError ? `Delete ${RESTORE.kind} ${name} yourself` : null;

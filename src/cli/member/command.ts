@@ -81,7 +81,9 @@ async function runMember(
   if (flags.recovery !== undefined || order !== null) {
     // Loaded only here: it contains the code that reads a server's data, and recoveries are rare.
     const { prepareForRecovery } = await import("../../operator/in-pod/prepare-for-recovery.ts");
-    await prepareForRecovery(flags.config, { id, ensembleUid: flags.recovery, logger });
+    const { answerProbesDuring } = await import("../../operator/in-pod/answer-probes.ts");
+    const preparing = prepareForRecovery(flags.config, { id, ensembleUid: flags.recovery, logger });
+    await (deps.podName === null ? preparing : answerProbesDuring(preparing));
   }
   const { file, settings, isFounding } = await prepareMember(
     flags.config,

@@ -69,7 +69,8 @@ export async function runRestore(
 async function runForFolder(run: Run, dataDir: string): Promise<void> {
   const keys = readKeyFile(run.flags.keyFile);
   const read = (): Promise<RestoreInput> => readSource(run, keys, run.flags.dataLogDir);
-  const done = await restore({ ...commonOptions(run), read, keys, dataDir });
+  const restoring = restore({ ...commonOptions(run), read, keys, dataDir });
+  const done = await run.output.progress.during("Restoring", restoring);
   report(run, done, { dataDir }, [
     `To use it, stop all servers, and give each voter a copy of '${dataDir}/version-2'`,
   ]);
@@ -86,7 +87,7 @@ async function runInto(run: Run, file: string): Promise<void> {
   const found = { isUndo: false, isForeign: false, doOthersServe: false, warnings: [] as string[] };
   const isPlain =
     run.target.kind === "latest" && (flags.replaces ?? flags.dataLogDir) === undefined;
-  const done = await restoreInto({
+  const restoring = restoreInto({
     ...commonOptions(run),
     ...{ dataDir, dataLogDir, keys, role },
     request: formatJsonLine({ source: archive, ...run.target }),
@@ -119,11 +120,12 @@ async function runInto(run: Run, file: string): Promise<void> {
       if (warning === null) return;
       found.doOthersServe = true;
       if (deps.stdin.isTTY === true && flags.yes !== true)
-        await confirmOrAbort(warning, "restore", deps, signal);
+        await run.output.progress.suspend(() => confirmOrAbort(warning, "restore", deps, signal));
       else found.warnings.push(warning);
     },
     keepOthersOut: () => ports.take(config),
   }).finally(() => ports.release());
+  const done = await run.output.progress.during("Restoring", restoring);
   const { aside, isPutBack } = done;
   const undo =
     aside === null ? null : `ensemble restore ${shellWord(aside)} --into ${shellWord(file)}`;

@@ -85,7 +85,8 @@ async function runExport(
     const parser = new SubtreeParser(archiver);
     for await (const line of createInterface(stdout)) parser.push(line);
     if (result.isSuccess) return parser.end();
-    const reason = (await readAnswer(stderr)).trim().replace(/^ensemble: /u, "");
+    // Lines of progress may precede the error.
+    const reason = /^ensemble: (.*)/msu.exec(await readAnswer(stderr))?.[1]?.trim() ?? "";
     throw new ConsoleError("failed", reason || `The export in ${name} exited prematurely`);
   } finally {
     signal.removeEventListener("abort", close);

@@ -22,7 +22,7 @@ import { summariseArchive } from "./summarise-archive.ts";
 import { findDenial, type AccessCheck } from "./permissions.ts";
 
 const POLL_MS = 1000;
-/** The operator's default backup timeout. */
+/** A longer backup continues, but no longer blocks the console's other jobs. */
 const BACKUP_MS_MAX = 3_600_000;
 
 export async function findBackups(
@@ -79,5 +79,5 @@ async function backUp(target: ClusterEnsemble, store: string, clock: Clock): Pro
       throw new ConsoleError("failed", `Backup ${name} failed: ${message}`);
     }
   }
-  throw new ConsoleError("failed", `${BACKUP.kind} ${name} did not complete within an hour`);
+  throw new ConsoleError("failed", `${BACKUP.kind} ${name} is still running after an hour`);
 }

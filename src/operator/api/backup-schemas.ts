@@ -26,7 +26,7 @@ const ENSEMBLE = objectName("The Ensemble, in the same namespace.");
 
 const COUNT_MAX = 1000;
 const TRANSACTIONS_MAX = 2_000_000_000;
-const DEADLINE_SECONDS_MAX = 604_800;
+export const DEADLINE_SECONDS_MAX = 604_800;
 
 /** The fields that select a recovery target. They are the same wherever data is restored. */
 export const RECOVERY_TARGET_FIELDS = {
@@ -170,7 +170,7 @@ const BACKUP_SPEC = strictObject(
     ensemble: required(ENSEMBLE),
     store: required(STORE),
     deadlineSeconds: withDefault(
-      intRange("Timeout for the backup, in seconds.", [10, DEADLINE_SECONDS_MAX]),
+      intRange("Seconds without progress before the backup fails.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
     resources: passThrough("Resources of the container that writes the backup."),
@@ -189,7 +189,7 @@ const RESTORE_SPEC = strictObject(
       64,
     ),
     deadlineSeconds: withDefault(
-      intRange("Timeout for reading the archive, in seconds.", [10, DEADLINE_SECONDS_MAX]),
+      intRange("Seconds that reading the archive may stall.", [10, DEADLINE_SECONDS_MAX]),
       3600,
     ),
     resources: passThrough("Resources of the container that reads the archive."),

@@ -58,6 +58,7 @@ export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
     archive: longLine("Its name, for spec.archive of a restore."),
     namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
     ensemble: longLine("The name of that Ensemble."),
+    restoreMemoryMiB: int64("The memory that a restore from it requests, if above 256."),
     ranges: listOf("The restorable time ranges; the last ten, if there are gaps.", {
       from: time("Start of the range."),
       to: time("End of the range when it was listed. A running schedule extends it."),
@@ -110,5 +111,6 @@ export interface ArchiveStatus {
   readonly archive: string;
   readonly namespace?: string;
   readonly ensemble?: string;
+  readonly restoreMemoryMiB?: number;
   readonly ranges: readonly { readonly from: string; readonly to: string }[];
 }

@@ -1,6 +1,7 @@
 /** Reads the spec and writes the status of the backup resources. */
+import { KubeError } from "../../kube/index.ts";
 import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
-import type { RecoveryPointStatus, PhaseStatus } from "../api/backup-status.ts";
+import type { RecoveryPointStatus, PhaseStatus, StoreStatus } from "../api/backup-status.ts";
 import type { ConditionStatus } from "../api/conditions.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
@@ -105,9 +106,18 @@ export async function report(
   if (canonicalJson(object["status"]) === canonicalJson(next)) return;
   const { apiVersion, kind, metadata } = object;
   const { name, namespace = "", uid, resourceVersion } = metadata;
-  await client.apply(
-    type,
-    { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion }, status: next },
-    { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
-  );
+  const apply = (status: unknown) =>
+    client.apply(
+      type,
+      { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion }, status },
+      { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
+    );
+  await apply(next).catch((error: unknown) => {
+    // The CRD may be older than the operator.
+    if (!(error instanceof KubeError) || !error.isSchemaViolation) throw error;
+    const archives = (next as StoreStatus).archives?.map((one) => {
+      return { ...one, restoreMemoryMiB: undefined };
+    });
+    return apply({ ...next, archives });
+  });
 }

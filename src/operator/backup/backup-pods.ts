@@ -79,12 +79,18 @@ export function problemOf(pod: KubeObject | undefined): string | null {
   const lost = lostNodeOf(pod);
   if (lost !== null) return `Node ${lost} is lost. Another node takes over if it can use the store`;
   const ended = lastTerminationOf(pod);
+  if (ended?.reason === "OOMKilled") return "The pod ran out of memory: raise it in spec.resources";
   if (ended !== undefined && ended.exitCode !== 0) {
     return errorOf(ended.message) ?? `The pod exited with code ${ended.exitCode}`;
   }
   const waiting = containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.waiting;
   if (waiting?.message !== undefined) return waiting.message;
   return unscheduledOf(pod)?.message ?? null;
+}
+
+/** Whether the container runs. It then exits by itself if it makes no progress. */
+export function isRunning(pod: KubeObject | undefined): boolean {
+  return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running !== undefined;
 }
 
 export function keepsFailing(pod: KubeObject | undefined): boolean {

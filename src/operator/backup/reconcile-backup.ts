@@ -1,5 +1,6 @@
 /** Takes the backup that an `EnsembleBackup` wants, once. */
-import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
+import { JOB, conditionOf, statusOf } from "../../kube/index.ts";
+import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { BackupSpec } from "../api/backup-schemas.ts";
 import type { RecoveryPointStatus } from "../api/backup-status.ts";
 import {
@@ -9,12 +10,11 @@ import {
   withCommon,
 } from "../desired/backup-children.ts";
 import { deleteChild } from "../objects/child-writer.ts";
-import { isBeingDeleted } from "../objects/cluster-reader.ts";
-import { isBeingCreated } from "../objects/pod-failures.ts";
+import { createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findEnsemble, findStore, isBeingListed, syncChild } from "./backup-context.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
-import { findJobPod, lostNodeOf, resultOf } from "./backup-pods.ts";
+import { failureOf, findJobPod, isRunning, lostNodeOf, resultOf } from "./backup-pods.ts";
 import { inspectJob } from "./job-progress.ts";
 
 /** Poll interval for a Job without a container. No watch reports the reason. */
@@ -27,12 +27,13 @@ export async function reconcileBackup(
 ): Promise<WorkResult & { readonly report: Report | null }> {
   const { phase } = readStatus(object);
   const owner = readOwner<BackupSpec>(object);
-  // A failed Job is kept for its log.
-  if (phase === "Failed") return { report: null };
-  if (phase === "Complete") {
-    // Even a finished pod blocks the deletion of the store's claim.
-    const metadata = metadataOf(owner, backupJobName(owner.name));
-    await syncChild(tools, { kind: JOB.kind, metadata }, false);
+  if (phase === "Complete" || phase === "Failed") {
+    const name = backupJobName(owner.name);
+    // A failed Job is kept for its log. Any other would block the deletion of the store's claim.
+    const job = tools.cache.get(JOB, { namespace: owner.namespace, name });
+    if (phase === "Complete" || conditionOf(statusOf(job), "Failed") === undefined) {
+      await syncChild(tools, { kind: JOB.kind, metadata: metadataOf(owner, name) }, false);
+    }
     return { report: null };
   }
   const { namespace, spec } = owner;
@@ -55,9 +56,11 @@ export async function reconcileBackup(
     };
   }
   if (hasFailed) return { report: { phase: "Failed", message: problem ?? "The Job failed" } };
-  const hasNoPod = pod === undefined && live !== undefined;
   const report = { phase: "Running", message: problem ?? "The backup is being written" };
-  return hasNoPod || isBeingCreated(pod) ? { report, requeueAfterMs: POLL_MS } : { report };
+  if (live === undefined || isRunning(pod) || failureOf(pod) !== null) return { report };
+  const isLate = tools.ageMsOf(createdMsOf(live)) > spec.deadlineSeconds * 1000;
+  const message = `Deadline exceeded: ${problem ?? "The pod has not started"}`;
+  return isLate ? { report: { phase: "Failed", message } } : { report, requeueAfterMs: POLL_MS };
 }
 
 function describeResult(text: string): Report {

@@ -6,15 +6,18 @@
  */
 import type { Offer } from "../../backup/index.ts";
 import { DEPLOYMENT, NETWORK_POLICY, SERVICE } from "../../kube/index.ts";
-import { conditionOf, isPodReady, statusOf } from "../../kube/index.ts";
+import { conditionOf, isPodReady, podSpecOf, statusOf, templateOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
+import type { StoreStatus } from "../api/backup-status.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
-import { metadataOf, serviceName, type BackupOwner } from "../desired/backup-children.ts";
+import { metadataOf, serviceName } from "../desired/backup-children.ts";
+import type { BackupContext, BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isFormer } from "../desired/member-orders.ts";
+import { bytesOf } from "../desired/quantity.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
@@ -25,12 +28,12 @@ import { awaitsFirstData, readRecord } from "../plan/record.ts";
 import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-context.ts";
 import { readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
-import { findPod, problemOf } from "./backup-pods.ts";
+import { findPod, isRunning, keepsFailing, problemOf } from "./backup-pods.ts";
 import { allowsEmpty, bootstrappedBy } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
-import { RESTORE } from "./resources.ts";
+import { RESTORE, STORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
 /** Poll interval during a restore. */
@@ -129,6 +132,7 @@ async function prepare(
   const offer = buildOffer(withCommon(owner, context), context, {
     ...facts,
     isOwnOnly,
+    memoryMiB: memoryMiBOf(owner, context, facts.archive, tools),
   }) as Manifest[];
   for (const child of offer) await syncChild(tools, child);
   const instance = offerName(name);
@@ -152,13 +156,38 @@ async function prepare(
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
     const ageMs = tools.ageMsOf(Date.parse(String(since)));
-    if (ageMs > deadlineMsOf(owner, recorded) && (isFirst || pod !== undefined)) {
+    const isWorking = isRunning(pod) && !keepsFailing(pod);
+    if (!isWorking && ageMs > deadlineMsOf(owner, recorded) && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
     return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
   }
   return pollOffer(owner, ensemble, pod, tools);
+}
+
+/** Sizes the pod by the live data and by the archive, because either may be unknown or outdated. */
+function memoryMiBOf(
+  { name, namespace, spec }: BackupOwner<RestoreSpec>,
+  { ensemble, store }: BackupContext,
+  archive: string | null,
+  { cache }: BackupTools,
+): number {
+  const instance = offerName(name);
+  const live = cache.get(DEPLOYMENT, { namespace, name: instance });
+  // Another size would replace a pod that already has the data.
+  if (live !== undefined && isPodReady(findPod(cache, { namespace, instance }))) {
+    const { memory = "0" } = podSpecOf(templateOf(live)).containers[0]?.resources?.requests ?? {};
+    return Math.ceil(bytesOf(memory) / 2 ** 20);
+  }
+  const object = cache.get(STORE, { namespace, name: store.name });
+  const { archives = [] }: StoreStatus = object ? readStatus(object) : {};
+  const found = archives.find((one) =>
+    archive === null
+      ? archives.length === 1 || (one.namespace === namespace && one.ensemble === spec.ensemble)
+      : [archive, `${archive}~1`].includes(one.archive),
+  );
+  return Math.max(found?.restoreMemoryMiB ?? 0, ensemble.status?.restoreMemoryMiB ?? 0);
 }
 
 /** A bootstrap has no deadline: after a disaster, its store may appear at any time. */

@@ -4,6 +4,7 @@
  */
 import { BackupError, type HistorySummary, type RecoveryTarget } from "../../backup/index.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
+import { requestMiBFor } from "../desired/backup-pods.ts";
 import { ensembleOfHost } from "../desired/member-names.ts";
 
 /** A permanent reason why a pod cannot restore the recovery target. */
@@ -25,8 +26,8 @@ export interface StoreListing {
   readonly refusal?: PodRefusal | undefined;
 }
 
-/** The name, the Ensemble as `namespace/name` or "", and the ends of the ranges in ms. */
-type Entry = readonly [string, string, readonly (readonly [number, number])[]];
+/** The name, the Ensemble as `namespace/name` or "", the ranges in ms, and the MiB to restore. */
+type Entry = readonly [string, string, readonly (readonly [number, number])[], ...number[]];
 
 type Message = Omit<StoreListing, "archives"> & { readonly entries: readonly Entry[] };
 
@@ -96,15 +97,18 @@ export function parseListing(text: string): StoreListing | null {
   }
 }
 
-function toEntry({ name, members, spans }: HistorySummary): Entry {
+function toEntry({ name, members, spans, footprintBytes = 0 }: HistorySummary): Entry {
   const owner = members.map(ensembleOfHost).find((found) => found !== null);
-  return [name, owner ? `${owner.namespace}/${owner.name}` : "", spans.slice(-RANGES_MAX)];
+  const home = owner ? `${owner.namespace}/${owner.name}` : "";
+  const mib = requestMiBFor(footprintBytes);
+  return [name, home, spans.slice(-RANGES_MAX), ...(mib === undefined ? [] : [mib])];
 }
 
-function toStatus([archive, owner, spans]: Entry): ArchiveStatus {
+function toStatus([archive, owner, spans, restoreMemoryMiB]: Entry): ArchiveStatus {
   const [namespace = "", ensemble] = owner.split("/");
   const ranges = spans.map(([fromMs, toMs]) => {
     return { from: new Date(fromMs).toISOString(), to: new Date(toMs).toISOString() };
   });
-  return { archive, ...(ensemble === undefined ? {} : { namespace, ensemble }), ranges };
+  const size = restoreMemoryMiB !== undefined && { restoreMemoryMiB };
+  return { archive, ...size, ...(ensemble === undefined ? {} : { namespace, ensemble }), ranges };
 }

@@ -3,6 +3,7 @@
  * and a Deployment with a Service that offers restored data to members.
  */
 import { hashText } from "../../base/index.ts";
+import { DEADLINE_SECONDS_MAX } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
@@ -92,6 +93,7 @@ export function buildArchiver(
   const replicas = spec.suspended ? 0 : 1;
   return buildDeployment(owner, instance, replicas, {
     ...pod,
+    memoryMiB: ensemble.status?.restoreMemoryMiB,
     annotations: {
       [LOCAL_VOLUMES]: WORK.name,
       ...store.spec.podTemplate?.annotations,
@@ -137,6 +139,7 @@ export function buildBackupJob(
     // A NetworkPolicy takes a moment to admit a new pod. A permanent failure must still be reported
     // before the deadline.
     ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
+    ...["--stall-timeout", `${deadlineSeconds}s`],
     ...recipientArgs(store.spec),
   ];
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
@@ -146,7 +149,8 @@ export function buildBackupJob(
     metadata: metadataOf(owner, instance),
     spec: {
       backoffLimit: 0,
-      activeDeadlineSeconds: deadlineSeconds,
+      // Only for a pod that cannot exit, as on a hung mount.
+      activeDeadlineSeconds: DEADLINE_SECONDS_MAX,
       template: buildBackupPod({ ...pod, restartPolicy: "Never", isServing: false }),
     },
   };
@@ -162,13 +166,14 @@ export interface RestoreFacts {
   readonly zxid: string | null;
   /** The last known transaction of the ensemble whose data is replaced. */
   readonly lastZxid: string;
+  readonly memoryMiB?: number;
 }
 
 /** Returns the Deployment and the Service that offer restored data. */
 export function buildOffer(
   owner: BackupOwner<RestoreSpec>,
   { ensemble, store, image }: BackupContext,
-  { archive, isOwnOnly, zxid, lastZxid }: RestoreFacts,
+  { archive, isOwnOnly, zxid, lastZxid, memoryMiB }: RestoreFacts,
 ): object[] {
   const { spec } = owner;
   const instance = offerName(owner.name);
@@ -180,11 +185,12 @@ export function buildOffer(
     ...(spec.time === undefined ? [] : ["--time", spec.time]),
     ...(spec.before === undefined ? [] : ["--before", spec.before]),
     ...zxidArgs(zxid ?? spec.zxid),
+    ...["--stall-timeout", `${spec.deadlineSeconds}s`],
     ...identityArgs(spec.identitySecretName),
     ...["--namespace", owner.namespace, ...REPORT_ARGS],
   ];
   const { identitySecretName, resources } = spec;
-  const pod = { ensemble, image, instance, store, args, identitySecretName, resources };
+  const pod = { ensemble, image, instance, store, args, identitySecretName, resources, memoryMiB };
   return [
     buildDeployment(owner, instance, 1, { ...pod, restartPolicy: "Always", isServing: true }),
     {

@@ -29,6 +29,11 @@ export const BACKUP_PORT = 8080;
 /** Lower bound of the default memory limit, in MiB. */
 const MEMORY_MIB_MIN = 512;
 
+/** The memory request of a pod with little or no data, and the step of larger ones. */
+const REQUEST_MIB = 256;
+/** What a process needs besides the data. */
+const PROCESS_MIB = 128;
+
 /** Kubernetes shows the content of this file in the status of the pod. */
 export const REPORT_ARGS = ["--report", "/dev/termination-log"] as const;
 
@@ -57,6 +62,8 @@ export interface BackupPodOptions {
   readonly restartPolicy: "Always" | "Never";
   readonly annotations?: Labels;
   readonly resources?: object | undefined;
+  /** The memory request without `resources`, for a pod that holds all data. */
+  readonly memoryMiB?: number | undefined;
   /** The Secret with the private key of an encrypted archive. */
   readonly identitySecretName?: string | undefined;
   /** True if the pod gets the members' certificates. @default false */
@@ -139,7 +146,7 @@ function buildContainer(options: BackupPodOptions): PodParts["container"] {
           readinessProbe: ready,
         }
       : {}),
-    resources: resources ?? defaultResources(options.ensemble),
+    resources: resources ?? defaultResources(options),
     // The last lines of the log become the reason of a failure.
     terminationMessagePolicy: "FallbackToLogsOnError",
     volumeMounts: [
@@ -196,17 +203,29 @@ export function recipientArgs({ recipients }: StoreSpec): string[] {
 }
 
 /**
+ * Returns the memory request for so much data; undefined if the default is enough. A change
+ * restarts the archiver, so a request has headroom, and stays until it is too small or far too big.
+ */
+export function requestMiBFor(dataBytes: number, beforeMiB = REQUEST_MIB): number | undefined {
+  const neededMiB = PROCESS_MIB + dataBytes / 2 ** 20;
+  const fits = neededMiB <= beforeMiB && beforeMiB < 3 * neededMiB;
+  const mib = fits ? beforeMiB : Math.ceil((1.25 * neededMiB) / REQUEST_MIB) * REQUEST_MIB;
+  return mib > REQUEST_MIB ? mib : undefined;
+}
+
+/**
  * A quota that demands limits of members demands them here too. A restore test or a restore holds
  * all data, as a member does.
  */
-function defaultResources({ spec: { resources } }: Ensemble): object {
-  const { cpu, memory } = resources.limits ?? {};
+function defaultResources({ ensemble, memoryMiB = 0 }: BackupPodOptions): object {
+  const { cpu, memory } = ensemble.spec.resources.limits ?? {};
   const mebibytes = Math.max(MEMORY_MIB_MIN, Math.ceil(bytesOf(String(memory)) / 2 ** 20));
   const limits = {
     ...(cpu === undefined ? {} : { cpu: Number(cpu) >= 1 ? cpu : "1" }),
     ...(Number.isNaN(mebibytes) ? {} : { memory: `${mebibytes}Mi` }),
   };
-  const requests = { cpu: "100m", memory: "256Mi" };
+  const requestMiB = Math.min(Math.max(REQUEST_MIB, memoryMiB), mebibytes || Infinity);
+  const requests = { cpu: "100m", memory: `${requestMiB}Mi` };
   return Object.keys(limits).length === 0 ? { requests } : { requests, limits };
 }
 

@@ -94,5 +94,6 @@ function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedMemory {
   const largest = room.largest.slice(0, SUBTREES_MAX).map(({ path }) => {
     return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;
   });
-  return { state: room.state, sid: room.server_id, memoryBytes: room.memory_bytes, largest };
+  const { state, server_id: sid, used_bytes: usedBytes, memory_bytes: memoryBytes } = room;
+  return { state, sid, usedBytes, memoryBytes, largest };
 }

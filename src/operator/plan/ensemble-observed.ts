@@ -287,6 +287,7 @@ export interface ReportedAlert {
 /** How much of the memory for data is used. */
 export interface ReportedMemory {
   readonly state: "ample" | "low" | "full";
+  readonly usedBytes?: number | undefined;
   /** The voter with the least memory, and its limit. */
   readonly sid: number;
   readonly memoryBytes: number;

@@ -1,7 +1,8 @@
 /**
  * The probes of the admin server, for servers that run unattended:
  * - `/livez`: the event loop of the process is running.
- * - `/startupz`: the server has read its disk and has been in service once.
+ * - `/startupz`: the server has read its disk and has been in service once. An operator's
+ *   member also passes during a long load or sync, which a restart would begin again.
  * - `/readyz`: the server can serve clients. Reads work, and so do writes, as far as that depends
  *   on this server.
  *
@@ -25,6 +26,8 @@ const recovering: ReadinessCause = {
 /** A join that has not advanced for so long is not worth waiting for. */
 const IDLE_MS_MAX = 5000;
 
+const LONG_START_MS = 30_000;
+
 export class Probes {
   readonly #facts: ServerFacts;
   readonly #readiness: Readiness;
@@ -47,7 +50,7 @@ export class Probes {
 
   startupz(): ProbeAnswer {
     if (this.#facts.mode !== null) this.#hasServed = true;
-    if (this.#hasServed) return { status: "ok" };
+    if (this.#hasServed || this.#isStartingSlowly()) return { status: "ok" };
     const cause = this.#checkService();
     return cause === null ? { status: "ok" } : { status: "no", causes: [cause] };
   }
@@ -60,6 +63,13 @@ export class Probes {
     const answer: ProbeAnswer = causes.length === 0 ? { status: "ok" } : { status: "no", causes };
     const warnings = findTlsWarnings(this.#facts);
     return warnings.length === 0 ? answer : { ...answer, warnings };
+  }
+
+  #isStartingSlowly(): boolean {
+    const { config, uptimeMs, parts } = this.#facts;
+    if (config.settingsDigest === null || uptimeMs < LONG_START_MS) return false;
+    const peer = parts?.replica.peer;
+    return peer === undefined || (peer.role !== "looking" && peer.joinIdleMs < IDLE_MS_MAX);
   }
 
   #checkService(): ReadinessCause | null {

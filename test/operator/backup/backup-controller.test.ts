@@ -143,8 +143,9 @@ test("a backup is a Job whose result becomes the status, and never runs again", 
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
   expect(get("jobs", "monday-backup")["spec"]).toMatchObject({
     backoffLimit: 0,
-    activeDeadlineSeconds: 60,
+    activeDeadlineSeconds: 604_800,
   });
+  expect(JSON.stringify(get("jobs", "monday-backup"))).toContain('"--stall-timeout","60s"');
   const message = JSON.stringify({ ensemble: "uid-1", zxid: "0x100000004", nodeCount: 7 });
   run("monday-backup", {
     containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
@@ -915,9 +916,9 @@ test("a failed backup keeps its Job", async () => {
   const server = await open();
   create("EnsembleBackup", "monday", SPEC);
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
-  server.patch("ensemblebackups", get("ensemblebackups", "monday"), {
-    status: { phase: "Failed" },
-  });
+  const conditions = [{ type: "Failed", status: "True" }];
+  server.patch("jobs", get("jobs", "monday-backup"), { status: { conditions } });
+  await until(() => phaseOf("ensemblebackups", "monday") === "Failed");
   await pass(20);
   expect(server.get("jobs", "monday-backup")).toBeDefined();
 });
@@ -936,4 +937,59 @@ test("a restore of unknown origin names all earlier archives, and advises no rol
   await until(() => status().includes("archive second"));
   expect(status()).toMatch(/OriginUnknown.*of its name: first/u);
   expect(status()).not.toContain("--archive");
+});
+
+test("the deadline ends a backup or restore whose pod does not start, but no running one", async () => {
+  const server = await open();
+  for (const name of ["slow", "stuck"]) {
+    create("EnsembleBackup", name, SPEC);
+    create("EnsembleRestore", name, SPEC);
+  }
+  const phases = (name: string): string =>
+    ["ensemblebackups", "ensemblerestores"].map((plural) => phaseOf(plural, name)).join();
+  await until(() => phases("slow") === "Running,Preparing" && phases("stuck") === phases("slow"));
+  for (const name of ["slow-backup", "stuck-backup"]) {
+    const job = get("jobs", name);
+    server.patch("jobs", job, { metadata: { ...job.metadata, creationTimestamp: now() } });
+  }
+  for (const child of ["backup", "restored"]) {
+    run(`slow-${child}`, { containerStatuses: [{ name: "backup", state: { running: {} } }] });
+    run(`stuck-${child}`, unschedulable("Insufficient memory"));
+  }
+  await until(() => messageOf("ensemblerestores", "stuck") === "Insufficient memory");
+  fixture.timers.advanceSync(3_600_000);
+  await until(() => phases("stuck") === "Failed,Failed" && !server.get("jobs", "stuck-backup"));
+  expect(messageOf("ensemblebackups", "stuck")).toBe("Deadline exceeded: Insufficient memory");
+  expect(phases("slow")).toBe("Running,Preparing");
+});
+
+function requests(deployment: string, memory: string): boolean {
+  const text = JSON.stringify(fixture.server.get("deployments", deployment) ?? {});
+  return /"requests":\{[^}]*"memory":"(\w+)"/u.exec(text)?.[1] === memory;
+}
+
+test("pods request memory for the live data, unless they have it ready or the spec decides", async () => {
+  const server = await open();
+  const grow = (restoreMemoryMiB: number, spec = {}) => {
+    const status = { ensembleUid: "uid-1", phase: "Running", restoreMemoryMiB };
+    server.patch("ensembles", get("ensembles", "zk"), { spec, status });
+  };
+  grow(1024);
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  create("EnsembleRestore", "own", { ...SPEC, resources: { requests: { memory: "64Mi" } } });
+  await prepareRestore();
+  await until(() => requests("zk-archiver", "1024Mi") && requests("own-restored", "64Mi"));
+  grow(4096, { resources: { limits: { memory: "3Gi" } } });
+  await until(() => requests("zk-archiver", "3072Mi"));
+  expect(requests("undo-restored", "1024Mi")).toBe(true);
+});
+
+test("without live data, a restore requests memory for its archive", async () => {
+  await open();
+  const histories = [{ ...HISTORY, footprintBytes: 3 * 2 ** 30 }];
+  await until(() => fixture.server.get("jobs", "offsite-list") !== undefined);
+  await endListing(0, formatListing({ histories, warnings: [] }, "default"));
+  create("Ensemble", "new", {});
+  create("EnsembleRestore", "first", { ...SPEC, ensemble: "new" });
+  await until(() => requests("first-restored", "4096Mi"));
 });

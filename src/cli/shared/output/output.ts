@@ -57,7 +57,7 @@ export class Output {
     { stdout, stderr, env, clock }: Pick<CommandDeps, "stdout" | "stderr" | "env" | "clock">,
   ) {
     this.isJson = json;
-    this.progress = new Progress(stderr, () => clock.monotonicMs());
+    this.progress = new Progress(stderr, () => clock.monotonicMs(), json);
     this.#stdout = stdout;
     this.#stderr = stderr;
     const allowsColor = (env["NO_COLOR"] ?? "") === "" && env["TERM"] !== "dumb";

@@ -17,11 +17,15 @@ const CLEAR = "\r\x1b[K";
 export class Progress {
   readonly #stream: Screen;
   readonly #nowMs: () => number;
+  readonly #isJson: boolean;
   #nextMs: number;
   #loggedMs: number;
+  /** Until then, `during` leaves the line to more specific progress, or to a prompt. */
+  #takenUntilMs = 0;
   #isShown = false;
 
-  constructor(stream: Screen, nowMs: () => number) {
+  constructor(stream: Screen, nowMs: () => number, isJson = false) {
+    this.#isJson = isJson;
     this.#stream = stream;
     this.#nowMs = nowMs;
     this.#nextMs = nowMs() + QUIET_MS;
@@ -38,11 +42,13 @@ export class Progress {
     };
   }
 
-  /** Shows the elapsed time until `work` settles, for work that reports no count. */
+  /** Shows the elapsed time until `work` settles, unless the output is JSON. */
   async during<Result>(what: string, work: Promise<Result>): Promise<Result> {
     const startMs = this.#nowMs();
     const lineOf = (): string => `${what}  ${formatDuration(this.#nowMs() - startMs)}`;
-    const timer = setInterval(() => this.show(lineOf), QUIET_MS).unref();
+    const timer = setInterval(() => {
+      if (!this.#isJson && this.#nowMs() >= this.#takenUntilMs) this.show(lineOf);
+    }, PAUSE_MS).unref();
     try {
       return await work;
     } finally {
@@ -51,9 +57,17 @@ export class Progress {
     }
   }
 
+  /** Keeps `during` from overwriting a prompt. */
+  async suspend(prompt: () => Promise<void>): Promise<void> {
+    this.end();
+    this.#takenUntilMs = Infinity;
+    await prompt().finally(() => (this.#takenUntilMs = 0));
+  }
+
   /** Shows the line, if it is time for one. */
   show(lineOf: () => string): void {
     const nowMs = this.#nowMs();
+    this.#takenUntilMs = nowMs + QUIET_MS;
     if (nowMs < this.#nextMs) return;
     if (this.#stream.isTTY !== true) {
       if (nowMs < this.#loggedMs + LOG_PAUSE_MS) return;

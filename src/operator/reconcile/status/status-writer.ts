@@ -124,6 +124,7 @@ export class StatusWriter {
     const forOldCrd = { ...status };
     delete forOldCrd.acceptedSpec;
     delete forOldCrd.resourceDefaults;
+    delete forOldCrd.restoreMemoryMiB;
     try {
       await this.#apply(object, nowMs < memory.oldCrdUntilMs ? forOldCrd : status, memory);
     } catch (error) {
