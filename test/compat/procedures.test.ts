@@ -4,7 +4,7 @@ import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { homeOf, nodesOn, replaceFolder, runAlone } from "../support/ensemble/mistakes.ts";
-import { whenReported, write } from "../support/ensemble/mistakes.ts";
+import { command, whenReported, write } from "../support/ensemble/mistakes.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -79,6 +79,8 @@ function testRescues(program: Program): void {
     const group = await startThree(program);
     const copy = await takeHotCopy(group);
     for (const id of group.ids) replaceFolder(copy, homeOf(group, id));
+    const { stderr } = await command("inspect", "verify", group.member(1).dataFolder);
+    expect(stderr.includes("as in a hot copy")).toBe(program === "ensemble");
     await group.start(program);
     await expectNodes(group, ["a"]);
 

@@ -347,7 +347,7 @@ test("too few whole disks are found, although no member has heard of them", () =
   const whole = answers(1, null, ["Cause: looking-for-leader: It looks", ...members]);
   const empty = (id: number) => answers(id, null, ["Cause: incomplete-disk: Empty", ...members]);
   expect(evaluate(three, whole, empty(2), empty(3)).next[0]).toBe(
-    "bring the lost disks back, or run 'ensemble recover zoo.cfg' on server 1 (zk1:2181)",
+    "bring the lost disks back, or run 'ensemble recover zoo.cfg' on server 1 (zk1:2181), with all servers stopped",
   );
   // A server that is stopped may have all data.
   const { next } = evaluate(three, whole, empty(2), fails(3, "connectionRefused"));
@@ -398,4 +398,15 @@ test("names the commits that an accepted short log lacked", () => {
   expect(evaluate(three, leads(1, [2, 3]), short, follows(3)).next.join()).toContain(
     "after 0x1 up to 0x9",
   );
+});
+
+test("a survivor that runs standalone gets its lines back before the others start", () => {
+  const origin = { cause: "alone", history: "a", zxid: "0x1", epoch: 2, key: "b", replaces: [] };
+  const branch = { format: 1, isSettled: true, isAlone: true, origin };
+  const standing = JSON.stringify({ currentEpoch: 2, lastZxid: "0x200000001", branch });
+  const survivor = answers(1, "standalone", [`Branch: ${standing}`]);
+  const probes = [survivor, fails(2, "connectionRefused"), fails(3, "connectionRefused")];
+  const { state, next } = evaluateStatus({ config: null, probes }, "doctor");
+  expect(state).toBe("degraded");
+  expect(next[0]).toMatch(/^stop server 1 .* put its server.N lines back/u);
 });

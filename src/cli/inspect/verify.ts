@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { findDataFolders } from "../../config/index.ts";
-import { StorageError, readKeyFile, verifyFolders } from "../../storage/index.ts";
+import { StorageError, peekVolume, readKeyFile, verifyFolders } from "../../storage/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Output } from "../shared/output/output.ts";
@@ -28,12 +28,19 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
   const target = new TreeRecovery();
   const logger = printingLogger(output);
   const source = { ...folders, logger, keys: readKeyFile(folders.keyFile) };
+  // Read first, because a running server advances it. An unreadable record proves no loss.
+  const { committedZxid = 0n } = (await peekVolume(folders).catch(() => null)) ?? {};
   const verifying = output.progress.during("Verifying", verifyFolders(source, target));
   const state = await verifying.catch((error: unknown) => {
     if (isCorruption(error)) throw new InspectError("damaged", `${error.message}\n${NEXT_STEP}`);
     requireServerData(folders.dataDir);
     throw error;
   });
+  if (committedZxid > state.lastZxid) {
+    logger.warn("The log ends before the last recorded commit, as in a hot copy", {
+      committedZxid: formatHex(committedZxid),
+    });
+  }
   const { tree, mismatchCount } = target;
   const found = {
     snapshot: state.snapshotZxid < 0n ? null : formatHex(state.snapshotZxid),

@@ -46,6 +46,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   const others = members.filter((member) => !isExplained(member));
   // Discarding data comes after bringing back servers that could complete a quorum.
   const steps = [
+    ...adviseOnSurvivor(members, observation),
     ...adviseOnMembers({ ...known, members: others }, areOthersUnknown),
     ...forLostDisks,
     ...adviseOnBranches(new Map(diverged), observation),
@@ -81,6 +82,19 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   });
   const room = adviseOnCapacity(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
+}
+
+/** Its former peers would form a second quorum beside a server that runs without them. */
+function adviseOnSurvivor(members: readonly MemberStatus[], { probes }: Observation): string[] {
+  const named = members.filter(({ role }, index) => {
+    const origin = reportOf(probes[index])?.standing?.branch?.origin;
+    return role === "standalone" && origin?.cause === "alone";
+  });
+  if (named.length === 0 || named.length === members.length) return [];
+  return [
+    `stop ${namesOf(named)}, put its server.N lines back, and start it before any other ` +
+      "server: it runs alone, and the others lack its writes",
+  ];
 }
 
 /** The last step of a recovery is easily forgotten, because all servers serve without it. */

@@ -35,6 +35,8 @@ export function conclude(findings: Findings): Conclusion {
     return ["down", "is not writable: its leader is not responding"];
   }
   if (!mayWrite && isMemberListComplete(observation)) {
+    if (members.some(({ role, problem }) => role === "standalone" && problem === null))
+      return ["degraded", "is serving from one standalone server, without the others"];
     const why = isStandalone(observation) ? "" : `: only ${describeInSync(findings)}`;
     return ["down", `is not writable${why}`];
   }

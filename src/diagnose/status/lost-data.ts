@@ -1,4 +1,5 @@
 /** Advice on disks that have lost data, or may have. No I/O. */
+import { formatHex } from "../../wire/index.ts";
 import { endOf } from "./branches.ts";
 import { isMemberListComplete } from "./conclude.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
@@ -38,8 +39,9 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   // Unlike a recovery, this needs no change of the configuration.
   if (!isIncomplete(best) || !isMost(usable)) return [stepFor("tooFewWholeDisks", who)];
   return [
-    `bring the lost logs back, or accept their loss: stop all servers, ${INITIALIZE}, and start ` +
-      `${who} first; failing that, run 'ensemble recover zoo.cfg' there`,
+    `bring the lost logs back, or accept the loss of all writes after ${formatHex(endOf(best))}: ` +
+      `stop all servers, ${INITIALIZE}, and start ${who} first; failing that, run ` +
+      "'ensemble recover zoo.cfg' there",
   ];
 }
 

@@ -37,7 +37,9 @@ const wordings = {
   ],
   tooFewWholeDisks: [
     "too few disks",
-    (who) => `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}`,
+    (who) =>
+      `bring the lost disks back, or run 'ensemble recover zoo.cfg' on ${who}, ` +
+      "with all servers stopped",
   ],
   diskFull: ["disk full", (who) => `free up space or inodes on ${who}; it resumes automatically`],
   diskStalled: [

@@ -52,6 +52,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     correctLines,
   ],
   ["correct lines", /^stop .* for former voters: set the leader's.*/u, correctLines],
+  ["correct lines", /^stop .*, put its server.N lines back/u, correctLines],
   // Here, only a server that was started alone has closed ports.
   [
     "correct lines",
@@ -79,7 +80,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     "warning",
     /EnsembleLeaderFlaps|EnsembleConnectionsRefused|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
-  ["accept lost logs", /^bring the lost logs back, or accept their loss: .*/u, acceptLostLogs],
+  ["accept lost logs", /^bring the lost logs back, or accept the loss .*/u, acceptLostLogs],
   ["begin empty", /^or, to begin with an empty tree/u],
   ["unproven", /^check that no write is missing/u],
   ["short log", /^unless you restored a hot copy/u],
