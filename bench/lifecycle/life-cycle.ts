@@ -18,7 +18,7 @@ import { readEndedChildrenSeconds, readProcessUsage } from "../process-usage.ts"
 import type { SideName } from "../side.ts";
 import { takeSnapshot } from "../snapshots.ts";
 import { TABLES, fingerprintOf, type SourceTree, type TreeSize } from "./source-tree.ts";
-import { WriteLoad } from "./write-load.ts";
+import { WriteLoad, type LoadResult } from "./write-load.ts";
 
 /** The steps in their order, each with the step that it depends on. */
 export const STEPS = {
@@ -34,7 +34,7 @@ export const STEPS = {
 } as const;
 export type Step = keyof typeof STEPS;
 
-export interface Measured {
+export interface Measured extends Partial<LoadResult> {
   readonly seconds: number;
   /** Per member or command that does the step. */
   readonly cpuSeconds: number;
@@ -42,8 +42,6 @@ export interface Measured {
   readonly peakBytes: number;
   /** CPU time of the server that sends its tree, beyond its rate in `steady`. */
   readonly senderSeconds?: number;
-  readonly p99Ms?: number;
-  readonly maxMs?: number;
 }
 
 export interface LifeCycleOptions {
@@ -253,12 +251,11 @@ export class LifeCycle implements Record<Step, () => Promise<Measured>> {
     const readCpu = (): number =>
       sum(ids.map((id) => this.#cpuOf(id))) + (runsCommands ? readEndedChildrenSeconds() : 0);
     const countKills = (): number => sum(this.#groups.map((group) => group.killCount));
-    const load = this.#isLoaded ? this.#load : undefined;
+    const endLoad = this.#isLoaded ? this.#load?.measure(this.#options.timeoutMs) : undefined;
     const before = {
       cpu: readCpu(),
       sender: this.#cpuOf(sender),
       kills: countKills(),
-      due: load?.dueCount ?? 0,
     };
     let peakBytes = 0;
     const sample = (): void => {
@@ -278,7 +275,7 @@ export class LifeCycle implements Record<Step, () => Promise<Measured>> {
       ...(rate !== undefined && {
         senderSeconds: Math.max(0, this.#cpuOf(sender) - before.sender - rate * seconds),
       }),
-      ...(await load?.latenciesSince(before.due, this.#options.timeoutMs)),
+      ...(await endLoad?.()),
     };
   }
 

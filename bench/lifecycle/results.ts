@@ -17,6 +17,7 @@ const COLUMNS: readonly (readonly [Metric, string])[] = [
   ["cpuSeconds", "CPU s"],
   ["senderSeconds", "Sender CPU s"],
   ["peakBytes", "Memory MiB"],
+  ["megabytesPerSecond", "Writes MB/s"],
   ["p99Ms", "p99 ms"],
   ["maxMs", "Pause ms"],
 ];

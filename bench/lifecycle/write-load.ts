@@ -1,7 +1,4 @@
-/**
- * One client that writes 2 MB/s. Latency counts from when a write was due, and includes retries, so
- * an outage delays every write that falls into it.
- */
+/** One client that writes 2 MB/s. Latency counts from when a write was due, and includes retries. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { toError } from "../../src/base/index.ts";
 import type { EnsembleClient } from "../../src/client/index.ts";
@@ -12,17 +9,24 @@ import { textAt } from "./source-tree.ts";
 const VALUE_BYTES = 1000;
 const TICK_MS = 10;
 const WRITES_PER_TICK = 20;
+/** Writes that are due while this many have no reply are dropped, so a slow system still finishes. */
 const IN_FLIGHT_MAX = 2000;
 const PATHS = Array.from({ length: 1000 }, (_, index) => `/load/${index}`);
 
 const valueOf = (index: number): Buffer => textAt(index * VALUE_BYTES, VALUE_BYTES);
 
+export interface LoadResult {
+  readonly p99Ms: number;
+  readonly maxMs: number;
+  readonly megabytesPerSecond: number;
+}
+
 export class WriteLoad {
   readonly #client: EnsembleClient;
-  readonly #startMs = performance.now();
   readonly #timer = setInterval(() => this.#sendDue(), TICK_MS / 2);
   /** By write; undefined until it is acknowledged. */
   readonly #acks: ({ readonly zxid: bigint; readonly latencyMs: number } | undefined)[] = [];
+  #dueMs = performance.now();
   #inFlight = 0;
   #failure: Error | undefined;
 
@@ -36,22 +40,24 @@ export class WriteLoad {
     return new WriteLoad(client);
   }
 
-  /** The number of writes that were due so far. */
-  get dueCount(): number {
-    return Math.ceil((performance.now() - this.#startMs) / TICK_MS) * WRITES_PER_TICK;
-  }
-
-  /** Returns the latencies since `dueCount` was `from`, once the client has caught up. */
-  async latenciesSince(from: number, timeoutMs: number): Promise<{ p99Ms: number; maxMs: number }> {
-    const to = this.dueCount;
-    const hasCaughtUp = (): boolean => {
-      if (this.#failure !== undefined) throw this.#failure;
-      if (this.#acks.length < Math.max(to, this.dueCount - IN_FLIGHT_MAX)) return false;
-      return !this.#acks.slice(from, to).includes(undefined);
+  /** Begins a measurement. The returned function ends it, and waits for its writes. */
+  measure(timeoutMs: number): () => Promise<LoadResult> {
+    const [from, startMs] = [this.#acks.length, performance.now()];
+    return async () => {
+      const [to, durationMs] = [this.#acks.length, performance.now() - startMs];
+      const isDone = (): boolean => {
+        if (this.#failure !== undefined) throw this.#failure;
+        return !this.#acks.slice(from, to).includes(undefined);
+      };
+      await eventually("the writes are acknowledged", isDone, timeoutMs);
+      const latencies = this.#acks.slice(from, to).map((ack) => ack?.latencyMs ?? Infinity);
+      const megabytesPerSecond = ((to - from) * VALUE_BYTES) / durationMs / 1000;
+      return {
+        p99Ms: quantile(latencies, 0.99),
+        maxMs: quantile(latencies, 1),
+        megabytesPerSecond,
+      };
     };
-    await eventually("the writes are acknowledged", hasCaughtUp, timeoutMs);
-    const latencies = this.#acks.slice(from, to).map((ack) => ack?.latencyMs ?? Infinity);
-    return { p99Ms: quantile(latencies, 0.99), maxMs: quantile(latencies, 1) };
   }
 
   /** Returns the last acknowledged write of each path, up to `zxid`. */
@@ -72,16 +78,17 @@ export class WriteLoad {
   }
 
   #sendDue(): void {
-    const { dueCount } = this;
-    while (this.#acks.length < dueCount && this.#inFlight < IN_FLIGHT_MAX) {
-      this.#write(this.#acks.push(undefined) - 1).catch((error: unknown) => {
-        this.#failure ??= toError(error);
-      });
+    for (const nowMs = performance.now(); this.#dueMs <= nowMs; this.#dueMs += TICK_MS) {
+      for (let sent = 0; sent < WRITES_PER_TICK && this.#inFlight < IN_FLIGHT_MAX; sent++) {
+        this.#write(this.#dueMs).catch((error: unknown) => {
+          this.#failure ??= toError(error);
+        });
+      }
     }
   }
 
-  async #write(index: number): Promise<void> {
-    const dueMs = this.#startMs + Math.floor(index / WRITES_PER_TICK) * TICK_MS;
+  async #write(dueMs: number): Promise<void> {
+    const index = this.#acks.push(undefined) - 1;
     this.#inFlight += 1;
     while (this.#acks[index] === undefined) {
       try {
