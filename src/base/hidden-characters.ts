@@ -16,5 +16,7 @@ export function markOf(character: string): string {
 
 /** Replaces each hidden character, by default with its mark. */
 export function markHidden(text: string, mark = markOf): string {
+  // The search is slow, and most bulk output is ASCII.
+  if (!/\P{ASCII}/u.test(text)) return text;
   return text.replace(ALL_HIDDEN, (character) => mark(character));
 }

@@ -8,6 +8,7 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 /** The approximate memory of the records of one run, before they are packed. */
 const RUN_BYTES = 16 * 1024 * 1024;
 const RECORD_OVERHEAD_BYTES = 512;
+const LARGE_RECORD_BYTES = 4096;
 /** A reader unpacks one block of each run at a time. */
 const BLOCKS_PER_RUN = 128;
 
@@ -40,9 +41,11 @@ export class SortedRecords<Item extends { readonly path: string }> {
   #pack(): void {
     const items = [...this.#recent.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
     const count = Math.ceil(items.length / BLOCKS_PER_RUN);
+    // Compression removes the overhead of small records. On large values it mostly costs time.
+    const level = this.#recentBytes > items.length * LARGE_RECORD_BYTES ? 0 : 1;
     const run: Uint8Array[] = [];
     for (let at = 0; at < items.length; at += count) {
-      const block = deflateRawSync(serialize(items.slice(at, at + count)), { level: 1 });
+      const block = deflateRawSync(serialize(items.slice(at, at + count)), { level });
       // A copy, because zlib returns a view of a larger buffer.
       run.push(new Uint8Array(block));
     }
