@@ -33,7 +33,7 @@ slice servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,i
 slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts
-slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree}.test.ts
+slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
 slice servers-tools "${vitest[@]}" test/integration/{admin*,completion,doctor,four-letter-words,health}.test.ts \
   test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \
   test/integration/{rebalance,status,taken-ports,tutorial,unexpected-exits}.test.ts

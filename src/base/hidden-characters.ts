@@ -20,3 +20,14 @@ export function markHidden(text: string, mark = markOf): string {
   if (!/\P{ASCII}/u.test(text)) return text;
   return text.replace(ALL_HIDDEN, (character) => mark(character));
 }
+
+/** Escapes what `JSON.stringify` leaves and terminals obey: DEL, C1 and hidden characters. */
+export function escapeJson(json: string): string {
+  if (!/[^ -~]/u.test(json)) return json;
+  return markHidden(json, escapeUnits).replace(/\p{Cc}/gu, escapeUnits);
+}
+
+function escapeUnits(character: string): string {
+  const units = character.split("").map((unit) => unit.charCodeAt(0).toString(16));
+  return units.map((digits) => `\\u${digits.padStart(4, "0")}`).join("");
+}

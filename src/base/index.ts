@@ -26,7 +26,7 @@ export { Fifo } from "./fifo.ts";
 export { formatErrors } from "./format-errors.ts";
 export { hashText } from "./hash-text.ts";
 export { HIDDEN, hideSecrets } from "./hide-secrets.ts";
-export { HIDDEN_CHARACTER, markHidden, markOf } from "./hidden-characters.ts";
+export { HIDDEN_CHARACTER, escapeJson, markHidden, markOf } from "./hidden-characters.ts";
 export { addressMatches, isAddressRange } from "./ip-address.ts";
 export { isRecord, parseRecord, type DeepReadonly } from "./json.ts";
 export { findJsonExcess, findYamlExcess, formatLimit } from "./limits.ts";

@@ -1,6 +1,7 @@
 /**
  * A deduplicating queue of paths to read, with bounded concurrency. Reads of the same path never
- * overlap, so their results arrive in order.
+ * overlap, so their results arrive in order. The paths that follow from a read are queued only as
+ * the queue drains, deepest first, so that it never holds a whole level of a large tree.
  */
 
 /** How many reads may be under way. */
@@ -19,6 +20,8 @@ export class ReadBacklog {
   readonly #readOne: ReadOne;
   readonly #waiting = new Map<string, Entry>();
   readonly #reading = new Set<string>();
+  /** The paths that finished reads have yet to queue. Each entry counts as an unfinished read. */
+  readonly #following: (Entry & { readonly paths: Iterator<string> })[] = [];
   /** The number of unfinished reads of each batch that has any. */
   readonly #unfinished = new Map<number, number>();
   #batch = 0;
@@ -66,10 +69,24 @@ export class ReadBacklog {
   async #read(path: string, { isDeep, batch }: Entry): Promise<void> {
     const more = await this.#readOne(path, isDeep);
     this.#reading.delete(path);
-    for (const next of more) this.#add(next, { isDeep, batch });
-    this.#count(batch, -1);
+    this.#following.push({ isDeep, batch, paths: more[Symbol.iterator]() });
+    this.#refill();
     this.#settle();
     this.#begin();
+  }
+
+  /** Queues at least one path, so that a steady stream of additions cannot starve a walk. */
+  #refill(): void {
+    for (let last = this.#following.at(-1); last !== undefined; last = this.#following.at(-1)) {
+      const next = last.paths.next();
+      if (next.done === true) {
+        this.#following.pop();
+        this.#count(last.batch, -1);
+      } else {
+        this.#add(next.value, last);
+        if (this.#waiting.size >= READS_MAX) return;
+      }
+    }
   }
 
   #count(batch: number, change: number): void {

@@ -2,7 +2,7 @@
 import { ZkError, hasCode, type TransactionOp } from "../client/index.ts";
 import { DEFAULT_JUTE_MAX_BYTES } from "../wire/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { formatEntry, pathAt, type Subtree } from "./subtree-format.ts";
+import { formatEntry, subpathIn, type Subtree } from "./subtree-format.ts";
 
 /** Data that servers may refuse with their default settings. */
 const LARGE_BYTES = DEFAULT_JUTE_MAX_BYTES - 1000;
@@ -65,7 +65,7 @@ export function conflictError(path: string, cause?: unknown): SubtreeError {
 }
 
 /** Returns the ACL that the subtree gives to a node, as text; null if it has no such node. */
-function aclAt({ nodes }: Subtree, root: string, path: string): string | null {
-  const node = nodes.find(({ subpath }) => pathAt(root, subpath) === path);
-  return node === undefined ? null : node.acl.map(formatEntry).join(",");
+function aclAt({ nodes: { table } }: Subtree, root: string, path: string): string | null {
+  const node = table.find(subpathIn(root, path) ?? "");
+  return node?.aclIndex ? table.acls.get(node.aclIndex).map(formatEntry).join(",") : null;
 }

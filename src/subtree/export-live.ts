@@ -20,9 +20,7 @@ export interface LiveExport {
 export async function exportLive(options: LiveExport): Promise<Subtree> {
   const { client, root: path, source, timeMs, onProgress } = options;
   const found = await readSubtree(client, path, { passes: PASSES, onProgress });
-  const nodes = found.nodes.filter(({ isEphemeral }) => !isEphemeral);
-  if (nodes.length === 0) throw ZkError.withCode("noNode", "export", { path });
-  const { zxid, isConsistent } = found;
-  const ephemeralCount = found.nodes.length - nodes.length;
+  const { nodes, ephemeral, ephemeralCount, zxid, isConsistent } = found;
+  if (nodes.length === 0 || ephemeral === "") throw ZkError.withCode("noNode", "export", { path });
   return { path, zxid, timeMs, source, isConsistent, hasKinds: false, ephemeralCount, nodes };
 }

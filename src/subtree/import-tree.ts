@@ -4,14 +4,21 @@
  * next comparison finds the rest.
  */
 import { ZkError, type EnsembleClient } from "../client/index.ts";
+import { counterOf } from "../tree/index.ts";
 import { parentPath, isZooKeeperPath } from "../wire/index.ts";
 import { conflictError, explainRejection, explainSize } from "./explain-rejection.ts";
-import { batchSteps, countChanges, type Batch } from "./plan-batches.ts";
-import { planImport, type ImportOptions, type ImportPlan, type ImportStep } from "./plan-import.ts";
-import { protectAcls } from "./protection.ts";
-import { hasNode, readSubtree, type LiveNode, type OnProgress } from "./read-subtree.ts";
+import { batchSteps, type Batch } from "./plan-batches.ts";
+import {
+  ImportPlanner,
+  type ImportOptions,
+  type ImportPlan,
+  type ImportStep,
+} from "./plan-import.ts";
+import { isProtected, protectAcls } from "./protection.ts";
+import { LiveReader, hasNode, retry, walkRows, type OnProgress } from "./read-subtree.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { pathAt, type Subtree } from "./subtree-format.ts";
+import type { Subtree } from "./subtree-format.ts";
+import { inBatches } from "./subtree-table.ts";
 
 /** Maximum transactions in flight. */
 const BATCHES_IN_FLIGHT = 16;
@@ -23,15 +30,8 @@ export interface SubtreeImport {
   readonly subtree: Subtree;
   readonly options: ImportOptions;
   readonly onProgress: OnProgress;
-}
-
-export interface ComparedPlan extends ImportPlan {
-  /** The nodes that the ensemble had. */
-  readonly present: readonly LiveNode[];
-  /** Number of protected nodes that keep or inherit ACLs, because the subtree would open them. */
-  readonly keptAcls: number;
-  /** The topmost new protected nodes that are public. */
-  readonly exposed: readonly string[];
+  /** Reports the comparisons that an import repeats. */
+  readonly onCompare?: OnProgress;
 }
 
 /** Compares a subtree with the ensemble, and changes nothing. @throws SubtreeError, ZkError */
@@ -40,34 +40,38 @@ export async function compareSubtree({
   subtree: { nodes },
   options,
   onProgress,
-}: SubtreeImport): Promise<ComparedPlan> {
+}: SubtreeImport): Promise<ImportPlan> {
   const { root } = options;
   const serverRoot = root === "/" ? client.chroot || "/" : client.chroot + root;
-  if (nodes.some(({ subpath }) => isZooKeeperPath(pathAt(serverRoot, subpath)))) {
+  if (isZooKeeperPath(serverRoot) || (serverRoot === "/" && nodes.table.find("/zookeeper"))) {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
-  const { nodes: present } = await readSubtree(client, root, { passes: 1, onProgress });
-  if (present.length === 0 && !(await hasNode(client, parentPath(root)))) {
+  await retry(() => client.sync(root));
+  if (!(await hasNode(client, root)) && !(await hasNode(client, parentPath(root)))) {
     const advice = ", or choose another path with --to";
     const problem = `'${parentPath(root)}' does not exist: create it first`;
     throw new SubtreeError("usage", `Cannot import '${root}': ${problem}`, { advice });
   }
-  const acls = new Map(present.map(({ subpath, acl }) => [subpath, acl]));
-  const changes = (options.allowsOpen === true ? [] : nodes).map(({ subpath, acl }) => {
-    const old = acls.get(subpath);
-    return {
-      path: pathAt(root, subpath),
-      old,
-      acl: options.keepsPresent === true ? (old ?? acl) : acl,
-    };
-  });
-  const { kept, exposed } = await protectAcls(client, root, changes);
-  const wanted = nodes.map((node) => ({
-    ...node,
-    acl: kept.get(pathAt(root, node.subpath)) ?? node.acl,
-  }));
-  const tops = [...exposed].filter((path) => !exposed.has(parentPath(path)));
-  return { ...planImport(wanted, present, options), present, keptAcls: kept.size, exposed: tops };
+  const planner = new ImportPlanner(nodes, options);
+  const reader = new LiveReader(client, root, nodes.table);
+  const visit = async (row: number): Promise<number[]> => {
+    const [found, access] = await Promise.all([reader.readData(row), reader.readAcl(row)]);
+    if (found === null || access === null) return [];
+    const { data, stat, children } = found;
+    const live = { data, version: stat.version, acl: access.acl, aversion: access.stat.aversion };
+    const isEphemeral = stat.ephemeralOwner !== 0n;
+    planner.addPresent(row, { counter: counterOf(stat), isEphemeral, ...live });
+    return children;
+  };
+  await walkRows([nodes.table.intern("")], visit, onProgress);
+  if (options.allowsOpen !== true && (await isProtected(client, root))) {
+    let done = 0;
+    await planner.protect((changes, decided) => {
+      onProgress((done += changes.length), nodes.length);
+      return protectAcls(client, root, changes, decided);
+    });
+  }
+  return planner.plan();
 }
 
 /**
@@ -78,42 +82,44 @@ export async function compareSubtree({
  *     `access` or `unsupported` when the servers refuse an operation.
  */
 export async function importSubtree(call: SubtreeImport, plan: ImportPlan): Promise<void> {
-  const { client, subtree, options, onProgress } = call;
-  const planned = new Set(plan.steps.map(keyOf));
+  const { client, subtree, options, onProgress, onCompare = () => undefined } = call;
   // A new node may have inherited an ACL, which only another comparison shows.
   const opensNew = (step: ImportStep): boolean =>
     step.type === "setAcl" &&
     step.aversion === 0 &&
-    planned.has(keyOf({ type: "create", path: step.path, node: step.node }));
-  const compare = async () =>
-    (await compareSubtree({ ...call, onProgress: () => undefined })).steps;
-  let { steps } = plan;
+    plan.has({ type: "create", path: step.path, node: step.node });
+  const isForeign = (step: ImportStep): boolean =>
+    !plan.has(step) && (options.allowsOpen !== true || !opensNew(step));
+  const compare = () => compareSubtree({ ...call, onProgress: onCompare });
+  let rest = plan;
   for (let tries = 1; ; tries++) {
     try {
-      await execute(client, steps, onProgress);
+      await execute(client, rest.steps(), rest.changeCount, onProgress);
       if (options.allowsOpen !== true) return;
-      await execute(client, (await compare()).filter(opensNew), onProgress);
+      rest = await compare();
+      await execute(client, rest.steps().filter(opensNew), rest.changeCount, onProgress);
       return;
     } catch (error) {
       const isLost = error instanceof ZkError && error.code === "connectionLoss";
       if (!isLost || tries === TRIES_MAX) throw explainRejection(error, subtree, options.root);
     }
-    steps = await compare();
-    const unplanned = steps.filter((step) => !planned.has(keyOf(step)));
-    const foreign = unplanned.find((step) => options.allowsOpen !== true || !opensNew(step));
-    if (foreign !== undefined) throw conflictError(foreign.path);
+    rest = await compare();
+    for await (const steps of inBatches(rest.steps(), BATCHES_IN_FLIGHT)) {
+      const foreign = steps.find(isForeign);
+      if (foreign !== undefined) throw conflictError(foreign.path);
+    }
   }
 }
 
 /** Sends all steps. After a failure it stops sending, and awaits the outstanding replies. */
 async function execute(
   client: EnsembleClient,
-  steps: readonly ImportStep[],
+  steps: Iterable<ImportStep>,
+  total: number,
   onProgress: OnProgress,
 ): Promise<void> {
   const failures: unknown[] = [];
   const pending = new Set<Promise<void>>();
-  const total = countChanges(steps);
   let done = 0;
   for (const batch of batchSteps(steps)) {
     const work = send(client, batch).then(
@@ -149,10 +155,4 @@ async function send(client: EnsembleClient, batch: Batch): Promise<void> {
   if (failed?.status !== "rejected") return;
   const reason: unknown = failed.reason;
   throw reason;
-}
-
-/** Identifies a step together with the versions that it depends on. */
-function keyOf(step: ImportStep): string {
-  const version = "version" in step ? step.version : "aversion" in step ? step.aversion : "";
-  return `${step.type} ${version} ${step.path}`;
 }

@@ -25,17 +25,19 @@ const OP_BYTES = 100;
 const COUNTER_NAME = ".n";
 
 /**
- * Yields the operations in the same order; those that set ACLs come last. Only larger data exceeds
- * the limits.
+ * Yields the operations in the same order; those that set ACLs must come last. Only larger data
+ * exceeds the limits.
  */
-export function* batchSteps(steps: readonly ImportStep[]): Generator<Batch> {
+export function* batchSteps(steps: Iterable<ImportStep>): Generator<Batch> {
   const acls: SetAcl[] = [];
   let ops: TransactionOp[] = [];
   let bytes = 0;
   let changeCount = 0;
   for (const step of steps) {
     if (step.type === "setAcl") {
-      acls.push(step);
+      if (ops.length > 0) yield { type: "multi", ops: ops.splice(0), changeCount };
+      if (acls.push(step) < OPS_MAX) continue;
+      yield { type: "setAcls", steps: acls.splice(0), changeCount: OPS_MAX };
       continue;
     }
     for (const unit of unitsOf(step)) {
@@ -51,15 +53,7 @@ export function* batchSteps(steps: readonly ImportStep[]): Generator<Batch> {
     }
   }
   if (ops.length > 0) yield { type: "multi", ops, changeCount };
-  for (let at = 0; at < acls.length; at += OPS_MAX) {
-    const some = acls.slice(at, at + OPS_MAX);
-    yield { type: "setAcls", steps: some, changeCount: some.length };
-  }
-}
-
-/** Returns the sum of the `changeCount`s of all batches. */
-export function countChanges(steps: readonly ImportStep[]): number {
-  return steps.reduce((sum, step) => sum + (step.type === "raise" ? step.count : 1), 0);
+  if (acls.length > 0) yield { type: "setAcls", steps: acls, changeCount: acls.length };
 }
 
 /** Yields the operations of a step; those of one unit must stay in one transaction. */

@@ -5,9 +5,11 @@
  */
 import { CHILD_COUNTER_MAX } from "../tree/index.ts";
 import { isSameAcl, type Acl } from "../wire/index.ts";
-import type { LiveNode } from "./read-subtree.ts";
+import type { AclChange, AclsByPath, protectAcls } from "./protection.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { pathAt, parentSubpath, type SubtreeNode } from "./subtree-format.ts";
+import { pathAt, subpathIn } from "./subtree-format.ts";
+import { Column, inBatches } from "./subtree-table.ts";
+import type { NodeList, SubtreeNode, SubtreeTable } from "./subtree-table.ts";
 
 /** To skip more numbers would take days. */
 const RAISE_FEASIBLE_MAX = 999_999_999;
@@ -33,7 +35,11 @@ export type ImportStep =
 
 export interface ImportPlan {
   /** In the order in which they can be executed. */
-  readonly steps: readonly ImportStep[];
+  readonly steps: () => Generator<ImportStep>;
+  /** Whether the plan has a step of this type and path, which depends on the same version. */
+  readonly has: (step: ImportStep) => boolean;
+  /** The sum of the `changeCount`s of all batches. */
+  readonly changeCount: number;
   /** Number of nodes by what happens to them. */
   readonly created: number;
   readonly changed: number;
@@ -43,6 +49,10 @@ export interface ImportPlan {
   readonly extra: number;
   /** Paths whose sequence counter is not raised, because it is exhausted in the subtree. */
   readonly usedUp: readonly string[];
+  /** Number of protected nodes that keep or inherit ACLs, because the subtree would open them. */
+  readonly keptAcls: number;
+  /** The topmost new protected nodes that are public. */
+  readonly exposed: () => Iterable<string>;
 }
 
 export interface ImportOptions {
@@ -54,120 +64,242 @@ export interface ImportOptions {
   readonly keepsPresent?: boolean;
   /** Whether to open nodes that `ensemble.acl.inherit` protects. @default false */
   readonly allowsOpen?: boolean;
+  /** Whether to raise sequence counters to those of the subtree. @default true */
+  readonly keepsCounters?: boolean;
   /** The most numbers to skip for a counter; each costs a transaction's work. */
   readonly raiseMax: number;
 }
 
-/** @throws SubtreeError `conflict`, `too-far` or `file`; nothing can be imported then. */
-export function planImport(
-  given: readonly SubtreeNode[],
-  present: readonly LiveNode[],
-  options: ImportOptions,
-): ImportPlan {
-  const usedUp: string[] = [];
-  const live = new Map(present.map((node) => [node.subpath, node]));
-  const wanted = completeAcls(given, live, options);
-  const children = groupByParent(wanted);
-  const creates: ImportStep[] = [];
-  const changes: ImportStep[] = [];
-  const acls: ImportStep[] = [];
-  const changed = new Set<string>();
-  const create = (node: SubtreeNode): void => {
-    creates.push({ type: "create", path: pathAt(options.root, node.subpath), node });
-  };
-  for (const node of wanted) {
-    const path = pathAt(options.root, node.subpath);
-    const old = live.get(node.subpath);
-    const isCompared = old !== undefined && options.keepsPresent !== true;
-    if (old?.isEphemeral === true && (isCompared || children.has(node.subpath)))
-      throw occupied(path);
-    if (old === undefined && node.subpath === "") create(node);
-    if (isCompared && !isSameData(old.data, node.data)) {
-      changes.push({ type: "setData", path, node, version: old.version });
-      changed.add(path);
-    }
-    if (isCompared && !isSameAcl(old.acl, node.acl, { ordered: true })) {
-      acls.push({ type: "setAcl", path, node, aversion: old.aversion });
-      changed.add(path);
-    }
-    const missing = (children.get(node.subpath) ?? []).filter(({ subpath }) => !live.has(subpath));
-    const count = node.counter - (old?.counter ?? 0) - missing.length;
-    const [first, ...others] = missing;
-    // The first child comes before the raise, because a container that has lost its last child is
-    // deleted by the servers.
-    if (first !== undefined) create(first);
-    // With an exhausted counter, the parent could not create any sequential child.
-    if (count > 0 && node.counter === CHILD_COUNTER_MAX) usedUp.push(path);
-    else if (count > 0) {
-      if (count > options.raiseMax) throw raiseLimitError(path, count, options.raiseMax);
-      creates.push({ type: "raise", path, count });
-      if (old !== undefined) changed.add(path);
-    }
-    for (const other of others) create(other);
-  }
-  const known = new Set(wanted.map(({ subpath }) => subpath));
-  const extra = present.filter(({ subpath }) => !known.has(subpath));
-  const deletes = options.deletesExtra ? planDeletes(extra, options.root) : [];
-  return {
-    steps: [...creates, ...changes, ...deletes, ...acls],
-    created: creates.filter(({ type }) => type === "create").length,
-    changed: changed.size,
-    deleted: deletes.length,
-    unchanged: present.length - extra.length - changed.size,
-    extra: extra.length - deletes.length,
-    usedUp,
-  };
+/** A znode of the ensemble, and the versions by which a later change of it is noticed. */
+export interface LiveNode extends Pick<SubtreeNode, "data" | "acl" | "counter"> {
+  readonly version: number;
+  readonly aversion: number;
+  readonly isEphemeral: boolean;
 }
+
+/** The steps that a row needs, and what else is known about it. */
+const Flag = {
+  create: 1,
+  raise: 2,
+  setData: 4,
+  setAcl: 8,
+  delete: 16,
+  wanted: 32,
+  present: 64,
+  ephemeral: 128,
+  /** It is ephemeral or above an ephemeral znode, and so cannot be deleted. */
+  pinned: 256,
+  exposed: 512,
+} as const;
 
 /**
- * Gives an ACL to each node without one. A node that exists keeps its own, and a new one gets what
- * its parent has after the import. So leaving an ACL out opens nothing.
+ * Keeps a few numbers for each row, and no value of the ensemble. Extra znodes get rows in the
+ * subtree's table, so a plan needs about the memory that a server needs to execute it.
  */
-function completeAcls(
-  nodes: readonly SubtreeNode[],
-  live: ReadonlyMap<string, LiveNode>,
-  { root, keepsPresent = false }: ImportOptions,
-): readonly SubtreeNode[] {
-  if (nodes.every(({ acl }) => acl.length > 0)) return nodes;
-  const after = new Map<string, readonly Acl[]>();
-  return nodes.map((node) => {
-    const old = live.get(node.subpath)?.acl;
-    const acl = node.acl.length > 0 ? node.acl : (old ?? after.get(parentSubpath(node.subpath)));
-    if (acl === undefined) {
-      const expected = "expected 'acl' in its line, because it is new and is the subtree root";
-      throw new SubtreeError("file", `Cannot import '${pathAt(root, node.subpath)}': ${expected}`);
+export class ImportPlanner {
+  readonly #rows: Uint32Array;
+  readonly #table: SubtreeTable;
+  readonly #options: ImportOptions;
+  readonly #flags = new Column();
+  readonly #versions = new Column();
+  readonly #aversions = new Column();
+  /** The counter in the ensemble; for a row with `Flag.raise`, the numbers to skip. */
+  readonly #counters = new Column();
+  readonly #oldAcls = new Column();
+  /** The ACLs that replace those of the subtree. */
+  readonly #newAcls = new Column();
+  readonly #usedUp: string[] = [];
+  readonly #counts = { created: 0, changed: 0, deleted: 0, unchanged: 0, extra: 0, keptAcls: 0 };
+  #changeCount = 0;
+
+  constructor({ table, rows }: NodeList, options: ImportOptions) {
+    this.#rows = rows;
+    this.#table = table;
+    this.#options = options;
+    for (const row of rows) this.#mark(row, Flag.wanted);
+  }
+
+  /** Notes a znode that the ensemble has. */
+  addPresent(row: number, live: LiveNode): void {
+    this.#mark(row, Flag.present | (live.isEphemeral ? Flag.ephemeral : 0));
+    this.#versions.set(row, live.version);
+    this.#aversions.set(row, live.aversion);
+    this.#counters.set(row, live.counter);
+    this.#oldAcls.set(row, this.#table.acls.acquire(live.acl));
+    for (let at = row; live.isEphemeral && !this.#is(at, Flag.pinned);) {
+      this.#mark(at, Flag.pinned);
+      at = this.#table.parentOf(at);
     }
-    after.set(node.subpath, keepsPresent ? (old ?? acl) : acl);
-    return { ...node, acl };
-  });
-}
-
-/** Returns the children of each node, by the relative path of the parent. */
-function groupByParent(nodes: readonly SubtreeNode[]): Map<string, SubtreeNode[]> {
-  const children = new Map<string, SubtreeNode[]>();
-  for (const node of nodes) {
-    if (node.subpath === "") continue;
-    const parent = parentSubpath(node.subpath);
-    const siblings = children.get(parent);
-    if (siblings === undefined) children.set(parent, [node]);
-    else siblings.push(node);
+    if (!this.#is(row, Flag.wanted)) this.#counts.extra += 1;
+    else if (!this.#options.keepsPresent && !isSameData(live.data, this.#table.at(row).data)) {
+      this.#addStep(row, Flag.setData);
+    }
   }
-  return children;
-}
 
-/** Deletes children before their parents. Keeps ephemeral nodes, and the nodes above them. */
-function planDeletes(extra: readonly LiveNode[], root: string): ImportStep[] {
-  const kept = new Set<string>();
-  for (const { subpath, isEphemeral } of extra) {
-    if (!isEphemeral) continue;
-    for (let at = subpath; at !== "" && !kept.has(at); at = parentSubpath(at)) kept.add(at);
+  /** Replaces the ACLs that would open protected znodes. Call it after the last `addPresent`. */
+  async protect(
+    decide: (changes: AclChange[], decided: AclsByPath) => ReturnType<typeof protectAcls>,
+  ): Promise<void> {
+    const [{ acls }, after] = [this.#table, new Column()];
+    const aclOf = (index: number) => (index === 0 ? undefined : acls.get(index));
+    const decided: AclsByPath = {
+      get: (path) => aclOf(after.get(this.#rowOf(path))),
+      set: (path, acl) => after.set(this.#rowOf(path), acls.acquire(acl)),
+    };
+    for await (const rows of inBatches(this.#rows)) {
+      const changes = rows.map((row) => {
+        return { path: this.#path(row), old: aclOf(this.#oldAcls.get(row)), acl: this.#acl(row) };
+      });
+      const { kept, exposed } = await decide(changes, decided);
+      for (const [path, acl] of kept) this.#newAcls.set(this.#rowOf(path), acls.acquire(acl));
+      for (const path of exposed) this.#mark(this.#rowOf(path), Flag.exposed);
+      this.#counts.keptAcls += kept.size;
+    }
   }
-  return extra
-    .filter(({ subpath }) => !kept.has(subpath))
-    .map(({ subpath, version }): ImportStep => {
-      return { type: "delete", path: pathAt(root, subpath), version };
-    })
-    .reverse();
+
+  /** @throws SubtreeError `conflict`, `too-far` or `file`; nothing can be imported then. */
+  async plan(): Promise<ImportPlan> {
+    for await (const rows of inBatches(this.#rows)) for (const row of rows) this.#planNode(row);
+    const deletes = this.#options.deletesExtra && this.#counts.extra > 0;
+    const { rows } = await this.#table.listSorted(
+      ({ row }) => deletes && this.#is(row, Flag.present),
+    );
+    // Children are deleted before their parents.
+    for (const row of rows.reverse()) {
+      if (this.#is(row, Flag.wanted | Flag.pinned)) continue;
+      this.#addStep(row, Flag.delete);
+      this.#counts.deleted += 1;
+      this.#counts.extra -= 1;
+    }
+    return {
+      ...this.#counts,
+      changeCount: this.#changeCount,
+      usedUp: this.#usedUp,
+      steps: () => this.#steps(rows),
+      has: (step) => this.#has(step),
+      exposed: () =>
+        this.#rowsWith(Flag.exposed)
+          .filter((row) => this.#isRoot(row) || !this.#is(this.#table.parentOf(row), Flag.exposed))
+          .map((row) => this.#path(row)),
+    };
+  }
+
+  #planNode(row: number): void {
+    const { raiseMax, keepsCounters = true } = this.#options;
+    const { cversion: counter, childCount } = this.#table.at(row);
+    const missing = childCount === 0 ? 0 : this.#missingChildren(row).reduce((sum) => sum + 1, 0);
+    if (this.#is(row, Flag.ephemeral) && (!this.#options.keepsPresent || missing > 0)) {
+      throw occupied(this.#path(row));
+    }
+    if (this.#acl(row).length === 0) this.#completeAcl(row);
+    const count = keepsCounters ? counter - this.#counters.get(row) - missing : 0;
+    // With an exhausted counter, the parent could not create any sequential child.
+    if (count > 0 && counter === CHILD_COUNTER_MAX) this.#usedUp.push(this.#path(row));
+    else if (count > 0) {
+      if (count > raiseMax) throw raiseLimitError(this.#path(row), count, raiseMax);
+      this.#counters.set(row, count);
+      this.#addStep(row, Flag.raise, count);
+    }
+    if (this.#is(row, Flag.present)) {
+      const old = this.#table.acls.get(this.#oldAcls.get(row));
+      if (!isSameAcl(old, this.#acl(row), { ordered: true })) this.#addStep(row, Flag.setAcl);
+      const isChanged = this.#is(row, Flag.setData | Flag.setAcl | Flag.raise);
+      this.#counts[isChanged ? "changed" : "unchanged"] += 1;
+    } else {
+      this.#addStep(row, Flag.create);
+      this.#counts.created += 1;
+    }
+  }
+
+  /**
+   * Gives an ACL to a node without one. A node that exists keeps its own, and a new one gets what
+   * its parent has after the import. So leaving an ACL out opens nothing.
+   */
+  #completeAcl(row: number): void {
+    if (this.#isRoot(row) && !this.#is(row, Flag.present)) {
+      const expected = "expected 'acl' in its line, because it is new and is the subtree root";
+      throw new SubtreeError("file", `Cannot import '${this.#path(row)}': ${expected}`);
+    }
+    const inherited = this.#acl(this.#table.parentOf(row));
+    this.#newAcls.set(row, this.#oldAcls.get(row) || this.#table.acls.acquire(inherited));
+  }
+
+  *#steps(deletionOrder: Uint32Array): Generator<ImportStep> {
+    const at = (row: number) => {
+      return { path: this.#path(row), node: { ...this.#table.nodeAt(row), acl: this.#acl(row) } };
+    };
+    for (const row of this.#rows) {
+      if (this.#isRoot(row) && this.#is(row, Flag.create)) yield { type: "create", ...at(row) };
+      if (this.#table.at(row).childCount === 0 && !this.#is(row, Flag.raise)) continue;
+      const missing = this.#missingChildren(row);
+      // The first child comes before the raise, because a container that has lost its last child is
+      // deleted by the servers.
+      const first = missing.next();
+      if (first.done !== true) yield { type: "create", ...at(first.value) };
+      const count = this.#counters.get(row);
+      if (this.#is(row, Flag.raise)) yield { type: "raise", path: this.#path(row), count };
+      for (const other of missing) yield { type: "create", ...at(other) };
+    }
+    for (const row of this.#rowsWith(Flag.setData)) {
+      yield { type: "setData", ...at(row), version: this.#versions.get(row) };
+    }
+    for (const row of this.#rowsWith(Flag.delete, deletionOrder)) {
+      yield { type: "delete", path: this.#path(row), version: this.#versions.get(row) };
+    }
+    for (const row of this.#rowsWith(Flag.setAcl)) {
+      yield { type: "setAcl", ...at(row), aversion: this.#aversions.get(row) };
+    }
+  }
+
+  #has(step: ImportStep): boolean {
+    const row = this.#rowOf(step.path);
+    if ("version" in step && step.version !== this.#versions.get(row)) return false;
+    if ("aversion" in step && step.aversion !== this.#aversions.get(row)) return false;
+    return this.#is(row, Flag[step.type]);
+  }
+
+  *#missingChildren(parent: number): Generator<number> {
+    for (const { row } of this.#table.at(parent).eachChild()) {
+      if (this.#is(row, Flag.wanted) && !this.#is(row, Flag.present)) yield row;
+    }
+  }
+
+  *#rowsWith(flag: number, rows = this.#rows): Generator<number> {
+    for (const row of rows) if (this.#is(row, flag)) yield row;
+  }
+
+  /** Returns the ACL that a wanted znode has after the import. */
+  #acl(row: number): readonly Acl[] {
+    const kept = this.#options.keepsPresent ? this.#oldAcls.get(row) : 0;
+    return this.#table.acls.get(kept || this.#newAcls.get(row) || this.#table.at(row).aclIndex);
+  }
+
+  #path(row: number): string {
+    return pathAt(this.#options.root, this.#table.subpathAt(row));
+  }
+
+  /** Returns 0, which no znode has, for a path outside the subtree. */
+  #rowOf(path: string): number {
+    const subpath = subpathIn(this.#options.root, path);
+    return subpath === null ? 0 : this.#table.intern(subpath);
+  }
+
+  #isRoot(row: number): boolean {
+    return row === this.#rows[0];
+  }
+
+  #is(row: number, anyFlag: number): boolean {
+    return (this.#flags.get(row) & anyFlag) !== 0;
+  }
+
+  #mark(row: number, flags: number): void {
+    this.#flags.set(row, this.#flags.get(row) | flags);
+  }
+
+  #addStep(row: number, flag: number, changeCount = 1): void {
+    this.#mark(row, flag);
+    this.#changeCount += changeCount;
+  }
 }
 
 function isSameData(left: Buffer | null, right: Buffer | null): boolean {

@@ -6,7 +6,8 @@ import { hasCode, type EnsembleClient } from "../client/index.ts";
 import { orNull } from "../recipes/index.ts";
 import { publicPerms } from "../tree/index.ts";
 import { PROTECTION_PROBE, joinPath, openAcl, parentPath, type Acl } from "../wire/index.ts";
-import { NODES_IN_FLIGHT, isHidden, retry } from "./read-subtree.ts";
+import { isHidden, retry } from "./read-subtree.ts";
+import { inBatches } from "./subtree-table.ts";
 
 export interface AclChange {
   readonly path: string;
@@ -16,24 +17,32 @@ export interface AclChange {
   readonly old?: readonly Acl[] | undefined;
 }
 
+export interface AclsByPath {
+  get(path: string): readonly Acl[] | undefined;
+  set(path: string, acl: readonly Acl[]): void;
+}
+
 /**
  * Returns the ACLs to write instead of those that would open protected znodes, by path, and the new
  * protected znodes that have no closed ACL to inherit.
  *
  * @param changes at or below `root`, parents first.
+ * @param decided the resulting ACLs, shared by the calls for one list of changes. A caller that
+ *     passes it has checked that `root` is protected.
  */
 export async function protectAcls(
   client: EnsembleClient,
   root: string,
   changes: readonly AclChange[],
+  decided?: AclsByPath,
 ): Promise<{ kept: Map<string, readonly Acl[]>; exposed: Set<string> }> {
   const result = { kept: new Map<string, readonly Acl[]>(), exposed: new Set<string>() };
-  if (!changes.some(({ old, acl }) => opens(old, acl)) || !(await isProtected(client, root)))
-    return result;
+  const opensAny = changes.some(({ old, acl }) => opens(old, acl));
+  if (!decided && !(opensAny && (await isProtected(client, root)))) return result;
   const after = new Map<string, Promise<readonly Acl[] | undefined>>();
   const read = (path: string) => retry(() => orNull(client.getAcl(path), "noNode"));
   const aclOf = async (path: string) =>
-    after.get(path) ?? (await orNull(read(path), "noAuth"))?.acl;
+    after.get(path) ?? decided?.get(path) ?? (await orNull(read(path), "noAuth"))?.acl;
   const decide = async ({ path, acl, old }: AclChange) => {
     const parent = parentPath(path);
     if (acl.length === 0) return old ?? aclOf(parent);
@@ -51,10 +60,10 @@ export async function protectAcls(
     result.exposed.add(path);
     return acl;
   };
-  for (let at = 0; at < changes.length; at += NODES_IN_FLIGHT) {
-    const batch = changes.slice(at, at + NODES_IN_FLIGHT);
+  for await (const batch of inBatches(changes)) {
     for (const change of batch) after.set(change.path, decide(change));
-    await Promise.all(batch.map(({ path }) => aclOf(path)));
+    const acls = await Promise.all(batch.map(({ path }) => aclOf(path)));
+    for (const [at, acl] of acls.entries()) if (acl) decided?.set(batch[at]!.path, acl);
   }
   return result;
 }

@@ -6,28 +6,24 @@
  *
  * A client cannot see whether a node is a container or has a time to live.
  */
-import { ZkError, hasCode, type EnsembleClient } from "../client/index.ts";
+import { ZkError, hasCode, type DataAndStat, type EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
 import { counterOf } from "../tree/index.ts";
-import { joinPath, isZooKeeperPath, type Acl, type Stat } from "../wire/index.ts";
+import { isZooKeeperPath, type Acl, type Stat, type StatPersisted } from "../wire/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
-import { bySubpath, pathAt, type SubtreeNode } from "./subtree-format.ts";
+import { pathAt } from "./subtree-format.ts";
+import { Column, SubtreeTable, inBatches, type NodeList } from "./subtree-table.ts";
 
-/** Nodes whose requests are sent together. */
-export const NODES_IN_FLIGHT = 250;
 /** How often a read is tried whose connection is lost. */
 const TRIES_MAX = 10;
 
-/** A node, and the versions by which a later change of it is noticed. */
-export interface LiveNode extends SubtreeNode {
-  readonly version: number;
-  readonly aversion: number;
-  readonly isEphemeral: boolean;
-}
-
 export interface LiveSubtree {
-  /** In order of path, ephemeral nodes included; empty when the root does not exist. */
-  readonly nodes: readonly LiveNode[];
+  /** In order of path; empty when the root does not exist. Their rows have the versions. */
+  readonly nodes: NodeList;
+  /** Number of ephemeral znodes below the root, which `nodes` leaves out. */
+  readonly ephemeralCount: number;
+  /** The relative path of an ephemeral znode, if there is one. It may be the root. */
+  readonly ephemeral: string | undefined;
   readonly zxid: bigint;
   /** Whether all nodes are as they were at `zxid`. */
   readonly isConsistent: boolean;
@@ -42,15 +38,6 @@ export interface ReadSubtreeOptions {
   readonly onProgress: OnProgress;
 }
 
-/** The answers about a node. */
-interface Found {
-  readonly data: Buffer | null;
-  readonly stat: Stat;
-  readonly children: readonly string[];
-  readonly acl: readonly Acl[];
-  readonly aversion: number;
-}
-
 /**
  * @param root its path; the servers' own nodes below it are left out.
  * @throws SubtreeError `access` for a node that this client may not read; ZkError.
@@ -60,91 +47,91 @@ export async function readSubtree(
   root: string,
   { passes, onProgress }: ReadSubtreeOptions,
 ): Promise<LiveSubtree> {
+  const table = new SubtreeTable();
+  const reader = new LiveReader(client, root, table);
+  const [exists, cversions] = [new Column(), new Column()];
+  const read = async (row: number): Promise<number[]> => {
+    const found = await reader.readData(row);
+    exists.set(row, Number(found !== null));
+    if (found === null) return [];
+    const { data, stat, children } = found;
+    table.setData(row, data);
+    // A negative session id could be mistaken for a TTL.
+    const ephemeralOwner = BigInt(stat.ephemeralOwner !== 0n);
+    table.at(row).setStat({ ...stat, cversion: counterOf(stat), ephemeralOwner });
+    cversions.set(row, stat.cversion);
+    return children.filter((child) => exists.get(child) === 0);
+  };
+  const changed = [table.intern("")];
+  const check = async (row: number): Promise<void> => {
+    const [node, found] = [table.at(row), await reader.readAcl(row)];
+    if (found?.stat.cversion !== cversions.get(row) || !isSame(found.stat, node)) changed.push(row);
+    if (found === null) exists.set(row, 0);
+    else node.aclIndex = table.acls.acquire(found.acl);
+  };
   await retry(() => client.sync(root));
-  const reader = new SubtreeReader(client, root, onProgress);
-  await reader.read([""]);
-  for (let pass = 1; ; pass++) {
-    const zxid = client.lastZxidSeen;
-    const changed = await reader.check();
-    const isConsistent = changed.length === 0;
-    if (isConsistent || pass >= passes) return { nodes: reader.nodes(), zxid, isConsistent };
-    await reader.read(changed);
+  let zxid = 0n;
+  for (let pass = 0; pass < passes && changed.length > 0; pass++) {
+    await walkRows(changed.splice(0), read, onProgress);
+    zxid = client.lastZxidSeen;
+    for await (const rows of inBatches(table.listAll().rows)) {
+      await Promise.all(rows.filter((row) => exists.get(row) === 1).map(check));
+      onProgress(rows.at(-1) ?? table.size, table.size);
+    }
   }
+  let ephemeral: string | undefined;
+  let ephemeralCount = 0;
+  const nodes = await table.listSorted(({ row, hasOwner }) => {
+    if (exists.get(row) === 0) return false;
+    if (hasOwner) ephemeral ??= table.subpathAt(row);
+    if (!hasOwner || ephemeral === "") return true;
+    ephemeralCount += 1;
+    return false;
+  });
+  return { nodes, ephemeralCount, ephemeral, zxid, isConsistent: changed.length === 0 };
 }
 
-class SubtreeReader {
+/** Walks depth first, which keeps few rows waiting. `visit` returns the rows to go on with. */
+export async function walkRows(
+  roots: readonly number[],
+  visit: (row: number) => Promise<number[]>,
+  onProgress: OnProgress,
+): Promise<void> {
+  const walk = walkSubtree(roots, visit, { order: "depthFirst" });
+  for await (const { done, known } of walk) onProgress(done, known);
+}
+
+/** Reads the znodes at the paths of a table's rows. */
+export class LiveReader {
   readonly #client: EnsembleClient;
   readonly #root: string;
-  readonly #onProgress: OnProgress;
-  readonly #found = new Map<string, Found>();
+  readonly #table: SubtreeTable;
 
-  constructor(client: EnsembleClient, root: string, onProgress: OnProgress) {
+  constructor(client: EnsembleClient, root: string, table: SubtreeTable) {
     this.#client = client;
     this.#root = root;
-    this.#onProgress = onProgress;
+    this.#table = table;
   }
 
-  /** Reads the data of these nodes, and of everything below them that is not known yet. */
-  async read(subpaths: readonly string[]): Promise<void> {
-    const visit = async (subpath: string): Promise<string[]> => {
-      const found = await this.#readData(subpath);
-      if (found === null) this.#found.delete(subpath);
-      else this.#found.set(subpath, found);
-      const children = found?.children.map((name) => `${subpath}/${name}`) ?? [];
-      return children.filter((child) => !this.#isOwn(child) && !this.#found.has(child));
-    };
-    for await (const { done, known } of walkSubtree(subpaths, visit)) this.#onProgress(done, known);
-  }
-
-  /** Reads the ACLs. Returns the nodes that are no longer as they were read. */
-  async check(): Promise<string[]> {
-    const all = [...this.#found];
-    const changed: string[] = [];
-    for (let at = 0; at < all.length; at += NODES_IN_FLIGHT) {
-      const batch = all.slice(at, at + NODES_IN_FLIGHT);
-      const answers = await Promise.all(batch.map(([subpath]) => this.#readAcl(subpath)));
-      for (const [index, answer] of answers.entries()) {
-        const [subpath, found] = batch[index]!;
-        if (answer === null || !isSame(answer.stat, found.stat)) changed.push(subpath);
-        if (answer === null) this.#found.delete(subpath);
-        else {
-          const { acl, stat } = answer;
-          this.#found.set(subpath, { ...found, acl, aversion: stat.aversion });
-        }
-      }
-      this.#onProgress(at + batch.length, all.length);
-    }
-    return changed;
-  }
-
-  /** Returns the nodes whose parents are there, too. */
-  nodes(): LiveNode[] {
-    const nodes: LiveNode[] = [];
-    const subpaths = [""];
-    for (let subpath = subpaths.pop(); subpath !== undefined; subpath = subpaths.pop()) {
-      const found = this.#found.get(subpath);
-      if (found === undefined) continue;
-      nodes.push(toNode(subpath, found));
-      for (const name of found.children)
-        subpaths.push(joinPath(subpath === "" ? "/" : subpath, name));
-    }
-    return nodes.sort(bySubpath);
-  }
-
-  #readData(subpath: string): Promise<Found | null> {
-    return this.#ask(subpath, async (path) => {
+  /** Also gives each child a row. */
+  readData(row: number): Promise<(DataAndStat & { children: number[] }) | null> {
+    return this.#ask(row, async (path) => {
       const { data, stat } = await this.#client.getData(path);
-      const old = { acl: [], aversion: stat.aversion };
-      if (stat.numChildren === 0) return { ...old, data, stat, children: [] };
-      const { children, stat: listed } = await this.#client.getChildren(path);
+      if (stat.numChildren === 0) return { data, stat, children: [] };
+      const { children: names, stat: listed } = await this.#client.getChildren(path);
+      const parent = this.#table.subpathAt(row);
+      const children = names
+        .filter((name) => !this.#isOwn(`${parent}/${name}`))
+        .sort()
+        .map((name) => this.#table.intern(`${parent}/${name}`));
       // The counter belongs to the list of children.
       const { cversion, numChildren, pzxid } = listed;
-      return { ...old, data, stat: { ...stat, cversion, numChildren, pzxid }, children };
+      return { data, stat: { ...stat, cversion, numChildren, pzxid }, children };
     });
   }
 
-  #readAcl(subpath: string): Promise<{ acl: Acl[]; stat: Stat } | null> {
-    return this.#ask(subpath, async (path) => {
+  readAcl(row: number): Promise<{ acl: Acl[]; stat: Stat } | null> {
+    return this.#ask(row, async (path) => {
       const answer = await this.#client.getAcl(path);
       if (answer.acl.some(isHidden)) throw ZkError.withCode("noAuth", "get the ACL of", { path });
       return answer;
@@ -152,8 +139,8 @@ class SubtreeReader {
   }
 
   /** Returns null for a node that does not exist. */
-  async #ask<T>(subpath: string, read: (path: string) => Promise<T>): Promise<T | null> {
-    const path = pathAt(this.#root, subpath);
+  async #ask<T>(row: number, read: (path: string) => Promise<T>): Promise<T | null> {
+    const path = pathAt(this.#root, this.#table.subpathAt(row));
     try {
       return await retry(() => read(path));
     } catch (error) {
@@ -167,20 +154,6 @@ class SubtreeReader {
     const root = this.#client.chroot + (this.#root === "/" ? "" : this.#root);
     return isZooKeeperPath(root + subpath);
   }
-}
-
-function toNode(subpath: string, { data, stat, acl, aversion }: Found): LiveNode {
-  return {
-    subpath,
-    data,
-    acl,
-    kind: "persistent",
-    ttlMs: null,
-    counter: counterOf(stat),
-    version: stat.version,
-    aversion,
-    isEphemeral: stat.ephemeralOwner !== 0n,
-  };
 }
 
 /** Whether a node exists, even if this client may not read it. */
@@ -204,12 +177,11 @@ export async function retry<T>(read: () => Promise<T>): Promise<T> {
   }
 }
 
-function isSame(left: Stat, right: Stat): boolean {
+function isSame(left: Stat, right: StatPersisted): boolean {
   return (
     left.czxid === right.czxid &&
     left.mzxid === right.mzxid &&
     left.pzxid === right.pzxid &&
-    left.cversion === right.cversion &&
     left.aversion === right.aversion
   );
 }

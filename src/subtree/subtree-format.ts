@@ -5,9 +5,10 @@
  * `kind` and `counter` out of them.
  */
 import { isUtf8 } from "node:buffer";
-import { findJsonExcess, formatCount } from "../base/index.ts";
-import { formatHex, parentPath, pathProblem, permLetters, type Acl } from "../wire/index.ts";
+import { escapeJson, findJsonExcess, formatCount } from "../base/index.ts";
+import { formatHex, pathProblem, permLetters, type Acl } from "../wire/index.ts";
 import { SubtreeError } from "./subtree-error.ts";
+import { SubtreeTable, parentSubpath, type NodeList, type SubtreeNode } from "./subtree-table.ts";
 
 const TYPE = "ensemble-subtree";
 const FORMAT = 1;
@@ -16,24 +17,11 @@ const FORMAT = 1;
 const TTL_MS_MAX = 2 ** 40 - 1;
 const COUNTER_MAX = 2 ** 31 - 1;
 
-/** Just below the maximum size of a `Set`. */
 const NODES_MAX = 16_000_000;
 const QUOTE_LENGTH_MAX = 200;
+const BLOCK_CHARACTERS = 256 * 1024;
 
 const NODE_FIELDS = ["path", "data", "base64", "acl", "kind", "ttlMs", "counter"];
-
-export interface SubtreeNode {
-  /** Path below the root of the subtree: "" for the root itself, else it begins with "/". */
-  readonly subpath: string;
-  readonly data: Buffer | null;
-  /** Empty if a file does not say: the node then keeps its ACL, or gets that of its parent. */
-  readonly acl: readonly Acl[];
-  readonly kind: "persistent" | "container" | "ttl";
-  /** Time to live; null unless the kind is `ttl`. */
-  readonly ttlMs: number | null;
-  /** The number that the next sequential child gets. */
-  readonly counter: number;
-}
 
 export interface SubtreeHeader {
   readonly path: string;
@@ -52,7 +40,7 @@ export interface SubtreeHeader {
 }
 
 export interface Subtree extends SubtreeHeader {
-  readonly nodes: readonly SubtreeNode[];
+  readonly nodes: NodeList;
 }
 
 /** Returns the path of a node in a subtree at `root`. */
@@ -71,7 +59,8 @@ export function subpathIn(root: string, path: string): string | null {
 /** Yields the lines of a file, without line ends. */
 export function* formatSubtree(subtree: Subtree): Generator<string> {
   const { path, zxid, timeMs, source, isConsistent, hasKinds, ephemeralCount, nodes } = subtree;
-  yield JSON.stringify({
+  const last = nodes.rows.at(-1);
+  const header = JSON.stringify({
     type: TYPE,
     format: FORMAT,
     path,
@@ -82,9 +71,22 @@ export function* formatSubtree(subtree: Subtree): Generator<string> {
     consistent: isConsistent,
     kinds: hasKinds,
     ephemeralsLeftOut: ephemeralCount,
-    last: pathAt(path, nodes.at(-1)?.subpath ?? ""),
+    last: pathAt(path, last === undefined ? "" : nodes.table.subpathAt(last)),
   });
-  for (const node of nodes) yield formatNode(path, node);
+  yield escapeJson(header);
+  for (const node of nodes) yield escapeJson(formatNode(path, node));
+}
+
+/** Adds the line ends, and joins whole lines into blocks. */
+export function* blocksOf(lines: Iterable<string>): Generator<string> {
+  let block = "";
+  for (const line of lines) {
+    block += `${line}\n`;
+    if (block.length < BLOCK_CHARACTERS) continue;
+    yield block;
+    block = "";
+  }
+  if (block !== "") yield block;
 }
 
 function formatNode(
@@ -108,11 +110,10 @@ function formatNode(
 /** Reads a file line by line, and checks that it is whole. */
 export class SubtreeParser {
   readonly #file: string;
-  readonly #subpaths = new Set<string>();
-  readonly #nodes: SubtreeNode[] = [];
+  readonly #table = new SubtreeTable();
   #header: SubtreeHeader | null = null;
   #expected = 0;
-  /** Path of the last exported node; undefined if the first line does not name it. */
+  /** Path of the last exported node, if the first line names it, until its line is read. */
   #last: string | undefined;
   /** Whether a line leaves out a field that an export writes. */
   #hasShortLines = false;
@@ -129,8 +130,8 @@ export class SubtreeParser {
     if (line.trim() === "") return;
     const fields = this.#parseObject(line);
     if (this.#header === null) this.#header = this.#readHeader(fields);
-    else this.#nodes.push(this.#readNode(fields, this.#header.path));
-    if (Math.max(this.#expected, this.#nodes.length) > NODES_MAX) {
+    else this.#table.add(this.#readNode(fields, this.#header.path));
+    if (Math.max(this.#expected, this.#table.size) > NODES_MAX) {
       throw this.#invalid(`expected at most ${formatCount(NODES_MAX)} nodes: export smaller parts`);
     }
   }
@@ -140,7 +141,7 @@ export class SubtreeParser {
     const header = this.#header;
     if (header === null)
       throw this.#truncated("it is empty: expected a subtree from 'ensemble export'");
-    const count = this.#nodes.length;
+    const count = this.#table.size;
     if (count < this.#expected) {
       const found = `it has ${count} znodes, but its first line says ${this.#expected}`;
       const advice = "If you have removed lines, correct 'nodes' there";
@@ -148,14 +149,12 @@ export class SubtreeParser {
     }
     // Added lines could make up for those that were cut off.
     const hasAdditions = count > this.#expected || this.#hasShortLines;
-    const isLast = ({ subpath }: SubtreeNode): boolean =>
-      pathAt(header.path, subpath) === this.#last;
-    if (hasAdditions && this.#last !== undefined && !this.#nodes.some(isLast)) {
+    if (hasAdditions && this.#last !== undefined) {
       const found = `it lacks '${this.#last}', the last node of the export`;
       const advice = "If you have removed that node, remove 'last' from the first line";
       throw this.#truncated(`${found}: the file may be truncated. ${advice}`);
     }
-    return { ...header, nodes: this.#nodes };
+    return { ...header, nodes: this.#table.listAll() };
   }
 
   #truncated(problem: string): SubtreeError {
@@ -239,12 +238,11 @@ export class SubtreeParser {
     const isPath = typeof path === "string" && pathProblem(path) === undefined;
     const subpath = isPath ? subpathIn(root, path) : null;
     if (subpath === null) throw this.#invalidField("path", path, `a path below '${root}'`);
-    if (this.#subpaths.has(subpath)) throw this.#invalid(`'${String(path)}' appears twice`);
-    const parent = parentPath(subpath);
-    if (subpath !== "" && !this.#subpaths.has(parent === "/" ? "" : parent)) {
+    if (this.#table.find(subpath)) throw this.#invalid(`'${String(path)}' appears twice`);
+    if (subpath !== "" && !this.#table.find(parentSubpath(subpath))) {
       throw this.#invalid(`'${String(path)}' comes before its parent: expected the parent first`);
     }
-    this.#subpaths.add(subpath);
+    if (path === this.#last) this.#last = undefined;
     return subpath;
   }
 
@@ -294,18 +292,4 @@ function parseEntry(text: string): Acl | null {
   const [, scheme = "", id = "", given = ""] = parts;
   const bits = permLetters.filter(([letter]) => given.includes(letter)).map(([, bit]) => bit);
   return { perms: bits.reduce((perms, bit) => perms | bit, 0), id: { scheme, id } };
-}
-
-/** Returns the relative path of a node's parent. The relative path of the root is "". */
-export function parentSubpath(subpath: string): string {
-  return subpath.slice(0, subpath.lastIndexOf("/"));
-}
-
-/** Sorts parents before their children, and the same nodes always in the same order. */
-export function bySubpath(
-  { subpath: left }: Pick<SubtreeNode, "subpath">,
-  { subpath: right }: Pick<SubtreeNode, "subpath">,
-): number {
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
 }

@@ -13,7 +13,7 @@ import { ErrorCode, JuteWriter, OpCode, TxnView, WireError, type Id } from "../w
 import { encodeData, isCreateOp, writeTxn } from "../wire/index.ts";
 import type { Acl, Operation, Txn, TxnHeader } from "../wire/index.ts";
 import type { SnapshotNode, SnapshotSink, SnapshotSource, TxnDigest } from "../wire/index.ts";
-import { OPEN_ACL_INDEX } from "./access/acl-table.ts";
+import { OPEN_ACL_INDEX, type AclTable } from "./access/acl-table.ts";
 import type { FormerAcls } from "./access/former-acls.ts";
 import { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 import type { PastAcls } from "./access/past-acls.ts";
@@ -156,6 +156,10 @@ export class DataTree implements SnapshotSource {
   /** The nodes, for reading only. */
   get table(): NodeTable {
     return this.#store.nodes;
+  }
+
+  get aclTable(): AclTable {
+    return this.#store.acls;
   }
 
   /** Quotas, and how much of them is used. */

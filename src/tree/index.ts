@@ -1,4 +1,5 @@
 /** Public API of `tree/`: the replicated state, and how requests read and change it. */
+export { AclTable } from "./access/acl-table.ts";
 export { fixAcl, isAllowed, isSuper, withoutHashes } from "./access/acl.ts";
 export { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 export { StoredAcls } from "./access/stored-acls.ts";
@@ -10,9 +11,11 @@ export { DIGEST_VERSION } from "./digest.ts";
 export { NamespaceLoad } from "./namespace-load.ts";
 export { CHILD_COUNTER_MAX, counterOf, isBusyCounter, rankParents } from "./nodes/child-counter.ts";
 export type { BusyParent } from "./nodes/child-counter.ts";
-export { NodeKind, ttlOf } from "./nodes/node-kind.ts";
+export { NodeKind, ttlOf, ttlOwner } from "./nodes/node-kind.ts";
 export type { TreeListener } from "./nodes/node-store.ts";
+export { NodeTable } from "./nodes/node-table.ts";
 export { PathKey, setHashSecret } from "./nodes/path-key.ts";
+export { ZNode } from "./nodes/znode.ts";
 export { quotaValue, formatQuotaValues, parseQuotaValues } from "./quota-values.ts";
 export type { QuotaValues } from "./quota-values.ts";
 export type { KeeperOptions } from "./reads/keeper-reads.ts";

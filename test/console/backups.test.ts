@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { chooseArchive } from "../../src/console/backups/choose-archive.ts";
 import { describePlan } from "../../src/console/backups/describe-plan.ts";
 import { JobQueue } from "../../src/console/backups/job-queue.ts";
-import { planImport, type LiveNode } from "../../src/subtree/index.ts";
-import { openAcl } from "../../src/wire/index.ts";
+import { openAcl, type Stat } from "../../src/wire/index.ts";
+import { planOf, type PresentNode } from "../subtree/plan-of.ts";
 
-function node(place: string, data = "", version = 0): LiveNode {
+function node(place: string, data = "", version = 0): PresentNode {
   const kind = { kind: "persistent", ttlMs: null, isEphemeral: false } as const;
   return {
     ...kind,
@@ -19,13 +19,17 @@ function node(place: string, data = "", version = 0): LiveNode {
   };
 }
 
-function describe(wanted: LiveNode[], present: LiveNode[], deletesExtra = false) {
-  const plan = planImport(wanted, present, { root: "/app", deletesExtra, raiseMax: 0 });
-  return describePlan({ ...plan, present }, "/app");
+async function describe(wanted: PresentNode[], present: PresentNode[], deletesExtra = false) {
+  const plan = await planOf(wanted, present, { root: "/app", deletesExtra, raiseMax: 0 });
+  const read = (path: string) => {
+    const { data, acl } = present.find(({ subpath }) => `/app${subpath}` === path)!;
+    return Promise.resolve({ data, acl: [...acl], stat: {} as Stat });
+  };
+  return describePlan(plan, { getData: read, getAcl: read });
 }
 
 test("a fingerprint changes with what the user has seen, and with nothing else", async () => {
-  const of = async (present: LiveNode[], wanted = "old", deletesExtra = false) => {
+  const of = async (present: PresentNode[], wanted = "old", deletesExtra = false) => {
     return (await describe([node("", wanted)], present, deletesExtra)).fingerprint;
   };
   const seen = await of([node("", "new")]);

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
-import { compareSubtree, exportLive, importSubtree } from "../../src/subtree/index.ts";
+import { NodeList, compareSubtree, exportLive, importSubtree } from "../../src/subtree/index.ts";
 import type { Subtree, SubtreeImport, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl, formatHex } from "../../src/wire/index.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -190,7 +190,7 @@ test("a change by somebody else since the comparison is not overwritten", async 
   expect((await client.getData("/busy/n7")).data?.toString()).toBe("new");
   expect((await client.getData("/busy/n8")).data?.toString()).toBe("new");
   await importSubtree(call, await compareSubtree(call));
-  expect((await compareSubtree(call)).steps).toEqual([]);
+  expect([...(await compareSubtree(call)).steps()]).toEqual([]);
 });
 
 test("an export under writes is of one moment, or reports that it is not", async () => {
@@ -210,7 +210,7 @@ test("an export under writes is of one moment, or reports that it is not", async
   const found = { one: 0, several: 0 };
   for (let count = 0; count < 100; count++) {
     const { nodes, isConsistent } = await exportNow("/pairs");
-    const values = new Map(nodes.map(({ subpath: place, data }) => [place, data?.toString()]));
+    const values = new Map([...nodes].map(({ subpath: place, data }) => [place, data?.toString()]));
     found[isConsistent ? "one" : "several"] += 1;
     for (let pair = 0; isConsistent && pair < 100; pair++) {
       expect(values.get(`/n${pair}`)).toBe(values.get(`/n${100 + pair}`));
@@ -237,7 +237,7 @@ test("an import that was killed is completed by the same command", async () => {
   const rest = await done("import", "many", ...connection(), "--to", "/half", "--json");
   expect(JSON.parse(rest)).toMatchObject({ deleted: 0, extra: 0 });
   const call = importTo("/half", await exportNow("/many"));
-  expect((await compareSubtree(call)).steps).toEqual([]);
+  expect([...(await compareSubtree(call)).steps()]).toEqual([]);
 });
 
 test("an import continues by itself when its server restarts", async () => {
@@ -255,7 +255,7 @@ test("an import continues by itself when its server restarts", async () => {
   await importSubtree({ ...call, onProgress }, await compareSubtree(call));
   await restart;
   expect(states).toEqual(["disconnected", "connected"]);
-  expect((await compareSubtree(call)).steps).toEqual([]);
+  expect([...(await compareSubtree(call)).steps()]).toEqual([]);
   await own.close();
 });
 
@@ -336,7 +336,7 @@ test("what the servers refuse is explained", async () => {
   const [first] = subtree.nodes;
   const large: SubtreeNode = { ...first!, subpath: "/large", data: Buffer.alloc(2e6), counter: 0 };
   const roomy = await connect(ensemble.connectString(), { requestBytesMax: 1e7 });
-  const call = importTo("/small", { ...subtree, nodes: [...subtree.nodes, large] });
+  const call = importTo("/small", { ...subtree, nodes: NodeList.of([...subtree.nodes, large]) });
   const plan = await compareSubtree(call);
   await expect(importSubtree({ ...call, client: roomy }, plan)).rejects.toThrow(
     /Cannot import '\/small\/large': the connection closed while writing its 2000000 bytes: .*jute.maxbuffer/u,

@@ -1,12 +1,11 @@
 import { expect, test } from "vitest";
 import { SubtreeError, describeStep } from "../../src/subtree/index.ts";
-import { batchSteps, countChanges } from "../../src/subtree/plan-batches.ts";
-import { planImport, type ImportPlan } from "../../src/subtree/plan-import.ts";
-import type { LiveNode } from "../../src/subtree/read-subtree.ts";
-import type { SubtreeNode } from "../../src/subtree/subtree-format.ts";
+import { batchSteps } from "../../src/subtree/plan-batches.ts";
+import type { ImportPlan, SubtreeNode } from "../../src/subtree/index.ts";
 import { CHILD_COUNTER_MAX, counterOf } from "../../src/tree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
+import { planOf, type PresentNode } from "./plan-of.ts";
 
 const options = { root: "/app", deletesExtra: true, raiseMax: 100 } as const;
 
@@ -15,22 +14,22 @@ function node(place: string, fields: Partial<SubtreeNode> = {}): SubtreeNode {
   return { ...plain, subpath: place, ...fields };
 }
 
-function live(place: string, fields: Partial<LiveNode> = {}): LiveNode {
+function live(place: string, fields: Partial<PresentNode> = {}): PresentNode {
   return { ...node(place), version: 0, aversion: 0, isEphemeral: false, ...fields };
 }
 
 function describePlan({ steps }: ImportPlan): string[] {
-  return steps.map(describeStep);
+  return Array.from(steps(), describeStep);
 }
 
-test("what is missing is created, parents first, and a counter rises to what it was", () => {
+test("what is missing is created, parents first, and a counter rises to what it was", async () => {
   const wanted = [
     node("", { counter: 1 }),
     node("/q", { counter: 9 }),
     node("/q/n-7"),
     node("/q/n-8"),
   ];
-  const plan = planImport(wanted, [], options);
+  const plan = await planOf(wanted, [], options);
   expect(describePlan(plan)).toEqual([
     "create /app",
     "create /app/q",
@@ -38,34 +37,44 @@ test("what is missing is created, parents first, and a counter rises to what it 
     "raise the counter of /app/q by 7",
     "create /app/q/n-8",
   ]);
-  expect(plan).toMatchObject({ created: 4, changed: 0, deleted: 0, unchanged: 0, extra: 0 });
+  expect(plan).toMatchObject({
+    changeCount: 11,
+    created: 4,
+    changed: 0,
+    deleted: 0,
+    unchanged: 0,
+    extra: 0,
+  });
 });
 
-test("a node without an ACL keeps its own, or gets that of its parent", () => {
+test("a node without an ACL keeps its own, or gets that of its parent", async () => {
   const of = (id: string) => [{ perms: 31, id: { scheme: "digest", id } }];
   const silent = ["/old", "/new", "/old/new", "/new/new"].map((place) => node(place, { acl: [] }));
   const wanted = [node("", { acl: of("file") }), ...silent];
   const present = [live("", { acl: of("live") }), live("/old", { acl: of("own") })];
-  const aclsOf = (keepsPresent: boolean): string[] =>
-    planImport(wanted, present, { ...options, keepsPresent }).steps.map(
+  const aclsOf = async (keepsPresent: boolean): Promise<string[]> =>
+    Array.from(
+      (await planOf(wanted, present, { ...options, keepsPresent })).steps(),
       (step) => `${step.type} ${step.path} ${"node" in step ? step.node.acl[0]?.id.id : ""}`,
     );
-  expect(aclsOf(false)).toEqual([
+  expect(await aclsOf(false)).toEqual([
     "create /app/new file",
     "create /app/old/new own",
     "create /app/new/new file",
     "setAcl /app file",
   ]);
-  expect(aclsOf(true)).toEqual([
+  expect(await aclsOf(true)).toEqual([
     "create /app/new live",
     "create /app/old/new own",
     "create /app/new/new live",
   ]);
-  expect(planImport([node("", { acl: [] })], present.slice(0, 1), options).steps).toEqual([]);
-  expect(() => planImport([node("", { acl: [] })], [], options)).toThrow("expected 'acl'");
+  expect(describePlan(await planOf([node("", { acl: [] })], present.slice(0, 1), options))).toEqual(
+    [],
+  );
+  await expect(planOf([node("", { acl: [] })], [], options)).rejects.toThrow("expected 'acl'");
 });
 
-test("only differences change, under the versions that were compared", () => {
+test("only differences change, under the versions that were compared", async () => {
   const acl = [{ perms: 1, id: { scheme: "world", id: "anyone" } }];
   const wanted = [node(""), node("/a", { data: Buffer.from("1") }), node("/b", { acl })];
   const present = [
@@ -75,41 +84,42 @@ test("only differences change, under the versions that were compared", () => {
     live("/c", { version: 5 }),
     live("/c/d", { version: 6 }),
   ];
-  const plan = planImport(wanted, present, options);
-  expect(plan.steps).toMatchObject([
+  const plan = await planOf(wanted, present, options);
+  expect([...plan.steps()]).toMatchObject([
     { type: "setData", path: "/app/a", version: 3 },
     { type: "delete", path: "/app/c/d", version: 6 },
     { type: "delete", path: "/app/c", version: 5 },
     { type: "setAcl", path: "/app/b", aversion: 4 },
   ]);
   expect(plan).toMatchObject({ created: 0, changed: 2, deleted: 2, unchanged: 1, extra: 0 });
-  const kept = planImport(wanted, present, { ...options, deletesExtra: false });
+  const steps = [5, 6].map((version) => ({ type: "delete", path: "/app/c", version }) as const);
+  expect(steps.map(plan.has)).toEqual([true, false]);
+  const kept = await planOf(wanted, present, { ...options, deletesExtra: false });
   expect(kept).toMatchObject({ deleted: 0, extra: 2 });
 });
 
-test("ephemeral nodes of clients stay, with the nodes above them", () => {
+test("ephemeral nodes of clients stay, with the nodes above them", async () => {
   const present = [live(""), live("/a"), live("/a/b", { isEphemeral: true }), live("/a/c")];
-  const plan = planImport([node("")], present, options);
+  const plan = await planOf([node("")], present, options);
   expect(describePlan(plan)).toEqual(["delete /app/a/c"]);
   expect(plan.extra).toBe(2);
-  const occupied = (): unknown =>
-    planImport([node(""), node("/a"), node("/a/b")], present, options);
-  expect(occupied).toThrow("Cannot import '/app/a/b': an ephemeral znode");
+  const occupied = (): unknown => planOf([node(""), node("/a"), node("/a/b")], present, options);
+  await expect(occupied()).rejects.toThrow("Cannot import '/app/a/b': an ephemeral znode");
 });
 
-test("a counter that is too far away is refused before anything changes", () => {
+test("a counter that is too far away is refused before anything changes", async () => {
   const wanted = [node("", { counter: 101 })];
-  expect(planImport(wanted, [live("", { counter: 1 })], options).steps).toHaveLength(1);
-  const attempt = (): unknown => planImport(wanted, [live("")], options);
-  expect(attempt).toThrow(SubtreeError);
-  expect(attempt).toThrow("must rise by 101");
-  expect(attempt).toThrow("--raise-max 101");
+  expect(describePlan(await planOf(wanted, [live("", { counter: 1 })], options))).toHaveLength(1);
+  const attempt = (): unknown => planOf(wanted, [live("")], options);
+  await expect(attempt()).rejects.toThrow(SubtreeError);
+  await expect(attempt()).rejects.toThrow("must rise by 101");
+  await expect(attempt()).rejects.toThrow("--raise-max 101");
 });
 
-test("a counter that is used up begins again, and one that is nearly so needs consent", () => {
-  const plan = (counter: number) => planImport([node("", { counter })], [live("")], options);
-  expect(plan(CHILD_COUNTER_MAX)).toMatchObject({ steps: [], usedUp: [options.root] });
-  expect(() => plan(CHILD_COUNTER_MAX - 1)).toThrow(/limit is \d+: --no-counters/u);
+test("a counter that is used up begins again, and one that is nearly so needs consent", async () => {
+  const plan = (counter: number) => planOf([node("", { counter })], [live("")], options);
+  expect(await plan(CHILD_COUNTER_MAX)).toMatchObject({ changeCount: 0, usedUp: [options.root] });
+  await expect(plan(CHILD_COUNTER_MAX - 1)).rejects.toThrow(/limit is \d+: --no-counters/u);
 });
 
 test("transactions have all operations in order, and are bounded", () => {
@@ -130,7 +140,7 @@ test("transactions have all operations in order, and are bounded", () => {
         steps.slice(0, -1).map(({ path }) => path),
       );
       expect(batches.reduce((sum, { changeCount }) => sum + changeCount, 0)).toBe(
-        countChanges(steps),
+        bytes.length + count,
       );
       for (const batch of batches) {
         if (batch.type !== "multi") continue;
@@ -163,10 +173,10 @@ test("counterOf() undoes what servers do to the number before clients see it", (
   );
 });
 
-test("with keepsPresent, only missing nodes are created, also beside an ephemeral one", () => {
+test("with keepsPresent, only missing nodes are created, also beside an ephemeral one", async () => {
   const acl = [{ perms: 1, id: { scheme: "world", id: "anyone" } }];
   const wanted = [node("", { data: Buffer.from("old"), acl }), node("/gone"), node("/taken")];
   const present = [live("", { data: Buffer.from("new") }), live("/taken", { isEphemeral: true })];
-  const plan = planImport(wanted, present, { ...options, keepsPresent: true });
+  const plan = await planOf(wanted, present, { ...options, keepsPresent: true });
   expect(describePlan(plan)).toEqual(["create /app/gone"]);
 });

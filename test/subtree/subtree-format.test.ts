@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SubtreeError, SubtreeParser, formatSubtree } from "../../src/subtree/index.ts";
+import { NodeList, SubtreeError, SubtreeParser, formatSubtree } from "../../src/subtree/index.ts";
 import type { Subtree, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
@@ -16,10 +16,17 @@ const header = {
 
 const plain = { data: null, acl: openAcl, kind: "persistent", ttlMs: null, counter: 0 } as const;
 
-function parse(lines: Iterable<string>): Subtree {
+type Listed = Omit<Subtree, "nodes"> & { nodes: SubtreeNode[] };
+
+function format(subtree: Listed): Iterable<string> {
+  return formatSubtree({ ...subtree, nodes: NodeList.of(subtree.nodes) });
+}
+
+function parse(lines: Iterable<string>): Listed {
   const parser = new SubtreeParser("app.jsonl");
   for (const line of lines) parser.push(line);
-  return parser.end();
+  const subtree = parser.end();
+  return { ...subtree, nodes: [...subtree.nodes] };
 }
 
 test("a subtree comes back as it was, whatever its data", () => {
@@ -47,7 +54,7 @@ test("a subtree comes back as it was, whatever its data", () => {
         subpath: "/a".repeat(index),
       }));
       const subtree = { ...header, nodes: places };
-      expect(parse(formatSubtree(subtree))).toEqual(subtree);
+      expect(parse(format(subtree))).toEqual(subtree);
     }),
   );
 });
@@ -57,7 +64,7 @@ test("data is text where that loses nothing, and base64 otherwise", () => {
     { ...plain, subpath: "", data: Buffer.from("größe\n") },
     { ...plain, subpath: "/b", data: Buffer.from([0xff, 0]) },
   ];
-  const [, text, binary] = [...formatSubtree({ ...header, nodes })];
+  const [, text, binary] = [...format({ ...header, nodes })];
   expect(JSON.parse(text ?? "")).toEqual({
     path: "/app",
     data: "größe\n",
@@ -77,13 +84,13 @@ test("a subtree of the root has plain paths", () => {
       { ...plain, subpath: "/a" },
     ],
   };
-  const lines = [...formatSubtree(subtree)];
+  const lines = [...format(subtree)];
   expect(lines[2]).toContain('"path":"/a"');
   expect(parse(lines)).toEqual(subtree);
 });
 
 const good = [
-  ...formatSubtree({
+  ...format({
     ...header,
     nodes: [
       { ...plain, subpath: "" },
@@ -142,3 +149,17 @@ test.each<[string, (lines: string[]) => string[], string]>([
 function edit(lines: readonly string[], text: string, other: string): string[] {
   return lines.map((line, index) => (index === 2 ? line.replace(text, other) : line));
 }
+
+test("characters that terminals obey are escaped, also in the header", () => {
+  const nodes = [{ ...plain, subpath: "", data: Buffer.from("\u009b2J\u202e\u007f") }];
+  const subtree = { ...header, path: "/a\u202e", nodes };
+  expect([...format(subtree)].join("")).toMatch(/^[ -~]+$/u);
+  expect(parse(format(subtree))).toEqual(subtree);
+});
+
+test("znodes are listed in the order of their whole paths", async () => {
+  const subpaths = ["", "/b", "/a", "/a/z", "/a0", "/a-b", "/a-b/c", "/a/b", "/a/b/c", "/a/b.c"];
+  const { table } = NodeList.of(subpaths.map((subpath) => ({ ...plain, subpath })));
+  const sorted = await table.listSorted(() => true);
+  expect(Array.from(sorted, ({ subpath }) => subpath)).toEqual(subpaths.toSorted());
+});

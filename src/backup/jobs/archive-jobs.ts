@@ -1,5 +1,6 @@
 /** The jobs that `runInWorker()` runs in a worker thread. Inputs and results are plain data. */
-import { formatSubtree } from "../../subtree/index.ts";
+import { deflateSync } from "node:zlib";
+import { blocksOf, formatSubtree } from "../../subtree/index.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import { BackupError, type BackupErrorCode } from "../backup-error.ts";
 import { exportFromArchive } from "../point-in-time/export-tree.ts";
@@ -12,8 +13,11 @@ import { drill, type DrillOptions, type Drilled } from "../maintenance/drill.ts"
 
 interface Jobs {
   drill: { order: DrillOptions; result: Drilled };
-  /** Returns text lines, because cloning a znode's buffer would copy its whole slab. */
-  export: { order: { readonly path: string; readonly target: RecoveryTarget }; result: string[] };
+  /** Returns deflated blocks of whole lines, because they are held beside the tree. */
+  export: {
+    order: { readonly path: string; readonly target: RecoveryTarget };
+    result: Uint8Array[];
+  };
   deletions: {
     order: { readonly path: string; readonly withinMs: number };
     result: RecentDeletion[];
@@ -43,7 +47,8 @@ const jobs: {
 } = {
   drill: (store, order) => drill(store, order.ensemble, order),
   export: async (store, { ensemble, path, target }) => {
-    return [...formatSubtree(await exportFromArchive(store, ensemble, path, target))];
+    const lines = formatSubtree(await exportFromArchive(store, ensemble, path, target));
+    return Array.from(blocksOf(lines), (block) => deflateSync(block, { level: 1 }));
   },
   deletions: (store, { ensemble, path, withinMs }) => {
     return findRecentDeletions(store, ensemble, path, withinMs);

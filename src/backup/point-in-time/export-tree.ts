@@ -1,12 +1,6 @@
 /** Takes a subtree out of a history: all its nodes at one recovery point, with their kinds. */
-import {
-  pathAt,
-  subpathIn,
-  bySubpath,
-  type Subtree,
-  type SubtreeNode,
-} from "../../subtree/index.ts";
-import { NodeKind, ttlOf, type DataTree } from "../../tree/index.ts";
+import { SubtreeTable, type Subtree } from "../../subtree/index.ts";
+import { NodeKind } from "../../tree/index.ts";
 import { isZooKeeperPath } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import type { RecoveryTarget } from "../names/recovery-target.ts";
@@ -14,12 +8,6 @@ import type { ArchiveStore } from "../stores/store.ts";
 import { readTreeAt } from "./read-tree.ts";
 import type { ServerTree } from "./read-server-tree.ts";
 import type { Rebuilt } from "./rebuild-tree.ts";
-
-const kinds = {
-  [NodeKind.persistent]: "persistent",
-  [NodeKind.container]: "container",
-  [NodeKind.ttl]: "ttl",
-} as const;
 
 /** @throws BackupError `not-found` when the archive or the node is missing; `damaged`, `gap`. */
 export async function exportFromArchive(
@@ -29,64 +17,34 @@ export async function exportFromArchive(
   target: RecoveryTarget,
 ): Promise<Subtree & Pick<Rebuilt, "warnings">> {
   const point = await readTreeAt(store, ensemble, target);
-  const subtree = exportTree(point, path, { source: store.title, logCommand: "backup log" });
+  const subtree = await exportTree(point, path, { source: store.title, logCommand: "backup log" });
   return { ...subtree, isConsistent: point.isWhole, warnings: point.warnings };
 }
 
 /** Does the same with the files of a server. */
-export function exportFromServer(point: ServerTree, source: string, path: string): Subtree {
+export function exportFromServer(
+  point: ServerTree,
+  source: string,
+  path: string,
+): Promise<Subtree> {
   return exportTree(point, path, { source, logCommand: "inspect log" });
 }
 
-function exportTree(
+async function exportTree(
   { tree, zxid, timeMs }: Pick<Rebuilt, "tree" | "zxid" | "timeMs">,
   path: string,
   { source, logCommand }: { readonly source: string; readonly logCommand: string },
-): Subtree {
+): Promise<Subtree> {
   if (tree.getNode(path) === undefined) {
     const point = new Date(timeMs).toISOString();
     const hint = `'ensemble ${logCommand} --path ${path}' shows when it existed`;
     throw new BackupError("not-found", `'${path}' does not exist at ${point}: ${hint}`);
   }
-  const { nodes, ephemeralCount } = takeSubtree(tree, path);
-  return {
-    path,
-    zxid,
-    timeMs,
-    source,
-    isConsistent: true,
-    hasKinds: true,
-    ephemeralCount,
-    nodes,
-  };
-}
-
-/** Returns the nodes at and below `root`, in order of path, without ephemeral nodes. */
-function takeSubtree(tree: DataTree, root: string): Pick<Subtree, "nodes" | "ephemeralCount"> {
-  const nodes: SubtreeNode[] = [];
   let ephemeralCount = 0;
-  const places = [""];
-  for (let subpath = places.pop(); subpath !== undefined; subpath = places.pop()) {
-    const path = pathAt(root, subpath);
-    const node = tree.getNode(path);
-    if (node === undefined || isZooKeeperPath(path)) continue;
-    const kind = tree.kindOf(node.ephemeralOwner);
-    if (kind === NodeKind.ephemeral) {
-      ephemeralCount += 1;
-      continue;
-    }
-    nodes.push({
-      subpath,
-      data: node.data,
-      acl: tree.aclOf(node),
-      kind: kinds[kind],
-      ttlMs: kind === NodeKind.ttl ? ttlOf(node.ephemeralOwner) : null,
-      // A counter that has passed its end is negative; it has the same lower bits.
-      counter: node.cversion & 0x7fffffff,
-    });
-    for (const child of node.childPaths) {
-      places.push(subpathIn(root, child) ?? "");
-    }
-  }
-  return { nodes: nodes.sort(bySubpath), ephemeralCount };
+  const nodes = await new SubtreeTable(tree, path).listSorted((node) => {
+    if (isZooKeeperPath(node.path)) return false;
+    if (node.kind === NodeKind.ephemeral) ephemeralCount += 1;
+    return node.kind !== NodeKind.ephemeral;
+  });
+  return { path, zxid, timeMs, source, isConsistent: true, hasKinds: true, ephemeralCount, nodes };
 }

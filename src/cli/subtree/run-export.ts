@@ -66,15 +66,10 @@ export async function runArchiveExport(
   if (await isServerFolder(archive)) {
     const { dataLogDir: logSource, snapshotOnly: isSnapshotOnly } = flags;
     const keys = readKeyFile(flags.keyFile);
-    const read = await readServerTree({
-      source: archive,
-      logSource,
-      target,
-      keys,
-      isSnapshotOnly,
-    });
+    const reading = readServerTree({ source: archive, logSource, target, keys, isSnapshotOnly });
+    const read = await output.progress.during("Reading the files", reading);
     for (const warning of read.warnings) output.remark(`warning: ${warning}`);
-    await write(exportFromServer(read, archive, root), flags, deps);
+    await write(await exportFromServer(read, archive, root), flags, deps);
     return;
   }
   const opened = await openArchiveStore(archive, flags, output);
@@ -118,13 +113,16 @@ async function readExact(root: string, flags: ExportFlags, deps: CommandDeps): P
     throw new SubtreeError("usage", `--id is '${id}': expected a whole number from 1`);
   }
   const access = accessOf(flags, env);
-  const dialler = await readDialler(flags, deps, new Output(flags, deps));
+  const output = new Output(flags, deps);
+  const dialler = await readDialler(flags, deps, output);
   const sid = id === undefined ? undefined : BigInt(id);
   const source = createSource({ servers: server, access: () => access, sid, dialler });
   const store = createScratchStore();
-  const { ensemble } = await createBase({ store, name: "live", clock, source });
+  const receiving = createBase({ store, name: "live", clock, source });
+  const { ensemble } = await output.progress.during("Receiving the snapshot", receiving);
   const place = root === "/" ? chroot || "/" : chroot + root;
-  const subtree = await exportFromArchive(store, ensemble, place, { kind: "latest" });
+  const loading = exportFromArchive(store, ensemble, place, { kind: "latest" });
+  const subtree = await output.progress.during("Loading the snapshot", loading);
   return { ...subtree, path: root, source: server };
 }
 
@@ -135,8 +133,15 @@ async function write(
   deps: CommandDeps,
 ): Promise<void> {
   const output = new Output(flags, deps);
-  if (flags.output === undefined) await writeStream(deps.stdout, formatSubtree(subtree));
-  else await writeFile(flags.output, formatSubtree(subtree));
+  const onProgress = output.progress.of("Nodes written");
+  const lines = formatSubtree(subtree).map((line, done) => {
+    // On a terminal, the progress would mix with the lines.
+    if (flags.output !== undefined || !deps.stdout.isTTY) onProgress(done, subtree.nodes.length);
+    return line;
+  });
+  const writing =
+    flags.output === undefined ? writeStream(deps.stdout, lines) : writeFile(flags.output, lines);
+  await writing.finally(() => output.progress.end());
   if (output.isJson) {
     const [header = ""] = formatSubtree(subtree);
     if (flags.output !== undefined) await writeStream(deps.stdout, [header]);

@@ -7,7 +7,7 @@ import {
   describeStep,
   importSubtree,
 } from "../../subtree/index.ts";
-import type { ImportPlan, ImportStep, Subtree } from "../../subtree/index.ts";
+import type { ImportStep, Subtree } from "../../subtree/index.ts";
 import { pathProblem } from "../../wire/index.ts";
 import { connectByFlags, type ConnectFlags } from "../shared/access/connect.ts";
 import { readCount } from "../shared/option-values.ts";
@@ -31,23 +31,24 @@ export async function runImport(
   deps: CommandDeps,
 ): Promise<void> {
   const raiseMax = readCount("--raise-max", flags.raiseMax);
-  const subtree = withoutCounters(await readFile(file, deps), flags);
+  const output = new Output(flags, deps);
+  const { progress } = output;
+  const subtree = await progress.during("Reading the file", readFile(file, deps));
   const options = {
     root: readTargetPath(flags.to ?? subtree.path),
     deletesExtra: flags.deleteExtra === true,
     keepsPresent: flags.onlyMissing === true,
     allowsOpen: flags.allowOpen === true,
+    keepsCounters: flags.counters,
     raiseMax,
   };
   const client = await connectByFlags(flags, deps.env, { exactlyOnce: true });
-  const output = new Output(flags, deps);
-  const { progress } = output;
   try {
-    const call = { client, subtree, options };
-    const plan = await compareSubtree({ ...call, onProgress: progress.of("Nodes compared") });
+    const call = { client, subtree, options, onCompare: progress.of("Nodes compared") };
+    const plan = await compareSubtree({ ...call, onProgress: call.onCompare });
     progress.end();
     const { dryRun = false } = flags;
-    if (dryRun) await printSteps(plan.steps, output);
+    if (dryRun) await printSteps(plan.steps(), output);
     else await importSubtree({ ...call, onProgress: progress.of("Changes done") }, plan);
     const { created, changed, deleted, unchanged, extra, usedUp, keptAcls } = plan;
     for (const path of usedUp) {
@@ -61,7 +62,7 @@ export async function runImport(
       const advice = `To apply the file's open ACLs, ${how}`;
       output.remark(`warning: ${kept} that ensemble.acl.inherit protects. ${advice}`);
     }
-    for (const path of plan.exposed) output.remark(`warning: ${describeExposed(path)}`);
+    for (const path of plan.exposed()) output.remark(`warning: ${describeExposed(path)}`);
     output.result({ dryRun, created, changed, deleted, unchanged, extra }, summarise);
   } finally {
     progress.end();
@@ -77,18 +78,13 @@ async function readFile(file: string, { stdin }: CommandDeps): Promise<Subtree> 
   return parser.end();
 }
 
-function withoutCounters(subtree: Subtree, { counters }: ImportFlags): Subtree {
-  if (counters) return subtree;
-  return { ...subtree, nodes: subtree.nodes.map((node) => ({ ...node, counter: 0 })) };
-}
-
 function readTargetPath(path: string): string {
   const problem = pathProblem(path);
   if (problem === undefined) return path;
   throw new SubtreeError("usage", `--to is '${path}': the path is not valid: ${problem}`);
 }
 
-async function printSteps(steps: readonly ImportStep[], output: Output): Promise<void> {
+async function printSteps(steps: Iterable<ImportStep>, output: Output): Promise<void> {
   for (const step of steps) {
     const count = step.type === "raise" ? { count: step.count } : {};
     output.result({ change: step.type, path: step.path, ...count }, () => [describeStep(step)]);
@@ -97,7 +93,9 @@ async function printSteps(steps: readonly ImportStep[], output: Output): Promise
 }
 
 function summarise(
-  result: Omit<ImportPlan, "steps" | "usedUp"> & { readonly dryRun: boolean },
+  result: Record<"created" | "changed" | "deleted" | "unchanged" | "extra", number> & {
+    dryRun: boolean;
+  },
 ): string[] {
   const { dryRun, created, changed, deleted, unchanged, extra } = result;
   const changes = `${created} created, ${changed} changed, ${deleted} deleted`;

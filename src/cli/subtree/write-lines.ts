@@ -4,9 +4,8 @@ import { open, rename, stat, unlink, writeFile as writeInPlace } from "node:fs/p
 import path from "node:path";
 import type { Writable } from "node:stream";
 import { errnoOf } from "../../base/index.ts";
+import { blocksOf } from "../../subtree/index.ts";
 import { FileError, PRIVATE_FILE_MODE, syncUserFile } from "../../system/files/index.ts";
-
-const BLOCK_CHARACTERS = 256 * 1024;
 
 /**
  * Replaces a file by a private one. It gets its name when it is complete and on disk.
@@ -49,15 +48,4 @@ export async function writeStream(stream: Writable, lines: Iterable<string>): Pr
     if (errnoOf(failure) === "EPIPE") return;
     if (failure !== null && failure !== undefined) throw failure;
   }
-}
-
-function* blocksOf(lines: Iterable<string>): Generator<string> {
-  let block = "";
-  for (const line of lines) {
-    block += `${line}\n`;
-    if (block.length < BLOCK_CHARACTERS) continue;
-    yield block;
-    block = "";
-  }
-  if (block !== "") yield block;
 }

@@ -20,7 +20,7 @@ import { ConsoleError } from "../console-error.ts";
 import type { Backups } from "./backups.ts";
 import { queryLiveIdentity, chooseArchive, chooseHistory } from "./choose-archive.ts";
 import type { ArchiveChoice, LiveIdentity } from "./choose-archive.ts";
-import { parseSubtree } from "./parse-subtree.ts";
+import { inflateLines, parseSubtree } from "./parse-subtree.ts";
 
 export interface ArchiveOptions extends ArchiverOptions {
   /** The location of `store` and its keys, so that a worker thread can reopen it. */
@@ -120,10 +120,8 @@ export class ArchiveBackups implements Backups {
       path: place,
       target,
     };
-    return {
-      ...(await parseSubtree(await runInWorker("export", request, signal), store.title)),
-      path,
-    };
+    const lines = inflateLines(await runInWorker("export", request, signal));
+    return { ...(await parseSubtree(lines, store.title)), path };
   };
 
   readonly findDeletions = async (

@@ -8,7 +8,7 @@ import { requireCapability, backupsOf, missingCapabilities } from "./capabilitie
 import type { Backups } from "./backups.ts";
 import { compareImport, importNodes } from "./import-nodes.ts";
 import { JobQueue } from "./job-queue.ts";
-import { exportLive, formatSubtree, type Subtree } from "../../subtree/index.ts";
+import { blocksOf, exportLive, formatSubtree, type Subtree } from "../../subtree/index.ts";
 
 const HOUR_MS = 3_600_000;
 /** A description is cached for this multiple of its read time: an archive may be huge. */
@@ -78,8 +78,6 @@ export const backupHandlers: Handlers<typeof backupCalls & typeof importCalls> =
 
 type Line = (typeof importCalls)["exportNodes"]["result"];
 
-const CHUNK_LENGTH = 256 * 1024;
-
 /** Sends the file that `ensemble export` writes, in pieces. */
 async function* exportNodes(
   { path, when }: { readonly path: string; readonly when: RecoveryTargetInput | null },
@@ -97,15 +95,10 @@ async function* exportNodes(
 }
 
 async function* linesOf(subtree: Subtree): AsyncGenerator<Line> {
-  let text = "";
-  for (const line of formatSubtree(subtree)) {
-    text += `${line}\n`;
-    if (text.length < CHUNK_LENGTH) continue;
+  for (const text of blocksOf(formatSubtree(subtree))) {
     yield { text };
-    text = "";
     await pause();
   }
-  yield { text };
   const { nodes, ephemeralCount, isConsistent } = subtree;
   yield { done: { nodeCount: nodes.length, ephemeralCount, isConsistent } };
 }

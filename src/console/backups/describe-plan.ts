@@ -1,27 +1,37 @@
 /** Describes the plan of an import for the user, and takes its fingerprint. */
 import { createHash } from "node:crypto";
-import { setImmediate as pause } from "node:timers/promises";
 import { formatCount } from "../../base/index.ts";
-import { formatEntry, subpathIn } from "../../subtree/index.ts";
-import type { ComparedPlan, ImportStep, SubtreeNode } from "../../subtree/index.ts";
+import type { EnsembleClient } from "../../client/index.ts";
+import { orNull } from "../../recipes/index.ts";
+import { formatEntry, inBatches, retry } from "../../subtree/index.ts";
+import type { ImportPlan, ImportStep, SubtreeNode } from "../../subtree/index.ts";
 import type { Change, Comparison, Excerpt } from "../api/imports.ts";
 import { previewOf } from "../tree/node-value.ts";
 
 const LISTED_PER_TYPE_MAX = 200;
-const STEPS_PER_BATCH = 5000;
+/** Each step may hold two values of the largest size. */
+const STEPS_PER_BATCH = 32;
 const ACL_LENGTH_MAX = 500;
 /** Characters that an excerpt shows before the first difference. */
 const CONTEXT_LENGTH = 40;
 
+type Content = Pick<SubtreeNode, "data" | "acl"> & Partial<SubtreeNode>;
+
 /**
  * The fingerprint covers values and not versions. So it stays the same if somebody changes a node
- * that the plan leaves alone, or writes the same value again.
+ * that the plan leaves alone, or writes the same value again. A plan keeps no old values, so
+ * they are read here. If one has changed since the comparison, its step fails by its version.
  */
 export async function describePlan(
-  { steps, present }: Pick<ComparedPlan, "steps" | "present">,
-  root: string,
+  plan: ImportPlan,
+  client: Pick<EnsembleClient, "getData" | "getAcl">,
 ): Promise<Pick<Comparison, "changes" | "unlisted" | "fingerprint">> {
-  const live = new Map<string | null, SubtreeNode>(present.map((node) => [node.subpath, node]));
+  const readOld = async ({ type, path }: ImportStep): Promise<Content | undefined> => {
+    if (type === "create" || type === "raise") return undefined;
+    const read = () => Promise.all([client.getData(path), client.getAcl(path)]);
+    const found = await orNull(retry(read), "noNode");
+    return found ? { data: found[0].data, acl: found[1].acl } : undefined;
+  };
   const listed: Record<Change["type"], Change[]> = {
     delete: [],
     setData: [],
@@ -30,9 +40,8 @@ export async function describePlan(
     raise: [],
   };
   const hash = createHash("sha256");
-  for (const [index, step] of steps.entries()) {
-    if (index % STEPS_PER_BATCH === 0) await pause();
-    const old = live.get(subpathIn(root, step.path));
+  let unlisted = 0;
+  const add = (step: ImportStep, old: Content | undefined): void => {
     const nodes = step.type === "raise" ? [] : [old, "node" in step ? step.node : undefined];
     const facts = nodes.map((node) => node && [node.data?.length, node.acl, node.kind, node.ttlMs]);
     hash.update(JSON.stringify([step.type, step.path, facts]));
@@ -40,15 +49,19 @@ export async function describePlan(
     const list = listed[step.type];
     if (list.length < LISTED_PER_TYPE_MAX) {
       list.push({ type: step.type, path: step.path, ...sidesOf(step, old) });
-    }
+    } else unlisted += 1;
+  };
+  for await (const steps of inBatches(plan.steps(), STEPS_PER_BATCH)) {
+    const olds = await Promise.all(steps.map(readOld));
+    for (const [at, step] of steps.entries()) add(step, olds[at]);
   }
   // Children are deleted first, but people expect the parent first.
   listed.delete.reverse();
   const changes = Object.values(listed).flat();
-  return { changes, unlisted: steps.length - changes.length, fingerprint: hash.digest("hex") };
+  return { changes, unlisted, fingerprint: hash.digest("hex") };
 }
 
-function sidesOf(step: ImportStep, old: SubtreeNode | undefined): Pick<Change, "before" | "after"> {
+function sidesOf(step: ImportStep, old: Content | undefined): Pick<Change, "before" | "after"> {
   switch (step.type) {
     case "create":
       return { before: null, after: valueOf(step.node) };
@@ -65,18 +78,18 @@ function sidesOf(step: ImportStep, old: SubtreeNode | undefined): Pick<Change, "
   }
 }
 
-function valueOf(node: SubtreeNode | undefined, from = 0): Excerpt {
+function valueOf(node: Content | undefined, from = 0): Excerpt {
   const data = node?.data ?? Buffer.alloc(0);
   const text = previewOf(data, from);
   return { text: text !== null && from > 0 ? `…${text}` : text, bytes: data.length };
 }
 
-function aclOf(node: SubtreeNode | undefined): Excerpt {
+function aclOf(node: Content | undefined): Excerpt {
   const text = node?.acl.map(formatEntry).join(", ") ?? "";
   return { text: text.slice(0, ACL_LENGTH_MAX).toWellFormed(), bytes: null };
 }
 
-function firstDifference(...nodes: readonly (SubtreeNode | undefined)[]): number {
+function firstDifference(...nodes: readonly (Content | undefined)[]): number {
   const [left = "", right = ""] = nodes.map((node) => node?.data?.toString());
   let at = 0;
   while (at < left.length && left[at] === right[at]) at += 1;

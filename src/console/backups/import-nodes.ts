@@ -30,7 +30,7 @@ export async function compareImport(
   const { zxid, timeMs, isConsistent } = subtree;
   const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent };
   const { keptAcls } = plan;
-  return { ...source, ...countsOf(plan), keptAcls, ...(await describePlan(plan, options.root)) };
+  return { ...source, ...countsOf(plan), keptAcls, ...(await describePlan(plan, client)) };
 }
 
 export async function importNodes(
@@ -42,7 +42,7 @@ export async function importNodes(
   return context.ensemble.changeAs(context.caller.name, async (client) => {
     const call = { ...prepared, client };
     const plan = await compareSubtree({ ...call, onProgress: report("Comparing again") });
-    if ((await describePlan(plan, call.options.root)).fingerprint !== request.fingerprint) {
+    if ((await describePlan(plan, client)).fingerprint !== request.fingerprint) {
       const reason = "these nodes have changed since the comparison. Compare again";
       throw new ConsoleError("conflict", `Nothing was written: ${reason}`);
     }
@@ -69,14 +69,14 @@ async function prepare(
   const { path, mode, counters } = request;
   report(`Reading the ${request.from.kind}`);
   const subtree = await readSource(request, context);
-  const nodes = counters ? subtree.nodes : subtree.nodes.map((node) => ({ ...node, counter: 0 }));
   const options = {
     root: path ?? subtree.path,
     deletesExtra: mode === "exact",
     keepsPresent: mode === "missing",
+    keepsCounters: counters,
     raiseMax: RAISE_MAX,
   };
-  return { subtree: { ...subtree, nodes }, options };
+  return { subtree, options };
 }
 
 async function readSource(

@@ -6,7 +6,8 @@
 import { ZkError, hasCode } from "../../client/index.ts";
 import { ReadBacklog } from "../../recipes/index.ts";
 import { isSameAcl, openAcl } from "../../wire/index.ts";
-import { pathAt, parentSubpath } from "../subtree-format.ts";
+import { pathAt } from "../subtree-format.ts";
+import { parentSubpath } from "../subtree-table.ts";
 import { Interruption, MirrorError } from "./mirror-error.ts";
 import type { MirrorOptions } from "./mirror-options.ts";
 import type { MirrorStatus } from "./mirror-status.ts";
@@ -48,10 +49,10 @@ export class Copier {
   /** Paths whose copy may have a stale ACL, each with a token for the latest invalidation. */
   readonly #stale = new Map<string, object>();
   readonly #parts: CopierParts;
-  readonly #backlog = this.#backlogOf((subpath) => {
+  readonly #backlog = this.#backlogOf((subpath, done) => {
     const visit: Visit = { replay: "none" };
     this.#visits.set(subpath, visit);
-    return this.#visit(subpath, visit).finally(() => this.#visits.delete(subpath));
+    return this.#visit(subpath, visit, done).finally(() => this.#visits.delete(subpath));
   });
   /** Paths whose next visit is recursive. */
   readonly #deep = new Set([""]);
@@ -100,8 +101,8 @@ export class Copier {
   async rescan(): Promise<void> {
     const { reader, status } = this.#parts;
     for (const subpath of status.problemPaths()) this.add(subpath);
-    const scan = this.#backlogOf(async (subpath) => {
-      const pair = await reader.read(subpath);
+    const scan = this.#backlogOf(async (subpath, done) => {
+      const pair = await reader.read(subpath, done);
       if (typeof pair === "string") {
         this.add(subpath);
         return [];
@@ -114,25 +115,30 @@ export class Copier {
     await scan.settled();
   }
 
-  #backlogOf(visit: (subpath: string) => Promise<string[]>): ReadBacklog {
+  #backlogOf(
+    visit: (subpath: string, done: Promise<void>) => Promise<Iterable<string>>,
+  ): ReadBacklog {
     return new ReadBacklog(async (subpath) => {
       const { ending } = this.#parts;
+      const done = Promise.withResolvers<void>();
       try {
-        return ending.signal.aborted ? [] : await visit(subpath);
+        return ending.signal.aborted ? [] : await visit(subpath, done.promise);
       } catch (error) {
         ending.abort(error);
         return [];
+      } finally {
+        done.resolve();
       }
     });
   }
 
-  async #visit(subpath: string, visit: Visit): Promise<string[]> {
+  async #visit(subpath: string, visit: Visit, done: Promise<void>): Promise<Iterable<string>> {
     const { reader } = this.#parts;
     const isDeep = this.#deep.delete(subpath);
     const orphans = this.#orphans.get(subpath) ?? [];
     this.#orphans.delete(subpath);
     const staleToken = this.#stale.get(subpath);
-    const pair = await reader.read(subpath);
+    const pair = await reader.read(subpath, done);
     if (typeof pair === "string") {
       this.#report(subpath, "unreadable", pair);
       return [];
@@ -147,8 +153,15 @@ export class Copier {
     if (isSettled) this.#stale.delete(subpath);
     if (!hasCopy) return next;
     const children = isDeep || pair.copy === null ? await reader.children(subpath, pair) : [];
-    for (const child of children) this.#deep.add(child);
-    return [...next, ...orphans, ...children];
+    return this.#descend([...next, ...orphans], children);
+  }
+
+  *#descend(first: readonly string[], children: Iterable<string>): Generator<string> {
+    yield* first;
+    for (const child of children) {
+      this.#deep.add(child);
+      yield child;
+    }
   }
 
   plan(subpath: string, pair: Pair): Plan {

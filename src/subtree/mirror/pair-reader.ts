@@ -11,6 +11,11 @@ import type { Pair, SeenNode } from "./plan-step.ts";
 import { isReserved } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 
+/** Only so many visits at a time may hold a value above `SMALL_BYTES`. */
+const LARGE_VISITS_MAX = 16;
+const SMALL_BYTES = 64 * 1024;
+const TOO_LARGE = "its value is too large";
+
 /** Why a node cannot be read. Such a node never counts as missing. */
 type ReadFailure = string;
 
@@ -21,6 +26,8 @@ export class PairReader {
   readonly #state: StoredState;
   readonly #options: MirrorOptions;
   readonly #status: MirrorStatus;
+  /** The ends of the latest visits that have large values. */
+  readonly #largeVisits: Promise<void>[] = [];
   /** Whether the user has asked for the ACLs to be applied even where they open protected nodes. */
   readonly allowsOpen: boolean;
 
@@ -40,13 +47,25 @@ export class PairReader {
     );
   }
 
-  async read(subpath: string): Promise<SeenPair | ReadFailure> {
-    const [node, found] = await Promise.all([
-      readNode(this.#sides.source, subpath, this.#options.acl),
-      this.readCopy(subpath),
-    ]);
+  /**
+   * The size of a value is not known in advance. So a large one is dropped, and read again in turn.
+   *
+   * @param done resolves when the caller no longer holds the result.
+   */
+  async read(subpath: string, done: Promise<void>): Promise<SeenPair | ReadFailure> {
+    const { source } = this.#sides;
+    const readBoth = (bytesMax: number) =>
+      Promise.all([
+        readNode(source, subpath, this.#options.acl, bytesMax),
+        this.readCopy(subpath, bytesMax),
+      ]);
+    let [node, found] = await readBoth(SMALL_BYTES);
+    if (node === TOO_LARGE || found === TOO_LARGE) {
+      if (this.#largeVisits.push(done) > LARGE_VISITS_MAX) await this.#largeVisits.shift();
+      [node, found] = await readBoth(Infinity);
+    }
     if (typeof node === "string") return `at the source, ${node}`;
-    if (typeof found === "string") return found;
+    if (typeof found === "string") return `at the target, ${found}`;
     if (node?.stat.ephemeralOwner !== 0n) return { original: null, ...found };
     const path = pathAt(this.#sides.target.root, subpath);
     // The mirror never writes to "/".
@@ -65,16 +84,19 @@ export class PairReader {
     return kept;
   }
 
-  async readCopy(subpath: string): Promise<Omit<Pair, "original"> | ReadFailure> {
+  async readCopy(
+    subpath: string,
+    bytesMax = Infinity,
+  ): Promise<Omit<Pair, "original"> | ReadFailure> {
     const [copy, receipt] = await Promise.all([
-      readNode(this.#sides.target, subpath, null),
+      readNode(this.#sides.target, subpath, null, bytesMax),
       this.#state.readReceipt(subpath),
     ]);
-    return typeof copy === "string" ? `at the target, ${copy}` : { copy, receipt };
+    return typeof copy === "string" ? copy : { copy, receipt };
   }
 
   /** Returns the covered paths of the children on either side. */
-  async children(subpath: string, { original, copy }: SeenPair): Promise<string[]> {
+  async children(subpath: string, { original, copy }: SeenPair): Promise<Iterable<string>> {
     const list = async (
       { client, root }: Side,
       node: SeenNode | null,
@@ -84,9 +106,19 @@ export class PairReader {
       return (await orNull(childrenOf(client, pathAt(root, subpath), {}), "noAuth")) ?? [];
     };
     const { source, target } = this.#sides;
-    const names = await Promise.all([list(source, original), list(target, copy)]);
-    const subpaths = [...new Set(names.flat())].map((name) => `${subpath}/${name}`);
-    return subpaths.filter((child) => this.covers(child));
+    const [originals, copies] = await Promise.all([list(source, original), list(target, copy)]);
+    const extra = new Set(copies);
+    for (const name of originals) extra.delete(name);
+    return this.#unpack(subpath, Buffer.from(originals.concat([...extra], "").join("/")));
+  }
+
+  /** Hundreds of listings may wait, so their names are kept off the heap. Each ends with "/". */
+  *#unpack(parent: string, names: Buffer): Generator<string> {
+    for (let at = 0, end: number; at < names.length; at = end + 1) {
+      end = names.indexOf("/", at);
+      const child = `${parent}/${names.toString("utf8", at, end)}`;
+      if (this.covers(child)) yield child;
+    }
   }
 }
 
@@ -94,10 +126,12 @@ async function readNode(
   { client, root }: Side,
   subpath: string,
   fixedAcl: readonly Acl[] | null,
+  bytesMax: number,
 ): Promise<SeenNode | ReadFailure | null> {
   const path = pathAt(root, subpath);
+  const limit = (node: SeenNode) => (node.stat.dataLength > bytesMax ? TOO_LARGE : node);
   try {
-    if (fixedAcl !== null) return { ...(await client.getData(path)), acl: fixedAcl };
+    if (fixedAcl !== null) return limit({ ...(await client.getData(path)), acl: fixedAcl });
     for (;;) {
       const [node, { acl, stat }] = await Promise.all([client.getData(path), client.getAcl(path)]);
       if (acl.some(isHidden) && stat.ephemeralOwner === 0n) {
@@ -105,7 +139,7 @@ async function readNode(
       }
       // The ACL must be the one that protected this data.
       if (stat.czxid === node.stat.czxid && stat.aversion === node.stat.aversion) {
-        return { ...node, acl };
+        return limit({ ...node, acl });
       }
     }
   } catch (error) {

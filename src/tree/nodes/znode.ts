@@ -65,13 +65,16 @@ export class ZNode extends StatRow {
 
   /** The children, in order of creation. */
   get children(): ZNode[] {
+    return [...this.eachChild()];
+  }
+
+  /** Like `children`, one at a time. No child may be removed meanwhile. */
+  *eachChild(): Generator<ZNode> {
     const { memory } = this.table;
-    const children: ZNode[] = [];
     let row = memory.getFamily(this.row, Family.firstChild);
     for (; row !== NO_ROW; row = memory.get(row, Field.nextSibling)) {
-      children.push(new ZNode(this.table, row));
+      yield new ZNode(this.table, row);
     }
-    return children;
   }
 
   get childPaths(): string[] {

@@ -4,13 +4,12 @@
  * not UTF-8.
  */
 import { isUtf8 } from "node:buffer";
-import { markHidden } from "../../../base/index.ts";
+import { escapeJson } from "../../../base/index.ts";
 import { formatHex } from "../../../wire/index.ts";
 
 /** Returns the JSON of `result`, without a line end. Control and hidden characters are escaped. */
 export function formatJsonLine(result: unknown): string {
-  // JSON leaves DEL and the C1 controls as they are, and terminals obey those.
-  return markHidden(JSON.stringify(result, replace), escapeUnits).replace(/\p{Cc}/gu, escapeUnits);
+  return escapeJson(JSON.stringify(result, replace));
 }
 
 /** Yields the line in pieces, with its end. `items` fills the last empty list of `head`. */
@@ -20,11 +19,6 @@ export function* jsonLinePieces(head: object, items: Iterable<object>): Generato
   yield line.slice(0, at);
   yield* Iterator.from(items).map((item, index) => (index > 0 ? "," : "") + formatJsonLine(item));
   yield `${line.slice(at)}\n`;
-}
-
-function escapeUnits(character: string): string {
-  const units = character.split("").map((unit) => unit.charCodeAt(0).toString(16));
-  return units.map((digits) => `\\u${digits.padStart(4, "0")}`).join("");
 }
 
 function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {

@@ -1,7 +1,7 @@
 /** Copies a node or a subtree with its data, ACLs and counters. It never overwrites a node. */
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
-import { SubtreeError, importSubtree, isHidden } from "../../../subtree/index.ts";
+import { NodeList, SubtreeError, importSubtree, isHidden } from "../../../subtree/index.ts";
 import type { Subtree, SubtreeNode } from "../../../subtree/index.ts";
 import type { ShellContext } from "../shell-context.ts";
 import { RAISE_MAX, cannotRead, planTarget, readSource } from "./subtree-transfer.ts";
@@ -16,12 +16,10 @@ export async function readOriginal(
   const { client, session, deps, remark } = context;
   const header = { path, source: session.servers, timeMs: deps.clock.wallMs(), hasKinds: false };
   if (!isRecursive) {
-    const nodes = [await readNode(context, path)];
+    const nodes = NodeList.of([await readNode(context, path)]);
     return { ...header, zxid: client.lastZxidSeen, isConsistent: true, ephemeralCount: 0, nodes };
   }
-  const { nodes: all, zxid, isConsistent } = await readSource(context, "copy", path);
-  const nodes = all.filter(({ isEphemeral, subpath }) => !isEphemeral || subpath === "");
-  const ephemeralCount = all.length - nodes.length;
+  const { nodes, ephemeralCount, zxid, isConsistent } = await readSource(context, "copy", path);
   if (ephemeralCount > 0) remark(`Ephemeral nodes left out: ${formatCount(ephemeralCount)}`);
   if (!isConsistent) remark(`${path} keeps changing, so the copy is not a consistent snapshot`);
   return { ...header, zxid, isConsistent, ephemeralCount, nodes };
@@ -41,11 +39,10 @@ export async function writeCopy(
   transfer: Transfer,
   subtree: Subtree,
 ): Promise<void> {
-  const { target, dryRun } = transfer;
+  const { target, keepsCounters, dryRun } = transfer;
   const plan = await planTarget(client, "copy", transfer, subtree.nodes);
   if (dryRun) return;
-  const nodes = plan.steps.flatMap((step) => (step.type === "create" ? [step.node] : []));
-  const options = { root: target, deletesExtra: false, raiseMax: RAISE_MAX };
+  const options = { root: target, deletesExtra: false, keepsCounters, raiseMax: RAISE_MAX };
   const showProgress = progress.of(`cp ${target}`);
   let hasBegun = false;
   const onProgress = (done: number, total: number): void => {
@@ -53,7 +50,7 @@ export async function writeCopy(
     showProgress(done, total);
   };
   try {
-    await importSubtree({ client, subtree: { ...subtree, nodes }, options, onProgress }, plan);
+    await importSubtree({ client, subtree, options, onProgress }, plan);
   } catch (error) {
     if (hasBegun) remark(`The copy is incomplete; 'deleteall ${target}' removes it`);
     const cause = error instanceof SubtreeError ? error.cause : error;

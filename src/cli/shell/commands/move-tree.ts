@@ -12,8 +12,8 @@ import { randomUUID } from "node:crypto";
 import { EnsembleError } from "../../../base/index.ts";
 import { MultiError, ZkError, deleteForSure } from "../../../client/index.ts";
 import type { EnsembleClient, TransactionOp } from "../../../client/index.ts";
-import { batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
-import type { ImportStep, LiveNode } from "../../../subtree/index.ts";
+import { NodeList, batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
+import type { ImportStep, SubtreeNode } from "../../../subtree/index.ts";
 import { parentPath, DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
 import { planTarget, readSource, type Transfer } from "./subtree-transfer.ts";
@@ -21,16 +21,18 @@ import { planTarget, readSource, type Transfer } from "./subtree-transfer.ts";
 /** Bytes of an operation besides its path, data and ACL, at most: in a request, log or reply. */
 const OP_BYTES = 90;
 
+type LiveNode = SubtreeNode & { readonly version: number };
+
 /** Returns the number of nodes that were moved. @throws ZkError, EnsembleError */
 export async function moveTree(context: ShellContext, transfer: Transfer): Promise<number> {
   const { client } = context;
   const { source, target } = transfer;
   if (subpathIn(source, target) !== null) throw refusal(source, `the target '${target}' is in it`);
-  const { nodes } = await readSource(context, "move", source);
-  const ephemeral = nodes.find(({ isEphemeral }) => isEphemeral);
+  const { nodes: found, ephemeral } = await readSource(context, "move", source);
   if (ephemeral !== undefined) {
-    throw refusal(source, `'${pathAt(source, ephemeral.subpath)}' is an ephemeral znode`);
+    throw refusal(source, `'${pathAt(source, ephemeral)}' is an ephemeral znode`);
   }
+  const nodes = withVersions(found);
   const paths = nodes.map(({ subpath }) => pathAt(source, subpath));
   const parents = new Set(paths.map(parentPath));
   const pinName = `.mv-${randomUUID().slice(0, 8)}`;
@@ -56,12 +58,16 @@ async function readPinned(
   nodes: readonly LiveNode[],
 ): Promise<LiveNode[]> {
   const { nodes: present } = await readSource(context, "move", source);
-  const byPlace = new Map(present.map((node) => [node.subpath, node]));
+  const byPlace = new Map(withVersions(present).map((node) => [node.subpath, node]));
   return nodes.map(({ subpath, counter }) => {
     const node = byPlace.get(subpath);
     if (node === undefined) throw conflictError(source, pathAt(source, subpath));
     return { ...node, counter };
   });
+}
+
+function withVersions({ table, rows }: NodeList): LiveNode[] {
+  return Array.from(rows, (row) => ({ ...table.nodeAt(row), version: table.at(row).version }));
 }
 
 async function planMove(
@@ -71,7 +77,7 @@ async function planMove(
   pins: readonly string[],
 ): Promise<TransactionOp[]> {
   const { source } = transfer;
-  const { steps } = await planTarget(client, "move", transfer, nodes);
+  const { steps } = await planTarget(client, "move", transfer, NodeList.of(nodes));
   const deletes = [
     ...pins.map((path) => ({ path, version: -1 })),
     ...nodes
@@ -80,13 +86,13 @@ async function planMove(
   ].map((node): ImportStep => ({ type: "delete", ...node }));
   const ops: TransactionOp[] = [];
   let bytes = 0;
-  for (const batch of batchSteps([...steps, ...deletes])) {
+  for (const batch of batchSteps([...steps(), ...deletes])) {
     for (const op of batch.type === "multi" ? batch.ops : []) {
       ops.push(op);
       bytes += client.chroot.length + bytesOf(op);
     }
     if (bytes <= DEFAULT_JUTE_MAX_BYTES) continue;
-    const hasCounters = steps.some(({ type }) => type === "raise");
+    const hasCounters = steps().some(({ type }) => type === "raise");
     const advice = `${hasCounters ? "try --no-counters, or " : ""}use 'cp -r' and 'deleteall'`;
     throw refusal(source, `it is too large for one transaction; ${advice} while nobody writes`);
   }

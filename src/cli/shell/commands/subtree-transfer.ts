@@ -1,8 +1,8 @@
 /** The parts that `cp` and `mv` share: reading the source, and planning its copy at the target. */
 import { EnsembleError } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
-import { SubtreeError, planImport, readSubtree } from "../../../subtree/index.ts";
-import type { ImportPlan, LiveSubtree, SubtreeNode } from "../../../subtree/index.ts";
+import { ImportPlanner, SubtreeError, readSubtree } from "../../../subtree/index.ts";
+import type { ImportPlan, LiveSubtree, NodeList } from "../../../subtree/index.ts";
 import { parentPath, isZooKeeperPath } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
 
@@ -51,7 +51,7 @@ export async function planTarget(
   client: EnsembleClient,
   action: Action,
   { target: path, keepsCounters }: Transfer,
-  nodes: readonly SubtreeNode[],
+  nodes: NodeList,
 ): Promise<ImportPlan> {
   const refusal = `Cannot ${action} to '${path}'`;
   if (isZooKeeperPath(client.chroot + path)) {
@@ -65,9 +65,9 @@ export async function planTarget(
   if ((await client.exists(parentPath(path)).catch(() => undefined)) === null) {
     throw ZkError.withCode("noNode", `${action} to`, { path });
   }
-  const wanted = keepsCounters ? nodes : nodes.map((node) => ({ ...node, counter: 0 }));
+  const options = { root: path, deletesExtra: false, keepsCounters, raiseMax: RAISE_MAX };
   try {
-    return planImport(wanted, [], { root: path, deletesExtra: false, raiseMax: RAISE_MAX });
+    return await new ImportPlanner(nodes, options).plan();
   } catch (cause) {
     if (!(cause instanceof SubtreeError) || cause.code !== "too-far") throw cause;
     const problem = "a sequence counter is too high; --no-counters resets it";
