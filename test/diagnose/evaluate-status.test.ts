@@ -401,12 +401,9 @@ test("names the commits that an accepted short log lacked", () => {
 });
 
 test("a survivor that runs standalone gets its lines back before the others start", () => {
-  const origin = { cause: "alone", history: "a", zxid: "0x1", epoch: 2, key: "b", replaces: [] };
-  const branch = { format: 1, isSettled: true, isAlone: true, origin };
-  const standing = JSON.stringify({ currentEpoch: 2, lastZxid: "0x200000001", branch });
-  const survivor = answers(1, "standalone", [`Branch: ${standing}`]);
+  const survivor = answers(1, "standalone", [branchOf("b", "alone", { isAlone: true })]);
   const probes = [survivor, fails(2, "connectionRefused"), fails(3, "connectionRefused")];
-  const { state, next } = evaluateStatus({ config: null, probes }, "doctor");
-  expect(state).toBe("degraded");
+  const { state, reason, next } = evaluate([], ...probes);
+  expect(state, reason).toBe("degraded");
   expect(next[0]).toMatch(/^stop server 1 .* put its server.N lines back/u);
 });

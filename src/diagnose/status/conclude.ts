@@ -35,7 +35,7 @@ export function conclude(findings: Findings): Conclusion {
     return ["down", "is not writable: its leader is not responding"];
   }
   if (!mayWrite && isMemberListComplete(observation)) {
-    if (members.some(({ role, problem }) => role === "standalone" && problem === null))
+    if (members.some(({ role, inSync }) => role === "standalone" && inSync === true))
       return ["degraded", "is serving from one standalone server, without the others"];
     const why = isStandalone(observation) ? "" : `: only ${describeInSync(findings)}`;
     return ["down", `is not writable${why}`];
