@@ -24,7 +24,8 @@ export async function abandonLostPods(tools: BackupTools, namespace: string): Pr
     if (lostNodeOf(pod) === null) continue;
     const { metadata } = pod;
     // The time stamp includes the grace period.
-    const dueInMs = -ageMsOf(Date.parse(String(metadata["deletionTimestamp"])));
+    const graceMs = Number(metadata["deletionGracePeriodSeconds"] ?? 0) * 1000;
+    const dueInMs = graceMs - ageMsOf(Date.parse(String(metadata["deletionTimestamp"])) - graceMs);
     if (dueInMs > 0) {
       nextMs = Math.min(nextMs, dueInMs);
       continue;

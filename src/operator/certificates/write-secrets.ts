@@ -28,6 +28,7 @@ import { formatCertificates, formatKey, type KeyStore } from "./stores.ts";
 
 const CA_DAYS = 3650;
 const CERTIFICATE_DAYS = 90;
+const DAY_MS = 86_400_000;
 
 export interface WriteContext {
   readonly client: KubeClient;
@@ -100,7 +101,11 @@ function changeOf(
 function obtain(use: TlsUse, context: WriteContext): KeyStore & Pick<Mounted, "source"> {
   const { ensemble } = context.owner;
   const source = sourceOf(use, context);
-  const request = { commonName: "Ensemble member", nowMs: context.nowMs, days: CERTIFICATE_DAYS };
+  const { nowMs, secrets } = context;
+  // If the last certificate seems postdated, either clock may be wrong: the next must suit both.
+  const lastMs = secrets.mounted?.[use].chain[0].validFromDate.getTime() ?? nowMs;
+  const days = CERTIFICATE_DAYS + Math.max(0, Math.ceil((lastMs - nowMs) / DAY_MS));
+  const request = { commonName: "Ensemble member", nowMs, days };
   const { key, chain } = source.isOwn
     ? issueLeaf(request, ownHosts(ensemble, use), source)
     : source;
