@@ -51,7 +51,7 @@ export const ALERT_CATALOG = {
   EnsembleWritesSlow: own("check the load with 'top', and the disk latency"),
   EnsembleRequestsPileUp: own("check the load with 'top', and the disk latency"),
   EnsembleSessionsExpire: shared("look for clients that crash, pause, disconnect or are rejected"),
-  EnsembleConnectionsRefused: own("fix or restart those clients, or adjust the server"),
+  EnsembleConnectionsRefused: own("fix those clients' credentials, restart them, or raise a limit"),
   EnsembleRequestsTooLarge: own("find the client and the path in the log"),
   EnsembleMemoryRunsOut: own("add memory, or delete znodes"),
   EnsembleDataFillsMemory: BY_STATUS,

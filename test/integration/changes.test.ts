@@ -316,10 +316,10 @@ test("the command prints a line for each transaction, and goes on after a zxid",
   expect(wrong.output).toMatch(/has no transaction 0x900000001.*without --after/u);
 });
 
-test("a reader counts as a watch of its identity, and shows in the metrics and in top", async () => {
-  // The client also watches the member list.
+test("a reader is limited apart from the watches of its identity, and shows in the metrics and in top", async () => {
+  // The watch on the member list already reaches the limit.
   const { address, client } = await start(
-    "ensemble.limits.watches=2\n4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=0",
+    "ensemble.limits.watches=1\n4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=0",
   );
   const follow = () => client.changes("/app", { progressMs: 5 });
   const metrics = () => askFourLetterWord("127.0.0.1", Number(address.split(":")[1]), "mntr");

@@ -2,7 +2,10 @@
 import { writeFileSync } from "node:fs";
 import { createConnection } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { GssapiInitiator } from "../../src/auth/kerberos/index.ts";
 import { connect, digestAcl, type ClientOptions } from "../../src/index.ts";
+import { OpCode } from "../../src/wire/index.ts";
+import { issue, keytabOf, newEntry } from "../auth/kerberos/support/realm.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { startInProcess } from "./support/in-process-server.ts";
@@ -13,16 +16,17 @@ const authority = new TestAuthority();
 const own = authority.issue({ subject: { CN: "server" }, addresses: ["127.0.0.1"] });
 const stranger = new TestAuthority("Other").issue({ subject: { CN: "app" } });
 const REQUIRED = "sessionRequireClientSASLAuth=true";
+const DIGEST_LOGIN =
+  'org.apache.zookeeper.server.auth.DigestLoginModule required user_app="rotated1"';
 const auth = (scheme: string, secret: string) => ({ auth: [{ scheme, auth: secret }] });
 
 async function repeat(attempt: () => Promise<unknown>): Promise<void> {
   for (let count = 0; count < 5; count++) await attempt().catch(() => undefined);
 }
 
-async function start(settings: string) {
+async function start(settings: string, login = DIGEST_LOGIN) {
   const folder = temporaryFolder();
-  const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
-  writeFileSync(`${folder}/jaas`, `Server { ${module} required user_app="rotated1"; };`);
+  writeFileSync(`${folder}/jaas`, `Server { ${login}; };`);
   writeFileSync(`${folder}/own.pem`, own.key + own.cert);
   writeFileSync(`${folder}/ca.pem`, authority.credentials.cert);
   const { server } = await startInProcess(`admin.enableServer=false
@@ -107,4 +111,30 @@ test("an identity at its connection limit", async () => {
   await holder.exists("/");
   await repeat(() => read({}));
   await expectOnly("limits.connections");
+});
+
+test("a Kerberos ticket for an outdated key", async () => {
+  const [keytab, principal] = [`${temporaryFolder()}/keytab`, "zookeeper/zk1@A.TEST"];
+  writeFileSync(keytab, keytabOf(newEntry(principal, 2)));
+  const { server, expectOnly } = await start(
+    "",
+    `com.sun.security.auth.module.Krb5LoginModule required
+    useKeyTab=true keyTab="${keytab}" principal="${principal}"`,
+  );
+  const token = new GssapiInitiator(issue(newEntry(principal)), Date.now()).start();
+  await repeat(async () => {
+    const { client } = await RawClient.open(server.clientPort);
+    await client.call(1, OpCode.sasl, (writer) => writer.writeBuffer(token));
+  });
+  await expectOnly("SASL");
+});
+
+test("a wrong session password", async () => {
+  const { server, expectOnly } = await start("");
+  await repeat(async () => {
+    const client = await RawClient.dial(server.clientPort);
+    client.write(connectRequest({ sessionId: 7n }));
+    await client.closed;
+  });
+  await expectOnly("session password");
 });

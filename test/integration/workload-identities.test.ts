@@ -17,6 +17,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { SigningKey, TOKEN_LINES, WEB, keySetOf } from "../support/token-issuer.ts";
 import { Cable } from "./support/cable.ts";
 import { startInProcess } from "./support/in-process-server.ts";
+import { statusOf } from "./support/status-of.ts";
 
 const PATIENTLY = { timeout: 30_000 };
 const key = new SigningKey();
@@ -78,6 +79,20 @@ test("a session with only an expired token is not served until it adds a valid o
   await expect(client.exists("/")).rejects.toMatchObject({ code: "authFailed" });
   await client.addAuth("jwt", key.token());
   expect([await namesOf(client), client.sessionId]).toEqual([[`jwt ${WEB}`], sessionId]);
+});
+
+test.each([
+  ["an expired token", expired],
+  ["a token for another audience", key.token({ aud: "api" })],
+])("status reports rejections of %s", async (_, token) => {
+  const { port } = await start();
+  for (let count = 0; count < 5; count++) {
+    const read = open(port, presenting(token)).then((client) => client.exists("/"));
+    await expect(read).rejects.toMatchObject({ code: "authFailed" });
+  }
+  await expect
+    .poll(async () => (await statusOf(`127.0.0.1:${port}`)).next.join(), PATIENTLY)
+    .toMatch(/\(token authentication failed: \d+, last from 127.0.0.1\)/u);
 });
 
 test("a client follows its token file, and a server its file of keys", async () => {

@@ -15,7 +15,7 @@ function limit(name: string, what: string): ConfigKey {
 export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
   limit("requestsPerSecond", "Requests per second"),
   limit("bytesPerSecond", "Bytes per second, in and out,"),
-  limit("watches", "Watches, including change feeds,"),
+  limit("watches", "Watches, and separately change feeds,"),
   limit("connections", "Connections"),
   {
     name: "ensemble.limits.*",

@@ -3,10 +3,11 @@ import type { Clock } from "../../base/index.ts";
 import type { Holder } from "./find-holder.ts";
 import { Pacer } from "./pacer.ts";
 
-/** Usage of one account, or of all accounts of a rule. The first two fields are gauges. */
+/** Usage of one account, or of all accounts of a rule. The first three fields are gauges. */
 export class Usage {
   connections = 0;
   watches = 0;
+  readers = 0;
   requests = 0;
   bytesIn = 0;
   bytesOut = 0;
@@ -47,8 +48,9 @@ export class Account {
     this.pacer = this.#createPacer();
   }
 
-  hasRoomFor(what: "connections" | "watches"): boolean {
-    const limit = this.holder.limits[what];
+  /** Change readers have the same limit as watches, but are counted separately. */
+  hasRoomFor(what: "connections" | "watches" | "readers"): boolean {
+    const limit = this.holder.limits[what === "readers" ? "watches" : what];
     return limit === 0 || this.usage[what] < limit;
   }
 

@@ -38,6 +38,7 @@ export class Meter implements WatchAllowance, Waiter {
   /** True once the connection counts among those of its account. */
   #isCounted = false;
   #watches = 0;
+  #readers = 0;
   #restoredWatches = 0;
   #hasTurn = false;
   #loginCount = 0;
@@ -101,6 +102,15 @@ export class Meter implements WatchAllowance, Waiter {
       watches.persistentRecursiveWatches.length;
   }
 
+  grantReader(): boolean {
+    return this.#account?.hasRoomFor("readers") ?? true;
+  }
+
+  countReaders(change: number): void {
+    this.#readers += change;
+    this.#account?.add("readers", change);
+  }
+
   close(): void {
     this.detach();
     this.#accounts.meters.delete(this);
@@ -152,6 +162,7 @@ export class Meter implements WatchAllowance, Waiter {
 
   #addUsage(account: Account, sign: 1 | -1): void {
     account.add("watches", sign * this.#watches);
+    account.add("readers", sign * this.#readers);
     if (this.#isCounted) account.add("connections", sign);
   }
 

@@ -97,6 +97,30 @@ describeWithPrometheus("Alerts of three servers", () => {
     await recording.replay();
   });
 
+  test("report the fifth rejoin of a member, and repeated client rejections", async () => {
+    const servers = await WatchedServers.start(3);
+    const recording = await Recording.start(servers.addresses);
+    const [id] = (await servers.ensemble.followers()) as [number];
+    for (let count = 1; count <= 5; count++) {
+      recording.expectFiring();
+      await servers.ensemble.kill(id);
+      await servers.restart(id);
+      await recording.hold(2);
+    }
+    recording.expectFiring("EnsembleLeaderFlaps");
+    await recording.hold(30);
+    recording.expectFiring();
+    for (let count = 1; count <= 12; count++) {
+      const client = await servers.connect([id]);
+      await expect(client.addAuth("other", "x")).rejects.toMatchObject({ code: "authFailed" });
+      await recording.hold(1);
+    }
+    recording.expectFiring(["EnsembleConnectionsRefused", id]);
+    await recording.hold(6);
+    recording.expectFiring();
+    await recording.replay();
+  });
+
   test("report files that are deleted under a member", async () => {
     const servers = await WatchedServers.start(3);
     const recording = await Recording.start(servers.addresses);

@@ -8,7 +8,7 @@ import { textOf } from "../settings.ts";
 
 /** If these differ, members drop out, or a client's results depend on its server or the leader. */
 const MUST_AGREE = [
-  ...["tickTime", "initLimit", "syncLimit", "jute.maxbuffer", "observerMasterPort", "sslQuorum"],
+  ...["tickTime", "initLimit", "syncLimit", "observerMasterPort", "sslQuorum"],
   ...["reconfigEnabled", "extendedTypesEnabled", "emulate353TTLNodes", "closeSessionTxn.enabled"],
   ...["localSessionsEnabled", "enforceQuota", "skipACL", "DigestAuthenticationProvider.digestAlg"],
   ...["quorum.auth.enableSasl", "enforce.auth.enabled", "sessionRequireClientSASLAuth"],

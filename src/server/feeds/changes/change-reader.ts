@@ -3,6 +3,7 @@ import { Fifo } from "../../../base/index.ts";
 import type { Watcher } from "../../../tree/index.ts";
 import { EventType, wakePathOf } from "../../../wire/index.ts";
 import type { ChangedTxn, ChangesRefusal, Id } from "../../../wire/index.ts";
+import type { Meter } from "../../accounts/index.ts";
 
 /** Queue limit per reader. Further changes are read from the log once it has drained. */
 const READER_BYTES_MAX = 1024 * 1024;
@@ -12,6 +13,7 @@ export const SLOT_BYTES = 16;
 /** The connection of a reader. */
 export interface ChangesClient extends Watcher {
   readonly authInfo: readonly Id[];
+  readonly meter?: Meter;
 }
 
 /** A whole transaction. All readers that it concerns share it. */

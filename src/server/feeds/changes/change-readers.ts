@@ -58,8 +58,9 @@ export class ChangeReaders {
     const access = new FeedAccess(client.authInfo, this.#config.skipAcl);
     const refusal = this.#refusalOf({ ...request, path }, access, !isContinuing);
     if (refusal !== undefined) return refusal;
-    if (!isContinuing && client.meter?.grantWatch() === false) {
-      return { code: "quotaExceeded", reason: "this identity has reached ensemble.limits.watches" };
+    if (!isContinuing && client.meter?.grantReader() === false) {
+      const reason = "this identity has too many change readers (ensemble.limits.watches)";
+      return { code: "quotaExceeded", reason };
     }
     return this.#nextBatch(
       isContinuing ? known : this.#begin(client, { ...request, path }),
@@ -132,7 +133,7 @@ export class ChangeReaders {
     const others = this.#byClient.get(client) ?? new Map<number, ChangeReader>();
     this.#byClient.set(client, others.set(reader.id, reader));
     this.#all.add(reader);
-    client.meter?.countWatches(1);
+    client.meter?.countReaders(1);
     return reader;
   }
 
@@ -210,7 +211,7 @@ export class ChangeReaders {
     const others = this.#byClient.get(reader.client);
     others?.delete(reader.id);
     if (others?.size === 0) this.#byClient.delete(reader.client);
-    if (this.#all.delete(reader)) reader.client.meter?.countWatches(-1);
+    if (this.#all.delete(reader)) reader.client.meter?.countReaders(-1);
     reader.leaveSource();
     while (reader.peek() !== undefined) reader.shift();
     reader.wake();
