@@ -83,6 +83,8 @@ export interface ServerReport {
   readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
   readonly learners: ReadonlyMap<number, bigint>;
+  /** The learners that synchronise more slowly than clients write, with both rates. */
+  readonly slowLearners: ReadonlyMap<number, string | undefined>;
   /** Only a leader or a standalone server reports it. */
   readonly dataRoom: DataRoom | null;
   /** Active alerts; null if the server does not evaluate its own health. */
@@ -136,6 +138,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     timing: new Map(all("Setting", "(\\w+)=(.*)").map(([key = "", value = ""]) => [key, value])),
     failedReloads: one("Reloads"),
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
+    slowLearners: new Map(all("Too slow", "(\\d+) (.*)").map(([id, rates]) => [Number(id), rates])),
     dataRoom: roomOf(
       all("Data room", "(\\w+) (\\d+) (\\d+) (\\d+) (\\d+)")[0] ?? [],
       all("Subtree", "(\\d+) (\\d+) (/.*)"),

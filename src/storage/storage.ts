@@ -428,6 +428,11 @@ export class Storage {
     return this.#isClosed ? Promise.reject(closed()) : LogHistory.open(source, zxid);
   }
 
+  /** Keeps `purge` from removing the log after `zxid`, until the returned function is called. */
+  holdLog(zxid: bigint): () => void {
+    return this.#retention.hold(() => zxid);
+  }
+
   /** Removes snapshots beyond the retained ones, and log files that are no longer needed. */
   purge(): Promise<void> {
     return this.#exclusive(async () => {

@@ -8,7 +8,7 @@ import { JuteWriter } from "./jute-writer.ts";
 import { PacketType } from "./protocol.ts";
 import { quorumPacketSize, quorumPacketSizeMin, readQuorumPacket } from "./quorum-packet.ts";
 import type { QuorumPacket } from "./quorum-packet.ts";
-import { SnapshotBodyDecoder, encodeSnapshotBody } from "./snapshot-body.ts";
+import { SnapshotBodyDecoder, lendSnapshotBody } from "./snapshot-body.ts";
 import type { SnapshotSink, SnapshotSource } from "./snapshot-body.ts";
 import { WireError } from "./wire-error.ts";
 
@@ -22,8 +22,11 @@ const CHUNKS_MAX = 256;
  * Yields the bytes after a SNAP packet: `source`, which may change while it is encoded, and the
  * signature.
  */
-export function* snapshotPieces(source: SnapshotSource): Generator<Buffer, void, undefined> {
-  yield* encodeSnapshotBody(source);
+export function* snapshotPieces(
+  source: SnapshotSource,
+  pieceBytes: () => number,
+): Generator<Buffer, void, undefined> {
+  for (const piece of lendSnapshotBody(source, pieceBytes)) yield Buffer.from(piece);
   const signature = new JuteWriter(32);
   signature.writeString(SNAPSHOT_SIGNATURE);
   yield signature.take();

@@ -25,3 +25,4 @@ export {
   type Send,
 } from "./ready.ts";
 export { COMPARISONS_MAX, DigestRequest } from "./tree-comparison.ts";
+export type { History } from "./history.ts";

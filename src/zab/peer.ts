@@ -325,14 +325,19 @@ export class Peer {
   }
 
   /** Decides whether to drop a learner because so many bytes wait for its link. */
-  linkOverfull(link: LinkId, queuedBytes: number): void {
-    this.#learnerHost()?.linkOverfull(link, queuedBytes);
+  linkOverfull(link: LinkId, queuedBytes: number, detail?: string): void {
+    this.#learnerHost()?.linkOverfull(link, queuedBytes, detail);
     this.#settle();
   }
 
   /** Bytes that may wait for a link before the driver must call `linkOverfull`. */
   get linkBytesMax(): number {
     return this.#context.learnerLimits.queuedBytesMax;
+  }
+
+  /** Ends a stream; see `Send.isStreamed`. */
+  learnerCaughtUp(link: LinkId): void {
+    this.#learnerHost()?.learnerCaughtUp(link);
   }
 
   /** Answers a lookup; `place` is undefined if the log has nothing for the learner, or too much. */

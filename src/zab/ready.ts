@@ -77,21 +77,19 @@ export type DiskOp =
 /** An operation that replaces the state. */
 export type Replacement = Extract<DiskOp, { kind: "truncate" | "install-snapshot" | "discard" }>;
 
-/**
- * A packet for one or more links. After a packet of type SNAP the driver sends the body of a
- * snapshot of its state, taken at or after the packet's zxid. Later packets for that link wait
- * behind the snapshot, and also behind the transactions of `logUpTo`.
- */
+/** A packet for one or more links. */
 export interface Send {
   readonly links: readonly LinkId[];
   /** Goes through the `LinkDialect` of each link, like the packets that arrive. */
   readonly packet: LinkPacket;
   /**
-   * If set, the driver follows the packet with a PROPOSAL and a COMMIT for each transaction of its
-   * log up to this one. The first is the one after the place that the driver passed to `logFound`
-   * for the link. If the driver cannot send them all, it must close the link.
+   * Whether the driver follows the packet with the history, at the pace of the link. After SNAP,
+   * that begins with a snapshot of its state, taken at or after the packet's zxid. Then come a
+   * PROPOSAL and a COMMIT for each transaction after that zxid, or else after the place that it
+   * passed to `logFound`. When it has reached the end of the last `deliver`, it calls
+   * `peer.learnerCaughtUp`. If it cannot send them all, it must close the link.
    */
-  readonly logUpTo?: bigint;
+  readonly isStreamed?: boolean;
 }
 
 /** A connection that a learner wants. */
@@ -105,7 +103,8 @@ export interface Dial {
 /** A role or part that serves learners, and handles the events of their links. */
 export interface LearnerHost {
   linkOpened(link: LinkId): void;
-  linkOverfull(link: LinkId, queuedBytes: number): void;
+  linkOverfull(link: LinkId, queuedBytes: number, detail?: string): void;
+  learnerCaughtUp(link: LinkId): void;
   logFound(link: LinkId, place: LogPlace | undefined): void;
 }
 

@@ -29,7 +29,7 @@ import type { Server, World } from "./world.ts";
 
 type Input =
   | { readonly kind: "packet"; readonly link: LinkId; readonly bytes: Buffer; body?: State }
-  | { readonly kind: "accepted" | "opened" | "closed"; readonly link: LinkId }
+  | { readonly kind: "accepted" | "opened" | "closed" | "drained"; readonly link: LinkId }
   | { readonly kind: "log-found"; readonly link: LinkId; readonly place: LogPlace | undefined }
   | { readonly kind: "notification"; readonly from: bigint; readonly bytes: Buffer }
   | { readonly kind: "durable"; readonly seq: number; readonly replaced: State | undefined }
@@ -45,6 +45,8 @@ class Life implements StreamHost {
   readonly bodies = new Map<LinkId, State>();
   /** Where the log continues for a learner. */
   readonly logPlaces = new Map<LinkId, LogPlace>();
+  /** The last zxid that was streamed to each learner that is catching up. */
+  readonly streamed = new Map<LinkId, bigint>();
   nextAcceptedLink = 2;
   inbox: Input[] = [];
   isTurnPlanned = false;
@@ -308,7 +310,11 @@ export class SimServer implements Server {
         peer.linkOpened(input.link);
         break;
       case "closed":
+        life.streamed.delete(input.link);
         peer.linkClosed(input.link);
+        break;
+      case "drained":
+        this.#sendBacklog(life, input.link);
         break;
       case "log-found":
         peer.logFound(input.link, input.place);
@@ -370,6 +376,7 @@ export class SimServer implements Server {
     this.#sendAll(life, ready);
     for (const link of ready.closes) {
       life.bodies.delete(link);
+      life.streamed.delete(link);
       this.#world.streams.close({ host: life, link });
     }
     for (const { to, notification } of ready.notifications) {
@@ -406,7 +413,7 @@ export class SimServer implements Server {
   }
 
   #sendAll(life: Life, ready: Ready): void {
-    for (const { links, packet, logUpTo } of ready.sends) {
+    for (const { links, packet, isStreamed } of ready.sends) {
       const capture =
         packet.type === PacketType.snap
           ? (): State => ({ node: this.#state.node, label: packet.zxid })
@@ -415,7 +422,11 @@ export class SimServer implements Server {
         for (const one of life.dialectOf(link).spell(packet)) {
           this.#world.streams.send({ host: life, link }, this.#encode(one), capture);
         }
-        if (logUpTo !== undefined) this.#sendLog(life, link, logUpTo);
+        if (isStreamed !== true) continue;
+        const zxid = capture === undefined ? life.logPlaces.get(link)?.position : packet.zxid;
+        if (zxid === undefined) throw new Violation("contract", "a log that was not looked up");
+        life.streamed.set(link, zxid);
+        this.#drainLater(life, link);
       }
     }
   }
@@ -437,14 +448,24 @@ export class SimServer implements Server {
     });
   }
 
-  #sendLog(life: Life, link: LinkId, upTo: bigint): void {
-    const position = life.logPlaces.get(link)?.position;
-    if (position === undefined) throw new Violation("contract", "a log that was not looked up");
-    for (const { zxid, payload } of entriesAbove(this.#state, position)) {
-      if (zxid > upTo) return;
+  #drainLater(life: Life, link: LinkId): void {
+    const { random, scheduler } = this.#world;
+    scheduler.after(randomInt(random, 0, 40), () => this.#take(life, { kind: "drained", link }));
+  }
+
+  /** Sends half of a learner's backlog, or all of it. */
+  #sendBacklog(life: Life, link: LinkId): void {
+    const sent = life.streamed.get(link);
+    if (sent === undefined) return;
+    const backlog = entriesAbove(this.#state, sent);
+    const count = this.#world.random.next() < 0.5 ? backlog.length : backlog.length >> 1;
+    for (const { zxid, payload } of backlog.slice(0, count)) {
       this.#send(life, link, PacketType.proposal, { zxid, data: payload });
       this.#send(life, link, PacketType.commit, { zxid, data: null });
+      life.streamed.set(link, zxid);
     }
+    if (count < backlog.length) this.#drainLater(life, link);
+    else life.peer.learnerCaughtUp(link);
   }
 
   #react(life: Life, event: PeerEvent): void {

@@ -127,7 +127,7 @@ describe("A follower", () => {
     peer.step((core) => {
       core.logFound(2, { position: z(1, 4), next: z(1, 5) });
     });
-    expect(peer.sent[0]).toBe("DIFF 0x100000008 on 2, then the log up to 0x100000008");
+    expect(peer.sent[0]).toBe("DIFF 0x100000008 on 2, then the log");
   });
 
   test("refuses a voter as its learner", () => {

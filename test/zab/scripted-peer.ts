@@ -197,6 +197,10 @@ export class ScriptedPeer {
     return this.#step(() => this.peer.linkClosed(link));
   }
 
+  caughtUp(link: LinkId): this {
+    return this.#step(() => this.peer.learnerCaughtUp(link));
+  }
+
   /** Reports the first `count` disk operations as durable, or all of them. */
   persist(count = this.#disk.length): this {
     const seq = this.#disk.splice(0, count).pop()?.seq;
@@ -227,9 +231,9 @@ export class ScriptedPeer {
 
   /** The packets to send because of the last input. */
   get sent(): string[] {
-    return this.#spelled().map(({ links, packet, logUpTo }) => {
+    return this.#spelled().map(({ links, packet, isStreamed }) => {
       const name = packetNames.get(packet.type) ?? String(packet.type);
-      const log = logUpTo === undefined ? "" : `, then the log up to ${formatHex(logUpTo)}`;
+      const log = isStreamed === true && packet.type !== PacketType.snap ? ", then the log" : "";
       return `${name} ${formatHex(packet.zxid)} on ${links.join(" ")}${log}`;
     });
   }

@@ -4,7 +4,7 @@
  * 200 ms here, initLimit is 10 ticks and syncLimit is 5.
  */
 import { describe, expect, test } from "vitest";
-import { encodeLeaderInfo } from "../../src/wire/index.ts";
+import { PacketType, encodeLeaderInfo } from "../../src/wire/index.ts";
 import {
   ScriptedPeer,
   activeLeader,
@@ -12,6 +12,7 @@ import {
   followerAt,
   int,
   join,
+  txnOf,
   z,
 } from "./scripted-peer.ts";
 
@@ -50,7 +51,7 @@ describe("A leader whose quorum waits for a snapshot", () => {
     const peer = streaming();
     during(peer, 5 * initLimitMs, () => peer.step((core) => core.linkProgress(2)));
     expect(peer.peer.role).toBe("leading");
-    expect(peer.receive(2, "ack", z(4, 0)).events).toEqual(["leading serving in 4"]);
+    expect(peer.caughtUp(2).receive(2, "ack", z(4, 0)).events).toEqual(["leading serving in 4"]);
   });
 
   test("waits while the follower sends PROGRESS", () => {
@@ -186,8 +187,8 @@ describe("A learner that is behind the leader's memory", () => {
     join(leaderWithLog(options), 4, 8, { zxid, currentEpoch: 3, observes: true });
 
   const fromLog = {
-    diff: "DIFF 0x300000002 on 4, then the log up to 0x300000001",
-    trunc: "TRUNC 0x200000007 on 4, then the log up to 0x300000001",
+    diff: "DIFF 0x300000002 on 4, then the log",
+    trunc: "TRUNC 0x200000007 on 4, then the log",
   };
 
   test("gets nothing until the leader has searched its log", () => {
@@ -226,11 +227,8 @@ describe("A learner that is behind the leader's memory", () => {
     const peer = lookUp(has);
     const place = position === undefined ? undefined : { position, next };
     peer.step((core) => core.logFound(4, place));
-    expect(peer.sent[0]).toBe(first);
-    // Transactions in memory follow those from the log, but do not follow a snapshot.
-    const isFromLog = !first.startsWith("SNAP");
-    expect(peer.sent.includes("PROPOSAL 0x300000002 on 4")).toBe(isFromLog);
-    expect(peer.sent.at(-1)).toBe("NEWLEADER 0x400000000 on 4");
+    expect(peer.sent).toEqual([first]);
+    expect(peer.caughtUp(4).sent).toEqual(["NEWLEADER 0x400000000 on 4"]);
   });
 
   test("gets a snapshot without a search of the log if only a snapshot will do", () => {
@@ -247,6 +245,39 @@ describe("A learner that is behind the leader's memory", () => {
   });
 });
 
+describe("A follower that is catching up", () => {
+  const propose = (peer: ScriptedPeer, zxid: bigint): ScriptedPeer =>
+    peer.step((core) => core.leader?.propose(txnOf(zxid)));
+  const askForSnapshot = (peer: ScriptedPeer): ScriptedPeer =>
+    join(peer, 4, 2, { zxid: z(9, 0), currentEpoch: 3 });
+
+  test("gets nothing from the core until the end, and then all that the driver has not seen", () => {
+    const peer = askForSnapshot(leaderWithLog());
+    expect(propose(peer, z(4, 1)).sent).toEqual(["PROPOSAL 0x400000001 on 2"]);
+    expect(peer.receive(4, "ack", z(4, 0)).sent).toEqual([]);
+    propose(peer, z(4, 2)).persist();
+    peer.step((core) => {
+      core.receivePacket(2, { type: PacketType.ack, zxid: z(4, 1), data: null, authInfo: null });
+      core.learnerCaughtUp(4);
+    });
+    expect(peer.sent).toEqual([
+      "COMMIT 0x400000001 on 2",
+      "PROPOSAL 0x400000001 on 4",
+      "COMMIT 0x400000001 on 4",
+      "PROPOSAL 0x400000002 on 4",
+      "NEWLEADER 0x400000000 on 4",
+    ]);
+  });
+
+  test("no longer counts for the proposals that it had acknowledged", () => {
+    const peer = join(leaderWithLog(), 6, 2, { zxid: z(3, 2), currentEpoch: 3 });
+    propose(peer.receive(6, "ack", z(4, 0)), z(4, 1))
+      .receive(6, "ack", z(4, 1))
+      .closed(6);
+    expect(askForSnapshot(peer).persist().delivered).toEqual([]);
+  });
+});
+
 describe("Observers", () => {
   const limits = { queuedBytesMax: Infinity, snapshotsMax: 1, diffsMax: 1 };
 
@@ -257,7 +288,7 @@ describe("Observers", () => {
     expect(snapshotFor(4, 8, true).sent[0]).toBe("SNAP 0x300000002 on 4");
     expect(snapshotFor(6, 9, true).sent).toEqual([]);
     expect(snapshotFor(8, 2, false).sent[0]).toBe("SNAP 0x300000002 on 8");
-    peer.receive(8, "ack", z(4, 0)).receive(4, "ack", z(4, 0));
+    peer.caughtUp(8).caughtUp(4).receive(8, "ack", z(4, 0)).receive(4, "ack", z(4, 0));
     expect(peer.wait(10).sent).toContain("SNAP 0x300000002 on 6");
   });
 });

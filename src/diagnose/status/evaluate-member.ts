@@ -27,7 +27,7 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
   const { report } = probe;
   if (report?.ok === true) {
     const own = evaluateReport(probe, report.value, observation);
-    const fault = findLinkFault(probe, observation.probes);
+    const fault = findLinkFault(probe, observation.probes) ?? findSlowSync(probe, observation);
     const isCause =
       fault !== null && (own.problem === null || rankOf(fault.problem) < rankOf(own.problem));
     return isCause ? { ...own, ...fault } : own;
@@ -53,6 +53,14 @@ export function evaluateMember(probe: Probe, observation: Observation): Verdict 
   const isStopped =
     problem === "connectionRefused" || (problem === "noAddress" && isInSync === false);
   return isStopped ? outOfSync("connectionRefused", detail) : { problem, detail, isInSync };
+}
+
+/** Only the sender knows both rates: the leader, or an observer master. */
+function findSlowSync({ member }: Probe, { probes }: Observation) {
+  const [detail] = probes.flatMap(
+    (each) => reportOf(each)?.slowLearners.get(member.id ?? -1) ?? [],
+  );
+  return detail === undefined ? null : ({ problem: "tooSlow", detail } as const);
 }
 
 /** Followers notice a leader's exit immediately. So if one serves, the only absent voter is up. */

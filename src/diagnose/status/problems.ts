@@ -128,6 +128,10 @@ const wordings = {
     "corrupt history",
     (who) => `check the disk of ${who}; it votes again after a full resync from the leader`,
   ],
+  tooSlow: [
+    "too slow to sync",
+    (who) => `give ${who} a faster network, disk or CPU, or reduce the write rate`,
+  ],
   joinFails: [
     "cannot join",
     (who) =>

@@ -53,6 +53,10 @@ export function formatDetails(
     ...learners
       .filter(({ stage }) => stage === "synced")
       .map(({ sid, reachedZxid }) => `Learner: ${sid} ${formatHex(reachedZxid)}`),
+    ...[...(parts?.replica.peer.learners() ?? [])].flatMap(({ link, sid }) => {
+      const catchUp = parts?.replica.logSync.catchUps.get(link);
+      return catchUp?.isFallingBehind === true ? `Too slow: ${sid} ${catchUp.describeRates()}` : [];
+    }),
     ...formatRoom(facts, caller),
     ...formatAlerts(facts, caller),
     ...members.map((line) => `Member: ${line}`),

@@ -17,7 +17,6 @@ import {
   makeZxid,
   payloadZxid,
   payloadsOf,
-  snapshotPieces,
   writeQuorumPacket,
   zxidCounter,
 } from "../../wire/index.ts";
@@ -25,7 +24,7 @@ import type { Id, QuorumPacket, Txn } from "../../wire/index.ts";
 import { isWorthLookup, planLogSync, planSync } from "../../zab/index.ts";
 import type { LinkId, LogPlace, SyncPlan } from "../../zab/index.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
-import { LinkOutput, type BodyPieces } from "../peers/link-output.ts";
+import { LinkOutput } from "../peers/link-output.ts";
 import type { Replica } from "../replica/replica.ts";
 import { FeedAccess } from "./feed-access.ts";
 
@@ -63,7 +62,7 @@ type Stage =
   | "preparing"
   /** It gets its plan as soon as there is room. */
   | "due"
-  /** It gets a snapshot or the log; later transactions wait behind that. */
+  /** It gets a snapshot or the log, and then the backlog. */
   | "sending"
   | "live"
   | "ended";
@@ -138,9 +137,7 @@ export class Feed {
     if (!this.isAdmitted) return;
     const problem = this.#access.txnProblem(txn);
     if (problem !== undefined) this.end(problem);
-    else if (this.#stage === "sending" || this.#stage === "live") {
-      this.#send(PacketType.inform, zxid, payload);
-    }
+    else if (this.#stage === "live") this.#send(PacketType.inform, zxid, payload);
   }
 
   /** Call at the end of each turn, when the tree has the whole history. */
@@ -153,9 +150,11 @@ export class Feed {
       this.#send(PacketType.ping, replica.peer.lastZxid);
     }
     this.#output.flush();
-    const { queuedBytes } = this.#output;
-    if (queuedBytes > replica.peer.linkBytesMax) {
-      this.end(`the archiver is too slow: ${queuedBytes} bytes are queued`);
+    const { logSync, peer, tree } = replica;
+    const queuedBytes = Math.max(this.#output.queuedBytes, logSync.excessBytes(this.#link, tree));
+    if (queuedBytes > peer.linkBytesMax) {
+      const rates = logSync.catchUps.get(this.#link)?.describeRates();
+      this.end(`the archiver is too slow: ${rates ?? `${queuedBytes} bytes are queued`}`);
     } else if (nowMs - this.#heardAtMs > config.initLimitTicks * config.tickTimeMs) {
       this.end("no progress within initLimit");
     }
@@ -234,7 +233,7 @@ export class Feed {
     const { history } = peer;
     const zxid = this.#lastZxid;
     if (zxid < history.last && !this.#access.mayHaveAllAfter(zxid, tree)) {
-      return { kind: "snap", zxid: history.last, runs: [] };
+      return { kind: "snap", zxid: history.last, isStreamed: true, runs: [] };
     }
     if (!isWorthLookup(history, zxid) || this.#logPlace === null) return planSync(history, zxid);
     if (this.#logPlace !== undefined) return planLogSync(history, zxid, this.#logPlace);
@@ -249,7 +248,7 @@ export class Feed {
   #start(): void {
     const plan = this.#plan();
     if (plan === undefined) return;
-    const { kind, zxid, runs } = plan;
+    const { kind, zxid, isStreamed = false, runs } = plan;
     this.#method = kind === "snap" ? "snap" : "diff";
     if (this.#host.mustWait(this.#method)) return;
     this.#host.logger.info("Streaming to an archiver", {
@@ -260,23 +259,23 @@ export class Feed {
     });
     this.#stage = "sending";
     this.#send(packetKind[kind], zxid);
-    this.#output.startBody(this.#thenLive(this.#bodyOf(plan)));
+    const { logSync, peer, tree } = this.#host.replica;
+    if (isStreamed) {
+      const snapshot = kind === "snap" ? { zxid, tree } : undefined;
+      const body = logSync.stream(this.#link, peer.history, snapshot, () => this.#goLive());
+      this.#output.startBody(body);
+      return;
+    }
+    logSync.release(this.#link);
     for (const payload of runs.flatMap(payloadsOf)) {
       this.#send(PacketType.inform, payloadZxid(payload), payload);
     }
-    this.#send(PacketType.upToDate, -1n);
+    this.#goLive();
   }
 
-  #bodyOf({ kind, logUpTo }: SyncPlan): BodyPieces {
-    const { logSync, tree } = this.#host.replica;
-    if (logUpTo !== undefined) return logSync.packets(this.#link, logUpTo);
-    logSync.release(this.#link);
-    return kind === "snap" ? snapshotPieces(tree) : [];
-  }
-
-  async *#thenLive(body: BodyPieces): AsyncGenerator<Buffer, void, undefined> {
-    yield* body;
+  #goLive(): void {
     if (this.isEnded) return;
+    this.#send(PacketType.upToDate, -1n);
     this.#stage = "live";
     this.#pingAtMs = 0;
     this.#heard();

@@ -1,15 +1,15 @@
 /**
  * Synchronises learners from a leader's log when memory does not reach back far enough. It finds
  * out whether the log has what a learner lacks, and is small enough (ZooKeeper 3.9
- * `snapshotSizeFactor`). Then it makes packets of the log at the pace of the link. The core decides
- * what the learner gets in the end.
+ * `snapshotSizeFactor`). The core decides what the learner gets in the end. This class also owns
+ * the catch-ups, which stream the log or a snapshot.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "../../base/index.ts";
 import { StorageError, type LogHistory, type Storage } from "../../storage/index.ts";
 import type { DataTree } from "../../tree/index.ts";
-import { JuteWriter, PacketType, writeQuorumPacket } from "../../wire/index.ts";
-import type { LinkId, LogPlace, Lookup } from "../../zab/index.ts";
+import type { Run } from "../../wire/index.ts";
+import type { History, LinkId, LogPlace, Lookup } from "../../zab/index.ts";
+import { CatchUp } from "./catch-up.ts";
 
 export interface LogSyncOptions {
   readonly storage: Storage;
@@ -20,22 +20,21 @@ export interface LogSyncOptions {
   readonly snapshotSizeFactor: number;
 }
 
-const PIECE_BYTES = 64 * 1024;
-
 /** Bytes of a node in a snapshot besides its path and data. */
 const NODE_OVERHEAD_BYTES = 84;
 
-/** Pause between two reads of the log for transactions that are not on disk yet, in ms. */
-const POLL_MS = 20;
-
 export class LogSync {
+  /** Memory for the backlog of a catch-up. Catch-ups share the buffered runs. */
+  bufferBytesMax: number;
+  readonly catchUps = new Map<LinkId, CatchUp>();
   readonly #options: LogSyncOptions;
   /** Histories by link; null while the lookup is in progress. */
   readonly #histories = new Map<LinkId, LogHistory | null>();
   /** The zxid after which a transfer last failed to read the log. */
   #failedAfter: bigint | undefined;
 
-  constructor(options: LogSyncOptions) {
+  constructor(options: LogSyncOptions, bufferBytesMax = Infinity) {
+    this.bufferBytesMax = bufferBytesMax;
     this.#options = options;
   }
 
@@ -47,7 +46,6 @@ export class LogSync {
     const { link, zxid, isAnySize, committed = -1n } = lookup;
     const { storage, snapshotSizeFactor: factor } = this.#options;
     if (factor < 0) return undefined;
-    const snapshotBytes = tree.approximateDataBytes + tree.nodeCount * NODE_OVERHEAD_BYTES;
     this.#histories.set(link, null);
     let history: LogHistory | null = null;
     try {
@@ -62,7 +60,9 @@ export class LogSync {
       if (next === undefined && position < zxid && position !== storage.lastZxid) return undefined;
       const isWanted = isAnySize || position < committed;
       const isSmall =
-        isWanted || factor === 0 || (await history.remainingBytes()) <= factor * snapshotBytes;
+        isWanted ||
+        factor === 0 ||
+        (await history.remainingBytes()) <= factor * snapshotBytes(tree);
       if (!isSmall || !this.#histories.has(link)) return undefined;
       this.#histories.set(link, history);
       return { position, next };
@@ -79,37 +79,53 @@ export class LogSync {
     return this.#options.storage.openHistory(zxid);
   }
 
-  /** Closes the history of a link that is gone, or that gets something else. */
+  /** Closes the history and catch-up of a link that is gone, or that gets something else. */
   release(link: LinkId): void {
     void this.#histories.get(link)?.close();
     this.#histories.delete(link);
+    this.catchUps.get(link)?.close();
+    this.catchUps.delete(link);
+  }
+
+  /** Call for each run that is applied in service. */
+  applied(run: Run): void {
+    for (const catchUp of this.catchUps.values()) catchUp.applied(run);
   }
 
   /**
-   * Yields a PROPOSAL and a COMMIT for each transaction that was looked up for `link`, up to
-   * `upTo`. Ends early when the link is released.
+   * Returns the backlog that counts against a link's queue limit. A receiver may fall behind by the
+   * size of a snapshot. Beyond that, a new start is cheaper, and lets the log be purged.
+   */
+  excessBytes(link: LinkId, tree: DataTree): number {
+    return (this.catchUps.get(link)?.deficitBytes ?? 0) - snapshotBytes(tree);
+  }
+
+  /**
+   * Yields the snapshot, if any, and the transactions after it or after the link's lookup. Start it
+   * while all of `history` is applied. Ends early when the link is released.
    * @throws StorageError when the log does not have all of them.
    */
-  async *packets(link: LinkId, upTo: bigint): AsyncGenerator<Buffer, void, undefined> {
-    const history = this.#histories.get(link);
-    if (history === undefined || history === null) return;
-    const writer = new JuteWriter(2 * PIECE_BYTES);
+  async *stream(
+    link: LinkId,
+    history: History,
+    snapshot: { readonly zxid: bigint; readonly tree: DataTree } | undefined,
+    caughtUp: () => void,
+  ): AsyncGenerator<Buffer, void, undefined> {
+    if (snapshot !== undefined) this.release(link);
+    const log = this.#histories.get(link) ?? undefined;
+    const zxid = snapshot?.zxid ?? log?.position;
+    if (zxid === undefined) return;
+    const { bufferBytesMax } = this;
+    const catchUp = new CatchUp({ ...this.#options, history, zxid, log, bufferBytesMax });
+    this.#histories.delete(link);
+    this.catchUps.set(link, catchUp);
     try {
-      while (history.position < upTo && this.#histories.get(link) === history) {
-        const found = await history.read();
-        // Transactions that other servers have committed may not be on this disk yet.
-        if (found.length === 0) await sleep(POLL_MS);
-        for (const { zxid, payload } of found) {
-          if (zxid > upTo) break;
-          writePair(writer, zxid, payload);
-          if (writer.length >= PIECE_BYTES) yield writer.takeCopy();
-        }
-        if (writer.length > 0) yield writer.takeCopy();
-      }
+      if (snapshot !== undefined) yield* catchUp.snapshot(snapshot.tree);
+      yield* catchUp.backlog(caughtUp);
     } catch (error) {
       // A release cancels a read, which says nothing about the log.
-      if (this.#histories.get(link) !== history) return;
-      this.#failedAfter = history.position;
+      if (!this.catchUps.has(link)) return;
+      this.#failedAfter = catchUp.sentZxid;
       this.#report(error);
       throw error;
     } finally {
@@ -124,8 +140,6 @@ export class LogSync {
   }
 }
 
-function writePair(writer: JuteWriter, zxid: bigint, payload: Buffer): void {
-  const rest = { zxid, authInfo: null };
-  writeQuorumPacket(writer, { ...rest, type: PacketType.proposal, data: payload });
-  writeQuorumPacket(writer, { ...rest, type: PacketType.commit, data: null });
+function snapshotBytes(tree: DataTree): number {
+  return tree.approximateDataBytes + tree.nodeCount * NODE_OVERHEAD_BYTES;
 }

@@ -8,7 +8,7 @@
  */
 import { assert, isMajority } from "../../base/index.ts";
 import { CONFIG_PATH, type DataTree, type PrepareRequest } from "../../tree/index.ts";
-import { PacketType, RECORD_HEAD_BYTES, payloadEnd, snapshotPieces } from "../../wire/index.ts";
+import { PacketType, RECORD_HEAD_BYTES, payloadEnd } from "../../wire/index.ts";
 import type { Notification, Run, LinkPacket, SnapshotTaker } from "../../wire/index.ts";
 import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
@@ -93,7 +93,7 @@ export class Replica {
     this.#repair = new TreeRepair(options);
     this.#disk.durableZxid = this.peer.lastZxid;
     this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
-    this.logSync = new LogSync(options);
+    this.logSync = new LogSync(options, this.peer.linkBytesMax);
     this.links = this.#createLinks();
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
   }
@@ -241,6 +241,12 @@ export class Replica {
       this.schedule();
       this.peer.linkOverfull(link, queuedBytes);
     }
+    for (const [link, catchUp] of this.logSync.catchUps) {
+      const excessBytes = this.logSync.excessBytes(link, this.tree);
+      if (excessBytes <= this.peer.linkBytesMax) continue;
+      this.schedule();
+      this.peer.linkOverfull(link, excessBytes, catchUp.describeRates());
+    }
     const { leaderLink } = this.peer;
     if (leaderLink === undefined) return;
     const { waitingBytes } = this.#disk;
@@ -321,7 +327,9 @@ export class Replica {
     }
   }
 
-  #deliverRun({ bytes, count }: Run, wallMs: number): void {
+  #deliverRun(run: Run, wallMs: number): void {
+    const { bytes, count } = run;
+    if (this.peer.isServing) this.logSync.applied(run);
     if (this.peer.leaderLink !== undefined) this.#options.metrics.learnerCommits += count;
     for (let at = 0; at < bytes.length; at = payloadEnd(bytes, at) + 1) {
       this.#deliver(bytes, at + RECORD_HEAD_BYTES, payloadEnd(bytes, at), wallMs);
@@ -354,27 +362,25 @@ export class Replica {
     this.links.dial(link, { host, port: to === "leader" ? port : (observerMasterPort ?? port) });
   }
 
-  #send({ links, packet, logUpTo }: Send): void {
+  #send({ links, packet, isStreamed = false }: Send): void {
     const { metrics } = this.#options;
-    if (packet.type === PacketType.snap) {
-      metrics.snapshotsSent += links.length;
-      for (const link of links) {
-        this.logSync.release(link);
-        if (this.links.has(link)) this.links.sendBody(link, packet, snapshotPieces(this.tree));
-      }
-      return;
-    }
-    if (packet.type === PacketType.diff || packet.type === PacketType.trunc) {
+    const { type, zxid } = packet;
+    if (type === PacketType.diff || type === PacketType.trunc) {
       metrics.diffsSent += links.length;
-      if (logUpTo === undefined) for (const link of links) this.logSync.release(link);
+      if (!isStreamed) for (const link of links) this.logSync.release(link);
     }
-    if (logUpTo === undefined) {
+    if (!isStreamed) {
       this.links.send(links, packet);
       return;
     }
-    metrics.logDiffsSent += links.length;
+    const snapshot = type === PacketType.snap ? { zxid, tree: this.tree } : undefined;
+    metrics[snapshot === undefined ? "logDiffsSent" : "snapshotsSent"] += links.length;
     for (const link of links) {
-      this.links.sendBody(link, packet, this.logSync.packets(link, logUpTo));
+      const body = this.logSync.stream(link, this.peer.history, snapshot, () => {
+        this.schedule();
+        this.peer.learnerCaughtUp(link);
+      });
+      this.links.sendBody(link, packet, body);
     }
   }
 

@@ -46,11 +46,14 @@ export class LogHistory {
   #ahead: LoggedTxn[] = [];
   /** The last operation. Only one runs at a time. */
   #running: Promise<unknown> | undefined;
+  #windowBytes = WINDOW_BYTES;
   #isClosed = false;
 
   private constructor(source: LogHistorySource, zxid: bigint) {
     this.#source = source;
-    this.#releaseHold = source.retention.hold(zxid);
+    this.#releaseHold = source.retention.hold(() =>
+      this.#position > zxid ? this.#position : zxid,
+    );
     this.#position = source.floor;
   }
 
@@ -97,15 +100,20 @@ export class LogHistory {
   }
 
   /**
-   * Returns the next transactions in order, or none when nothing more has been written yet.
+   * Returns the next transactions in order, or none when nothing more has been written yet. Those
+   * after `upTo` are left for a later call. `bytes` asks for a larger batch than usual.
    * @throws StorageError `corrupt-log` when the log is corrupt or has a gap, `cancelled` when the
    * history was replaced meanwhile, `closed`, or `io`.
    */
-  read(): Promise<readonly LoggedTxn[]> {
+  read(upTo?: bigint, bytes = 0): Promise<readonly LoggedTxn[]> {
+    this.#windowBytes = Math.max(WINDOW_BYTES, bytes);
     return this.#run(async () => {
       let found: LoggedTxn[] | null = this.#ahead;
       this.#ahead = [];
       while (found?.length === 0) found = await this.#readNext(this.#position);
+      if (found !== null && upTo !== undefined) {
+        this.#ahead = found.splice(found.findLastIndex(({ zxid }) => zxid <= upTo) + 1);
+      }
       this.#position = found?.at(-1)?.zxid ?? this.#position;
       return found ?? [];
     });
@@ -198,7 +206,7 @@ export class LogHistory {
   /** Loads more of the file, or opens the next one. Returns false when there is no more yet. */
   async #advance(log: OpenLog, wantedBytes: number): Promise<boolean> {
     const { window, opened } = log;
-    const bytes = Math.max(WINDOW_BYTES, wantedBytes);
+    const bytes = Math.max(this.#windowBytes, wantedBytes);
     if (wantedBytes > 0 && this.#offset + wantedBytes <= window.fileBytes) {
       await window.moveTo(this.#offset, bytes);
       return true;

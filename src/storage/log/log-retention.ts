@@ -12,7 +12,7 @@ import { indexOfFileWith, listLogs } from "./log-folder.ts";
 export class LogRetention {
   readonly #folder: Folder;
   /** The zxids from which open histories read. */
-  readonly #holds = new Set<{ readonly zxid: bigint }>();
+  readonly #holds = new Set<() => bigint>();
   /** Above this zxid, the log holds the complete history and nothing else. */
   floor = 0n;
   /** The files that the server has recovered or created, and has not purged. Oldest first. */
@@ -22,11 +22,10 @@ export class LogRetention {
     this.#folder = folder;
   }
 
-  /** Keeps the log files from `zxid` on, until the returned function is called. */
-  hold(zxid: bigint): () => void {
-    const hold = { zxid };
-    this.#holds.add(hold);
-    return () => void this.#holds.delete(hold);
+  /** Keeps the log files from `position()` on, until the returned function is called. */
+  hold(position: () => bigint): () => void {
+    this.#holds.add(position);
+    return () => void this.#holds.delete(position);
   }
 
   /**
@@ -39,7 +38,7 @@ export class LogRetention {
     const files = await listLogs(this.#folder);
     // Do not `await` between here and the new floor: a history opened before is in `held`, and one
     // opened afterwards uses the new floor.
-    const held = [...this.#holds].map(({ zxid }) => zxid);
+    const held = [...this.#holds].map((position) => position());
     const needed = held.reduce((low, zxid) => (zxid < low ? zxid : low), oldestKept);
     const old = files.slice(0, indexOfFileWith(files, needed)).map((file) => file.name);
     const first = files[old.length];

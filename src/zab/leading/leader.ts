@@ -36,7 +36,8 @@ import { NewLeaderAcks } from "./new-leader-acks.ts";
 import { Proposals } from "./proposals.ts";
 import { QuorumWait } from "./quorum-wait.ts";
 import { Retirement } from "./retirement.ts";
-import { endSynchronisation, synchroniseLearner } from "./synchronise-learner.ts";
+import { endCatchUp, endSynchronisation, synchroniseLearner } from "./synchronise-learner.ts";
+import type { InitialState } from "./synchronise-learner.ts";
 
 type Phase =
   | "discovery"
@@ -233,9 +234,14 @@ export class Leader implements RoleMachine, LearnerHost {
     if (learner !== undefined) this.#noteProgress(learner);
   }
 
-  linkOverfull(link: LinkId, queuedBytes: number): void {
+  linkOverfull(link: LinkId, queuedBytes: number, detail?: string): void {
     const learner = this.#learners.get(link);
-    if (learner !== undefined) this.#parts.pacing.evaluate(learner, queuedBytes);
+    if (learner !== undefined) this.#parts.pacing.evaluate(learner, queuedBytes, detail);
+  }
+
+  learnerCaughtUp(link: LinkId): void {
+    const learner = this.#learners.get(link);
+    if (learner !== undefined) endCatchUp(learner, this.#parts, this.#initialState());
   }
 
   logFound(link: LinkId, place: LogPlace | undefined): void {
@@ -353,15 +359,21 @@ export class Leader implements RoleMachine, LearnerHost {
 
   #synchronise(learner: Learner): void {
     if (learner.stage !== "acked-epoch") return;
+    synchroniseLearner(learner, this.#parts, this.#initialState());
+    // Its log may be truncated or replaced long before the proposals are sent again.
+    if (learner.isCatchingUp && learner.isFollower) this.#parts.proposals.withdraw(learner.sid);
+  }
+
+  #initialState(): InitialState {
     const { configs } = this.#context;
-    synchroniseLearner(learner, this.#parts, {
+    return {
       epoch: this.epoch,
       // ZooKeeper learners put this configuration in force at once. Before service the newest one
       // is right, because it is committed with the initial history. In service the newest one may
       // be a proposal that is never committed.
       config: this.isServing ? configs.active : configs.newest,
       proposals: ({ sid, isFollower }) => (isFollower ? this.#parts.proposals.resend(sid) : []),
-    });
+    };
   }
 
   #receiveAck(learner: Learner, zxid: bigint): void {

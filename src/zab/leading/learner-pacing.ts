@@ -42,12 +42,12 @@ export class LearnerPacing {
    * Drops a learner if too many bytes wait for it. The limit is higher if the leader would lose its
    * quorum without the learner.
    */
-  evaluate(learner: Learner, queuedBytes: number): void {
+  evaluate(learner: Learner, queuedBytes: number, detail = `${queuedBytes} bytes queued`): void {
     const { queuedBytesMax } = this.#context.learnerLimits;
     const max = this.#learners.isNeeded(learner) ? 4 * queuedBytesMax : queuedBytesMax;
     if (queuedBytes <= max) return;
     this.#pause(learner.sid);
-    this.#learners.drop(learner, `Too slow: ${queuedBytes} bytes queued`, "overfull");
+    this.#learners.drop(learner, `Too slow: ${detail}`, "overfull");
   }
 
   hasCaughtUp(sid: bigint): void {

@@ -47,6 +47,8 @@ export interface Learner {
   logPlace: LogPlace | null | "none" | "asked";
   /** How it is brought up to date. */
   method: "diff" | "snap";
+  /** Whether the driver still streams history to it. Nothing is forwarded meanwhile. */
+  isCatchingUp: boolean;
   /** Time of the last sign of life: a packet from it, or bytes that it read. */
   heardAtMs: number;
   /** PINGs sent to it that it has not answered. */
@@ -133,6 +135,7 @@ export class LearnerTable {
       reachedZxid: 0n,
       logPlace: "none",
       method: "diff",
+      isCatchingUp: false,
       heardAtMs: this.#context.nowMs,
       pingsDue: 0,
       answerTimes: new Fifo(),
@@ -206,8 +209,6 @@ export class LearnerTable {
   }
 
   startForwarding(learner: Learner): void {
-    learner.stage = "syncing";
-    learner.heardAtMs = this.#context.nowMs;
     if (learner.isFollower) this.#followers = [...this.#followers, learner.link];
     else this.#observers = [...this.#observers, learner.link];
   }

@@ -20,7 +20,8 @@ import { informOfActivation } from "./inform-observers.ts";
 import type { LearnerParts } from "./leader-parts.ts";
 import { LearnerPacing } from "./learner-pacing.ts";
 import { LearnerTable, type Learner } from "./learner-table.ts";
-import { endSynchronisation, synchroniseLearner } from "./synchronise-learner.ts";
+import { endCatchUp, endSynchronisation, synchroniseLearner } from "./synchronise-learner.ts";
+import type { InitialState } from "./synchronise-learner.ts";
 
 export class ObserverMaster implements LearnerHost {
   readonly #parts: LearnerParts;
@@ -60,10 +61,15 @@ export class ObserverMaster implements LearnerHost {
     if (learner !== undefined) learner.heardAtMs = this.#parts.context.nowMs;
   }
 
-  linkOverfull(link: LinkId, queuedBytes: number): void {
+  linkOverfull(link: LinkId, queuedBytes: number, detail?: string): void {
     const { learners, pacing } = this.#parts;
     const learner = learners.get(link);
-    if (learner !== undefined) pacing.evaluate(learner, queuedBytes);
+    if (learner !== undefined) pacing.evaluate(learner, queuedBytes, detail);
+  }
+
+  learnerCaughtUp(link: LinkId): void {
+    const learner = this.#parts.learners.get(link);
+    if (learner !== undefined) endCatchUp(learner, this.#parts, this.#initialState());
   }
 
   logFound(link: LinkId, place: LogPlace | undefined): void {
@@ -136,12 +142,11 @@ export class ObserverMaster implements LearnerHost {
 
   #synchronise(learner: Learner): void {
     if (learner.stage !== "acked-epoch" || this.#isBehind(learner)) return;
-    const { configs } = this.#parts.context;
-    synchroniseLearner(learner, this.#parts, {
-      epoch: this.#epoch,
-      config: configs.active,
-      proposals: () => [],
-    });
+    synchroniseLearner(learner, this.#parts, this.#initialState());
+  }
+
+  #initialState(): InitialState {
+    return { epoch: this.#epoch, config: this.#parts.context.configs.active, proposals: () => [] };
   }
 
   /**

@@ -12,8 +12,8 @@ import type { LogPlace } from "../ready.ts";
 export interface SyncPlan {
   readonly kind: "diff" | "trunc" | "snap";
   readonly zxid: bigint;
-  /** If set, transactions of the log come first, up to this one. */
-  readonly logUpTo?: bigint;
+  /** See `Send.isStreamed`. There are no `runs` then. */
+  readonly isStreamed?: boolean;
   /** Committed transactions to send afterwards. */
   readonly runs: readonly Run[];
 }
@@ -46,13 +46,13 @@ export function isWorthLookup(history: History, learnerZxid: bigint): boolean {
   return learnerZxid >= 0n && learnerZxid < history.oldest && !history.reachesBackTo(learnerZxid);
 }
 
-/** Plans a synchronisation from the log, as far as memory does not reach back, and from memory. */
+/** Plans a synchronisation from the log, for a learner that is behind everything in memory. */
 export function planLogSync(history: History, learnerZxid: bigint, place: LogPlace): SyncPlan {
   const { last, oldest } = history;
   const kind = choose(learnerZxid, place);
   if (kind === "snap" || place.position >= oldest) return snapshot(last);
   const zxid = kind === "diff" ? last : place.position;
-  return { kind, zxid, logUpTo: oldest, runs: history.after(oldest) };
+  return { kind, zxid, isStreamed: true, runs: [] };
 }
 
 /**
@@ -70,5 +70,5 @@ function choose(learnerZxid: bigint, { position, next }: LogPlace): SyncPlan["ki
 }
 
 function snapshot(zxid: bigint): SyncPlan {
-  return { kind: "snap", zxid, runs: [] };
+  return { kind: "snap", zxid, isStreamed: true, runs: [] };
 }

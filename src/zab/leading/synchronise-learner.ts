@@ -2,7 +2,8 @@
  * Sends a learner what it needs to reach the history of this server: the committed part (as
  * `sync-plan.ts` chooses), the proposals in flight if the learner logs them, and NEWLEADER. From
  * the same step on the learner gets everything that follows, so that it misses nothing. Before that
- * it may have to wait for the result of a log lookup, and for its turn.
+ * it may have to wait for the result of a log lookup, and for its turn. The driver streams a
+ * snapshot or the log; that step then comes when the learner has caught up.
  */
 import { PacketType, formatHex, makeZxid, zxidCounter, type Run } from "../../wire/index.ts";
 import type { Membership } from "../membership.ts";
@@ -25,16 +26,36 @@ export interface InitialState {
 /** Starts to synchronise a learner unless it has to wait. Call again until it has started. */
 export function synchroniseLearner(
   learner: Learner,
-  { context, learners, pacing }: LearnerParts,
-  { epoch, config, proposals }: InitialState,
+  parts: LearnerParts,
+  state: InitialState,
 ): void {
-  const { outbox } = context;
+  const { context, pacing } = parts;
   const plan = planFor(learner, context);
   if (plan === undefined) return;
   const method = plan.kind === "snap" ? "snap" : "diff";
   if (pacing.mustWait(learner, method)) return;
   learner.method = method;
+  learner.stage = "syncing";
+  learner.heardAtMs = context.nowMs;
+  learner.isCatchingUp = plan.isStreamed === true;
   sendHistory(learner, plan, context);
+  if (!learner.isCatchingUp) sendNewLeader(learner, parts, state);
+}
+
+/** Takes over from the driver, which has sent all runs that were handed out to it. */
+export function endCatchUp(learner: Learner, parts: LearnerParts, state: InitialState): void {
+  const { outbox } = parts.context;
+  learner.isCatchingUp = false;
+  for (const run of outbox.pending.deliver) outbox.sendRun([learner.link], PacketType.diffRun, run);
+  sendNewLeader(learner, parts, state);
+}
+
+function sendNewLeader(
+  learner: Learner,
+  { context, learners }: LearnerParts,
+  { epoch, config, proposals }: InitialState,
+): void {
+  const { outbox } = context;
   learner.lastZxid = context.history.last;
   for (const run of proposals(learner)) outbox.sendRun([learner.link], PacketType.proposeRun, run);
   learners.startForwarding(learner);
@@ -47,7 +68,7 @@ export function synchroniseLearner(
  * then has everything that it was sent. The ACK of UPTODATE follows, and adds nothing.
  */
 export function endSynchronisation(learner: Learner, { pacing }: LearnerParts): boolean {
-  if (learner.stage !== "syncing") return false;
+  if (learner.stage !== "syncing" || learner.isCatchingUp) return false;
   learner.stage = "acked-new-leader";
   pacing.hasCaughtUp(learner.sid);
   noteReached(learner, learner.lastZxid);
@@ -72,20 +93,21 @@ function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan |
   return undefined;
 }
 
-function sendHistory(learner: Learner, plan: SyncPlan, { outbox, logger }: PeerContext): void {
-  const { kind, zxid, logUpTo } = plan;
+function sendHistory(learner: Learner, plan: SyncPlan, context: PeerContext): void {
+  const { outbox, logger, history } = context;
+  const { kind, zxid, isStreamed = false } = plan;
   logger.info("Synchronising learner", {
     learner: learner.sid,
     method: kind,
     learnerZxid: formatHex(learner.lastZxid),
     zxid: formatHex(zxid),
     transactions: plan.runs.reduce((sum, { count }) => sum + count, 0),
-    ...(logUpTo === undefined ? {} : { fromLogUpTo: formatHex(logUpTo) }),
+    ...(isStreamed && kind !== "snap" ? { fromLogUpTo: formatHex(history.oldest) } : {}),
   });
   outbox.pending.sends.push({
     links: [learner.link],
     packet: { type: packetKind[kind], zxid, data: null, authInfo: null },
-    ...(logUpTo === undefined ? {} : { logUpTo }),
+    isStreamed,
   });
   for (const run of plan.runs) outbox.sendRun([learner.link], PacketType.diffRun, run);
 }

@@ -125,7 +125,10 @@ test("a catch-up pauses for the store, and a live stream does not", async () => 
 test("reading resumes if the last chunk of a snapshot meets backpressure", async () => {
   const writer = new JuteWriter(64);
   writeQuorumPacket(writer, { type: PacketType.snap, zxid: 0n, data: null, authInfo: null });
-  const body = Array.from(snapshotPieces(new DataTree()), (piece) => Buffer.from(piece));
+  const body = Array.from(
+    snapshotPieces(new DataTree(), () => 1024),
+    (piece) => Buffer.from(piece),
+  );
   const bytes = Buffer.concat([writer.takeCopy(), ...body]);
   const server = createServer((peer) => peer.on("error", ignore).resume().write(bytes));
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -64,6 +64,9 @@ export function installObserver(): void {
       here()?.takesPart(this);
       // Some lives speak only ZooKeeper's dialect, so that most ensembles mix both.
       this.links.offersRuns = (world?.random.next() ?? 1) >= SPELLS_OUT_CHANCE;
+      // Most servers buffer only a run or two, so that backlogs come from the log.
+      const life = here()?.process?.life ?? 0;
+      if (life % 3 !== 0) this.logSync.bufferBytesMax = 500 * (life % 3);
       logged(this.peer.lastZxid);
       start.call(this, election);
     };
