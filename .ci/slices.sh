@@ -24,7 +24,7 @@ slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project s
 slice node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --project smoke --project promises
 
 # Real servers and commands
-slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,data-centres,hand-over,ip-families}.test.ts \
+slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch-up,data-centres,hand-over,ip-families}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-holes,lost-log,other-tree,planned-ends,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \

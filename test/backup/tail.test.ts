@@ -84,10 +84,8 @@ describe("Tail", () => {
     tail.follow(null);
     expect(lines).toEqual(["send ackEpoch 0x200000000"]);
     expect(receive(PacketType.snap, 0x100000001n)).toEqual(["snapshot 0x100000001"]);
-    receive(PacketType.inform, 0x100000001n, first);
-    receive(PacketType.inform, 0x100000002n, second);
-    expect(receive(PacketType.upToDate, -1n)).toContain("committed 0x100000002");
-    expect(lines).not.toContain("committed 0x100000001");
+    expect(receive(PacketType.inform, 0x100000001n, first)).toEqual([]);
+    expect(receive(PacketType.inform, 0x100000002n, second)).toEqual(["committed 0x100000002"]);
   });
 
   test("ends with an error when a commit does not belong to the oldest proposal", () => {

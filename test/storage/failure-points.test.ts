@@ -8,6 +8,7 @@ import { LogSync } from "../../src/server/replica/log-sync.ts";
 import { StorageError, parseKeys } from "../../src/storage/index.ts";
 import type { Storage, StorageOptions } from "../../src/storage/index.ts";
 import { DataTree } from "../../src/tree/index.ts";
+import { History } from "../../src/zab/history.ts";
 import { TrackedFiles } from "../support/failing-files.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
 import { RememberingTarget, appendAll, bodyOf, findLeaks } from "./support/storage-world.ts";
@@ -37,7 +38,9 @@ const operations: Operation[] = [
     name: "a log catch-up",
     async run({ logSync }) {
       const place = await logSync.lookUp({ link: 1, zxid: 9n, isAnySize: false }, new DataTree());
-      const sent = Buffer.concat(await Array.fromAsync(logSync.packets(1, LAST)));
+      const history = new History({ entriesMax: 0, bytesMax: 0 }, LAST);
+      const pieces = logSync.stream(1, history, undefined, () => undefined);
+      const sent = Buffer.concat(await Array.fromAsync(pieces));
       return place?.position === 9n && range(10n, LAST).every((at) => sent.includes(payloadOf(at)));
     },
     cancel: ({ logSync }) => logSync.release(1),

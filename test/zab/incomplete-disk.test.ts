@@ -79,7 +79,8 @@ test("acknowledgements from before a voter lost its disk commit nothing afterwar
 test("UPTODATE for an empty disk waits until a quorum without that server confirms the leader", () => {
   const peer = activeLeader().accepted(4).receive(4, "observerInfo", 0n, incomplete(2));
   peer.receive(4, "ackEpoch", -1n, int(0));
-  expect(peer.sent).toEqual(["SNAP 0x0 on 4", "NEWLEADER 0x100000000 on 4"]);
+  expect(peer.sent).toEqual(["SNAP 0x0 on 4"]);
+  expect(peer.caughtUp(4).sent).toEqual(["NEWLEADER 0x100000000 on 4"]);
   expect(peer.receive(4, "ack", z(1, 0)).sent).toEqual(["PING 0x100000000 on 2"]);
   expect(peer.receive(2, "ping", z(1, 0), Buffer.alloc(12)).sent).toEqual([
     "UPTODATE 0xffffffffffffffff on 4",
@@ -88,7 +89,7 @@ test("UPTODATE for an empty disk waits until a quorum without that server confir
 
 test("a deposed leader that still believes it leads sends no UPTODATE to an empty disk", () => {
   const peer = activeLeader().accepted(4).receive(4, "observerInfo", 0n, incomplete(2));
-  peer.receive(4, "ackEpoch", -1n, int(0)).receive(4, "ack", z(1, 0));
+  peer.receive(4, "ackEpoch", -1n, int(0)).caughtUp(4).receive(4, "ack", z(1, 0));
   // The follower's link is open, but the follower does not answer.
   const sent = [];
   for (let waitedMs = 0; waitedMs < 1200; waitedMs += 10) sent.push(...peer.wait(10).sent);

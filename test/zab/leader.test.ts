@@ -240,7 +240,7 @@ test("a leader waits a tick for a voter that is joining when another one leaves"
     activeLeader().wait(10).wait(200).accepted(4).receive(4, "followerInfo", 0n, learnerInfo(2));
   const left = joining().closed(2);
   expect(left.wait(10).peer.isServing).toBe(true);
-  left.receive(4, "ackEpoch", z(1, 0), int(1)).receive(4, "ack", z(1, 0));
+  left.receive(4, "ackEpoch", z(1, 0), int(1)).caughtUp(4).receive(4, "ack", z(1, 0));
   expect(left.wait(300).peer.isServing).toBe(true);
   const late = joining().closed(2);
   expect(late.wait(190).peer.isServing).toBe(true);

@@ -3,15 +3,17 @@
  * consistent, then the manifest. An interrupted backup has no manifest and is ignored.
  */
 import { createHash } from "node:crypto";
-import { PassThrough, pipeline } from "node:stream";
+import { PassThrough, pipeline, type Readable } from "node:stream";
 import { constants, createZstdCompress } from "node:zlib";
 import { SnapshotFileEncoder } from "../../storage/index.ts";
 import { JuteWriter } from "../../wire/index.ts";
 import type { EncodedNodes, SnapshotNode, SnapshotSink } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { baseFolder } from "../names/object-names-format.ts";
+import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { encodeLog, pointOfTxn } from "./log-content.ts";
+import { BaseLog } from "./base-log.ts";
+import { pointOfTxn } from "./log-content.ts";
 import { formatManifest, type BasePart, type Lineage, type Manifest } from "./manifest-format.ts";
 import { StampReader, type EarlierSnapshot } from "./stamps.ts";
 
@@ -50,7 +52,9 @@ export class BaseWriter implements SnapshotReceiver {
   readonly #batch = new JuteWriter();
   readonly #body = new PassThrough();
   readonly #snapshot: Promise<BasePart>;
-  readonly #payloads: Buffer[] = [];
+  #log: BaseLog | undefined;
+  #last: RecoveryPoint | undefined;
+  #latestMs = 0;
   #nodeCount = 0;
   #dataBytes = 0;
 
@@ -61,10 +65,7 @@ export class BaseWriter implements SnapshotReceiver {
     this.#folder = baseFolder(ensemble, zxid, beginMs);
     this.#zxid = zxid;
     this.#body.write(this.#encoder.header());
-    const compressed = createZstdCompress(ZSTD_OPTIONS);
-    // An error ends the reading of `compressed`, and so reaches `finish`.
-    pipeline(this.#body, compressed, () => undefined);
-    this.#snapshot = this.#write("snapshot", compressed as AsyncIterable<Buffer>);
+    this.#snapshot = this.#write("snapshot", this.#body);
     this.#snapshot.catch(() => undefined);
   }
 
@@ -75,7 +76,7 @@ export class BaseWriter implements SnapshotReceiver {
 
   /** Whether a transaction was added, which gives the base backup its timestamp. */
   get hasLog(): boolean {
-    return this.#payloads.length > 0;
+    return this.#log !== undefined;
   }
 
   write(chunk: Buffer): boolean {
@@ -102,9 +103,16 @@ export class BaseWriter implements SnapshotReceiver {
     this.#body.end(this.#batch.takeCopy());
   }
 
-  /** Adds a transaction after the snapshot. */
-  add(payload: Buffer): void {
-    this.#payloads.push(payload);
+  /** Adds a transaction after the snapshot. Returns false if more should wait for `logDrained`. */
+  add(payload: Buffer): boolean {
+    this.#last = pointOfTxn(payload);
+    this.#latestMs = Math.max(this.#latestMs, this.#last.timeMs);
+    this.#log ??= new BaseLog((body) => this.#snapshot.then(() => this.#write("log", body)));
+    return this.#log.add(payload);
+  }
+
+  async logDrained(): Promise<void> {
+    await this.#log?.drained();
   }
 
   /**
@@ -114,14 +122,9 @@ export class BaseWriter implements SnapshotReceiver {
    */
   async finish(time: Pick<Manifest, "timeMs" | "isLeaderTime">): Promise<Manifest> {
     const snapshot = await this.#snapshot;
-    const payloads = this.#payloads;
-    const log = this.hasLog ? await this.#write("log", [await encodeLog(payloads)]) : null;
-    const points = payloads.map(pointOfTxn);
-    const { zxid: exactFrom, timeMs } = points.at(-1) ?? { zxid: this.#zxid, ...time };
-    const latestMs = points.reduce(
-      (latest, point) => Math.max(latest, point.timeMs),
-      Math.max(timeMs, this.#lineage.latestMs),
-    );
+    const log = (await this.#log?.end()) ?? null;
+    const { zxid: exactFrom, timeMs } = this.#last ?? { zxid: this.#zxid, ...time };
+    const latestMs = Math.max(this.#latestMs, timeMs, this.#lineage.latestMs);
     const manifest = {
       zxid: this.#zxid,
       exactFrom,
@@ -142,12 +145,13 @@ export class BaseWriter implements SnapshotReceiver {
   /** Aborts the base backup. */
   abandon(reason: Error): void {
     this.#body.destroy(reason);
+    this.#log?.abandon();
   }
 
-  async #write(
-    kind: "snapshot" | "log",
-    content: Iterable<Buffer> | AsyncIterable<Buffer>,
-  ): Promise<BasePart> {
+  async #write(kind: "snapshot" | "log", body: Readable): Promise<BasePart> {
+    const compressed = createZstdCompress(ZSTD_OPTIONS);
+    // An error ends the reading of `compressed`, and so reaches `finish`.
+    const content: AsyncIterable<Buffer> = pipeline(body, compressed, () => undefined);
     const sum = createHash("sha256");
     let bytes = 0;
     async function* counted(): AsyncGenerator<Buffer> {

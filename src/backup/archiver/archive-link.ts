@@ -76,6 +76,7 @@ export class ArchiveLink implements TailReceiver {
   readonly #tools: LinkDeps;
   readonly #ready = Promise.withResolvers<Manifest | null>();
   #baseWriter: BaseWriter | undefined;
+  #isLogBlocked = false;
   #isProven: boolean;
   /** The error of a full store. The snapshot is still read, because pruning needs its proof. */
   #deferred: Error | undefined;
@@ -194,7 +195,7 @@ export class ArchiveLink implements TailReceiver {
   committed(_zxid: bigint, payload: Buffer): void {
     this.#last = { payload, atMs: this.#tools.clock.monotonicMs() };
     if (this.#segments === undefined) {
-      this.#baseWriter?.add(payload);
+      if (this.#baseWriter?.add(payload) === false) this.#pauseFor(this.#baseWriter);
       return;
     }
     this.#segments.add(payload);
@@ -229,6 +230,17 @@ export class ArchiveLink implements TailReceiver {
       },
       (error: unknown) => this.#fail(toError(error)),
     );
+  }
+
+  #pauseFor(writer: BaseWriter): void {
+    this.#tail.setPaused(true);
+    if (this.#isLogBlocked) return;
+    this.#isLogBlocked = true;
+    const resume = (): void => {
+      this.#isLogBlocked = false;
+      this.#tail.setPaused(false);
+    };
+    writer.logDrained().then(resume, (error: unknown) => this.close(toError(error)));
   }
 
   #fail(reason: Error): void {

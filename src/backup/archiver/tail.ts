@@ -159,6 +159,7 @@ export class Tail {
     this.#newestZxid = zxid;
     if (!this.#hasOffered) this.#handlers.offered(payload);
     this.#hasOffered = true;
+    this.#isEstablished ||= zxidEpoch(zxid) === this.#epoch && this.#early.length === 0;
     if (this.#isUpToDate || this.#isEstablished) this.#handlers.committed(zxid, payload);
     else if (this.#roomBytes > 0) {
       this.#early.push(payload);

@@ -3,11 +3,14 @@ import { expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { LogSync } from "../../../src/server/replica/log-sync.ts";
 import { DataTree } from "../../../src/tree/index.ts";
-import { makeZxid, runOf } from "../../../src/wire/index.ts";
+import { PacketStream, PacketType, makeZxid, runOf } from "../../../src/wire/index.ts";
+import { History } from "../../../src/zab/history.ts";
 import { appendAll, freshStorage, memoryFolder } from "../../storage/support/storage-world.ts";
-import { payloadOf, range } from "../../storage/support/storage-world.ts";
+import { bodyOf, payloadOf, range } from "../../storage/support/storage-world.ts";
 import { TrackedFiles } from "../../support/failing-files.ts";
 import { MemoryFiles } from "../../support/memory-files.ts";
+
+const endingAt = (zxid: bigint): History => new History({ entriesMax: 0, bytesMax: 0 }, zxid);
 
 test("a log that is too long to send still shows that a learner's commits are missing", async () => {
   const storage = await freshStorage(memoryFolder());
@@ -41,9 +44,49 @@ test("after a failed transfer, learners get snapshots for as long as the fault l
   const lookUp = () => sync.lookUp({ link: 2, zxid: 1n, isAnySize: false }, new DataTree());
   files.intercept = (call, file) => (call === "read" && file.endsWith("log.4") ? "EIO" : undefined);
   await lookUp();
-  await expect(Array.fromAsync(sync.packets(2, 5n))).rejects.toMatchObject({ code: "io" });
+  const pieces = sync.stream(2, endingAt(5n), undefined, () => undefined);
+  await expect(Array.fromAsync(pieces)).rejects.toMatchObject({ code: "io" });
   expect(await lookUp()).toBeUndefined();
   files.intercept = () => undefined;
   expect(await lookUp()).toEqual({ position: 1n, next: 2n });
   sync.release(2);
+});
+
+test("a backlog survives purges and bursts, and has each committed transaction once", async () => {
+  const storage = await freshStorage(memoryFolder(), {
+    txnLogSizeLimitBytes: 300,
+    snapRetainCount: 1,
+  });
+  await appendAll(storage, [1n, 2n]);
+  const sync = new LogSync({ storage, logger: nullLogger, snapshotSizeFactor: -1 }, 2000);
+  let committed = 1n;
+  const commit = async (count: number): Promise<void> => {
+    for (let n = 0; n < count; n++) {
+      sync.applied(runOf(payloadOf(++committed)));
+      // The log always has one more proposal.
+      await appendAll(storage, [committed + 1n]);
+    }
+    await storage.writeSnapshot(bodyOf(1), { lastProcessedZxid: committed });
+    await storage.purge();
+  };
+  const received: bigint[] = [];
+  const ignore = (): void => undefined;
+  const packets = new PacketStream(1000, {
+    packet: ({ type, zxid }) => void (type === PacketType.commit && received.push(zxid)),
+    snapshot: () => expect.unreachable(),
+  });
+  const tree = new DataTree();
+  const pieces = sync.stream(2, endingAt(1n), { zxid: 1n, tree }, ignore);
+  // The snapshot's body and signature.
+  for (const count of [5, 60]) await pieces.next().then(() => commit(count));
+  expect(sync.excessBytes(2, tree)).toBeGreaterThan(2000);
+  for await (const piece of pieces) {
+    packets.push(piece);
+    // A burst overflows the buffer again after the receiver has reached it.
+    if (committed !== 66n || received.length < 62) continue;
+    await commit(20);
+    expect(await storage.openHistory(1n)).toBeNull();
+  }
+  expect(received).toEqual(range(2n, 86n));
+  expect(sync.catchUps.size).toBe(0);
 });
