@@ -81,7 +81,6 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
   "a record of a log": ["wire/protocol TXN_BYTES_MAX"],
   "a block of Snappy": ["storage/snapshots/snappy-stream-format SNAPPY_BLOCK_BYTES_MAX"],
   "a segment": ["backup/stores/store OBJECT_BYTES_MAX"],
-  "the log of an archive": ["backup/archive/log-content BASE_LOG_BYTES_MAX"],
 };
 
 const UNITS: Partial<Record<string, number>> = {

@@ -335,7 +335,7 @@ export class Peer {
     return this.#context.learnerLimits.queuedBytesMax;
   }
 
-  /** Ends a stream; see `Send.isStreamed`. */
+  /** Ends a stream; see `Send.streamAfter`. */
   learnerCaughtUp(link: LinkId): void {
     this.#learnerHost()?.learnerCaughtUp(link);
   }

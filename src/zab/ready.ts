@@ -83,13 +83,12 @@ export interface Send {
   /** Goes through the `LinkDialect` of each link, like the packets that arrive. */
   readonly packet: LinkPacket;
   /**
-   * Whether the driver follows the packet with the history, at the pace of the link. After SNAP,
+   * If set, the driver follows the packet with the history, at the pace of the link. After SNAP,
    * that begins with a snapshot of its state, taken at or after the packet's zxid. Then come a
-   * PROPOSAL and a COMMIT for each transaction after that zxid, or else after the place that it
-   * passed to `logFound`. When it has reached the end of the last `deliver`, it calls
-   * `peer.learnerCaughtUp`. If it cannot send them all, it must close the link.
+   * PROPOSAL and a COMMIT for each transaction after this zxid. At the end of the last `deliver`,
+   * the driver calls `peer.learnerCaughtUp`. If it cannot send them all, it must close the link.
    */
-  readonly isStreamed?: boolean;
+  readonly streamAfter?: bigint | undefined;
 }
 
 /** A connection that a learner wants. */

@@ -7,7 +7,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { registerAdminCommands } from "../../src/cli/admin/command.ts";
+import { registerStatus } from "../../src/cli/status/command.ts";
 import { registerBackup } from "../../src/cli/backup/command.ts";
 import { linesOf, runCommands } from "../cli/support/run-commands.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -26,7 +26,8 @@ async function start(count: number) {
     snapshotSizeFactor: -1,
     txnLogSizeLimitInKb: 1024,
     preAllocSize: 64,
-    snapCount: 40,
+    commitLogCount: 10,
+    snapCount: 100,
     initLimit: 20,
   });
   onTestFinished(() => servers.dispose());
@@ -95,7 +96,7 @@ test(
     const setup = await start(3);
     await replaceDisk(setup, 1e5);
     const words = ["status", "-s", setup.servers.connectString()];
-    const status = async () => (await runCommands([registerAdminCommands], words)).lines.join("\n");
+    const status = async () => (await runCommands([registerStatus], words)).lines.join("\n");
     const expected = /too slow to sync.*It receives \S+ .B\/s, and clients write \S+ .B\/s/su;
     await underWrites(
       setup,

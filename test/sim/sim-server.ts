@@ -43,8 +43,6 @@ class Life implements StreamHost {
   readonly #take: (input: Input) => void;
   /** Snapshots that arrived on a link and wait for installation. */
   readonly bodies = new Map<LinkId, State>();
-  /** Where the log continues for a learner. */
-  readonly logPlaces = new Map<LinkId, LogPlace>();
   /** The last zxid that was streamed to each learner that is catching up. */
   readonly streamed = new Map<LinkId, bigint>();
   nextAcceptedLink = 2;
@@ -413,7 +411,7 @@ export class SimServer implements Server {
   }
 
   #sendAll(life: Life, ready: Ready): void {
-    for (const { links, packet, isStreamed } of ready.sends) {
+    for (const { links, packet, streamAfter } of ready.sends) {
       const capture =
         packet.type === PacketType.snap
           ? (): State => ({ node: this.#state.node, label: packet.zxid })
@@ -422,10 +420,8 @@ export class SimServer implements Server {
         for (const one of life.dialectOf(link).spell(packet)) {
           this.#world.streams.send({ host: life, link }, this.#encode(one), capture);
         }
-        if (isStreamed !== true) continue;
-        const zxid = capture === undefined ? life.logPlaces.get(link)?.position : packet.zxid;
-        if (zxid === undefined) throw new Violation("contract", "a log that was not looked up");
-        life.streamed.set(link, zxid);
+        if (streamAfter === undefined) continue;
+        life.streamed.set(link, streamAfter);
         this.#drainLater(life, link);
       }
     }
@@ -442,7 +438,6 @@ export class SimServer implements Server {
     const position = labels.findLast((label) => label <= zxid) ?? base.label;
     const isThere = zxid >= base.label && random.next() < 0.8;
     const place = { position, next: labels.find((label) => label > zxid) };
-    if (isThere) life.logPlaces.set(link, place);
     scheduler.after(randomInt(random, 1, 20), () => {
       this.#take(life, { kind: "log-found", link, place: isThere ? place : undefined });
     });

@@ -209,6 +209,8 @@ function peerOptionsOf(options: SimOptions, random: Random): World["peerOptions"
       finalizeWaitMs: options.finalizeWaitMs,
       rebroadcastMaxMs: options.rebroadcastMaxMs,
     },
+    // So small that longer DIFFs from memory are streamed too.
+    learnerLimits: { queuedBytesMax: 4000, snapshotsMax: 10, diffsMax: 100 },
     historyLimits: { entriesMax: options.historyEntriesMax, bytesMax: 1 << 20 },
     counterMax: options.counterMax,
     observers: {

@@ -38,10 +38,11 @@ const operations: Operation[] = [
     name: "a log catch-up",
     async run({ logSync }) {
       const place = await logSync.lookUp({ link: 1, zxid: 9n, isAnySize: false }, new DataTree());
+      if (place === undefined) return false;
       const history = new History({ entriesMax: 0, bytesMax: 0 }, LAST);
-      const pieces = logSync.stream(1, history, undefined, () => undefined);
+      const pieces = logSync.stream(1, history, { zxid: 9n }, () => undefined);
       const sent = Buffer.concat(await Array.fromAsync(pieces));
-      return place?.position === 9n && range(10n, LAST).every((at) => sent.includes(payloadOf(at)));
+      return place.position === 9n && range(10n, LAST).every((at) => sent.includes(payloadOf(at)));
     },
     cancel: ({ logSync }) => logSync.release(1),
     lastZxid: LAST,

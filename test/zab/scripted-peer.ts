@@ -231,9 +231,10 @@ export class ScriptedPeer {
 
   /** The packets to send because of the last input. */
   get sent(): string[] {
-    return this.#spelled().map(({ links, packet, isStreamed }) => {
+    return this.#spelled().map(({ links, packet, streamAfter }) => {
       const name = packetNames.get(packet.type) ?? String(packet.type);
-      const log = isStreamed === true && packet.type !== PacketType.snap ? ", then the log" : "";
+      const log =
+        streamAfter !== undefined && packet.type !== PacketType.snap ? ", then the log" : "";
       return `${name} ${formatHex(packet.zxid)} on ${links.join(" ")}${log}`;
     });
   }

@@ -269,6 +269,14 @@ describe("A follower that is catching up", () => {
     ]);
   });
 
+  test("gets a DIFF from memory as a stream if it would fill the queue", () => {
+    const peer = leaderWithLog({
+      learnerLimits: { queuedBytesMax: 100, snapshotsMax: 1, diffsMax: 1 },
+    });
+    join(peer, 4, 2, { zxid: z(3, 1), currentEpoch: 3 });
+    expect(peer.sends).toMatchObject([{ streamAfter: z(3, 1) }]);
+  });
+
   test("no longer counts for the proposals that it had acknowledged", () => {
     const peer = join(leaderWithLog(), 6, 2, { zxid: z(3, 2), currentEpoch: 3 });
     propose(peer.receive(6, "ack", z(4, 0)), z(4, 1))

@@ -26,18 +26,12 @@ import { OBJECT_BYTES_MAX, corruptObject, readWhole, type ArchiveStore } from ".
 
 const compress = promisify(zstdCompress);
 
-/** A base backup's log holds all transactions committed during the snapshot transfer. */
-const BASE_LOG_BYTES_MAX = 2 * 1024 * 1024 * 1024;
-
-/** Encodes transactions, in order. @throws RangeError if they exceed the size limit of readers. */
+/** Encodes transactions, in order. */
 export function encodeLog(payloads: readonly Buffer[]): Promise<Buffer> {
   const bytes = payloads.reduce(
     (sum, payload) => sum + payload.length + RECORD_OVERHEAD_BYTES,
     LOG_HEADER_BYTES,
   );
-  if (bytes > BASE_LOG_BYTES_MAX) {
-    throw new RangeError(`Writes during the base backup exceed ${formatLimit(BASE_LOG_BYTES_MAX)}`);
-  }
   const log = Buffer.allocUnsafe(bytes);
   let offset = encodeLogHeader().copy(log);
   for (const payload of payloads) offset = encodeRecord(log, offset, payload);

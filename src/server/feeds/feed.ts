@@ -233,9 +233,10 @@ export class Feed {
     const { history } = peer;
     const zxid = this.#lastZxid;
     if (zxid < history.last && !this.#access.mayHaveAllAfter(zxid, tree)) {
-      return { kind: "snap", zxid: history.last, isStreamed: true, runs: [] };
+      return { kind: "snap", zxid: history.last, streamAfter: history.last, runs: [] };
     }
-    if (!isWorthLookup(history, zxid) || this.#logPlace === null) return planSync(history, zxid);
+    if (!isWorthLookup(history, zxid) || this.#logPlace === null)
+      return planSync(history, zxid, peer.linkBytesMax);
     if (this.#logPlace !== undefined) return planLogSync(history, zxid, this.#logPlace);
     this.#stage = "preparing";
     void logSync.lookUp({ link: this.#link, zxid, isAnySize: true }, tree).then((place) => {
@@ -248,7 +249,7 @@ export class Feed {
   #start(): void {
     const plan = this.#plan();
     if (plan === undefined) return;
-    const { kind, zxid, isStreamed = false, runs } = plan;
+    const { kind, zxid, streamAfter, runs } = plan;
     this.#method = kind === "snap" ? "snap" : "diff";
     if (this.#host.mustWait(this.#method)) return;
     this.#host.logger.info("Streaming to an archiver", {
@@ -260,9 +261,9 @@ export class Feed {
     this.#stage = "sending";
     this.#send(packetKind[kind], zxid);
     const { logSync, peer, tree } = this.#host.replica;
-    if (isStreamed) {
-      const snapshot = kind === "snap" ? { zxid, tree } : undefined;
-      const body = logSync.stream(this.#link, peer.history, snapshot, () => this.#goLive());
+    if (streamAfter !== undefined) {
+      const start = { zxid: streamAfter, tree: kind === "snap" ? tree : undefined };
+      const body = logSync.stream(this.#link, peer.history, start, () => this.#goLive());
       this.#output.startBody(body);
       return;
     }

@@ -38,6 +38,7 @@ export class CatchUp {
   readonly #buffer = new Fifo<Run>();
   #bufferedAfter: bigint;
   #bufferedBytes = 0;
+  readonly #bufferedBytesMax: number = Infinity;
   #log: Promise<LogHistory | null> | undefined;
   #writtenBytes = 0;
   #sentBytes = 0;
@@ -52,6 +53,8 @@ export class CatchUp {
     this.#bufferedAfter = zxid > history.oldest ? zxid : history.oldest;
     for (const run of history.after(this.#bufferedAfter)) this.applied(run);
     this.#writtenBytes = 0;
+    // These runs are in memory anyway, and the log may no longer have them.
+    this.#bufferedBytesMax = this.#bufferedBytes + options.bufferBytesMax;
   }
 
   /** Bytes by which the writes have outrun the receiver since the start. */
@@ -73,7 +76,7 @@ export class CatchUp {
     this.#buffer.push(run);
     this.#writtenBytes += run.bytes.length;
     this.#bufferedBytes += run.bytes.length + RUN_OVERHEAD_BYTES;
-    this.#shrinkBuffer(this.#options.bufferBytesMax);
+    this.#shrinkBuffer(this.#bufferedBytesMax);
     // Seeking can take seconds, so it overlaps with the snapshot. A read reports errors.
     if (this.sentZxid < this.#bufferedAfter) this.#openLog().catch(() => undefined);
   }

@@ -101,26 +101,24 @@ export class LogSync {
   }
 
   /**
-   * Yields the snapshot, if any, and the transactions after it or after the link's lookup. Start it
-   * while all of `history` is applied. Ends early when the link is released.
+   * Yields a snapshot of `tree`, if given, and the transactions after `zxid`. Start it while all of
+   * `history` is applied. Ends early when the link is released.
    * @throws StorageError when the log does not have all of them.
    */
   async *stream(
     link: LinkId,
     history: History,
-    snapshot: { readonly zxid: bigint; readonly tree: DataTree } | undefined,
+    { zxid, tree }: { readonly zxid: bigint; readonly tree?: DataTree | undefined },
     caughtUp: () => void,
   ): AsyncGenerator<Buffer, void, undefined> {
-    if (snapshot !== undefined) this.release(link);
+    if (this.#histories.get(link)?.position !== zxid) this.release(link);
     const log = this.#histories.get(link) ?? undefined;
-    const zxid = snapshot?.zxid ?? log?.position;
-    if (zxid === undefined) return;
     const { bufferBytesMax } = this;
     const catchUp = new CatchUp({ ...this.#options, history, zxid, log, bufferBytesMax });
     this.#histories.delete(link);
     this.catchUps.set(link, catchUp);
     try {
-      if (snapshot !== undefined) yield* catchUp.snapshot(snapshot.tree);
+      if (tree !== undefined) yield* catchUp.snapshot(tree);
       yield* catchUp.backlog(caughtUp);
     } catch (error) {
       // A release cancels a read, which says nothing about the log.

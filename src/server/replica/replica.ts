@@ -362,21 +362,22 @@ export class Replica {
     this.links.dial(link, { host, port: to === "leader" ? port : (observerMasterPort ?? port) });
   }
 
-  #send({ links, packet, isStreamed = false }: Send): void {
+  #send({ links, packet, streamAfter: zxid }: Send): void {
     const { metrics } = this.#options;
-    const { type, zxid } = packet;
+    const { type } = packet;
     if (type === PacketType.diff || type === PacketType.trunc) {
       metrics.diffsSent += links.length;
-      if (!isStreamed) for (const link of links) this.logSync.release(link);
+      if (zxid === undefined) for (const link of links) this.logSync.release(link);
     }
-    if (!isStreamed) {
+    if (zxid === undefined) {
       this.links.send(links, packet);
       return;
     }
-    const snapshot = type === PacketType.snap ? { zxid, tree: this.tree } : undefined;
-    metrics[snapshot === undefined ? "logDiffsSent" : "snapshotsSent"] += links.length;
+    const tree = type === PacketType.snap ? this.tree : undefined;
+    if (tree !== undefined) metrics.snapshotsSent += links.length;
+    else if (zxid < this.peer.history.oldest) metrics.logDiffsSent += links.length;
     for (const link of links) {
-      const body = this.logSync.stream(link, this.peer.history, snapshot, () => {
+      const body = this.logSync.stream(link, this.peer.history, { zxid, tree }, () => {
         this.schedule();
         this.peer.learnerCaughtUp(link);
       });

@@ -12,8 +12,8 @@ import type { LogPlace } from "../ready.ts";
 export interface SyncPlan {
   readonly kind: "diff" | "trunc" | "snap";
   readonly zxid: bigint;
-  /** See `Send.isStreamed`. There are no `runs` then. */
-  readonly isStreamed?: boolean;
+  /** See `Send.streamAfter`. There are no `runs` then. */
+  readonly streamAfter?: bigint;
   /** Committed transactions to send afterwards. */
   readonly runs: readonly Run[];
 }
@@ -21,8 +21,9 @@ export interface SyncPlan {
 /**
  * Plans a synchronisation from the transactions in memory.
  * @param learnerZxid the newest zxid in the learner's log.
+ * @param queueBytes the link's queue limit. What would fill much of it is streamed.
  */
-export function planSync(history: History, learnerZxid: bigint): SyncPlan {
+export function planSync(history: History, learnerZxid: bigint, queueBytes = Infinity): SyncPlan {
   const last = history.last;
   if (learnerZxid === last) return { kind: "diff", zxid: last, runs: [] };
   if (learnerZxid > last) {
@@ -38,7 +39,9 @@ export function planSync(history: History, learnerZxid: bigint): SyncPlan {
   const runs = history.after(position);
   const kind = choose(learnerZxid, { position, next: runs[0]?.first });
   if (kind === "snap") return snapshot(last);
-  return { kind, zxid: kind === "diff" ? last : position, runs };
+  const zxid = kind === "diff" ? last : position;
+  const isLarge = runs.reduce((sum, { bytes }) => sum + bytes.length, 0) > queueBytes / 4;
+  return isLarge ? { kind, zxid, streamAfter: position, runs: [] } : { kind, zxid, runs };
 }
 
 /** Whether the log may help a learner that is behind everything in memory. */
@@ -52,7 +55,7 @@ export function planLogSync(history: History, learnerZxid: bigint, place: LogPla
   const kind = choose(learnerZxid, place);
   if (kind === "snap" || place.position >= oldest) return snapshot(last);
   const zxid = kind === "diff" ? last : place.position;
-  return { kind, zxid, isStreamed: true, runs: [] };
+  return { kind, zxid, streamAfter: place.position, runs: [] };
 }
 
 /**
@@ -70,5 +73,5 @@ function choose(learnerZxid: bigint, { position, next }: LogPlace): SyncPlan["ki
 }
 
 function snapshot(zxid: bigint): SyncPlan {
-  return { kind: "snap", zxid, isStreamed: true, runs: [] };
+  return { kind: "snap", zxid, streamAfter: zxid, runs: [] };
 }

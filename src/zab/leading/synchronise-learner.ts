@@ -3,7 +3,7 @@
  * `sync-plan.ts` chooses), the proposals in flight if the learner logs them, and NEWLEADER. From
  * the same step on the learner gets everything that follows, so that it misses nothing. Before that
  * it may have to wait for the result of a log lookup, and for its turn. The driver streams a
- * snapshot or the log; that step then comes when the learner has caught up.
+ * snapshot or a long DIFF; that step then comes when the learner has caught up.
  */
 import { PacketType, formatHex, makeZxid, zxidCounter, type Run } from "../../wire/index.ts";
 import type { Membership } from "../membership.ts";
@@ -37,7 +37,7 @@ export function synchroniseLearner(
   learner.method = method;
   learner.stage = "syncing";
   learner.heardAtMs = context.nowMs;
-  learner.isCatchingUp = plan.isStreamed === true;
+  learner.isCatchingUp = plan.streamAfter !== undefined;
   sendHistory(learner, plan, context);
   if (!learner.isCatchingUp) sendNewLeader(learner, parts, state);
 }
@@ -76,17 +76,19 @@ export function endSynchronisation(learner: Learner, { pacing }: LearnerParts): 
 }
 
 /** Returns undefined until the result of the log lookup is known. */
-function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan | undefined {
+function planFor(learner: Learner, context: PeerContext): SyncPlan | undefined {
+  const { history, outbox, learnerLimits } = context;
   const { lastZxid, logPlace, link, wantsLog } = learner;
   if (logPlace === "asked") return undefined;
   const wantsSnapshot = zxidCounter(lastZxid) === 0 && lastZxid > history.last;
-  if (wantsSnapshot) return planSync(history, lastZxid);
+  if (wantsSnapshot) return planSync(history, lastZxid, learnerLimits.queuedBytesMax);
   // A snapshot would hide the loss of committed transactions. Send TRUNC, which the learner
   // rejects.
   const committed = learner.standing?.committedZxid ?? -1n;
   const shared = typeof logPlace === "object" ? logPlace?.position : history.before(lastZxid + 1n);
   if (shared !== undefined && shared < committed) return { kind: "trunc", zxid: shared, runs: [] };
-  if (!isWorthLookup(history, lastZxid) || logPlace === null) return planSync(history, lastZxid);
+  if (!isWorthLookup(history, lastZxid) || logPlace === null)
+    return planSync(history, lastZxid, learnerLimits.queuedBytesMax);
   if (logPlace !== "none") return planLogSync(history, lastZxid, logPlace);
   learner.logPlace = "asked";
   outbox.pending.lookups.push({ link, zxid: lastZxid, isAnySize: wantsLog, committed });
@@ -95,19 +97,20 @@ function planFor(learner: Learner, { history, outbox }: PeerContext): SyncPlan |
 
 function sendHistory(learner: Learner, plan: SyncPlan, context: PeerContext): void {
   const { outbox, logger, history } = context;
-  const { kind, zxid, isStreamed = false } = plan;
+  const { kind, zxid, streamAfter } = plan;
+  const isFromLog = streamAfter !== undefined && streamAfter < history.oldest;
   logger.info("Synchronising learner", {
     learner: learner.sid,
     method: kind,
     learnerZxid: formatHex(learner.lastZxid),
     zxid: formatHex(zxid),
     transactions: plan.runs.reduce((sum, { count }) => sum + count, 0),
-    ...(isStreamed && kind !== "snap" ? { fromLogUpTo: formatHex(history.oldest) } : {}),
+    ...(isFromLog ? { fromLogUpTo: formatHex(history.oldest) } : {}),
   });
   outbox.pending.sends.push({
     links: [learner.link],
     packet: { type: packetKind[kind], zxid, data: null, authInfo: null },
-    isStreamed,
+    streamAfter,
   });
   for (const run of plan.runs) outbox.sendRun([learner.link], PacketType.diffRun, run);
 }

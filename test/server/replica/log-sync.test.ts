@@ -44,7 +44,7 @@ test("after a failed transfer, learners get snapshots for as long as the fault l
   const lookUp = () => sync.lookUp({ link: 2, zxid: 1n, isAnySize: false }, new DataTree());
   files.intercept = (call, file) => (call === "read" && file.endsWith("log.4") ? "EIO" : undefined);
   await lookUp();
-  const pieces = sync.stream(2, endingAt(5n), undefined, () => undefined);
+  const pieces = sync.stream(2, endingAt(5n), { zxid: 1n }, () => undefined);
   await expect(Array.fromAsync(pieces)).rejects.toMatchObject({ code: "io" });
   expect(await lookUp()).toBeUndefined();
   files.intercept = () => undefined;

@@ -5,11 +5,13 @@
  */
 import { ServerFacts } from "../../../src/server/admin/index.ts";
 import { DataTree } from "../../../src/tree/index.ts";
+import { CatchUp } from "../../../src/server/replica/catch-up.ts";
 import { Replica } from "../../../src/server/replica/replica.ts";
 import { RequestProcessor } from "../../../src/server/requests/request-processor.ts";
 import { decodeTxn } from "../../../src/wire/index.ts";
 import { Peer, type DiskOp, type PeerEvent, type Ready } from "../../../src/zab/index.ts";
 import { runningProcess } from "../machine/process.ts";
+import { setTimeout as sleep } from "../machine/timers-promises.ts";
 import { RetentionChecker } from "./retention-checker.ts";
 import type { Server, World } from "./world.ts";
 
@@ -57,6 +59,13 @@ export function installObserver(): void {
     return function (this: ServerFacts, parts): void {
       attach.call(this, parts);
       here()?.canHandOver(parts.clients.leadership);
+    };
+  });
+  wrap(CatchUp.prototype, "backlog", (backlog) => {
+    return async function* (this: CatchUp, caughtUp) {
+      // Simulated snapshots are too small for a backlog to build up.
+      await sleep(Number(this.sentZxid % 3n) * 100);
+      yield* backlog.call(this, caughtUp);
     };
   });
   wrap(Replica.prototype, "start", (start) => {
