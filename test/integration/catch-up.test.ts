@@ -29,6 +29,8 @@ async function start(count: number) {
     commitLogCount: 10,
     snapCount: 100,
     initLimit: 20,
+    syncLimit: 20,
+    "ensemble.election.timeout": 0,
   });
   onTestFinished(() => servers.dispose());
   const leader = count === 1 ? 1 : await servers.whenLed();
@@ -79,6 +81,7 @@ test(
     await replaceDisk(setup, 3e6);
     await underWrites(setup, servers.whenServing([away]));
     const records = servers.log(leader).slice(before);
+    expect(records.filter(({ message }) => message === "Looking for a leader again")).toEqual([]);
     expect(records.filter(({ method }) => method === "snap")).toHaveLength(1);
     expect(records.filter(({ message }) => message === "Dropping learner")).toEqual([]);
     await using joined = await connect(servers.connectString([away]));
