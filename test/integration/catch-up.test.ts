@@ -26,7 +26,6 @@ async function start(count: number) {
     snapshotSizeFactor: -1,
     txnLogSizeLimitInKb: 1024,
     preAllocSize: 64,
-    commitLogCount: 10,
     snapCount: 100,
     initLimit: 20,
     syncLimit: 20,
@@ -39,6 +38,8 @@ async function start(count: number) {
   const client = await connect(servers.connectString([leader]));
   onTestFinished(() => client.close());
   for (let n = 0; n < 400; n++) await client.create(`/n${n}`, randomBytes(VALUE_BYTES));
+  // More transactions than the leader keeps in memory, so that it sends a snapshot.
+  await Promise.all(Array.from({ length: 500 }, () => client.setData("/n0", "")));
   return { servers, leader, away, client };
 }
 
