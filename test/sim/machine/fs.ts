@@ -18,6 +18,11 @@ type Done = (error: Error | null) => void;
 
 export { constants };
 
+/** The simulated disk has no permissions. */
+export function accessSync(path: string): void {
+  if (!existsSync(path)) operations().disk.file(path, "open");
+}
+
 export function existsSync(path: string): boolean {
   return operations().disk.find(path) !== undefined;
 }
