@@ -51,7 +51,7 @@ const OWN_ENTRIES = [
   "operator/in-pod/prepare-for-recovery",
   "server/tls/store",
   "subtree/mirror/index",
-  "system/((files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor)",
+  "system/((files|http|ports|process|watchdog)/index|files/(user-files|explain-denial)|installation|node-floor|server-commands)",
   "testing/supervisor/index",
 ];
 

@@ -79,6 +79,8 @@ export interface ServerReport {
   readonly openMs: number | null;
   /** `tickTime`, `initLimit` and `syncLimit`. */
   readonly timing: ReadonlyMap<string, string>;
+  /** Its process, and the time since its start or last reload. Null if SIGHUP does not reload. */
+  readonly loaded: { readonly pid: number; readonly ageMs: number } | null;
   /** How often its last reloads have failed, since when, and why. */
   readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
@@ -109,6 +111,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
   const zxid = one("Zxid", "(0x[0-9a-f]{1,16})");
   const [adminPort, scheme] = all("Admin port", "(\\d{1,5}) (https?)")[0] ?? [];
   const adminHost = one("Admin address") ?? "";
+  const [loaded] = all("Loaded", "(\\d+) (\\d+)");
   const learners = all("Learner", "(\\d+) (0x[0-9a-f]{1,16})");
   const concerns = all("Alert", "(\\w+) (fault|warning): (.*)").map(
     ([alert = "", weight, message = ""]) => ({ alert, isFault: weight === "fault", message }),
@@ -136,6 +139,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     peerFailures: all("Failing", "(\\d+) (\\w+) (\\w+) (\\S+) (.*)").flatMap(peerFailureOf),
     openMs: count("Ports open"),
     timing: new Map(all("Setting", "(\\w+)=(.*)").map(([key = "", value = ""]) => [key, value])),
+    loaded: loaded ? { pid: Number(loaded[0]), ageMs: Number(loaded[1]) } : null,
     failedReloads: one("Reloads"),
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     slowLearners: new Map(all("Too slow", "(\\d+) (.*)").map(([id, rates]) => [Number(id), rates])),

@@ -17,6 +17,8 @@ export interface Launch {
   readonly D?: readonly string[] | undefined;
   /** Whether `ensemble up` or the operator runs it. @default detected from the file */
   readonly isManaged?: boolean;
+  /** Shared by the loads of one server: see `readLaunch`. */
+  readonly filesRead?: Set<string>;
 }
 
 export interface LoadedFile {
@@ -47,10 +49,10 @@ export function loadAsItsServer(file: string, launch: Launch): ServerConfig {
 }
 
 /** A managed member has other defaults, and ignores Java flags. */
-function sourceOf(file: string, { env, D, isManaged }: Launch): ConfigSource {
+function sourceOf(file: string, { env, D, isManaged, ...rest }: Launch): ConfigSource {
   const isOwnFile =
     isManaged ?? /^ensemble\.operatorDigest=/mu.test(readTextFile(file, "properties") ?? "");
-  return isOwnFile ? { isOwnFile } : readLaunch(file, env, D);
+  return isOwnFile ? { isOwnFile } : readLaunch(file, env, D, rest);
 }
 
 /** Substitutes a listed server id for `myid`, so that the other checks can run. */

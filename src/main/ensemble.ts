@@ -25,7 +25,7 @@ import {
   createWinstonLogger,
 } from "../system/process/index.ts";
 import type { ClosableLogger, LoggerOptions } from "../system/process/index.ts";
-import { SERVER_COMMANDS } from "./server-commands.ts";
+import { SERVER_COMMANDS } from "../system/server-commands.ts";
 
 const loggers: ClosableLogger[] = [];
 /** Loggers whose records are read separately from what the process prints: in a file or a pipe. */

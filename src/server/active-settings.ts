@@ -28,6 +28,8 @@ const ADDRESS_KEYS: readonly string[] = ["clientPort", "clientPortAddress"];
 const USER_KEYS = [JAAS_KEY, "sasl.serverconfig", "SASLAuthenticationProvider.superPassword"];
 
 export class ActiveSettings {
+  /** When the last reload began, by `performance.now()`. */
+  loadedMs = 0;
   readonly #config: ServerConfig;
   readonly #read: () => ServerConfig;
   readonly #logger: Logger;
@@ -90,6 +92,7 @@ export class ActiveSettings {
    * @throws ConfigError when the files cannot be used; in this case nothing changes.
    */
   reload(): Reloaded {
+    this.loadedMs = performance.now();
     try {
       const reloaded = this.#reload();
       this.#failedReloads = undefined;
@@ -113,7 +116,7 @@ export class ActiveSettings {
     this.#rereadKeys();
     commitTls?.();
     const applied = changed.some((name) => USER_KEYS.includes(name)) ? [] : this.#applyUsers(next);
-    const keepsLogins = isDeepStrictEqual(fixedLoginsOf(this.#config), fixedLoginsOf(next));
+    const keepsLogins = isDeepStrictEqual(loginsOf(this.#config), loginsOf(next));
     if (!keepsLogins && !changed.includes(JAAS_KEY)) changed.push(JAAS_KEY);
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
     for (const name of changed) {
@@ -173,10 +176,10 @@ export class ActiveSettings {
   }
 }
 
-/** Returns the contents of the JAAS file that only a restart applies. */
-function fixedLoginsOf({ auth, quorumSasl }: ServerConfig): unknown[] {
+/** Returns what the JAAS file configures, for comparison. */
+function loginsOf({ auth, quorumSasl }: ServerConfig): unknown[] {
   const keyOf = (module: typeof auth.kerberos) => [module?.keytab, module?.principal];
   const peers = quorumSasl?.mechanism;
   const ofPeers = peers?.kind === "kerberos" ? [peers.learner, peers.server].map(keyOf) : peers;
-  return [auth.saslPasswords === null, keyOf(auth.kerberos), ofPeers];
+  return [auth.saslPasswords, keyOf(auth.kerberos), ofPeers];
 }

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ImageName } from "../../src/container/image.ts";
 import { prepareContainer } from "../../src/container/prepare.ts";
-import { loadLaunched } from "../../src/cli/server/load-launched.ts";
+import { launchedLoader } from "../../src/cli/server/load-launched.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { lockFolder } from "../../src/system/files/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -383,7 +383,7 @@ test("an id that the server wrote can be corrected until it was used", async () 
 test("'ensemble server' names the variables of images", () => {
   const { root } = container({ "zoo.cfg": "dataDir=ROOT\nclientPort=2181" });
   const env = { ZOO_MY_ID: "2", ZOOKEEPER_TICK_TIME: "1", ZOO_PORT: "tcp://10.0.0.1:2181" };
-  const config = loadLaunched(join(root, "zoo.cfg"), { env });
+  const config = launchedLoader(join(root, "zoo.cfg"), { env })();
   expect(config.warnings.map(({ message }) => message)).toContainEqual(
     expect.stringMatching(/^ZOOKEEPER_TICK_TIME, ZOO_MY_ID: no effect/u),
   );

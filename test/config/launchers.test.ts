@@ -9,7 +9,7 @@ const SCRIPT = "/etc/zookeeper/conf/java.env";
 const START = "dataDir=/data\nclientPort=2181\nautopurge.purgeInterval=1\n";
 
 function load(env: Variables, files: Record<string, string> = {}, lines = "") {
-  const source = readLaunch(FILE, env, [], (path) => files[path] ?? null);
+  const source = readLaunch(FILE, env, [], { readFile: (path) => files[path] ?? null });
   const config = parseServerConfig(START + lines, FILE, () => null, source);
   return { ...config, config, told: config.warnings.map(({ message }) => message) };
 }
@@ -136,11 +136,15 @@ describe("A script", () => {
 
   test("that includes another, or cannot be read, is named", () => {
     expect(load({}, { [SCRIPT]: "[ -f /a ] && . /a" }).told.join()).toContain("includes /a");
-    const { warnings } = readLaunch(FILE, {}, [], (file) => {
+    const readFile = (file: string): null => {
       if (file === SCRIPT) throw new ConfigError({ file, expected: "a file that can be read" });
       return null;
-    });
+    };
+    const { warnings } = readLaunch(FILE, {}, [], { readFile });
     expect(warnings).toMatchObject([{ message: expect.stringContaining(SCRIPT) as unknown }]);
+    const filesRead = new Set<string>();
+    readLaunch(FILE, {}, [], { readFile: () => "", filesRead });
+    expect(() => readLaunch(FILE, {}, [], { readFile, filesRead })).toThrow(SCRIPT);
   });
 
   test("cannot make a value grow without end", () => {
@@ -200,7 +204,8 @@ describe("The variables of the systemd unit", () => {
       [UNIT]: `JVMFLAGS=${FLAG}`,
       "/etc/systemd/system/ensemble.service": "ExecStart=ensemble server /opt/zoo.cfg\n",
     };
-    const read = (file: string) => readLaunch(file, {}, [], (path) => files[path] ?? null);
+    const read = (file: string) =>
+      readLaunch(file, {}, [], { readFile: (path) => files[path] ?? null });
     expect(read("/opt/zoo.cfg").properties).toHaveLength(1);
     expect(read("/home/zoo.cfg").properties).toEqual([]);
   });

@@ -1,13 +1,14 @@
 /** Signals to `ensemble server`, and the loss of its log's reader. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { writeEnsembleScript } from "../support/ensemble-script.ts";
 import { eventually } from "../support/eventually.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 import { connect as connectClient } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
@@ -72,6 +73,46 @@ test("on a terminal, SIGHUP reloads, and a closed terminal stops the server", as
   await eventually("it has reloaded", async () => (await answer("ruok")) === "imok");
   terminal.kill("SIGKILL");
   await eventually("it has stopped", async () => (await answer("ruok")) === "", 60_000);
+});
+
+async function reload(folder: string): Promise<string> {
+  const options = { cwd: folder, allowFailure: true };
+  const ran = await runCommand(writeEnsembleScript(folder), ["reload", "zoo.cfg"], options);
+  return `${ran.exitCode}: ${ran.stderr}`;
+}
+
+test.each([
+  ["an offline command", "recover", "", /^1: .*no server is running/su],
+  ["an older release", "server", "", /^1: .*older release/su],
+  ["a server whose port another one has", "server", "Loaded: 1 0", /^1: .*client port/su],
+])("'reload' does not signal %s", async (_, command, details, message) => {
+  const { folder, port } = await layOut();
+  mkdirSync(join(folder, "data"));
+  const script = `import { createServer } from "node:net";
+    import { lockFolder } from "./src/system/files/lock-folder.ts";
+    globalThis.lock = lockFolder(${JSON.stringify(join(folder, "data"))}, "ensemble.lock");
+    createServer((socket) => socket.resume().end("Mode: standalone\\n${details}"))
+      .listen(${port}, "127.0.0.1", console.log);`;
+  const holder = spawn(process.execPath, ["-e", script, command]);
+  onTestFinished(() => void holder.kill());
+  await once(holder.stdout, "data");
+  expect(await reload(folder)).toMatch(message);
+  expect(await ask(port, "srvr")).toContain("standalone");
+});
+
+test("'reload' raises an exhausted connection limit, and rejects an unreadable java.env", async () => {
+  const { folder, port } = await layOut("maxClientCnxns=1");
+  const script = join(folder, "java.env");
+  writeFileSync(script, "SERVER_JVMFLAGS=-Dzookeeper.4lw.commands.whitelist=ruok");
+  await new CommandRun(folder, "server", "zoo.cfg").match(/"serving":true/u);
+  const client = await connectClient(`127.0.0.1:${port}`);
+  appendFileSync(join(folder, "zoo.cfg"), "maxClientCnxns=9\n");
+  expect(await reload(folder)).toMatch(/^0: /u);
+  await client.close();
+  rmSync(script);
+  mkdirSync(script);
+  expect(await reload(folder)).toMatch(/^1: .*rejected the reload/su);
+  expect(await ask(port, "ruok")).toBe("imok");
 });
 
 test("a server survives SIGHUP and the loss of its log's reader, and prints a diagnosis", async () => {

@@ -133,6 +133,14 @@ describe("A reload", () => {
     expect(config.auth.saslPasswords).toEqual(new Map([["new", "pw"]]));
   });
 
+  test("reports users that wait for a restart together with another setting", () => {
+    const jaas = { text: section("old") };
+    const { edit, inForce } = start(`${KEY}=/jaas`, MEMBERS, jaas);
+    jaas.text = section("new");
+    edit(`${KEY}=/jaas\nSASLAuthenticationProvider.superPassword=another-password`);
+    expect(inForce.reload().awaitingRestart).toContain(KEY);
+  });
+
   test("that fails on TLS keeps the disk keys and the users, and is logged once", () => {
     const jaas = { text: section("old") };
     const { config, logger, edit, inForce } = start(`${KEY}=/jaas`, MEMBERS, jaas);

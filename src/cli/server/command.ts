@@ -10,7 +10,7 @@ import type { SafetyReport } from "../../server/index.ts";
 import { addExamples } from "../shared/examples.ts";
 import { addServeOptions, propertyOption, serve, whenStopRequested } from "../shared/serve.ts";
 import type { ServeDeps, ServeFlags } from "../shared/serve.ts";
-import { loadLaunched } from "./load-launched.ts";
+import { launchedLoader } from "./load-launched.ts";
 
 /** Dependencies of the command, which the process provides. */
 export interface ServerDeps extends ServeDeps {
@@ -52,7 +52,7 @@ export function registerServer(program: Command, deps: ServerDeps): void {
 }
 
 async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Promise<void> {
-  const readConfig = (): ServerConfig => loadLaunched(file, { env: deps.env, D: flags.D });
+  const readConfig = launchedLoader(file, { env: deps.env, D: flags.D });
   const config = readConfig();
   if (flags.check === true) {
     for (const { message } of config.warnings) deps.print(`warning: ${message}`);

@@ -3,11 +3,14 @@ import { generalWarning, loadAsItsServer } from "../../config/index.ts";
 import type { Launch, ServerConfig } from "../../config/index.ts";
 import { imageVariables } from "../../container/image-variables.ts";
 
-/** @throws ConfigError */
-export function loadLaunched(file: string, { env, D }: Launch): ServerConfig {
-  const config = loadAsItsServer(file, { env, D, isManaged: false });
+/** Returns the loader for the start and for each reload, which throws ConfigError. */
+export function launchedLoader(file: string, { env, D }: Launch): () => ServerConfig {
+  const launch = { env, D, isManaged: false, filesRead: new Set<string>() };
   const names = [...imageVariables(env).keys()].join(", ");
   const why = "this server reads its file; only 'ensemble container' reads image variables";
   const unread = names === "" ? [] : [generalWarning("launcher", `${names}: no effect: ${why}`)];
-  return { ...config, warnings: [...unread, ...config.warnings] };
+  return () => {
+    const config = loadAsItsServer(file, launch);
+    return { ...config, warnings: [...unread, ...config.warnings] };
+  };
 }

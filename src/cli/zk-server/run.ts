@@ -4,6 +4,7 @@
  */
 import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import type { ServerReport } from "../../admin/index.ts";
 import { EnsembleError, errnoOf, type Clock } from "../../base/index.ts";
 import { ConfigError, parseProperties, parseServerConfig } from "../../config/index.ts";
 import { loadAsItsServer, readTextFile, type ServerConfig } from "../../config/index.ts";
@@ -13,8 +14,9 @@ import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import { createFolder, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
 import { pause, systemTimers, type Environment } from "../../system/index.ts";
+import { SERVER_COMMANDS } from "../../system/server-commands.ts";
 import { ExitCode } from "../exit-code.ts";
-import { loadLaunched } from "../server/load-launched.ts";
+import { launchedLoader } from "../server/load-launched.ts";
 import { askOwnServer, ownPortOf } from "../shared/ask-own-server.ts";
 import type { Screen } from "../shared/output/command-deps.ts";
 import { serve, whenStopRequested, type ServeDeps } from "../shared/serve.ts";
@@ -43,6 +45,7 @@ const POLL_MS = 50;
 
 /** Below systemd's limit of 90 s. A server that still reads its data then counts as started. */
 const WAIT_TIMEOUT_MS = 60_000;
+const RELOAD_TIMEOUT_MS = 10_000;
 
 const LOG_LINES_SHOWN = 5;
 
@@ -63,7 +66,7 @@ export async function runAction(
   if (action === "start-foreground") return startForeground(file, deps);
   let config: ServerConfig;
   try {
-    config = loadAsItsServer(file, { env: deps.env, isManaged: false });
+    config = loadAsItsServer(file, action === "reload" ? deps : { ...deps, isManaged: false });
   } catch (cause) {
     if (errnoOf(cause) !== "CONFIG_INVALID" || !(cause instanceof Error)) throw cause;
     if (action === "start") deps.stdout.write("Starting zookeeper ... FAILED TO START\n");
@@ -101,7 +104,7 @@ function readMinimalConfig(file: string): ServerConfig | null {
 
 async function startForeground(file: string, deps: ZkServerDeps): Promise<void> {
   const stopWanted = whenStopRequested({ logLevel: "info" }, deps);
-  const readConfig = (): ServerConfig => loadLaunched(file, deps);
+  const readConfig = launchedLoader(file, deps);
   const config = readConfig();
   const other = await describeRunning(config);
   if (other !== null) throw new EnsembleError("refused", `Cannot start: ${other}`);
@@ -117,8 +120,7 @@ async function status({ config, stdout }: Context): Promise<boolean> {
   }
   const { port, host, hasTls } = own;
   stdout.write(`Client port found: ${port}. Client address: ${host}. Client SSL: ${hasTls}.\n`);
-  const answer = await askOwnServer(config, own);
-  const mode = answer.ok ? answer.value.mode : null;
+  const mode = (await queryServer(config))?.mode ?? null;
   stdout.write(
     mode === null ? "Error contacting service. It is probably not running.\n" : `Mode: ${mode}\n`,
   );
@@ -195,22 +197,45 @@ async function stop(context: Context): Promise<boolean> {
   return true;
 }
 
-/** Sends SIGHUP, which needs no credentials, and then asks the server for the result. */
+/** Sends SIGHUP, which needs no credentials, and waits until the server reports the result. */
 async function reload(context: Context): Promise<void> {
-  const { config, stdout } = context;
+  const { config, clock, stdout } = context;
   const fail = (message: string): Error => new EnsembleError("refused", message);
+  const startMs = clock.monotonicMs();
   const pid = serverOnFolder(config.dataDir);
-  if (pid === null) throw fail(`Cannot reload: no server is running on '${config.dataDir}'`);
+  const absent = fail(`Cannot reload: no server is running on '${config.dataDir}'`);
+  if (pid === null || runsServer(pid) === false) throw absent;
+  await waitUntil(context, async () => !isAlive(pid) || isListening(config));
+  let report = await queryServer(config);
+  // A server at its connection limit cannot be queried, and needs a reload to raise the limit.
+  if (report === null ? runsServer(pid) !== true : report.loaded?.pid !== pid) {
+    const why = "it is an older release, or does not answer on the configured client port";
+    throw fail(`Cannot reload process ${pid}: ${why}. Restart it, or use the admin API`);
+  }
+  if (serverOnFolder(config.dataDir) !== pid) throw absent;
   const errno = signal(pid, "SIGHUP");
   if (errno !== null) throw fail(`Cannot signal process ${pid}: ${errno}. Run as its user`);
-  // The server may answer this first query before it handles the signal, but not the second.
-  await waitUntil(context, async () => !isAlive(pid) || isListening(config));
-  const port = ownPortOf(config);
-  const answer = port && (await askOwnServer(config, port));
-  if (answer?.ok !== true) throw fail("Sent SIGHUP, but cannot query the server. Check its log");
-  const { failedReloads } = answer.value;
+  const endMs = clock.monotonicMs() + RELOAD_TIMEOUT_MS;
+  do {
+    if (clock.monotonicMs() > endMs) throw fail("Sent SIGHUP, but got no result. Check the log");
+    await pause(systemTimers, POLL_MS);
+    report = await queryServer(config);
+  } while (report?.loaded?.pid !== pid || report.loaded.ageMs > clock.monotonicMs() - startMs);
+  const { failedReloads } = report;
   if (failedReloads !== null) throw fail(`The server rejected the reload: ${failedReloads}`);
   stdout.write("Reloaded. The server's log lists any changes that need a restart\n");
+}
+
+/** Commands such as `recover` lock the data too, and SIGHUP would kill them. Null if unknown. */
+function runsServer(pid: number): boolean | null {
+  const line = readTextIfExists(`/proc/${pid}/cmdline`);
+  return line ? SERVER_COMMANDS.includes(/\0([a-z][a-z-]*)\0/u.exec(line)?.[1] ?? "") : null;
+}
+
+async function queryServer(config: ServerConfig): Promise<ServerReport | null> {
+  const port = ownPortOf(config);
+  const answer = port && (await askOwnServer(config, port));
+  return answer?.ok === true ? answer.value : null;
 }
 
 /** Detects Ensemble or ZooKeeper on this data. Another user's is visible only by its port. */

@@ -25,21 +25,25 @@ const NEEDS_SHELL = "its value needs shell evaluation, which Ensemble does not p
 /**
  * @param file - the server's configuration file.
  * @param commandLine - the text after each `-D` of the server's own command.
+ * @throws ConfigError if a file that an earlier call added to `filesRead` has become unreadable.
  */
 export function readLaunch(
   file: string,
   env: Variables,
   commandLine: readonly string[] = [],
-  readFile: ReadTextFile = readTextFile,
+  { readFile = readTextFile, filesRead = new Set<string>() } = {},
 ): ConfigSource {
   const warnings: ConfigWarning[] = [];
   const readIfAble: ReadTextFile = (path) => {
     try {
-      return readFile(path, "properties");
+      const text = readFile(path, "properties");
+      if (text !== null) filesRead.add(path);
+      return text;
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       // In a service, systemd has already read this file as root.
       if (path === UNIT_VARIABLES_FILE && env["INVOCATION_ID"] !== undefined) return null;
+      if (filesRead.has(path)) throw error;
       warnings.push(generalWarning("no_effect", `${error.message}: its flags have no effect`));
       return null;
     }

@@ -49,6 +49,7 @@ export function formatDetails(
     ...(facts.tls.admin?.settings.takesPlain === false ? ["Admin HTTPS: required"] : []),
     ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),
     ...(showsMembers ? Object.entries(timing).map((pair) => `Setting: ${pair.join("=")}`) : []),
+    `Loaded: ${process.pid} ${Math.floor(performance.now() - facts.settings.loadedMs)}`,
     ...formatFailures(facts),
     ...learners
       .filter(({ stage }) => stage === "synced")
