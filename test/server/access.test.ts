@@ -271,7 +271,11 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
     settings: { failedReloads: { count: 1, sinceMs: 0, error: "secret" } },
     health: { activeAlerts: (show: (path: string) => string) => [{ message: show(path) }] },
     parts: {
-      replica: { peer: { standing: { currentEpoch: 1, lastZxid: 0n } } },
+      replica: {
+        tree: rig.tree,
+        peer: { learners: () => [], standing: { currentEpoch: 1, lastZxid: 0n } },
+      },
+      storage: {},
       clients: { feeds: {} },
       reach: {},
       memory: { room: { largest: [{ path }] } },
