@@ -71,9 +71,11 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds without progress before the backup fails.
+                  description: >-
+                    Timeout for the backup, in seconds. With the default, an hour's stall also fails
+                    it.
                   format: int32
-                  default: 3600
+                  default: 604800
                 resources:
                   description: Resources of the container that writes the backup.
                   type: object

@@ -114,9 +114,11 @@ spec:
                   type: integer
                   minimum: 10
                   maximum: 604800
-                  description: Seconds that reading the archive may stall.
+                  description: >-
+                    Timeout for reading the archive, in seconds. With the default, an hour's stall
+                    also fails it.
                   format: int32
-                  default: 3600
+                  default: 604800
                 resources:
                   description: Resources of the container that reads the archive.
                   type: object

@@ -9,6 +9,7 @@ export interface Container {
   readonly env?: readonly { readonly name: string; readonly value?: string | undefined }[];
   readonly resources?: Partial<Record<"requests" | "limits", { readonly memory?: string }>>;
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
+  readonly startupProbe?: { readonly httpGet?: { readonly path?: string } };
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }
 

@@ -47,9 +47,16 @@ export class PhaseWaiter {
   readonly #deps: CommandDeps;
   readonly #output: Output;
   readonly #timeoutMs: number;
+  readonly #untimedPhases: readonly string[];
   #shown = "";
 
-  constructor(flags: Pick<BackupFlags, "timeout">, deps: CommandDeps, output: Output) {
+  constructor(
+    flags: Pick<BackupFlags, "timeout">,
+    deps: CommandDeps,
+    output: Output,
+    untimedPhases: readonly string[] = [],
+  ) {
+    this.#untimedPhases = untimedPhases;
     this.#timeoutMs = readDuration("--timeout", flags.timeout);
     this.stop = stopSignalOf(deps);
     this.#deps = deps;
@@ -71,6 +78,7 @@ export class PhaseWaiter {
   ): Promise<T> {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
+    let untimedMs = 0;
     for (;;) {
       const object = await attempt(read());
       if (object instanceof EnsembleError && object.code !== "notServing") throw object;
@@ -83,7 +91,8 @@ export class PhaseWaiter {
       }
       const spentMs = clock.monotonicMs() - startMs;
       const spent = formatDuration(Math.floor(spentMs / 1000) * 1000);
-      if (this.stop.aborted || spentMs >= this.#timeoutMs) {
+      if (this.#untimedPhases.some((phase) => phase === outcome?.phase)) untimedMs = spentMs;
+      if (this.stop.aborted || spentMs - untimedMs >= this.#timeoutMs) {
         const state = outcome === null ? "" : ` (${escapeLine(outcome.message)})`;
         throw new EnsembleError("timedOut", `Stopped waiting after ${spent}${state}`);
       }

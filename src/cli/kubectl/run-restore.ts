@@ -36,6 +36,8 @@ export interface RestoreFlags extends BackupFlags {
   readonly archive?: string;
   readonly identitySecret?: string;
   readonly yes?: true;
+  /** Without an explicit `--timeout`, only the operator limits the reading of the archive. */
+  readonly hasTimeout?: true;
 }
 
 export async function runRestore(
@@ -46,7 +48,7 @@ export async function runRestore(
   const time = flags.time === undefined ? undefined : timeForSpec(flags.time, deps.clock.wallMs());
   checkFlags(flags, deps);
   const output = new Output(flags, deps);
-  const waiter = new PhaseWaiter(flags, deps, output);
+  const waiter = new PhaseWaiter(flags, deps, output, flags.hasTimeout ? [] : ["Preparing"]);
   const target = await findEnsemble(given, flags, deps.env);
   requireObject(target);
   const { cluster, ensemble } = target;
@@ -79,10 +81,6 @@ export async function runRestore(
     await cluster.set(RESTORE, object, "/spec/ensembleUid", ensembleUid);
   } catch (error) {
     if (!(error instanceof EnsembleError)) throw error;
-    if (error.code === "timedOut" && !waiter.stop.aborted) {
-      const next = `${RESTORE.kind} ${name} continues, but changes nothing until you confirm it`;
-      throw new EnsembleError(error.code, `${error.message}\n${next}: see its status`);
-    }
     const failure = await attempt(cluster.delete(RESTORE, object));
     const rest =
       failure instanceof EnsembleError ? `Delete ${RESTORE.kind} ${name} yourself` : null;

@@ -99,6 +99,7 @@ function defineRestore(define: Define): void {
     .option("--identity-secret <name>", "the Secret with the key of an encrypted archive")
     .option("-y, --yes", "skip the confirmation prompt");
   addObjectOptions(restore);
+  restore.on("option:timeout", () => restore.setOptionValue("hasTimeout", true));
 }
 
 function addObjectOptions(command: Command): void {

@@ -26,7 +26,18 @@ const ENSEMBLE = objectName("The Ensemble, in the same namespace.");
 
 const COUNT_MAX = 1000;
 const TRANSACTIONS_MAX = 2_000_000_000;
-export const DEADLINE_SECONDS_MAX = 604_800;
+const DEADLINE_SECONDS_MAX = 604_800;
+const STALL_SECONDS = 3600;
+
+/** Returns how long a pod may make no progress; null if the spec sets a deadline instead. */
+export function stallSecondsOf(spec: { readonly deadlineSeconds: number }): number | null {
+  return spec.deadlineSeconds === DEADLINE_SECONDS_MAX ? STALL_SECONDS : null;
+}
+
+function deadline(work: string) {
+  const about = `Timeout for ${work}, in seconds. With the default, an hour's stall also fails it.`;
+  return withDefault(intRange(about, [10, DEADLINE_SECONDS_MAX]), DEADLINE_SECONDS_MAX);
+}
 
 /** The fields that select a recovery target. They are the same wherever data is restored. */
 export const RECOVERY_TARGET_FIELDS = {
@@ -169,10 +180,7 @@ const BACKUP_SPEC = strictObject(
   {
     ensemble: required(ENSEMBLE),
     store: required(STORE),
-    deadlineSeconds: withDefault(
-      intRange("Seconds without progress before the backup fails.", [10, DEADLINE_SECONDS_MAX]),
-      3600,
-    ),
+    deadlineSeconds: deadline("the backup"),
     resources: passThrough("Resources of the container that writes the backup."),
   },
   [{ rule: "self == oldSelf", message: "Expected an unchanged spec: create a new backup" }],
@@ -188,10 +196,7 @@ const RESTORE_SPEC = strictObject(
         "the status only shows what would be restored. A restore changes status.ensembleUid.",
       64,
     ),
-    deadlineSeconds: withDefault(
-      intRange("Seconds that reading the archive may stall.", [10, DEADLINE_SECONDS_MAX]),
-      3600,
-    ),
+    deadlineSeconds: deadline("reading the archive"),
     resources: passThrough("Resources of the container that reads the archive."),
   },
   RECOVERY_TARGET_RULES,

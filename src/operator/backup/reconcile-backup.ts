@@ -1,7 +1,7 @@
 /** Takes the backup that an `EnsembleBackup` wants, once. */
 import { JOB, conditionOf, statusOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
-import type { BackupSpec } from "../api/backup-schemas.ts";
+import { stallSecondsOf, type BackupSpec } from "../api/backup-schemas.ts";
 import type { RecoveryPointStatus } from "../api/backup-status.ts";
 import {
   backupJobName,
@@ -58,7 +58,7 @@ export async function reconcileBackup(
   if (hasFailed) return { report: { phase: "Failed", message: problem ?? "The Job failed" } };
   const report = { phase: "Running", message: problem ?? "The backup is being written" };
   if (live === undefined || isRunning(pod) || failureOf(pod) !== null) return { report };
-  const isLate = tools.ageMsOf(createdMsOf(live)) > spec.deadlineSeconds * 1000;
+  const isLate = tools.ageMsOf(createdMsOf(live)) > (stallSecondsOf(spec) ?? Infinity) * 1000;
   const message = `Deadline exceeded: ${problem ?? "The pod has not started"}`;
   return isLate ? { report: { phase: "Failed", message } } : { report, requeueAfterMs: POLL_MS };
 }

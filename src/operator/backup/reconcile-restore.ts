@@ -9,7 +9,7 @@ import { DEPLOYMENT, NETWORK_POLICY, SERVICE } from "../../kube/index.ts";
 import { conditionOf, isPodReady, podSpecOf, statusOf, templateOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
-import type { RestoreSpec } from "../api/backup-schemas.ts";
+import { stallSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
 import type { StoreStatus } from "../api/backup-status.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
@@ -156,8 +156,7 @@ async function prepare(
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
     const ageMs = tools.ageMsOf(Date.parse(String(since)));
-    const isWorking = isRunning(pod) && !keepsFailing(pod);
-    if (!isWorking && ageMs > deadlineMsOf(owner, recorded) && (isFirst || pod !== undefined)) {
+    if (ageMs > deadlineMsOf(owner, recorded, pod) && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
@@ -191,9 +190,14 @@ function memoryMiBOf(
 }
 
 /** A bootstrap has no deadline: after a disaster, its store may appear at any time. */
-function deadlineMsOf({ name, spec }: BackupOwner<RestoreSpec>, recorded: Recorded): number {
+function deadlineMsOf(
+  { name, spec }: BackupOwner<RestoreSpec>,
+  recorded: Recorded,
+  pod: KubeObject | undefined,
+): number {
   const isBootstrap = bootstrappedBy(name) === spec.ensemble && awaitsFirstData(recorded);
-  return isBootstrap ? Infinity : spec.deadlineSeconds * 1000;
+  const stallSeconds = isRunning(pod) && !keepsFailing(pod) ? null : stallSecondsOf(spec);
+  return isBootstrap ? Infinity : (stallSeconds ?? spec.deadlineSeconds) * 1000;
 }
 
 async function pollOffer(

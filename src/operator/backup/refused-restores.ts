@@ -4,7 +4,7 @@
  */
 import { folderOf } from "../../backup/index.ts";
 import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
-import type { RestoreSpec } from "../api/backup-schemas.ts";
+import { stallSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { BACKUP_CONTAINER, STORE_LABEL } from "../desired/backup-pods.ts";
 import { hashOf } from "../objects/applied-children.ts";
@@ -42,11 +42,12 @@ export function isRefused(attempt: Attempt, wallMs: number): boolean {
   const { phase, refusedFor = "", conditions } = readStatus(attempt.object);
   const keyless = digestOf({ ...attempt, keyDigest: undefined });
   if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
-  const { ensembleUid, deadlineSeconds } = readOwner<RestoreSpec>(attempt.object).spec;
+  const { spec } = readOwner<RestoreSpec>(attempt.object);
+  const windowMs = (stallSecondsOf(spec) ?? spec.deadlineSeconds) * 1000;
   const since = conditions?.find(({ type }) => type === "Stalled")?.lastTransitionTime ?? "";
   const distanceMs = Math.abs(wallMs - Date.parse(since));
   // A key rotation must not let a forgotten or misdated restore replace live data.
-  if (ensembleUid !== undefined && distanceMs > deadlineSeconds * 1000) return true;
+  if (spec.ensembleUid !== undefined && distanceMs > windowMs) return true;
   // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
   return refusedFor === keyless || refusedFor === digestOf(attempt);
 }

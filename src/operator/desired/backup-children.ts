@@ -3,7 +3,7 @@
  * and a Deployment with a Service that offers restored data to members.
  */
 import { hashText } from "../../base/index.ts";
-import { DEADLINE_SECONDS_MAX } from "../api/backup-schemas.ts";
+import { stallSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
@@ -139,7 +139,7 @@ export function buildBackupJob(
     // A NetworkPolicy takes a moment to admit a new pod. A permanent failure must still be reported
     // before the deadline.
     ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
-    ...["--stall-timeout", `${deadlineSeconds}s`],
+    ...stallArgs(owner.spec),
     ...recipientArgs(store.spec),
   ];
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
@@ -149,11 +149,15 @@ export function buildBackupJob(
     metadata: metadataOf(owner, instance),
     spec: {
       backoffLimit: 0,
-      // Only for a pod that cannot exit, as on a hung mount.
-      activeDeadlineSeconds: DEADLINE_SECONDS_MAX,
+      activeDeadlineSeconds: deadlineSeconds,
       template: buildBackupPod({ ...pod, restartPolicy: "Never", isServing: false }),
     },
   };
+}
+
+function stallArgs(spec: BackupSpec | RestoreSpec): string[] {
+  const seconds = stallSecondsOf(spec);
+  return seconds === null ? [] : ["--stall-timeout", `${seconds}s`];
 }
 
 /** What a restore needs to know besides its spec. */
@@ -185,7 +189,7 @@ export function buildOffer(
     ...(spec.time === undefined ? [] : ["--time", spec.time]),
     ...(spec.before === undefined ? [] : ["--before", spec.before]),
     ...zxidArgs(zxid ?? spec.zxid),
-    ...["--stall-timeout", `${spec.deadlineSeconds}s`],
+    ...stallArgs(spec),
     ...identityArgs(spec.identitySecretName),
     ...["--namespace", owner.namespace, ...REPORT_ARGS],
   ];

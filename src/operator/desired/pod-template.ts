@@ -27,6 +27,8 @@ export interface PodOptions {
   readonly releasesNodes?: boolean;
   /** Whether the member gets the uid of its pod, so that it can be fenced. @default true */
   readonly exposesPodUid?: boolean;
+  /** @default `STARTED_OR_LOADING` */
+  readonly startupPath?: string | undefined;
   /** The port at which members listen for clients. @default `CLIENT_PORT` */
   readonly clientPort?: number;
 }
@@ -123,7 +125,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
     ...(hasAdditions(spec.podTemplate)
       ? { terminationMessagePolicy: "FallbackToLogsOnError" }
       : {}),
-    startupProbe: probe("/startupz", probes.startup),
+    startupProbe: probe(options.startupPath ?? STARTED_OR_LOADING, probes.startup),
     livenessProbe: probe("/livez", probes.liveness),
     readinessProbe: probe(
       isLeaderServing(spec.config) ? "/readyz" : READY_OR_LEADING,
@@ -152,6 +154,9 @@ function hasAdditions({ env = [], secrets = [], volumes = [] }: PodAdditions): b
  * were never ready, the disruption budget would not let any other pod go.
  */
 const READY_OR_LEADING = "/readyz?exclude=not-accepting-clients";
+
+/** Servers up to 0.3.0 ignore the parameter. */
+export const STARTED_OR_LOADING = "/startupz?allow=loading";
 
 /**
  * Returns the fields for scheduling. Unless the spec sets podAntiAffinity, pods go to different

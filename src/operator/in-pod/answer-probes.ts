@@ -2,6 +2,7 @@
 import { TextServer, probePage } from "../../system/http/index.ts";
 import { pause, systemTimers } from "../../system/index.ts";
 import { MEMBER_PORTS } from "../desired/child.ts";
+import { STARTED_OR_LOADING } from "../desired/pod-template.ts";
 
 /** Answers from `afterMs` on. The port is free again when the result settles. */
 export async function answerProbesDuring(
@@ -10,7 +11,7 @@ export async function answerProbesDuring(
   afterMs = 30_000,
 ): Promise<void> {
   const server = new TextServer({
-    "/startupz": () => probePage([]),
+    "/startupz": (url) => probePage(url === STARTED_OR_LOADING ? [] : ["Preparing the volume"]),
     "/livez": () => probePage([]),
   });
   const ended = new AbortController();

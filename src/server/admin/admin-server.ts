@@ -100,7 +100,9 @@ async function createApp(options: AdminServerOptions): Promise<Express> {
     const excluded = queryOf(request).getAll("exclude");
     sendProbe(response, probes.readyz(excluded));
   });
-  app.get("/startupz", (_request, response) => sendProbe(response, probes.startupz()));
+  app.get("/startupz", (request, response) => {
+    sendProbe(response, probes.startupz(queryOf(request).has("allow", "loading")));
+  });
   app.use(guardHost(options));
   const router = express.Router();
   router.all("/", allowMethods(onlyGet));

@@ -1,8 +1,8 @@
 /**
  * The probes of the admin server, for servers that run unattended:
  * - `/livez`: the event loop of the process is running.
- * - `/startupz`: the server has read its disk and has been in service once. An operator's
- *   member also passes during a long load or sync, which a restart would begin again.
+ * - `/startupz`: the server has read its disk and has been in service once. With `?allow=loading`,
+ *   it also passes during a long load or sync, which a restart would begin again.
  * - `/readyz`: the server can serve clients. Reads work, and so do writes, as far as that depends
  *   on this server.
  *
@@ -48,9 +48,9 @@ export class Probes {
     return { status: "ok" };
   }
 
-  startupz(): ProbeAnswer {
+  startupz(allowsLoading: boolean): ProbeAnswer {
     if (this.#facts.mode !== null) this.#hasServed = true;
-    if (this.#hasServed || this.#isStartingSlowly()) return { status: "ok" };
+    if (this.#hasServed || (allowsLoading && this.#isStartingSlowly())) return { status: "ok" };
     const cause = this.#checkService();
     return cause === null ? { status: "ok" } : { status: "no", causes: [cause] };
   }
@@ -66,8 +66,8 @@ export class Probes {
   }
 
   #isStartingSlowly(): boolean {
-    const { config, uptimeMs, parts } = this.#facts;
-    if (config.settingsDigest === null || uptimeMs < LONG_START_MS) return false;
+    const { uptimeMs, parts } = this.#facts;
+    if (uptimeMs < LONG_START_MS) return false;
     const peer = parts?.replica.peer;
     return peer === undefined || (peer.role !== "looking" && peer.joinIdleMs < IDLE_MS_MAX);
   }

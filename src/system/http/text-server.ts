@@ -1,5 +1,5 @@
 /**
- * Serves a few text pages over HTTP, for probes and Prometheus. Only GET and HEAD, no parameters,
+ * Serves a few text pages over HTTP, for probes and Prometheus. Only GET and HEAD, and
  * nothing that takes long.
  */
 
@@ -19,7 +19,7 @@ export interface TextPage {
 }
 
 /** The pages by path. */
-export type TextPages = Readonly<Record<string, () => TextPage | Promise<TextPage>>>;
+export type TextPages = Readonly<Record<string, (url: string) => TextPage | Promise<TextPage>>>;
 
 /** A slower client is disconnected, because these pages are small. */
 const REQUEST_MS_MAX = 10_000;
@@ -71,7 +71,7 @@ export class TextServer {
     if (page === undefined) return { status: 404, text: "Not found\n" };
     if (method !== "GET" && method !== "HEAD") return { status: 405, text: "Only GET and HEAD\n" };
     try {
-      return await page();
+      return await page(url);
     } catch (error) {
       this.#logger.error("Failed to serve an HTTP request", { path, error });
       return { status: 500, text: `Internal server error: ${messageOf(error)}\n` };

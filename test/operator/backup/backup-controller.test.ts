@@ -143,9 +143,9 @@ test("a backup is a Job whose result becomes the status, and never runs again", 
   await until(() => phaseOf("ensemblebackups", "monday") === "Running");
   expect(get("jobs", "monday-backup")["spec"]).toMatchObject({
     backoffLimit: 0,
-    activeDeadlineSeconds: 604_800,
+    activeDeadlineSeconds: 60,
   });
-  expect(JSON.stringify(get("jobs", "monday-backup"))).toContain('"--stall-timeout","60s"');
+  expect(JSON.stringify(get("jobs", "monday-backup"))).not.toContain("--stall-timeout");
   const message = JSON.stringify({ ensemble: "uid-1", zxid: "0x100000004", nodeCount: 7 });
   run("monday-backup", {
     containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
@@ -939,12 +939,15 @@ test("a restore of unknown origin names all earlier archives, and advises no rol
   expect(status()).not.toContain("--archive");
 });
 
-test("the deadline ends a backup or restore whose pod does not start, but no running one", async () => {
+test("the default deadline ends only stalled work, and an explicit one ends any", async () => {
   const server = await open();
   for (const name of ["slow", "stuck"]) {
-    create("EnsembleBackup", name, SPEC);
-    create("EnsembleRestore", name, SPEC);
+    create("EnsembleBackup", name, { ...SPEC, deadlineSeconds: 604_800 });
+    create("EnsembleRestore", name, { ...SPEC, deadlineSeconds: 604_800 });
   }
+  create("EnsembleRestore", "timed", { ...SPEC, deadlineSeconds: 3600 });
+  await until(() => phaseOf("ensemblerestores", "timed") === "Preparing");
+  run("timed-restored", { containerStatuses: [{ name: "backup", state: { running: {} } }] });
   const phases = (name: string): string =>
     ["ensemblebackups", "ensemblerestores"].map((plural) => phaseOf(plural, name)).join();
   await until(() => phases("slow") === "Running,Preparing" && phases("stuck") === phases("slow"));
@@ -957,10 +960,14 @@ test("the deadline ends a backup or restore whose pod does not start, but no run
     run(`stuck-${child}`, unschedulable("Insufficient memory"));
   }
   await until(() => messageOf("ensemblerestores", "stuck") === "Insufficient memory");
-  fixture.timers.advanceSync(3_600_000);
+  fixture.timers.advanceSync(3_700_000);
+  await until(() => phaseOf("ensemblerestores", "timed") === "Failed");
   await until(() => phases("stuck") === "Failed,Failed" && !server.get("jobs", "stuck-backup"));
   expect(messageOf("ensemblebackups", "stuck")).toBe("Deadline exceeded: Insufficient memory");
   expect(phases("slow")).toBe("Running,Preparing");
+  expect(JSON.stringify(get("jobs", "slow-backup"))).toContain('"--stall-timeout","3600s"');
+  fixture.timers.advanceSync(604_800_000);
+  await until(() => phaseOf("ensemblerestores", "slow") === "Failed");
 });
 
 function requests(deployment: string, memory: string): boolean {

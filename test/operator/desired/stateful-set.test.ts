@@ -137,7 +137,10 @@ describe("buildStatefulSet()", () => {
   test("uses the server's own probe endpoints", () => {
     const { container } = build({ probes: { liveness: { periodSeconds: 7 } } });
     expect(container).toMatchObject({
-      startupProbe: { httpGet: { path: "/startupz", port: "admin" }, periodSeconds: 2 },
+      startupProbe: {
+        httpGet: { path: "/startupz?allow=loading", port: "admin" },
+        periodSeconds: 2,
+      },
       livenessProbe: { httpGet: { path: "/livez", port: "admin" }, periodSeconds: 7 },
       readinessProbe: { httpGet: { path: "/readyz", port: "admin" }, failureThreshold: 2 },
     });

@@ -13,10 +13,10 @@ test.each([
   ["a stalled sync", { parts: joining("following", 9000) }, "no"],
   ["no leader", { parts: joining("looking", 0) }, "no"],
   ["a short load", { uptimeMs: 1000 }, "no"],
-  ["a server without an operator", { config: { settingsDigest: null } }, "no"],
 ])("/startupz with %s", (_, given, status) => {
-  const facts = { mode: null, uptimeMs: 60_000, config: { settingsDigest: "1" }, ...given };
-  expect(new Probes(facts as never, new Readiness()).startupz().status).toBe(status);
+  const facts = { mode: null, uptimeMs: 60_000, config: {}, ...given };
+  const probes = new Probes(facts as never, new Readiness());
+  expect([probes.startupz(true).status, probes.startupz(false).status]).toEqual([status, "no"]);
 });
 
 test("a member that downloads restored data is alive but not ready, and frees the port", async () => {
@@ -24,8 +24,12 @@ test("a member that downloads restored data is alive but not ready, and frees th
   const ask = async (probe: string) => (await fetch(`http://127.0.0.1:${port}/${probe}`)).ok;
   const download = Promise.withResolvers<undefined>();
   const done = answerProbesDuring(download.promise, port, 0);
-  await expect.poll(() => ask("startupz"), { timeout: 20_000 }).toBe(true);
-  expect([await ask("livez"), await ask("readyz")]).toEqual([true, false]);
+  await expect.poll(() => ask("startupz?allow=loading"), { timeout: 20_000 }).toBe(true);
+  expect([await ask("livez"), await ask("readyz"), await ask("startupz")]).toEqual([
+    true,
+    false,
+    false,
+  ]);
   download.reject(new Error("lost"));
   await expect(done).rejects.toThrow("lost");
   await expect(ask("livez")).rejects.toThrow("fetch failed");

@@ -144,11 +144,12 @@ function laterParts(
   ensemble: Ensemble,
   set: KubeObject | undefined,
   image: string,
-): Pick<PodOptions, "releasesNodes" | "exposesPodUid"> {
+): Pick<PodOptions, "releasesNodes" | "exposesPodUid" | "startupPath"> {
   const template = templateOf(set);
   const container = memberContainerOf(template);
   if (container?.image !== image) return {};
   return {
+    startupPath: container.startupProbe?.httpGet?.path === "/startupz" ? "/startupz" : undefined,
     releasesNodes: LOCAL_VOLUMES in (template.metadata?.annotations ?? {}),
     exposesPodUid: exposesPodUid(container) || replaceAfterSecondsOf(ensemble) !== null,
   };
