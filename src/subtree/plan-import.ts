@@ -162,7 +162,8 @@ export class ImportPlanner {
     for await (const rows of inBatches(this.#rows)) for (const row of rows) this.#planNode(row);
     const deletes = this.#options.deletesExtra && this.#counts.extra > 0;
     const { rows } = await this.#table.listSorted(
-      ({ row }) => deletes && this.#is(row, Flag.present),
+      ({ row, childCount }) =>
+        deletes && this.#is(row, Flag.present) && (childCount > 0 || !this.#is(row, Flag.wanted)),
     );
     // Children are deleted before their parents.
     for (const row of rows.reverse()) {

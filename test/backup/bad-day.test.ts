@@ -37,7 +37,10 @@ describe.each([1, 2])("an archive of format %i", (format) => {
     const segment = (count: number): string => named("/log/").sort()[count - 2]!;
     const read = async (target: RecoveryTarget) => {
       const { tree, warnings } = await readTreeAt(store, "demo", target);
-      const nodes = [...tree.getNode("/")!.childPaths].filter((path) => path !== "/zookeeper");
+      const nodes = tree
+        .getNode("/")!
+        .children.map((it) => it.path)
+        .filter((path) => path !== "/zookeeper");
       return { nodes: nodes.sort().join("").replaceAll("/n", ""), warnings: warnings.join("\n") };
     };
     const verify = (): Promise<string[]> => verifyArchive(store, "demo", () => undefined);

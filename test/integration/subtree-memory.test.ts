@@ -63,6 +63,8 @@ test("a large subtree is imported, exported, mirrored and deleted", async () => 
     expect(bodyOf(text) === bodyOf(file), `export ${flags.join(" ")}`).toBe(true);
   }
 
+  await expect(run(["shell", "-s", server, "mv", "/a", "/c"])).rejects.toThrow("too large for one");
+
   await run(["mirror", "start", `${server}/a`, `${server}/b`, "--once"]);
   expect(await load(file, "--to", "/b")).toContain(`${COUNT} unchanged`);
   expect(await load(fileOf(0), "--delete-extra")).toContain(`${COUNT - 1} deleted`);

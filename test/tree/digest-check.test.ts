@@ -78,7 +78,7 @@ class WrappingLeader {
 
   #partOf(kind: Step["kind"], path: string, cversion: number): SingleTxn {
     const node = this.tree.getNode(path)!;
-    const [child] = node.childPaths;
+    const [child] = node.children.map((it) => it.path);
     if (kind === "delete" && child !== undefined) return { type: OpCode.delete, path: child };
     if (kind === "setData") {
       return { type: OpCode.setData, path, data: null, version: node.version + 1 };

@@ -24,7 +24,7 @@ class Twins {
     const parent = this.table.get(parentPath(path));
     if (parent === undefined) return;
     if (this.model.delete(path)) {
-      for (const child of this.table.get(path)!.childPaths) this.toggle(child);
+      for (const child of this.table.get(path)!.children.map((it) => it.path)) this.toggle(child);
       this.table.remove(parent, this.table.get(path)!);
     } else {
       const data = this.someData();
@@ -106,7 +106,7 @@ describe.each([1, 2, 3])("NodeTable, seed %i,", (seed) => {
       const rest = twins.table.listings.open(twins.table.get("/d")!.row, Buffer.from("end"));
       return {
         rest,
-        names: twins.table.get("/d")!.childPaths.map(baseName),
+        names: twins.table.get("/d")!.children.map((it) => baseName(it.path)),
         pieces: [] as Buffer[],
       };
     };

@@ -259,7 +259,7 @@ describe("prepare()", () => {
     expect(txn).toMatchObject({ paths: ["/old", "/new"] });
     rig.applyAll();
     expect(rig.mismatches).toEqual([]);
-    expect([...(rig.tree.getNode("/")?.childPaths ?? [])]).toEqual(["/zookeeper", "/taken"]);
+    expect(rig.tree.getNode("/")?.children.map((it) => it.path)).toEqual(["/zookeeper", "/taken"]);
   });
 
   test("lets each tree find a closed session's nodes if listsClosedNodes is off", () => {

@@ -69,7 +69,8 @@ export async function runArchiveExport(
     const reading = readServerTree({ source: archive, logSource, target, keys, isSnapshotOnly });
     const read = await output.progress.during("Reading the files", reading);
     for (const warning of read.warnings) output.remark(`warning: ${warning}`);
-    await write(await exportFromServer(read, archive, root), flags, deps);
+    const sorting = exportFromServer(read, archive, root);
+    await write(await output.progress.during("Sorting the znodes", sorting), flags, deps);
     return;
   }
   const opened = await openArchiveStore(archive, flags, output);

@@ -23,6 +23,7 @@ const CHANGE_BYTES = 400;
 /** Share of time for rescans. Limited, because hidden znodes may be excluded or deleted. */
 const SEARCH_SHARE = 0.1;
 const WAITING_MAX = 256;
+const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The net effect of a batch of transactions on a znode. */
 interface Outcome {
@@ -35,6 +36,7 @@ export class Replay {
   readonly #parts: CopierParts;
   readonly #copier: Copier;
   readonly #waiting: ChangeSet[] = [];
+  #waitingBytes = 0;
   #working: Promise<void> | undefined;
   /** The copier deals with the transactions up to this one; null for all. */
   #fromZxid: bigint | null = null;
@@ -53,8 +55,10 @@ export class Replay {
     for await (const set of changes) {
       this.#hasHidden ||= set.hasHidden;
       this.#waiting.push(set);
+      for (const change of set.changes) this.#waitingBytes += bytesOf(change);
       this.#working ??= this.#work();
-      if (this.#waiting.length >= WAITING_MAX) await this.#working;
+      const isFull = this.#waiting.length >= WAITING_MAX || this.#waitingBytes > WAITING_BYTES_MAX;
+      if (isFull) await this.#working;
     }
   }
 
@@ -102,6 +106,7 @@ export class Replay {
       const ownBytes = set.changes.reduce((sum, change) => sum + bytesOf(change), 0);
       if (bytes > 0 && (outcomes.size >= GROUP_PATHS || bytes + ownBytes > GROUP_BYTES)) break;
       this.#waiting.shift();
+      this.#waitingBytes -= ownBytes;
       [zxid, bytes] = [set.zxid, bytes + ownBytes];
       const isOwn = zxid > (this.#fromZxid ?? zxid) && ownBytes <= MULTI_BYTES_MAX;
       for (const change of set.changes) this.#note(change, isOwn, outcomes);

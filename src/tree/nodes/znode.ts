@@ -77,10 +77,6 @@ export class ZNode extends StatRow {
     }
   }
 
-  get childPaths(): string[] {
-    return this.children.map(({ path }) => path);
-  }
-
   /** Persistent, ephemeral, container or TTL. */
   get kind(): NodeKind {
     return nodeKind(this.ephemeralOwner, this.table.memory.reads353);

@@ -116,7 +116,7 @@ export class ModelEnsemble implements EnsembleSource {
       const node = { path, data: null, acl: openAcl, ephemeral: false, parentCVersion };
       this.#commit({ type: OpCode.create, ...node });
     };
-    const [oldest] = parent?.childPaths ?? [];
+    const [oldest] = parent?.children.map((it) => it.path) ?? [];
     if (parent === undefined) create("/q", this.tree.getNode("/")!.cversion + 1);
     else if (choice % 3 === 0) create(`/q/n${parent.cversion}`, parent.cversion + 1);
     else if (choice % 3 === 1 && parent.childCount > 2) {

@@ -198,7 +198,7 @@ export function describeTree(tree: DataTree): unknown {
       {
         data: data === null ? null : data.toString("latin1"),
         acl: node === undefined ? null : tree.aclOf(node),
-        children: [...(node?.childPaths ?? [])].sort(),
+        children: (node?.children.map((it) => it.path) ?? []).sort(),
         czxid: stat.czxid,
         mzxid: stat.mzxid,
         pzxid: stat.pzxid,

@@ -32,6 +32,9 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   if (ephemeral !== undefined) {
     throw refusal(source, `'${pathAt(source, ephemeral)}' is an ephemeral znode`);
   }
+  // A large subtree would not fit on the heap.
+  const bytes = found.rows.reduce((sum, row) => sum + OP_BYTES + found.table.at(row).dataLength, 0);
+  if (bytes > DEFAULT_JUTE_MAX_BYTES) throw tooLarge(source);
   const nodes = withVersions(found);
   const paths = nodes.map(({ subpath }) => pathAt(source, subpath));
   const parents = new Set(paths.map(parentPath));
@@ -93,10 +96,14 @@ async function planMove(
     }
     if (bytes <= DEFAULT_JUTE_MAX_BYTES) continue;
     const hasCounters = steps().some(({ type }) => type === "raise");
-    const advice = `${hasCounters ? "try --no-counters, or " : ""}use 'cp -r' and 'deleteall'`;
-    throw refusal(source, `it is too large for one transaction; ${advice} while nobody writes`);
+    throw tooLarge(source, hasCounters);
   }
   return ops;
+}
+
+function tooLarge(source: string, hasCounters = false): EnsembleError {
+  const advice = `${hasCounters ? "try --no-counters, or " : ""}use 'cp -r' and 'deleteall'`;
+  return refusal(source, `it is too large for one transaction; ${advice} while nobody writes`);
 }
 
 function bytesOf(op: TransactionOp): number {
