@@ -104,22 +104,47 @@ export class SubtreeTable {
     let count = 0;
     // `-row` stands for the descendants of a row, because "/a-b" sorts between "/a" and "/a/b".
     const keyOf = (entry: number): string => this.at(Math.abs(entry)).path + (entry < 0 ? "/" : "");
-    const sort = (siblings: Iterable<ZNode>): number[] => {
+    const sort = (siblings: Iterable<ZNode>): Promise<Int32Array> => {
       const entries: number[] = [];
       for (const node of Iterator.from(siblings).filter(includes)) {
         entries.push(node.row);
         if (node.childCount > 0) entries.push(-node.row);
       }
-      return entries.sort((left, right) => (keyOf(left) < keyOf(right) ? 1 : -1));
+      return sortDescending(new Int32Array(entries), keyOf);
     };
-    const stack = sort([this.at(this.intern(""))]);
+    const stack = [...(await sort([this.at(this.intern(""))]))];
     for (let entry = stack.pop(); entry !== undefined; entry = stack.pop()) {
       if (entry > 0) rows[count++] = entry;
-      else for (const next of sort(this.at(-entry).eachChild())) stack.push(next);
+      else for (const next of await sort(this.at(-entry).eachChild())) stack.push(next);
       if (count % PAGE_ROWS === 0) await pause();
     }
     return new NodeList(this, rows.subarray(0, count));
   }
+}
+
+/** Sorts in place by distinct keys. It holds few keys at a time, and yields between merges. */
+async function sortDescending(
+  items: Int32Array,
+  keyOf: (item: number) => string,
+): Promise<Int32Array> {
+  if (items.length <= PAGE_ROWS) {
+    const keyed = Array.from(items, (item) => ({ item, key: keyOf(item) }));
+    items.set(keyed.sort((one, other) => (one.key < other.key ? 1 : -1)).map(({ item }) => item));
+    return items;
+  }
+  const left = await sortDescending(items.slice(0, items.length >> 1), keyOf);
+  const right = await sortDescending(items.subarray(left.length), keyOf);
+  await pause();
+  let [at, taken, rightKey] = [0, 0, keyOf(right[0]!)];
+  for (const item of left) {
+    const key = keyOf(item);
+    while (rightKey > key) {
+      items[at++] = right[taken++]!;
+      rightKey = taken < right.length ? keyOf(right[taken]!) : "";
+    }
+    items[at++] = item;
+  }
+  return items;
 }
 
 /** The znodes of a subtree, parents first. */

@@ -159,6 +159,7 @@ test("characters that terminals obey are escaped, also in the header", () => {
 
 test("znodes are listed in the order of their whole paths", async () => {
   const subpaths = ["", "/b", "/a", "/a/z", "/a0", "/a-b", "/a-b/c", "/a/b", "/a/b/c", "/a/b.c"];
+  for (let at = 0; at < 10_001; at++) subpaths.push(`/b/${(at * 7919) % 10_001}`);
   const { table } = NodeList.of(subpaths.map((subpath) => ({ ...plain, subpath })));
   const sorted = await table.listSorted(() => true);
   expect(Array.from(sorted, ({ subpath }) => subpath)).toEqual(subpaths.toSorted());
