@@ -104,6 +104,7 @@ export {
   payloadsOf,
   reconfigOf,
   runOf,
+  runsOf,
   hasClientWrite,
   isClientWrite,
   type Run,

@@ -50,6 +50,21 @@ export function runOf(payload: Buffer): Run {
   return { first: zxid, last: zxid, count: 1, bytes };
 }
 
+/** Batches transactions, which must be in order. */
+export function* runsOf(payloads: readonly Buffer[]): Generator<Run, void, undefined> {
+  const writer = new RunWriter();
+  let last = 0n;
+  for (const payload of payloads) {
+    const zxid = payloadZxid(payload);
+    const isNext = zxid === last + 1n && zxidCounter(zxid) !== 0;
+    if (!isNext && writer.count > 0) yield writer.take(last);
+    const fits = writer.add((out) => out.writeRaw(payload));
+    if (!fits) yield* cutRun(writer.take(zxid), last).filter((run) => run !== undefined);
+    last = zxid;
+  }
+  if (writer.count > 0) yield writer.take(last);
+}
+
 /** Returns the payloads of a run's transactions, as views. */
 export function payloadsOf({ bytes }: Run): Buffer[] {
   const payloads: Buffer[] = [];

@@ -84,8 +84,8 @@ export interface Send {
   readonly packet: LinkPacket;
   /**
    * If set, the driver follows the packet with the history, at the pace of the link. After SNAP,
-   * that begins with a snapshot of its state, taken at or after the packet's zxid. Then come a
-   * PROPOSAL and a COMMIT for each transaction after this zxid. At the end of the last `deliver`,
+   * that begins with a snapshot of its state, taken at or after the packet's zxid. Then come the
+   * committed transactions after this zxid, as in a DIFF. At the end of the last `deliver`,
    * the driver calls `peer.learnerCaughtUp`. If it cannot send them all, it must close the link.
    */
   readonly streamAfter?: bigint | undefined;

@@ -181,6 +181,10 @@ export class QuorumLinks {
     this.#links.get(id)?.output.startBody(body);
   }
 
+  dialectOf(id: LinkId): LinkDialect | undefined {
+    return this.#links.get(id)?.dialect;
+  }
+
   has(id: LinkId): boolean {
     return this.#links.has(id);
   }

@@ -6,9 +6,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Fifo, formatBytes } from "../../base/index.ts";
 import { StorageError, type LogHistory, type Storage } from "../../storage/index.ts";
-import { JuteWriter, PacketType, RECORD_OVERHEAD_BYTES, payloadZxid } from "../../wire/index.ts";
-import { payloadsOf, snapshotPieces, writeQuorumPacket } from "../../wire/index.ts";
-import type { Run, SnapshotSource } from "../../wire/index.ts";
+import { JuteWriter, PacketType, runPacket, runsOf } from "../../wire/index.ts";
+import { snapshotPieces, writeQuorumPacket } from "../../wire/index.ts";
+import type { LinkDialect, Run, SnapshotSource } from "../../wire/index.ts";
 import type { History } from "../../zab/index.ts";
 
 interface CatchUpOptions {
@@ -18,10 +18,12 @@ interface CatchUpOptions {
   readonly zxid: bigint;
   /** The log, if it is already open at `zxid`. The catch-up closes it. */
   readonly log: LogHistory | undefined;
+  readonly dialect: LinkDialect;
   readonly bufferBytesMax: number;
 }
 
 const KIB = 1024;
+const PIECE_BYTES_MAX = 2048 * KIB;
 /** Memory of a buffered run besides its bytes. */
 const RUN_OVERHEAD_BYTES = 256;
 /** Pause between two reads of the log for transactions that are not on disk yet, in ms. */
@@ -81,33 +83,35 @@ export class CatchUp {
     if (this.sentZxid < this.#bufferedAfter) this.#openLog().catch(() => undefined);
   }
 
-  /** Yields one piece per turn. Under load, turns are long and few, so the pieces grow. */
+  /** Yields one piece per turn. Pieces grow with a turn's duration and writes, to keep pace. */
   *snapshot(tree: SnapshotSource): Generator<Buffer, void, undefined> {
     let pieceBytes = 16 * KIB;
     for (const piece of snapshotPieces(tree, () => pieceBytes)) {
       const yieldedAtMs = performance.now();
+      const writtenBefore = this.#writtenBytes;
       this.#sentBytes += piece.length;
       yield piece;
       pieceBytes = Math.min(16 + 64 * (performance.now() - yieldedAtMs), 256) * KIB;
+      pieceBytes = Math.min(pieceBytes + this.#writtenBytes - writtenBefore, PIECE_BYTES_MAX);
     }
   }
 
   /**
-   * Yields a PROPOSAL and a COMMIT for each transaction. Calls `caughtUp` before the last piece,
+   * Yields the transactions as the packets of a DIFF. Calls `caughtUp` before the last piece,
    * which ends with the last applied transaction. @throws StorageError
    */
   async *backlog(caughtUp: () => void): AsyncGenerator<Buffer, void, undefined> {
     const writer = new JuteWriter();
-    const pieceBytesMax = Math.min(2048 * KIB, this.#options.bufferBytesMax / 4);
+    const pieceBytesMax = Math.min(PIECE_BYTES_MAX, this.#options.bufferBytesMax / 4);
     for (let writtenBefore = this.#writtenBytes; !this.#isClosed;) {
       // A piece must outweigh the writes since the last one, or the sender would be too slow.
       const bytes = Math.min(64 * KIB + 2 * (this.#writtenBytes - writtenBefore), pieceBytesMax);
       writtenBefore = this.#writtenBytes;
-      const payloads =
+      const runs =
         this.sentZxid < this.#bufferedAfter
-          ? await this.#readLog(bytes)
-          : this.#shrinkBuffer(this.#bufferedBytes - bytes).flatMap(payloadsOf);
-      for (const payload of payloads) this.#write(writer, payload);
+          ? runsOf(await this.#readLog(bytes))
+          : this.#shrinkBuffer(this.#bufferedBytes - bytes);
+      for (const run of runs) this.#write(writer, run);
       if (this.sentZxid === this.#bufferedAfter && this.#buffer.length === 0) {
         caughtUp();
         this.close();
@@ -152,11 +156,10 @@ export class CatchUp {
     return found.filter(({ zxid }) => zxid > this.sentZxid).map(({ payload }) => payload);
   }
 
-  #write(writer: JuteWriter, data: Buffer): void {
-    const zxid = payloadZxid(data);
-    writeQuorumPacket(writer, { type: PacketType.proposal, zxid, data, authInfo: null });
-    writeQuorumPacket(writer, { type: PacketType.commit, zxid, data: null, authInfo: null });
-    this.sentZxid = zxid;
-    this.#sentBytes += data.length + RECORD_OVERHEAD_BYTES;
+  #write(writer: JuteWriter, run: Run): void {
+    const packets = this.#options.dialect.spell(runPacket(PacketType.diffRun, run));
+    for (const packet of packets) writeQuorumPacket(writer, packet);
+    this.sentZxid = run.last;
+    this.#sentBytes += run.bytes.length;
   }
 }

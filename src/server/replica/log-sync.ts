@@ -7,7 +7,7 @@
 import type { Logger } from "../../base/index.ts";
 import { StorageError, type LogHistory, type Storage } from "../../storage/index.ts";
 import type { DataTree } from "../../tree/index.ts";
-import type { Run } from "../../wire/index.ts";
+import { LinkDialect, type Run } from "../../wire/index.ts";
 import type { History, LinkId, LogPlace, Lookup } from "../../zab/index.ts";
 import { CatchUp } from "./catch-up.ts";
 
@@ -20,6 +20,14 @@ export interface LogSyncOptions {
   readonly snapshotSizeFactor: number;
 }
 
+interface StreamOptions {
+  readonly zxid: bigint;
+  readonly tree?: DataTree | undefined;
+  readonly dialect?: LinkDialect | undefined;
+}
+
+/** Lets the receiver of a small tree outlast a burst of writes. */
+const ALLOWED_DEFICIT_BYTES_MIN = 256 * 1024 * 1024;
 /** Bytes of a node in a snapshot besides its path and data. */
 const NODE_OVERHEAD_BYTES = 84;
 
@@ -97,7 +105,8 @@ export class LogSync {
    * size of a snapshot. Beyond that, a new start is cheaper, and lets the log be purged.
    */
   excessBytes(link: LinkId, tree: DataTree): number {
-    return (this.catchUps.get(link)?.deficitBytes ?? 0) - snapshotBytes(tree);
+    const allowedBytes = Math.max(snapshotBytes(tree), ALLOWED_DEFICIT_BYTES_MIN);
+    return (this.catchUps.get(link)?.deficitBytes ?? 0) - allowedBytes;
   }
 
   /**
@@ -108,13 +117,13 @@ export class LogSync {
   async *stream(
     link: LinkId,
     history: History,
-    { zxid, tree }: { readonly zxid: bigint; readonly tree?: DataTree | undefined },
+    { zxid, tree, dialect = new LinkDialect() }: StreamOptions,
     caughtUp: () => void,
   ): AsyncGenerator<Buffer, void, undefined> {
     if (this.#histories.get(link)?.position !== zxid) this.release(link);
     const log = this.#histories.get(link) ?? undefined;
     const { bufferBytesMax } = this;
-    const catchUp = new CatchUp({ ...this.#options, history, zxid, log, bufferBytesMax });
+    const catchUp = new CatchUp({ ...this.#options, history, zxid, log, dialect, bufferBytesMax });
     this.#histories.delete(link);
     this.catchUps.set(link, catchUp);
     try {

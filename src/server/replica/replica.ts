@@ -377,7 +377,8 @@ export class Replica {
     if (tree !== undefined) metrics.snapshotsSent += links.length;
     else if (zxid < this.peer.history.oldest) metrics.logDiffsSent += links.length;
     for (const link of links) {
-      const body = this.logSync.stream(link, this.peer.history, { zxid, tree }, () => {
+      const dialect = this.links.dialectOf(link);
+      const body = this.logSync.stream(link, this.peer.history, { zxid, tree, dialect }, () => {
         this.schedule();
         this.peer.learnerCaughtUp(link);
       });
