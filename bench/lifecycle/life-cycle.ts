@@ -99,6 +99,7 @@ export class LifeCycle implements Record<Step, () => Promise<Measured>> {
     const count = Math.max(2, voters);
     const config = {
       standaloneEnabled: false,
+      "autopurge.purgeInterval": 1,
       maxSessionTimeout: SESSION_MS,
       "admin.rateLimiterIntervalInMS": 0,
       // ZooKeeper must transfer and write a whole snapshot within these limits.
