@@ -72,10 +72,10 @@ spec:
                   minimum: 10
                   maximum: 604800
                   description: >-
-                    Timeout for the backup, in seconds. With the default, an hour's stall also fails
-                    it.
+                    Timeout for the backup, in seconds. The default counts only time without
+                    progress.
                   format: int32
-                  default: 604800
+                  default: 3600
                 resources:
                   description: Resources of the container that writes the backup.
                   type: object

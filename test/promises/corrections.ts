@@ -6,8 +6,6 @@ export const CORRECTIONS: Readonly<Record<string, string>> = {
   "ensemble backup create --id: default": "with one id for all, it failed beside an archiver",
   "ensemble backup archive --id: default": "with one id for all, it failed beside an archiver",
   "ensemble export --id: default": "with one id for all, it failed beside an archiver",
-  "EnsembleBackup/v1.spec.deadlineSeconds": "its default ended work that still advanced",
-  "EnsembleRestore/v1.spec.deadlineSeconds": "its default ended work that still advanced",
 };
 
 /** Facts of inner code that 0.2.0 replaced. The changelog names them under "Before you upgrade". */

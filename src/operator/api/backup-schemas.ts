@@ -27,16 +27,23 @@ const ENSEMBLE = objectName("The Ensemble, in the same namespace.");
 const COUNT_MAX = 1000;
 const TRANSACTIONS_MAX = 2_000_000_000;
 const DEADLINE_SECONDS_MAX = 604_800;
-const STALL_SECONDS = 3600;
+const DEFAULT_DEADLINE_SECONDS = 3600;
 
-/** Returns how long a pod may make no progress; null if the spec sets a deadline instead. */
-export function stallSecondsOf(spec: { readonly deadlineSeconds: number }): number | null {
-  return spec.deadlineSeconds === DEADLINE_SECONDS_MAX ? STALL_SECONDS : null;
+type Timed = Readonly<Record<"deadlineSeconds", number>>;
+
+/** Returns how long a pod may make no progress; null if the spec sets a hard deadline instead. */
+export function stallSecondsOf({ deadlineSeconds }: Timed): number | null {
+  return deadlineSeconds === DEFAULT_DEADLINE_SECONDS ? deadlineSeconds : null;
+}
+
+/** Returns how long work may take while it advances. */
+export function totalSecondsOf(spec: Timed): number {
+  return stallSecondsOf(spec) === null ? spec.deadlineSeconds : DEADLINE_SECONDS_MAX;
 }
 
 function deadline(work: string) {
-  const about = `Timeout for ${work}, in seconds. With the default, an hour's stall also fails it.`;
-  return withDefault(intRange(about, [10, DEADLINE_SECONDS_MAX]), DEADLINE_SECONDS_MAX);
+  const about = `Timeout for ${work}, in seconds. The default counts only time without progress.`;
+  return withDefault(intRange(about, [10, DEADLINE_SECONDS_MAX]), DEFAULT_DEADLINE_SECONDS);
 }
 
 /** The fields that select a recovery target. They are the same wherever data is restored. */

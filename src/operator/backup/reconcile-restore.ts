@@ -9,7 +9,7 @@ import { DEPLOYMENT, NETWORK_POLICY, SERVICE } from "../../kube/index.ts";
 import { conditionOf, isPodReady, podSpecOf, statusOf, templateOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import { formatHex, zxidEpoch, makeZxid } from "../../wire/index.ts";
-import { stallSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
+import { totalSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
 import type { StoreStatus } from "../api/backup-status.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { buildOffer, offerAddress, offerName, withCommon } from "../desired/backup-children.ts";
@@ -196,8 +196,8 @@ function deadlineMsOf(
   pod: KubeObject | undefined,
 ): number {
   const isBootstrap = bootstrappedBy(name) === spec.ensemble && awaitsFirstData(recorded);
-  const stallSeconds = isRunning(pod) && !keepsFailing(pod) ? null : stallSecondsOf(spec);
-  return isBootstrap ? Infinity : (stallSeconds ?? spec.deadlineSeconds) * 1000;
+  const isWorking = isRunning(pod) && !keepsFailing(pod);
+  return isBootstrap ? Infinity : (isWorking ? totalSecondsOf(spec) : spec.deadlineSeconds) * 1000;
 }
 
 async function pollOffer(

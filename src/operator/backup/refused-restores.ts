@@ -4,7 +4,7 @@
  */
 import { folderOf } from "../../backup/index.ts";
 import { podSpecOf, templateOf, type KubeObject, type Manifest } from "../../kube/index.ts";
-import { stallSecondsOf, type RestoreSpec } from "../api/backup-schemas.ts";
+import type { RestoreSpec } from "../api/backup-schemas.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { BACKUP_CONTAINER, STORE_LABEL } from "../desired/backup-pods.ts";
 import { hashOf } from "../objects/applied-children.ts";
@@ -43,7 +43,7 @@ export function isRefused(attempt: Attempt, wallMs: number): boolean {
   const keyless = digestOf({ ...attempt, keyDigest: undefined });
   if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
   const { spec } = readOwner<RestoreSpec>(attempt.object);
-  const windowMs = (stallSecondsOf(spec) ?? spec.deadlineSeconds) * 1000;
+  const windowMs = spec.deadlineSeconds * 1000;
   const since = conditions?.find(({ type }) => type === "Stalled")?.lastTransitionTime ?? "";
   const distanceMs = Math.abs(wallMs - Date.parse(since));
   // A key rotation must not let a forgotten or misdated restore replace live data.

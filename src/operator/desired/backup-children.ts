@@ -3,7 +3,7 @@
  * and a Deployment with a Service that offers restored data to members.
  */
 import { hashText } from "../../base/index.ts";
-import { stallSecondsOf } from "../api/backup-schemas.ts";
+import { stallSecondsOf, totalSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
@@ -149,7 +149,7 @@ export function buildBackupJob(
     metadata: metadataOf(owner, instance),
     spec: {
       backoffLimit: 0,
-      activeDeadlineSeconds: deadlineSeconds,
+      activeDeadlineSeconds: totalSecondsOf(owner.spec),
       template: buildBackupPod({ ...pod, restartPolicy: "Never", isServing: false }),
     },
   };

@@ -55,7 +55,9 @@ async function install(machine: Machine): Promise<void> {
     ln -sf $PWD/zoo.cfg /etc/zookeeper; echo ${JAAS_FLAG} >/etc/default/ensemble
     rm -f /etc/machine-id; echo ${"1".repeat(32)} >/etc/machine-id
     printf '[Journal]\\nReadKMsg=no\\nAudit=\\n' >/etc/systemd/journald.conf`);
-  machine.background("/lib/systemd/systemd-journald", "journald.log", { SYSTEMD_LOG_TARGET: "console" });
+  machine.background("/lib/systemd/systemd-journald", "journald.log", {
+    SYSTEMD_LOG_TARGET: "console",
+  });
 }
 
 test(

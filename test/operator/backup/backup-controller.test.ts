@@ -942,10 +942,10 @@ test("a restore of unknown origin names all earlier archives, and advises no rol
 test("the default deadline ends only stalled work, and an explicit one ends any", async () => {
   const server = await open();
   for (const name of ["slow", "stuck"]) {
-    create("EnsembleBackup", name, { ...SPEC, deadlineSeconds: 604_800 });
-    create("EnsembleRestore", name, { ...SPEC, deadlineSeconds: 604_800 });
+    create("EnsembleBackup", name, { ...SPEC, deadlineSeconds: 3600 });
+    create("EnsembleRestore", name, { ...SPEC, deadlineSeconds: 3600 });
   }
-  create("EnsembleRestore", "timed", { ...SPEC, deadlineSeconds: 3600 });
+  create("EnsembleRestore", "timed", { ...SPEC, deadlineSeconds: 3000 });
   await until(() => phaseOf("ensemblerestores", "timed") === "Preparing");
   run("timed-restored", { containerStatuses: [{ name: "backup", state: { running: {} } }] });
   const phases = (name: string): string =>
