@@ -75,9 +75,7 @@ export async function prepareContainer(
   const { image, file } = chosen;
   const draft = new Draft(chosen.variables);
   image.describe(draft, chosen, choice.root);
-  draft.markIgnored(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
-  draft.markIgnored(/^KAFKA_JMX_/u, "this server has no JMX");
-  draft.markIgnored(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
+  markCommonIgnored(draft);
   if (choice.like === undefined) rejectOtherImages(draft, chosen, choice.root);
   allowOneVoter(draft);
   const found = readTextFile(file, "properties");
@@ -270,4 +268,10 @@ function isInUse(dataDir: string): boolean {
     if (errnoOf(error) === undefined) throw error;
     return false;
   }
+}
+
+function markCommonIgnored(draft: Draft): void {
+  draft.markIgnored(/^ZOO_LOG_DIR$/u, "the log goes to standard error");
+  draft.markIgnored(/^KAFKA_JMX_/u, "this server has no JMX");
+  draft.markIgnored(/^BITNAMI_DEBUG$/u, "ZOO_LOG_LEVEL sets the log level");
 }

@@ -3,4 +3,4 @@ export { evaluateHealth, type ActiveAlert, type VitalsHistory } from "./evaluate
 export { ALERT_CATALOG, describeFix, findAlertEntry, type AlertName } from "./alert-catalog.ts";
 export { findIdle, planShedding, totalClients } from "./balance.ts";
 export { LIMITS } from "./limits.ts";
-export { REJECTIONS, type RejectionReason, type Tally, type Vitals } from "./vitals.ts";
+export { REJECTIONS, type RejectionReason, type Vitals } from "./vitals.ts";

@@ -28,7 +28,7 @@ async function startThree(program: Program, config: ZooCfg = {}): Promise<TestEn
 }
 
 function runStandalone(group: TestEnsemble, program: Program, id: number, node: string) {
-  return runAlone(group, id, () => write(group, [id], node), "", program);
+  return runAlone(group, id, () => write(group, [id], node), { program });
 }
 
 async function startInOrder(group: TestEnsemble, program: Program): Promise<void> {
@@ -68,7 +68,7 @@ function testRescues(program: Program): void {
     await runStandalone(group, program, 1, "/a");
     for (const id of [2, 3]) {
       replaceFolder(homeOf(group, 1), homeOf(group, id));
-      await runAlone(group, id, () => Promise.resolve(), "", program);
+      await runAlone(group, id, () => Promise.resolve(), { program });
     }
     await runStandalone(group, program, 1, "/b");
     await startInOrder(group, program);

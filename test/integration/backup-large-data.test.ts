@@ -57,7 +57,8 @@ describe("inspect", () => {
   test("compare", async () => {
     const { stdout } = start("inspect", "compare", fileOf("snapshot.1"), fileOf("snapshot.2"));
     const { subtrees, onlyRight } = JSON.parse(await text(stdout));
-    expect([subtrees.length, onlyRight]).toEqual([COUNT + 2, COUNT]);
+    expect(subtrees).toHaveLength(COUNT + 2);
+    expect(onlyRight).toBe(COUNT);
   });
 
   test("snapshot, for a slow reader", async () => {

@@ -47,7 +47,7 @@ test.each([
 ])("a member that ran %s, and was only read, rejoins by itself", async (_, ownLine) => {
   const group = await startWithData({ "ensemble.bootstrap": "explicit" });
   for (let start = 0; start < 2; start++) {
-    await runAlone(group, 3, () => nodesOn(group, 3), ownLine(group));
+    await runAlone(group, 3, () => nodesOn(group, 3), { ownLine: ownLine(group) });
   }
   await write(group, [1, 2], "/acknowledged");
   await group.start("ensemble", 3);

@@ -95,7 +95,10 @@ export class BaseWriter implements SnapshotReceiver {
   }
 
   takeEncoded(nodes: EncodedNodes): void {
-    for (; nodes.read() && this.stamps.tryEncoded(nodes); nodes.skip()) this.#nodeCount += 1;
+    while (nodes.read() && this.stamps.tryEncoded(nodes)) {
+      nodes.skip();
+      this.#nodeCount += 1;
+    }
   }
 
   end(): void {

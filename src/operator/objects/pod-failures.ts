@@ -17,7 +17,7 @@ export function commandErrorOf(log = ""): string | null {
 }
 
 /** Whether a pod has a node, and none of its containers has been created. */
-export function isBeingCreated(pod: KubeObject | undefined): pod is KubeObject {
+function isBeingCreated(pod: KubeObject | undefined): pod is KubeObject {
   const { containerStatuses = [] } = statusOf(pod);
   return containerStatuses.some(({ state }) => state?.waiting?.reason === "ContainerCreating");
 }

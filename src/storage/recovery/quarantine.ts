@@ -181,7 +181,8 @@ export class Quarantine {
     const numbers = new Set<number>();
     for (const folder of this.#folders) {
       for (const name of await folder.names()) {
-        if (!isQuarantineName(name) || name.replace(/\d+$/u, "") !== prefix) continue;
+        if (!isQuarantineName(name) || name.slice(0, name.lastIndexOf("-") + 1) !== prefix)
+          continue;
         numbers.add(Number(name.slice(prefix.length)));
       }
     }

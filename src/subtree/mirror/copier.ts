@@ -120,14 +120,14 @@ export class Copier {
   ): ReadBacklog {
     return new ReadBacklog(async (subpath) => {
       const { ending } = this.#parts;
-      const done = Promise.withResolvers<void>();
+      const done = Promise.withResolvers<undefined>();
       try {
         return ending.signal.aborted ? [] : await visit(subpath, done.promise);
       } catch (error) {
         ending.abort(error);
         return [];
       } finally {
-        done.resolve();
+        done.resolve(undefined);
       }
     });
   }

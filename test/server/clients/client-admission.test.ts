@@ -44,10 +44,10 @@ test.each([
   };
   const admission = new ClientAdmission(options, new ConnectionStatistics());
   for (; nowMs < 2000; nowMs += 100) {
-    admission.admits({}, { sessionId: 0n, lastZxidSeen: 9n }, { isServing, lastZxid: 5n });
-    admission.tick({ isServing, tree: { lastProcessedZxid: 5n } });
+    admission.admits({} as never, { sessionId: 0n, lastZxidSeen: 9n }, { isServing, lastZxid: 5n });
+    admission.tick({ isServing, tree: { lastProcessedZxid: 5n } as never });
   }
   nowMs = 3000;
-  admission.tick({ isServing: true, tree: { lastProcessedZxid } });
+  admission.tick({ isServing: true, tree: { lastProcessedZxid } as never });
   expect(options.metrics.rejections.get("zxid")?.count).toBe(expected);
 });

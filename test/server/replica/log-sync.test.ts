@@ -75,7 +75,9 @@ test("a backlog survives purges and bursts, and has each committed transaction o
   const received: bigint[] = [];
   const ignore = (): void => undefined;
   const packets = new PacketStream(1000, {
-    packet: ({ type, zxid }) => void (type === PacketType.commit && received.push(zxid)),
+    packet: ({ type, zxid }) => {
+      if (type === PacketType.commit) received.push(zxid);
+    },
     snapshot: () => expect.unreachable(),
   });
   const tree = new DataTree();

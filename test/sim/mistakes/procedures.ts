@@ -3,6 +3,7 @@
  * history with all surviving writes. The ensemble must serve it by itself, or after the first step
  * that `status` prints.
  */
+import type { DataTree } from "../../../src/tree/index.ts";
 import { memberLine } from "../servers/config-files.ts";
 import { Violation } from "../violation.ts";
 import { followAdvice, takeStep } from "./advice.ts";
@@ -132,7 +133,7 @@ function runAlone(site: Site, member: Member, takesWrites: boolean): Set<string>
 function expectServed(site: Site, name: string, order: Member[], writes: Set<string>): void {
   const isServed = (): boolean => {
     const trees = site.members.flatMap(({ tree }) => tree ?? []);
-    return site.ledger.isQuorum(trees.filter((tree) => writes.isSubsetOf(writesOf(tree))));
+    return site.ledger.isQuorum(trees.filter((tree) => hasAll(tree, writes)));
   };
   site.startInOrder(order, true);
   const status = site.settle();
@@ -152,10 +153,10 @@ export function expectCompleteHistory(site: Site): void {
   const status = site.settle();
   const { paths } = site.ledger;
   const holders = site.members.filter(({ machine: { replica } }) => {
-    return replica !== undefined && paths.isSubsetOf(writesOf(replica.tree));
+    return replica !== undefined && hasAll(replica.tree, paths);
   });
   const isServed = (): boolean =>
-    site.members.some(({ tree }) => tree !== undefined && paths.isSubsetOf(writesOf(tree)));
+    site.members.some(({ tree }) => tree !== undefined && hasAll(tree, paths));
   if (paths.size === 0 || holders.length === 0 || isServed()) return;
   // A server that refuses its files needs a step of its own.
   if (site.members.some(({ refusal }) => refusal !== undefined)) return;
@@ -165,4 +166,8 @@ export function expectCompleteHistory(site: Site): void {
   site.settle();
   site.stage.count("complete history by one step");
   if (!isServed()) throw new Violation(RULE, `not by: ${status.next.join("; ")}`);
+}
+
+function hasAll(tree: DataTree, paths: ReadonlySet<string>): boolean {
+  return [...paths].every((path) => tree.getNode(path) !== undefined);
 }

@@ -33,8 +33,7 @@ export async function runAlone(
   group: TestEnsemble,
   id: number,
   use: () => Promise<unknown>,
-  ownLine = "",
-  program: Program = "ensemble",
+  { ownLine = "", program = "ensemble" }: { ownLine?: string; program?: Program } = {},
 ): Promise<void> {
   const { zooCfgPath } = group.member(id);
   const text = readFileSync(zooCfgPath, "utf8");

@@ -18,12 +18,15 @@ export const unsafeSettings: Check = {
 
 function evaluate(subject: Subject, { texts, warnings }: Settings): Outcome[] {
   const correct = "Correct or remove the setting, and restart the server";
+  const move = "Move the setting to where ZooKeeper reads it, and restart the server";
   return [
     ...findUnsafeSettings(texts).map(({ key, value, isGrave, risk, fix }) =>
       (isGrave ? error : warning)(subject, `${key}=${value}: ${risk}`, fix),
     ),
     ...seriousWarnings(warnings)
       .filter(({ code }) => !CHECKED_ELSEWHERE.includes(code))
-      .map(({ message }) => warning(subject, message, correct)),
+      .map(({ code, message }) =>
+        warning(subject, message, code === "zookeeper_differs" ? move : correct),
+      ),
   ];
 }
