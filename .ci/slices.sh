@@ -151,7 +151,7 @@ usual servers-operator not measured
 usual on-call not measured
 usual console not measured
 usual all-options 1m21s
-usual compat-quorum not measured
+usual compat-quorum 10m25s
 usual compat-procedures not measured
 usual compat-migration not measured
 usual compat-clients not measured
@@ -164,7 +164,7 @@ usual compose not measured
 usual arm64 not measured
 usual gitops not measured
 usual alerts not measured
-usual zookeeper not measured
+usual zookeeper 20m24s
 usual zookeeper-security not measured
 usual sim-core not measured
 usual sim-archives not measured
