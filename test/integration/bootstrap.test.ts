@@ -97,7 +97,15 @@ describe("An ensemble with explicit bootstrap", () => {
     await write("/while-away", [2, 3]);
     await ensemble.startServer(1);
     await ensemble.whenServing();
+    // Each server saves its ancestry at its own time, every 10 s.
+    const client = await ensemble.client(1);
+    await client.create("/rejoined", "");
+    const asOf = `0x${client.lastZxidSeen.toString(16)}`;
+    const isSaved = (id: number): boolean =>
+      (volumeOf(ensemble, id)["ancestry"] as { asOf: string } | undefined)?.asOf === asOf;
+    await eventually("both have saved the last write", () => [1, 2].every(isSaved));
     await expect.poll(() => volumeOf(ensemble, 1)).toEqual(volumeOf(ensemble, 2));
+    await client.close();
     // Its vote counts again: it forms a quorum with one other server.
     await ensemble.kill(2);
     await ensemble.whenServing([1, 3]);
