@@ -9,7 +9,7 @@
  * Replaying the log from the first slice on over the snapshot then gives the current tree.
  */
 import { assertDefined } from "../base/index.ts";
-import { ErrorCode, JuteWriter, OpCode, TxnView, WireError, type Id } from "../wire/index.ts";
+import { ErrorCode, JuteWriter, OpCode, TxnView, WireError } from "../wire/index.ts";
 import { encodeData, isCreateOp, writeTxn } from "../wire/index.ts";
 import type { Acl, Operation, Txn, TxnHeader } from "../wire/index.ts";
 import type { SnapshotNode, SnapshotSink, SnapshotSource, TxnDigest } from "../wire/index.ts";
@@ -183,10 +183,6 @@ export class DataTree implements SnapshotSource {
   /** Whether a node has this ACL, which must not be the open one. */
   hasAcl(acl: readonly Acl[]): boolean {
     return this.#store.acls.has(acl);
-  }
-
-  hasOtherDigest(ids: readonly Id[]): boolean {
-    return this.#store.acls.hasOtherDigest(ids);
   }
 
   /** Returns the paths of a session's ephemeral nodes, in order of creation. */

@@ -98,7 +98,7 @@ export class ClientAdmission {
 
   /** Digest authentication accepts any password, so a wrong one shows only in denied requests. */
   denied({ authInfo, remoteAddress }: ClientConnection, tree: DataTree): void {
-    const isWrong = this.#hasWrongDigest.get(authInfo) ?? tree.hasOtherDigest(authInfo);
+    const isWrong = this.#hasWrongDigest.get(authInfo) ?? tree.aclTable.hasOtherDigest(authInfo);
     this.#hasWrongDigest.set(authInfo, isWrong);
     if (isWrong) this.#options.metrics.noteRejection("digest", remoteAddress);
   }

@@ -4,12 +4,12 @@
  */
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import { recoveredMainFile, recoveredMembership, recoveredVersion } from "../../config/index.ts";
 import type { ServerConfig, Survivor } from "../../config/index.ts";
 import { MARK_NAME, VERSION_FOLDER, forgetNewestLog, verifyFolders } from "../../storage/index.ts";
-import { readUserBytes, writeAtomically } from "../../system/files/index.ts";
+import { pathExists, readUserBytes, writeAtomically } from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { recoveredVolume } from "../../zab/index.ts";
@@ -81,7 +81,7 @@ async function examine({ config, sid, volume, logger, keys }: StoppedMember): Pr
   const found = await verifyFolders({ dataDir, dataLogDir, logger, keys }, target);
   const isEmpty = found.lastZxid === 0n && (found.snapshotZxid < 0n || volume.isIncomplete);
   // A server in quarantine deletes its unfinished copy of the leader's data at startup.
-  if (isEmpty || existsSync(resolve(dataDir, VERSION_FOLDER, MARK_NAME))) {
+  if (isEmpty || pathExists(resolve(dataDir, VERSION_FOLDER, MARK_NAME))) {
     const message = `Cannot recover from '${dataDir}': the disk is empty. Use another server`;
     throw new EnsembleError("refused", message);
   }

@@ -81,7 +81,7 @@ function planFor(learner: Learner, context: PeerContext): SyncPlan | undefined {
   const { lastZxid, logPlace, link, wantsLog } = learner;
   if (logPlace === "asked") return undefined;
   const wantsSnapshot = zxidCounter(lastZxid) === 0 && lastZxid > history.last;
-  if (wantsSnapshot) return planSync(history, lastZxid, learnerLimits.queuedBytesMax);
+  if (wantsSnapshot) return planSync(history, lastZxid);
   // A snapshot would hide the loss of committed transactions. Send TRUNC, which the learner
   // rejects.
   const committed = learner.standing?.committedZxid ?? -1n;
