@@ -181,7 +181,7 @@ usual guards-access not measured
 usual guards-others not measured
 usual power-cuts 5m45s
 usual faults not measured
-usual life-cycle not measured
+usual life-cycle 5m44s
 usual year-leak not measured
 usual year not measured
 usual fresh-sims not measured
