@@ -355,6 +355,20 @@ test("too few whole disks are found, although no member has heard of them", () =
   expect(next.join()).not.toContain("recover");
 });
 
+test("observers do not count towards the quorum of disks that have lost their logs", () => {
+  const all = [...three, ...[4, 5, 6].map((id) => `server.${id}=zk${id}:2888:3888:observer;2181`)];
+  const incomplete = ["Cause: incomplete-disk: No log", ...all.map((line) => `Member: ${line}`)];
+  const adviceWithSnapshotsOn = (...ids: number[]) => {
+    const probes = [1, 2, 3, 4, 5, 6].map((id) =>
+      answers(id, null, ids.includes(id) ? [...incomplete, branchOf("a")] : incomplete),
+    );
+    return evaluate(all, ...probes).next.join("\n");
+  };
+  expect(adviceWithSnapshotsOn(1, 2)).toContain("create the empty file 'initialize'");
+  expect(adviceWithSnapshotsOn(1, 4, 5, 6)).not.toContain("initialize");
+  expect(adviceWithSnapshotsOn(1, 4, 5, 6)).toContain("'ensemble recover zoo.cfg' on server 1");
+});
+
 test("ZooKeeper's servers are evaluated by their metrics", () => {
   const withMetrics = (text: string) => {
     const monitor = { ok: true, value: parseMntr(text) } as const;

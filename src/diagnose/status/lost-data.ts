@@ -5,6 +5,7 @@ import { isMemberListComplete } from "./conclude.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 import { nameOf, namesOf } from "./member-names.ts";
 import { stepFor } from "./problems.ts";
+import { failuresToStop } from "./quorum-margin.ts";
 import type { MemberStatus } from "./status-result.ts";
 
 type Members = readonly MemberStatus[];
@@ -13,9 +14,12 @@ const INITIALIZE = "create the empty file 'initialize' in each dataDir";
 
 /** Returns the step that serves the most data, if no quorum can form with the disks as they are. */
 export function adviseOnLostDisks(members: Members, observation: Observation): string[] {
-  const { probes } = observation;
-  const isMost = (some: readonly Probe[]): boolean =>
-    isMemberListComplete(observation) && some.length > probes.length / 2;
+  const { probes, config } = observation;
+  const voters = probes.filter((_, index) => members[index]?.votes);
+  const isQuorum = (some: readonly Probe[]): boolean => {
+    const votes = voters.map((probe) => ({ id: probe.member.id, isUp: some.includes(probe) }));
+    return isMemberListComplete(observation) && failuresToStop(votes, config) > 0;
+  };
   const seen = probes.filter(reportOf);
   const usable = seen
     .filter((probe) => !isIncomplete(probe) || endOf(probe) > 0n)
@@ -23,7 +27,7 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   const [best] = usable;
   const member = members.find((_, index) => probes[index] === best);
   if (best === undefined || member === undefined) {
-    if (!isMost(seen) || seen.length < probes.length) return [];
+    if (!isQuorum(seen) || seen.length < probes.length) return [];
     return [
       "bring the lost disks back, or stop all servers, and restore a backup on each voter",
       `or, to begin with an empty tree: stop all servers, move version-2 away, ${INITIALIZE}, ` +
@@ -33,11 +37,13 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   const lost = seen.filter((probe) => isIncomplete(probe) || endOf(probe) === 0n);
   const isStuck =
     members.some(({ problem }) => problem === "tooFewWholeDisks") ||
-    (leaderOf(probes) === undefined && isIncomplete(best) && isMost(lost));
+    (leaderOf(probes) === undefined && isIncomplete(best) && isQuorum(lost));
   if (!isStuck) return [];
   const who = nameOf(member);
   // Unlike a recovery, this needs no change of the configuration.
-  if (!isIncomplete(best) || !isMost(usable)) return [stepFor("tooFewWholeDisks", who)];
+  if (!isIncomplete(best) || !member.votes || !isQuorum(usable)) {
+    return [stepFor("tooFewWholeDisks", who)];
+  }
   return [
     `bring the lost logs back, or accept the loss of all writes after ${formatHex(endOf(best))}: ` +
       `stop all servers, ${INITIALIZE}, and start ${who} first; failing that, run ` +
