@@ -45,7 +45,7 @@ describeWithPrometheus("Alerts of a server", () => {
         description: [
           "The member acknowledges no writes. The others continue while they are a majority, but " +
             "disks of the same size fill at about the same time.",
-          "First step: Check disk usage.",
+          "First step: Check disk usage. `df -i` shows free inodes.",
           "  kubectl exec -n prod demo-0 -- df -h /var/lib/ensemble/data",
           "  kubectl exec -n prod demo-0 -- sh -c 'du -sh /var/lib/ensemble/*/*/* | sort -h | tail'",
           "Runbook: ensemble runbook EnsembleDiskFull --kubernetes prod/demo --pod demo-0",
