@@ -52,6 +52,8 @@ const base = {
   testTimeout: 5 * MINUTE_MS,
   hookTimeout: 5 * MINUTE_MS,
   maxWorkers: FILES_AT_ONCE,
+  // Each concurrent test runs an ensemble. Five of them, the default, starve two cores.
+  maxConcurrency: Math.min(availableParallelism(), 5),
 } satisfies Suite;
 
 /** For suites that start Ensemble as a process. */
