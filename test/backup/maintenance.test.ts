@@ -141,6 +141,18 @@ describe("Upkeep", () => {
     expect(status.report().gaps).toEqual([]);
   });
 
+  test("counts no gap before a base backup that the archiver's stream has yet to reach", async () => {
+    follow();
+    for (const count of [6, 7, 8]) history.create(`/n${count}`, count);
+    await history.addBase();
+    await status.refresh();
+    expect(status.gapCount).toBe(0);
+    // It has lost the stream, and resumes after the base backup.
+    follow();
+    await status.refresh();
+    expect(status.gapCount).toBe(1);
+  });
+
   test("drills after enough transactions", async () => {
     const look = start({ baseAfter: 3 });
     follow();

@@ -68,7 +68,9 @@ export class ArchiverStatus {
   #isFollowing = false;
   #isOutdated = false;
   #ranges: readonly RecoveryRange[] = [];
-  #logFrom = 0n;
+  #gaps: readonly RecoveryRange[] = [];
+  /** The zxid after which its connection continues the log; null without a connection. */
+  #streamedTo: bigint | null = null;
   #base: Manifest | null = null;
   #needsNewKeys = false;
   /** Consecutive refreshes in which the latest recovery point was not restorable. */
@@ -138,7 +140,7 @@ export class ArchiverStatus {
   }
 
   get gapCount(): number {
-    return this.#findGaps().length;
+    return this.#gaps.length;
   }
 
   failuresOf(task: ArchiverTask): Streak | undefined {
@@ -157,6 +159,7 @@ export class ArchiverStatus {
         if (event.ensemble !== this.#ensemble) this.#forget();
         this.#ensemble = event.ensemble;
         this.#isFollowing = true;
+        this.#streamedTo = event.from;
         this.#isOutdated = true;
         break;
       case "archived":
@@ -165,6 +168,7 @@ export class ArchiverStatus {
           this.#completeMs = this.#clock.monotonicMs() - ageMs;
         }
         this.#errors.delete("archive");
+        this.#streamedTo = event.zxid;
         if (event.zxid !== null && event.timeMs !== null) {
           this.#advance({ zxid: event.zxid, timeMs: event.timeMs });
         }
@@ -173,6 +177,7 @@ export class ArchiverStatus {
         this.#ensemble ??= event.ensemble ?? null;
         this.#isOutdated ||= event.ensemble !== undefined;
         this.#isFollowing = false;
+        this.#streamedTo = null;
         this.#fail("archive", event.reason);
         break;
       case "base":
@@ -202,6 +207,7 @@ export class ArchiverStatus {
     // It stays outdated if the read fails.
     this.#isOutdated = true;
     const written = this.#base === null ? 0n : (this.#end?.zxid ?? 0n);
+    const streamedTo = this.#streamedTo ?? Infinity;
     const archive = await openArchive(this.#store, this.#ensemble);
     if (archive.ensemble !== this.#ensemble) return;
     const base = usableBases(archive).at(-1);
@@ -209,9 +215,12 @@ export class ArchiverStatus {
     if (base !== undefined && !isKnown)
       this.#needsNewKeys = !(await this.#isReadable(archive, base));
     this.#verifiedMs = archive.verifiedMs;
-    this.#logFrom = archive.logFrom;
     if (base !== undefined) this.#count(base, this.#end);
     this.#ranges = findRanges(archive);
+    // A concurrent base backup can be stored before the log that leads to it.
+    this.#gaps = findGaps(this.#ranges, archive.logFrom).filter(
+      ({ from }) => from.zxid < streamedTo,
+    );
     this.#errors.delete("status");
     const end = this.#ranges.at(-1)?.to;
     this.#brokenCount = (end?.zxid ?? 0n) < written ? this.#brokenCount + 1 : 0;
@@ -238,7 +247,7 @@ export class ArchiverStatus {
       from: first === undefined ? null : toIso(first.from.timeMs),
       to: this.#end === null ? null : toIso(this.#end.timeMs),
       lagSeconds: this.lagSeconds,
-      gaps: this.#findGaps(),
+      gaps: this.#gaps.map(({ from, to }) => ({ from: toIso(from.timeMs), to: toIso(to.timeMs) })),
       lastBaseTime: base === null ? null : toIso(base.timeMs),
       lastVerifiedTime: verifiedMs === null ? null : toIso(verifiedMs),
       lastError: failing?.error ?? null,
@@ -272,11 +281,6 @@ export class ArchiverStatus {
     return [`Nothing has been archived for ${Math.round(lag)} s`];
   }
 
-  #findGaps(): { from: string; to: string }[] {
-    const gaps = findGaps(this.#ranges, this.#logFrom);
-    return gaps.map(({ from, to }) => ({ from: toIso(from.timeMs), to: toIso(to.timeMs) }));
-  }
-
   async #isReadable(archive: Archive, base: Manifest): Promise<boolean> {
     const objects = [...partsOf(base), ...chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX)];
     for (const { name } of this.#store.encrypts === true ? objects : []) {
@@ -289,6 +293,7 @@ export class ArchiverStatus {
   /** Resets the state when the archiver switches to another history. */
   #forget(): void {
     this.#ranges = [];
+    this.#gaps = [];
     this.#base = null;
     this.#brokenCount = 0;
     this.#verifiedMs = null;

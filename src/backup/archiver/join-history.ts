@@ -22,7 +22,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 import { ArchiveLink, OtherHistoryError, type ArchivePosition } from "./archive-link.ts";
 import type { EnsembleSource, Leader, OpenTail } from "./ensemble-source.ts";
 import { evaluateByLog, evaluateBySnapshot, readCandidate, readEarlier } from "./prove-history.ts";
-import type { Candidate } from "./prove-history.ts";
+import { findResumeZxid, type Candidate } from "./prove-history.ts";
 
 export interface ArchiverOptions {
   readonly store: ArchiveStore;
@@ -66,12 +66,13 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   const connections = new Connections(source, how.signal);
   // The leader would time out during a long listing, so each query uses a new connection.
   const leader = await connections.findLeader();
+  const open = (): Promise<OpenTail> => connections.open();
   const follow = async (
     place: Omit<ArchivePosition, "store">,
     notices: string[],
   ): Promise<Joined> => {
     const tools = { clock, touch: () => source.touch() };
-    const link = new ArchiveLink(await connections.open(), { store, ...place }, tools);
+    const link = new ArchiveLink(await open(), { store, ...place }, tools);
     return { link, base: await link.ready, notices };
   };
   const name = leader.ensembleId ?? options.name;
@@ -80,7 +81,7 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   const reasons: string[] = [];
   for (const candidate of candidates) {
     try {
-      const verdict = await evaluateByLog(candidate, leader, () => connections.open());
+      const verdict = await evaluateByLog(candidate, leader, open);
       if (typeof verdict !== "string") throw new OtherHistoryError(verdict.reason);
       const isProven = verdict === "same";
       // Without the leader's log, waiting for access would save no transaction.
@@ -92,7 +93,8 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
       const corrupt = found.filter(({ error }) => !isUnavailable(error));
       const archive = withBadObjects(candidate.archive, corrupt);
       requireAvailable(archive.damage.values(), usableBases(archive).at(-1)?.zxid);
-      const place = findPosition({ ...candidate, archive }, leader, continuesLog);
+      const lastZxid = continuesLog ? await findResumeZxid(archive, open) : null;
+      const place = findPosition({ ...candidate, archive }, leader, lastZxid);
       const notices = describeBadObjects(withBadObjects(archive, found).damage.values());
       const proof = isProven ? {} : { proof: await prepareProof(store, candidate, leader) };
       const formerEnd = findRanges(archive).at(-1)?.to;
@@ -147,10 +149,8 @@ async function readCandidates(
 function findPosition(
   { archive, end }: Candidate,
   leader: Leader,
-  continuesLog: boolean,
+  lastZxid: bigint | null,
 ): Omit<ArchivePosition, "store"> {
-  // Fetch everything after the last restorable point again.
-  const lastZxid = continuesLog ? (findRanges(archive).at(-1)?.to.zxid ?? null) : null;
   const latestMs = latestTimeUpTo(archive, end.zxid);
   const lineage = { origin: originOf(leader), follows: end.zxid, latestMs };
   return { ensemble: archive.ensemble, lastZxid, lineage, damaged: new Set(archive.damage.keys()) };

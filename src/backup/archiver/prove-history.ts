@@ -11,7 +11,13 @@ import { findOrigin } from "../archive/find-origin.ts";
 import { pointOfTxn } from "../archive/log-content.ts";
 import { UNKNOWN_ORIGIN, hasOtherId, hasOtherMembers, type Origin } from "../archive/origin.ts";
 import { visitNodes } from "../archive/read-base.ts";
-import { findKnownPoints, hasLeaderTime, usableBases } from "../archive/recovery-ranges.ts";
+import {
+  chainFrom,
+  findKnownPoints,
+  findRanges,
+  hasLeaderTime,
+  usableBases,
+} from "../archive/recovery-ranges.ts";
 import { StampReader, type EarlierSnapshot } from "../archive/stamps.ts";
 import { isUnavailable, requireAvailable } from "../archive/store-failures.ts";
 import { BackupError } from "../backup-error.ts";
@@ -75,6 +81,23 @@ export async function evaluateByLog(
     return { reason: `The ensemble has ${formatPoint(found)} in place of ${formatPoint(end)}` };
   }
   return hasOtherId(origin, leader) ? { reason: "The ensemble's history ID differs" } : "unknown";
+}
+
+/**
+ * Returns the zxid after which to continue the log of a proven history; null without a usable base
+ * backup. That is the last restorable point, unless it is a base backup that was taken during the
+ * archiver's outage, and the leader still has the log that closes the gap before it.
+ */
+export async function findResumeZxid(
+  archive: Archive,
+  open: () => Promise<OpenTail>,
+): Promise<bigint | null> {
+  const range = findRanges(archive).at(-1);
+  if (range === undefined) return null;
+  const logEnd = chainFrom(archive, archive.logFrom, true).at(-1)?.last;
+  if (logEnd === undefined || logEnd.zxid >= range.from.zxid) return range.to.zxid;
+  const found = await fetchTxn(await open(), logEnd.zxid);
+  return found !== "unknown" && found?.timeMs === logEnd.timeMs ? logEnd.zxid : range.to.zxid;
 }
 
 /** Returns the newest snapshot of a history, with its stamps if they can be had. */

@@ -330,3 +330,27 @@ test.each([
   expect({ ensemble: undefined, ...(await failure) }).toMatchObject({ ensemble: pruned });
   expect(resume).toHaveBeenCalled();
 });
+
+test.each([
+  { isPurged: false, rangeCount: 1 },
+  { isPurged: true, rangeCount: 3 },
+])("base backups during an archiver's outage: %j", async ({ isPurged, rangeCount }) => {
+  const { store, source, options, latest } = setUp();
+  const archiveOneWrite = async () => {
+    const { link, base } = await joinHistory(options, { wantsBase: false });
+    source.write(0);
+    await link.segments.flush();
+    link.close(new Error("stopped"));
+    return base;
+  };
+  await archiveOneWrite();
+  for (let count = 0; count < 2; count++) {
+    for (let write = 0; write < 3; write++) source.write(0);
+    if (isPurged) source.purged = source.log.length - 1;
+    await createBase(options);
+  }
+  expect(await archiveOneWrite()).toBeNull();
+  expect(findRanges(await openArchive(store, "zk"))).toHaveLength(rangeCount);
+  expect(await latest()).toBe(source.last.zxid);
+  expect(await verifyArchive(store, "zk", ignore)).toEqual([]);
+});
