@@ -114,6 +114,7 @@ describeWithPrometheus("Alerts beside the servers", () => {
 
   test("report an Ensemble with a rejected spec", async () => {
     const { api, port, until } = await startOperator();
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
     const metadata = { name: "zk", namespace: "default" };
     const spec = { config: { maxClientCnxn: 200 } };
     api.create("ensembles", { apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata, spec });
@@ -122,7 +123,6 @@ describeWithPrometheus("Alerts beside the servers", () => {
         'type="Stalled",status="True",reason="SpecRefused"}',
       (value) => value === 1,
     );
-    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
     await recording.hold(16);
     recording.expectFiring("EnsembleStalled");
     await recording.replay();

@@ -47,7 +47,7 @@ describeWithPrometheus("Alerts of a server", () => {
             "disks of the same size fill at about the same time.",
           "First step: Check disk usage. `df -i` shows free inodes.",
           "  kubectl exec -n prod demo-0 -- df -h /var/lib/ensemble/data",
-          "  kubectl exec -n prod demo-0 -- sh -c 'du -sh /var/lib/ensemble/*/*/* | sort -h | tail'",
+          "  kubectl exec -n prod demo-0 -- du -ah -t 1M --exclude=lost+found /var/lib/ensemble",
           "Runbook: ensemble runbook EnsembleDiskFull --kubernetes prod/demo --pod demo-0",
         ],
       });
