@@ -12,5 +12,6 @@ export { verifyNegotiation, writeNegotiation } from "./negotiate.ts";
 export { formatPrincipal, type Principal } from "./principal.ts";
 export type { Ticket } from "./records.ts";
 export { ReplayCache } from "./replay-cache.ts";
-export { TicketSource, type KerberosCredentials } from "./ticket-source.ts";
+export { TicketSource } from "./ticket-source.ts";
+export type { KerberosCredentials } from "./credentials.ts";
 export type { Service } from "./verify-request.ts";
