@@ -359,7 +359,7 @@ test("observers do not count towards the quorum of disks that have lost their lo
   const all = [...three, ...[4, 5, 6].map((id) => `server.${id}=zk${id}:2888:3888:observer;2181`)];
   const incomplete = ["Cause: incomplete-disk: No log", ...all.map((line) => `Member: ${line}`)];
   const adviceWithSnapshotsOn = (...ids: number[]) => {
-    const probes = [1, 2, 3, 4, 5, 6].map((id) =>
+    const probes = [4, 5, 6, 1, 2, 3].map((id) =>
       answers(id, null, ids.includes(id) ? [...incomplete, branchOf("a")] : incomplete),
     );
     return evaluate(all, ...probes).next.join("\n");

@@ -23,6 +23,7 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   const seen = probes.filter(reportOf);
   const usable = seen
     .filter((probe) => !isIncomplete(probe) || endOf(probe) > 0n)
+    .sort((a, b) => +voters.includes(b) - +voters.includes(a))
     .sort((a, b) => Number(endOf(b) - endOf(a)) || +isIncomplete(a) - +isIncomplete(b));
   const [best] = usable;
   const member = members.find((_, index) => probes[index] === best);
