@@ -146,10 +146,13 @@ describe("Upkeep", () => {
     for (const count of [6, 7, 8]) history.create(`/n${count}`, count);
     await history.addBase();
     await status.refresh();
-    expect(status.gapCount).toBe(0);
-    // It has lost the stream, and resumes after the base backup.
+    receive({ kind: "archived", zxid: history.zxid - 3n, timeMs: 0, atMs: nowMs });
+    expect([status.gapCount, status.end?.zxid]).toEqual([0, history.zxid]);
+    // During a refresh it loses the stream, and resumes after the base backup.
+    const refreshed = status.refresh();
     follow();
-    await status.refresh();
+    await refreshed;
+    await start()();
     expect(status.gapCount).toBe(1);
   });
 

@@ -28,6 +28,8 @@ export interface ArchivePosition {
   readonly ensemble: string;
   /** Zxid of the last archived transaction; null requests a snapshot. */
   readonly lastZxid: bigint | null;
+  /** Whether to fail with LogUnavailableError if the server cannot continue after `lastZxid`. */
+  readonly requiresLog?: boolean;
   readonly lineage: Lineage;
   /** The names of objects that are known to be corrupt. */
   readonly damaged?: ReadonlySet<string>;
@@ -50,6 +52,10 @@ export class OtherHistoryError extends Error {
   override readonly name = "OtherHistoryError";
 }
 
+export class LogUnavailableError extends Error {
+  override readonly name = "LogUnavailableError";
+}
+
 /** A snapshot transfer started, but the base backup was not stored. */
 export class FailedBaseError extends Error {
   override readonly name = "FailedBaseError";
@@ -69,7 +75,7 @@ export class ArchiveLink implements TailReceiver {
   readonly ended: Promise<Error>;
   /**
    * Resolves when segments can be written: to the base, if the leader has sent one.
-   * Rejects with OtherHistoryError, FailedBaseError, or the reason why the connection has ended.
+   * Rejects with an error of this file, or with the reason why the connection has ended.
    */
   readonly ready: Promise<Manifest | null>;
   readonly #tail: OpenTail;
@@ -146,6 +152,8 @@ export class ArchiveLink implements TailReceiver {
     if (start === "continues") {
       this.#segments = new SegmentWriter(store, ensemble, lastZxid ?? zxid, damaged);
       this.#ready.resolve(null);
+    } else if (this.place.requiresLog === true) {
+      this.close(new LogUnavailableError("The server no longer has the log"));
     } else if (start === "behind" || zxid < (proof?.earlier.end.zxid ?? 0n)) {
       const reason = `The ensemble lacks the archived transactions after ${formatHex(zxid)}`;
       this.close(new OtherHistoryError(reason));

@@ -71,6 +71,7 @@ export class ArchiverStatus {
   #gaps: readonly RecoveryRange[] = [];
   /** The zxid after which its connection continues the log; null without a connection. */
   #streamedTo: bigint | null = null;
+  #connectionCount = 0;
   #base: Manifest | null = null;
   #needsNewKeys = false;
   /** Consecutive refreshes in which the latest recovery point was not restorable. */
@@ -160,6 +161,7 @@ export class ArchiverStatus {
         this.#ensemble = event.ensemble;
         this.#isFollowing = true;
         this.#streamedTo = event.from;
+        this.#connectionCount += 1;
         this.#isOutdated = true;
         break;
       case "archived":
@@ -208,6 +210,7 @@ export class ArchiverStatus {
     this.#isOutdated = true;
     const written = this.#base === null ? 0n : (this.#end?.zxid ?? 0n);
     const streamedTo = this.#streamedTo ?? Infinity;
+    const connectionCount = this.#connectionCount;
     const archive = await openArchive(this.#store, this.#ensemble);
     if (archive.ensemble !== this.#ensemble) return;
     const base = usableBases(archive).at(-1);
@@ -224,7 +227,7 @@ export class ArchiverStatus {
     this.#errors.delete("status");
     const end = this.#ranges.at(-1)?.to;
     this.#brokenCount = (end?.zxid ?? 0n) < written ? this.#brokenCount + 1 : 0;
-    this.#isOutdated = this.#brokenCount === 1;
+    this.#isOutdated = this.#brokenCount === 1 || connectionCount !== this.#connectionCount;
     if (end !== undefined && end.zxid > (this.#end?.zxid ?? 0n)) this.#advance(end);
   }
 
@@ -322,6 +325,8 @@ export class ArchiverStatus {
   }
 
   #advance(end: RecoveryPoint): void {
+    // The stream can be behind the newest base backup.
+    if (end.zxid < (this.#base?.exactFrom ?? 0n)) return;
     if (this.#end !== null) this.#newCount += countBetween(this.#end.zxid, end.zxid);
     this.#end = end;
   }

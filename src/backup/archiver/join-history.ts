@@ -19,7 +19,8 @@ import { BackupError } from "../backup-error.ts";
 import { describeBadObjects } from "../point-in-time/unrestorable-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { ArchiveLink, OtherHistoryError, type ArchivePosition } from "./archive-link.ts";
+import { ArchiveLink, LogUnavailableError, OtherHistoryError } from "./archive-link.ts";
+import type { ArchivePosition } from "./archive-link.ts";
 import type { EnsembleSource, Leader, OpenTail } from "./ensemble-source.ts";
 import { evaluateByLog, evaluateBySnapshot, readCandidate, readEarlier } from "./prove-history.ts";
 import { findResumeZxid, type Candidate } from "./prove-history.ts";
@@ -98,7 +99,15 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
       const notices = describeBadObjects(withBadObjects(archive, found).damage.values());
       const proof = isProven ? {} : { proof: await prepareProof(store, candidate, leader) };
       const formerEnd = findRanges(archive).at(-1)?.to;
-      return { ...(await follow({ ...place, ...proof }, notices)), formerEnd };
+      const requiresLog = lastZxid !== null && lastZxid !== formerEnd?.zxid;
+      const joined = await follow({ ...place, ...proof, requiresLog }, notices).catch(
+        (error: unknown) => {
+          // This connection may have reached another member, with a shorter log.
+          if (!(error instanceof LogUnavailableError)) throw error;
+          return follow({ ...place, lastZxid: formerEnd?.zxid ?? null }, notices);
+        },
+      );
+      return { ...joined, formerEnd };
     } catch (error) {
       if (!(error instanceof OtherHistoryError)) throw error;
       reasons.push(`Cannot continue history '${candidate.archive.ensemble}'. ${error.message}`);

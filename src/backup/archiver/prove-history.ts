@@ -96,6 +96,8 @@ export async function findResumeZxid(
   if (range === undefined) return null;
   const logEnd = chainFrom(archive, archive.logFrom, true).at(-1)?.last;
   if (logEnd === undefined || logEnd.zxid >= range.from.zxid) return range.to.zxid;
+  // After a clock step, a partly closed gap would look like a fork.
+  if (logEnd.timeMs > range.from.timeMs) return range.to.zxid;
   const found = await fetchTxn(await open(), logEnd.zxid);
   return found !== "unknown" && found?.timeMs === logEnd.timeMs ? logEnd.zxid : range.to.zxid;
 }

@@ -332,9 +332,10 @@ test.each([
 });
 
 test.each([
-  { isPurged: false, rangeCount: 1 },
-  { isPurged: true, rangeCount: 3 },
-])("base backups during an archiver's outage: %j", async ({ isPurged, rangeCount }) => {
+  { purge: "never", rangeCount: 1 },
+  { purge: "before it connects", rangeCount: 3 },
+  { purge: "while it connects", rangeCount: 3 },
+])("base backups during an archiver's outage: %j", async ({ purge, rangeCount }) => {
   const { store, source, options, latest } = setUp();
   const archiveOneWrite = async () => {
     const { link, base } = await joinHistory(options, { wantsBase: false });
@@ -344,11 +345,22 @@ test.each([
     return base;
   };
   await archiveOneWrite();
+  let beforeBase = 0;
   for (let count = 0; count < 2; count++) {
     for (let write = 0; write < 3; write++) source.write(0);
-    if (isPurged) source.purged = source.log.length - 1;
+    beforeBase = source.log.length - 1;
     await createBase(options);
   }
+  if (purge === "before it connects") source.purged = beforeBase;
+  const open = source.open.bind(source);
+  source.open = async () => {
+    const tail = await open();
+    const follow: typeof tail.follow = (from, receiver) => {
+      if (purge !== "never" && receiver instanceof ArchiveLink) source.purged = beforeBase;
+      tail.follow(from, receiver);
+    };
+    return { ...tail, follow };
+  };
   expect(await archiveOneWrite()).toBeNull();
   expect(findRanges(await openArchive(store, "zk"))).toHaveLength(rangeCount);
   expect(await latest()).toBe(source.last.zxid);
