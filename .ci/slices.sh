@@ -117,7 +117,8 @@ slice pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test
 slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
 slice pods-disasters "${vitest[@]}" test/cluster/disasters.test.ts
 slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
-slice pods-security "${vitest[@]}" test/cluster/{cert-manager,secrets,tls}.test.ts
+slice pods-security "${vitest[@]}" test/cluster/{secrets,tls}.test.ts
+slice pods-cert-manager "${vitest[@]}" test/cluster/cert-manager.test.ts
 slice pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
 slice pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
 slice pods-release RELEASE "${vitest[@]}" test/cluster/release.test.ts
@@ -207,6 +208,7 @@ usual pods-restores not measured
 usual pods-disasters 6m48s
 usual pods-copies not measured
 usual pods-security not measured
+usual pods-cert-manager not measured
 usual pods-adopt 24m40s
 usual pods-migration not measured
 usual pods-release not measured
