@@ -49,6 +49,8 @@ export interface VolumeRecord {
   readonly wrongDigestZxid?: bigint | undefined;
   /** Whether an administrator allowed a leader's diverged history to replace this one. */
   readonly givesWay?: boolean | undefined;
+  /** The id and address of the server that last started on it with `reconfigEnabled`. */
+  readonly owner?: string | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;
 }
@@ -68,8 +70,8 @@ export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };
   const branch = record.branch && branchToJson(record.branch);
-  const { committedZxid, givesWay, wrongDigestZxid, isShort } = record;
-  const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid, isShort };
+  const { committedZxid, givesWay, wrongDigestZxid, isShort, owner } = record;
+  const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid, isShort, owner };
   const adopting = record.adopting && formatStanding(record.adopting);
   return `${formatFields({ ...all, adopting, ...ancestryToJson(record.ancestry) })}\n`;
 }
@@ -78,7 +80,7 @@ export function formatVolumeRecord(record: VolumeRecord): string {
 export function parseVolumeRecord(text: string): VolumeRecord {
   const fields = parseFields(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
-  const { committedZxid, givesWay, wrongDigestZxid, isShort, adopting } = fields;
+  const { committedZxid, givesWay, wrongDigestZxid, isShort, adopting, owner } = fields;
   const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
@@ -97,6 +99,7 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     ...(wrongDigestZxid !== undefined && { wrongDigestZxid: zxidFromJson(wrongDigestZxid) }),
     ...(givesWay === true && { givesWay }),
     ...(isShort === true && { isShort }),
+    ...(typeof owner === "string" && { owner }),
     ...(typeof adopting === "string" && { adopting: parseStanding(adopting) }),
     ...ancestryFromJson(fields),
   };

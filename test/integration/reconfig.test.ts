@@ -198,6 +198,17 @@ describe("A reconfiguration", () => {
 });
 
 describe("After a restart", () => {
+  test("a removed server follows members that its file does not list", { timeout }, async () => {
+    const ensemble = await start(1, 2);
+    await join(ensemble, 2, [1]);
+    const { text } = await reconfigure(ensemble, [2], { remove: [1] });
+    expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
+    await ensemble.stop(1);
+    await startListing(ensemble, 1, [1]);
+    await ensemble.whenServing(1);
+    expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
+  });
+
   test(
     "the committed membership counts, not outdated configuration files",
     { timeout },

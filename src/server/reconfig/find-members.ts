@@ -3,12 +3,12 @@ import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
-import type { Storage } from "../../storage/index.ts";
+import { StorageError, type Storage } from "../../storage/index.ts";
 import { readUserText } from "../../system/files/index.ts";
 import { ConfigFiles } from "./config-files.ts";
 import { EnsembleView } from "./ensemble-view.ts";
 import { chooseActive, findLastSeen, readState, sharesAddress } from "./starting-configs.ts";
-import type { QuorumConfig } from "../../wire/index.ts";
+import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import { listenHost } from "./own-endpoints.ts";
 
 export interface FindMembersOptions {
@@ -24,6 +24,8 @@ export interface Members {
   readonly config: ServerConfig;
   /** Undefined on a standalone server, and when reconfiguration is disabled. */
   readonly files: ConfigFiles | undefined;
+  /** This server as its volume record names it. */
+  readonly owner?: string | undefined;
 }
 
 /** @throws ConfigError when the configuration in the data directory cannot be read. */
@@ -38,13 +40,31 @@ export async function findMembers(
   const { file, dataDir, reconfigEnabled } = config;
   const recordFile = join(dataDir, "version-2", "activeConfig");
   const recorded = await storage.readActiveConfig();
-  const active = chooseActive({ stated, file, recorded, recordFile }, logger);
+  const own = stated.servers.get(sid);
+  const owner = reconfigEnabled && own !== undefined ? formatOwner(own) : undefined;
+  const ownerSid = owner !== undefined && owner === (await readOwner(storage)) ? sid : undefined;
+  const active = chooseActive({ stated, file, recorded, recordFile, ownerSid }, logger);
   const filesOptions = { file, statedVersion: stated.version, sid, logger };
   return {
-    view: new EnsembleView(sid, active, stated.servers.get(sid)),
+    view: new EnsembleView(sid, active, own),
+    owner,
     config: withMembers(config, active, sid),
     files: reconfigEnabled ? new ConfigFiles(filesOptions) : undefined,
   };
+}
+
+function formatOwner({ sid, addresses }: ServerSpec): string {
+  return `${sid}=${addresses.map(({ host, electionPort }) => `${host}:${electionPort}`).join("|")}`;
+}
+
+async function readOwner(storage: Storage): Promise<string | undefined> {
+  try {
+    return (await storage.readVolume())?.owner;
+  } catch (error) {
+    // The recovery handles a corrupt record.
+    if (error instanceof StorageError && error.code === "corrupt-volume") return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -24,16 +24,18 @@ export interface FoundConfigs {
   readonly recorded: string | null;
   /** The file with the recorded text, for messages. */
   readonly recordFile: string;
+  /** This server's id, if it last started on this disk with the same id and address. */
+  readonly ownerSid?: bigint | undefined;
 }
 
 /**
  * Returns the configuration in force, as far as this server knows.
  *
  * @throws ConfigError when the recorded configuration cannot be read, or shares no address with the
- * file and has other voters.
+ * file and has other voters, unless this server was removed from it.
  */
 export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig {
-  const { stated, recorded, file, recordFile } = found;
+  const { stated, recorded, file, recordFile, ownerSid } = found;
   if (recorded === null) return stated;
   let remembered: QuorumConfig;
   try {
@@ -48,15 +50,17 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   if (text(stated) === text(remembered)) return remembered;
   const { version } = remembered;
   const fields = { file, version: formatHex(version), members: [...remembered.servers.keys()] };
-  if (sharesAddress(stated, remembered)) {
+  // A removed server keeps its last file, and all members in that may have been replaced since.
+  const isRemoved = ownerSid !== undefined && !remembered.servers.has(ownerSid);
+  const hasOtherVoters = formatVoters(stated) !== formatVoters(remembered);
+  if (sharesAddress(stated, remembered) || (isRemoved && hasOtherVoters)) {
     const message = "Ignoring outdated members in the configuration file";
     const advice = `To use the file instead, stop all servers, and delete '${recordFile}'`;
     logger.warn(`${message}: using the saved membership`, { ...fields, advice });
     return remembered;
   }
-  const votersOf = (config: QuorumConfig) => participantsOf(config).map(({ sid }) => sid);
   // An outdated file could otherwise form a second quorum.
-  if (votersOf(stated).sort().join() !== votersOf(remembered).sort().join()) {
+  if (hasOtherVoters) {
     const expected =
       `an address or the voters of the membership in '${recordFile}'. If the data was copied ` +
       "or moved, delete that file. Otherwise, use its server.N lines";
@@ -65,6 +69,11 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   logger.warn("All addresses have changed: using the members in the configuration file", fields);
   // With this version, it also overrides the reconfigurations in the log.
   return { ...stated, version };
+}
+
+function formatVoters(config: QuorumConfig): string {
+  const sids = participantsOf(config).map(({ sid }) => sid);
+  return sids.sort().join();
 }
 
 export function sharesAddress(a: QuorumConfig, b: QuorumConfig): boolean {

@@ -22,6 +22,7 @@ export interface FoundDisk {
   readonly mayBeginEmpty: boolean;
   /** Whether a person has accepted the files as they are, by the file `initialize`. */
   readonly isInitial: boolean;
+  readonly owner?: VolumeRecord["owner"];
 }
 
 /**
@@ -57,6 +58,7 @@ export async function settleVolume(
   if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
+  if (found.owner !== undefined) volume = { ...volume, owner: found.owner };
   if (volume.isIncomplete) {
     logger.warn("This server has no vote until a leader has sent it all data");
   } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {

@@ -14,9 +14,10 @@ interface Sources {
   readonly stated: string;
   readonly recorded?: string;
   readonly inState?: string;
+  readonly ownerSid?: bigint;
 }
 
-function choose({ stated, recorded, inState }: Sources) {
+function choose({ stated, recorded, inState, ownerSid }: Sources) {
   const warnings: string[] = [];
   const active = chooseActive(
     {
@@ -24,6 +25,7 @@ function choose({ stated, recorded, inState }: Sources) {
       file: "zoo.cfg",
       recorded: recorded ?? null,
       recordFile: "activeConfig",
+      ownerSid,
     },
     { ...nullLogger, warn: (message) => warnings.push(message) },
   );
@@ -49,6 +51,14 @@ describe("chooseActive() and findLastSeen()", () => {
     expect(() => choose({ stated: "server.7=staging:1:2", recorded: text("5") })).toThrow(
       "'activeConfig'. If the data was copied or moved, delete that file",
     );
+  });
+
+  test("let a removed server restart after all members in its file were replaced", () => {
+    const recorded = text("5");
+    expect(choose({ stated: "server.7=old:1:2", recorded, ownerSid: 7n }).active).toBe(recorded);
+    // A member's copy can have the same wildcard address.
+    const stated = "server.1=0.0.0.0:1:2\nserver.7=staging:1:2";
+    expect(() => choose({ stated, recorded, ownerSid: 1n })).toThrow("copied or moved");
   });
 
   test("log no warning when the files differ only in the version", () => {
