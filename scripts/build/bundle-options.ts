@@ -8,13 +8,25 @@ export const REQUIRED_PACKAGES = ["jks-js", "node-forge"];
  * A part that imported a program would wait for that program's end. That happens when a module is
  * imported both at the start and on demand.
  */
-export const refuseImportedPrograms: Plugin = {
+const refuseImportedPrograms: Plugin = {
   name: "refuse-imported-programs",
   generateBundle(_, bundle) {
     const parts = Object.values(bundle).filter((file) => file.type === "chunk");
     const programs = new Set(parts.filter((part) => part.isEntry).map((part) => part.fileName));
     const stuck = parts.find((part) => part.imports.some((name) => programs.has(name)));
     if (stuck !== undefined) this.error(`Expected ${stuck.fileName} to import no program`);
+  },
+};
+
+/**
+ * `PortForward` imports the models of the whole Kubernetes API, 1 MB, to look up the pod of a
+ * Service or Deployment. We always name the pod.
+ */
+const omitKubernetesModels: Plugin = {
+  name: "omit-kubernetes-models",
+  transform: {
+    filter: { id: /\/@kubernetes\/client-node\/dist\/portforward\.js$/u },
+    handler: (code) => code.replace("import { AppsV1Api, CoreV1Api } from './gen/index.js';", ""),
   },
 };
 
@@ -27,11 +39,12 @@ export const programOptions = {
     "./src/server/workers/worker-thread.ts",
   ],
   platform: "node",
-  plugins: [refuseImportedPrograms],
+  plugins: [refuseImportedPrograms, omitKubernetesModels],
   treeshake: {
     // Of our own code, only the entry points and the check of Node.js run for their effect.
     moduleSideEffects: (id, isExternal) => {
-      if (isExternal) return false;
+      // The Kubernetes client's only side effect is a polyfill for Node.js 18.
+      if (isExternal || id.includes("/@kubernetes/client-node/dist/")) return false;
       return id.includes("/node_modules/")
         ? undefined
         : /\/src\/(?:main\/|system\/node-floor)/u.test(id);

@@ -11,7 +11,7 @@ import { build, type BuildOptions, type OutputChunk, type Plugin } from "rolldow
 import { readManual } from "../../src/cli/docs/read-manual.ts";
 import { manifest, quickstartFile } from "../../src/system/installation.ts";
 import { buildPage } from "./build-page.ts";
-import { REQUIRED_PACKAGES, programOptions, refuseImportedPrograms } from "./bundle-options.ts";
+import { REQUIRED_PACKAGES, programOptions } from "./bundle-options.ts";
 import { formatNotices } from "./single/notices.ts";
 
 const SHEBANG = "#!/usr/bin/env -S node --max-semi-space-size=8";
@@ -50,7 +50,7 @@ async function bundle(options: BuildOptions): Promise<OutputChunk[]> {
   };
   const { output } = await build({
     ...programOptions,
-    plugins: [standIns, refuseImportedPrograms],
+    plugins: [standIns, ...programOptions.plugins],
     transform: { define },
     write: false,
     ...options,
