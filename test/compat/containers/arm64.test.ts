@@ -3,6 +3,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../../support/eventually.ts";
 import { PLAIN, ROOT, podman, useEngine } from "./engine.ts";
 
+/** The health check is emulated too, and competes with the starting server. */
+const PAUSE_MS = 5000;
+
 useEngine("arm64");
 
 test.each([PLAIN, ROOT])(
@@ -16,14 +19,14 @@ test.each([PLAIN, ROOT])(
       await podman("rm", "--force", "--volumes", "--time=0", "arm");
     });
     await podman("run", "--detach", "--name=arm", "--network=none", "--pull=never", image);
-    await eventually("the server is healthy", isHealthy, 150_000);
+    await eventually("the server is healthy", isHealthy, 150_000, PAUSE_MS);
     expect(await inside("node", "-p", "process.arch")).toBe("arm64\n");
     expect(await inside("dpkg", "--print-architecture")).toBe("arm64\n");
     await inside("ensemble", "shell", "create", "/greeting", "hello");
 
     await podman("restart", "arm");
 
-    await eventually("the server is healthy again", isHealthy, 150_000);
+    await eventually("the server is healthy again", isHealthy, 150_000, PAUSE_MS);
     expect(await inside("ensemble", "shell", "get", "/greeting")).toBe("hello\n");
   },
 );
