@@ -39,7 +39,7 @@ slice servers-tools "${vitest[@]}" test/integration/{admin*,completion,doctor,fo
   test/integration/{rebalance,status,taken-ports,tutorial,unexpected-exits}.test.ts
 slice servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
-slice on-call "${vitest[@]}" test/integration/on-call/*.test.ts
+slice on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
 slice console "${vitest[@]}" test/integration/console/*.test.ts
 slice all-options "${vitest[@]}" test/integration/all-options.test.ts
 
