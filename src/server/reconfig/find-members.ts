@@ -1,9 +1,9 @@
 /** Determines the membership at startup, from the configuration files and the data directory. */
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import type { Logger } from "../../base/index.ts";
+import { isWildcard, type Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
-import { StorageError, type Storage } from "../../storage/index.ts";
+import type { Storage } from "../../storage/index.ts";
 import { readUserText } from "../../system/files/index.ts";
 import { ConfigFiles } from "./config-files.ts";
 import { EnsembleView } from "./ensemble-view.ts";
@@ -42,7 +42,8 @@ export async function findMembers(
   const recorded = await storage.readActiveConfig();
   const own = stated.servers.get(sid);
   const owner = reconfigEnabled && own !== undefined ? formatOwner(own) : undefined;
-  const ownerSid = owner !== undefined && owner === (await readOwner(storage)) ? sid : undefined;
+  const isOwner = owner !== undefined && owner === (await storage.readVolume())?.owner;
+  const ownerSid = isOwner ? sid : undefined;
   const active = chooseActive({ stated, file, recorded, recordFile, ownerSid }, logger);
   const filesOptions = { file, statedVersion: stated.version, sid, logger };
   return {
@@ -53,18 +54,10 @@ export async function findMembers(
   };
 }
 
-function formatOwner({ sid, addresses }: ServerSpec): string {
-  return `${sid}=${addresses.map(({ host, electionPort }) => `${host}:${electionPort}`).join("|")}`;
-}
-
-async function readOwner(storage: Storage): Promise<string | undefined> {
-  try {
-    return (await storage.readVolume())?.owner;
-  } catch (error) {
-    // The recovery handles a corrupt record.
-    if (error instanceof StorageError && error.code === "corrupt-volume") return undefined;
-    throw error;
-  }
+/** Returns undefined for a wildcard address, which a copy on another host would have too. */
+function formatOwner({ sid, addresses: [address] }: ServerSpec): string | undefined {
+  if (address === undefined || isWildcard(address.host)) return undefined;
+  return `${sid}=${address.host}:${address.electionPort}`;
 }
 
 /**

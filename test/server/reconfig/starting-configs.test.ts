@@ -56,8 +56,8 @@ describe("chooseActive() and findLastSeen()", () => {
   test("let a removed server restart after all members in its file were replaced", () => {
     const recorded = text("5");
     expect(choose({ stated: "server.7=old:1:2", recorded, ownerSid: 7n }).active).toBe(recorded);
-    // A member's copy can have the same wildcard address.
-    const stated = "server.1=0.0.0.0:1:2\nserver.7=staging:1:2";
+    // The exception does not apply to a member.
+    const stated = "server.1=localhost:1:2\nserver.7=staging:1:2";
     expect(() => choose({ stated, recorded, ownerSid: 1n })).toThrow("copied or moved");
   });
 
