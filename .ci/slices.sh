@@ -134,29 +134,29 @@ measure bench REBUILDS=dist npm run bench -- --quick
 measure pods-restore-outage ENSEMBLE_MEASURE=1 "${vitest[@]}" test/cluster/restores.test.ts
 measure durations ENSEMBLE_MEASURE=1 "${vitest[@]}" test/integration/{disk-full,recipes/cache}.test.ts
 
-# Usual durations: one run each on 2 cores, perhaps beside another slice. A slice without a row is
+# Usual durations: one run each on 2 cores, perhaps beside other slices. A slice without a row is
 # not measured. `.ci/nightly --write-durations` rewrites these rows.
 usual site 0m36s
-usual workflows 0m04s
+usual workflows 0m03s
 usual dependencies not measured
 usual package not measured
 usual node-22 not measured
 usual node-26 6m28s
-usual servers-quorum 15m18s
+usual servers-quorum 12m37s
 usual servers-clients 6m07s
 usual servers-features 2m07s
 usual servers-security 2m09s
-usual servers-backups 6m56s
+usual servers-backups 8m04s
 usual servers-tools 3m55s
-usual servers-operator not measured
+usual servers-operator 7m05s
 usual on-call not measured
-usual console not measured
-usual all-options 1m21s
-usual compat-quorum 10m25s
+usual console 8m22s
+usual all-options 1m22s
+usual compat-quorum 10m29s
 usual compat-procedures not measured
 usual compat-migration not measured
 usual compat-clients not measured
-usual compat-security not measured
+usual compat-security 12m07s
 usual compat-backups 5m56s
 usual compat-tools not measured
 usual systems-kafka not measured
@@ -165,10 +165,10 @@ usual compose not measured
 usual arm64 not measured
 usual gitops not measured
 usual alerts not measured
-usual zookeeper 20m24s
+usual zookeeper 20m25s
 usual zookeeper-security not measured
 usual sim-core not measured
-usual sim-archives not measured
+usual sim-archives 3m10s
 usual sim-operator not measured
 usual sim-servers-1 not measured
 usual sim-servers-2 not measured
@@ -186,21 +186,21 @@ usual life-cycle 5m44s
 usual year-leak not measured
 usual year not measured
 usual fresh-sims not measured
-usual fresh-power-cuts not measured
-usual fresh-properties not measured
-usual fresh-faults-3 not measured
+usual fresh-power-cuts 2m49s
+usual fresh-properties 4m40s
+usual fresh-faults-3 8m57s
 usual fresh-faults-5 not measured
 usual fresh-contention not measured
 usual kubernetes-api not measured
 usual kubernetes-1.30 not measured
 usual kubernetes-1.37 not measured
-usual pods-install not measured
+usual pods-install 8m55s
 usual pods-upgrade-0.2 not measured
 usual pods-upgrade-0.1 not measured
 usual pods-tools 9m48s
-usual pods-members not measured
-usual pods-lost-nodes not measured
-usual pods-healing not measured
+usual pods-members 8m51s
+usual pods-lost-nodes 13m20s
+usual pods-healing 12m51s
 usual pods-rejected-specs not measured
 usual pods-platform not measured
 usual pods-ipv6 not measured
@@ -210,7 +210,7 @@ usual pods-copies not measured
 usual pods-security not measured
 usual pods-cert-manager not measured
 usual pods-adopt 24m40s
-usual pods-migration not measured
+usual pods-migration 17m48s
 usual pods-release not measured
 usual pods-soak-1 not measured
 usual pods-soak-2 not measured
