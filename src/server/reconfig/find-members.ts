@@ -1,7 +1,7 @@
 /** Determines the membership at startup, from the configuration files and the data directory. */
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { isWildcard, type Logger } from "../../base/index.ts";
+import type { Logger } from "../../base/index.ts";
 import { quorumConfigOf, type ServerConfig } from "../../config/index.ts";
 import type { Storage } from "../../storage/index.ts";
 import { readUserText } from "../../system/files/index.ts";
@@ -41,8 +41,9 @@ export async function findMembers(
   const recordFile = join(dataDir, "version-2", "activeConfig");
   const recorded = await storage.readActiveConfig();
   const own = stated.servers.get(sid);
-  const owner = reconfigEnabled && own !== undefined ? formatOwner(own) : undefined;
-  const isOwner = owner !== undefined && owner === (await storage.readVolume())?.owner;
+  const owner = own && (reconfigEnabled || recorded !== null) ? formatOwner(own) : undefined;
+  // Up to 0.3.0, disks did not name their server, and a removed server must survive the upgrade.
+  const isOwner = owner !== undefined && owner === ((await storage.readVolume())?.owner ?? owner);
   const ownerSid = isOwner ? sid : undefined;
   const active = chooseActive({ stated, file, recorded, recordFile, ownerSid }, logger);
   const filesOptions = { file, statedVersion: stated.version, sid, logger };
@@ -54,10 +55,8 @@ export async function findMembers(
   };
 }
 
-/** Returns undefined for a wildcard address, which a copy on another host would have too. */
 function formatOwner({ sid, addresses: [address] }: ServerSpec): string | undefined {
-  if (address === undefined || isWildcard(address.host)) return undefined;
-  return `${sid}=${address.host}:${address.electionPort}`;
+  return address && `${sid}=${address.host}:${address.electionPort}`;
 }
 
 /**

@@ -24,7 +24,7 @@ export interface FoundConfigs {
   readonly recorded: string | null;
   /** The file with the recorded text, for messages. */
   readonly recordFile: string;
-  /** This server's id, if it last started on this disk with the same id and address. */
+  /** This server's id, unless the disk says that it last ran under another id or address. */
   readonly ownerSid?: bigint | undefined;
 }
 

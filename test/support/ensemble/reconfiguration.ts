@@ -7,6 +7,7 @@ import type { EnsembleConfig, MembershipChange } from "../../../src/client/index
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { eventually } from "../eventually.ts";
 import { formatZooCfg, type ZooCfg } from "./member-layout.ts";
+import type { ProgramOptions } from "./programs.ts";
 import { TestEnsemble } from "./test-ensemble.ts";
 
 const RECONFIGURABLE: ZooCfg = {
@@ -25,8 +26,16 @@ const RECONFIGURABLE: ZooCfg = {
 const PASSING = new Set(["newConfigNoQuorum", "reconfigInProgress", "connectionLoss"]);
 
 /** Lays out `count` servers that anybody may reconfigure. */
-export function layOutReconfigurable(count: number, config: ZooCfg = {}): Promise<TestEnsemble> {
-  return TestEnsemble.layOut(count, { ...RECONFIGURABLE, ...config }, { timeoutMs: 40_000 });
+export function layOutReconfigurable(
+  count: number,
+  config: ZooCfg = {},
+  programs: ProgramOptions = {},
+): Promise<TestEnsemble> {
+  return TestEnsemble.layOut(
+    count,
+    { ...RECONFIGURABLE, ...config },
+    { timeoutMs: 40_000, ...programs },
+  );
 }
 
 /** Starts a server with a new configuration file that lists `ids`, and returns at once. */
