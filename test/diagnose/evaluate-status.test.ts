@@ -218,6 +218,8 @@ test("files that a server lacks for its next start are named as its problem", ()
   const status = evaluate(three, leads(1, [2, 3]), follows(2, lacks), follows(3));
   expect(status).toMatchObject({ state: "degraded", problems: [null, "filesMissing", null] });
   expect(status.next[0]).toMatch(/^check server 2 .*runbook EnsembleFilesDeleted/u);
+  const both = evaluate(three, leads(1, [2, 3]), follows(2, lacks), follows(3, lacks));
+  expect(both.next[0]).toMatch(/^check each of server 2 .* and server 3 /u);
 });
 
 test("memory that watches fill is not blamed on nodes", () => {

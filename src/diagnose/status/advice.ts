@@ -78,7 +78,8 @@ export function adviseOnAlerts({ members, alerts, dataRoom }: Known): string[] {
   );
   const steps = Array.from(groups.values(), (same) => {
     const named = members.filter(({ name }) => same.some(({ server }) => server === name));
-    return stepForAlert(same[0]!, named.length === 0 ? null : namesOf(named));
+    const who = `${named.length > 1 ? "each of " : ""}${namesOf(named)}`;
+    return stepForAlert(same[0]!, named.length === 0 ? null : who);
   });
   const room = adviseOnCapacity(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
