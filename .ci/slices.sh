@@ -108,6 +108,7 @@ slice pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
 slice pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 slice pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
+slice pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
 slice pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts
 slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 slice pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
@@ -198,6 +199,7 @@ usual pods-install 8m55s
 usual pods-upgrade-0.2 not measured
 usual pods-upgrade-0.1 not measured
 usual pods-tools 9m48s
+usual pods-runbooks not measured
 usual pods-members 8m51s
 usual pods-lost-nodes 13m20s
 usual pods-healing 12m51s

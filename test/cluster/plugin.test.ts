@@ -7,7 +7,6 @@ import path from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { LogRecord } from "../../src/cli/kubectl/log-lines.ts";
 import type { EnsembleStatus } from "../../src/operator/inspect/read-status.ts";
-import { findFailingSteps, runbookScripts } from "../support/runbook-steps.ts";
 import { findSecrets } from "../support/secrets/find-secrets.ts";
 import { BackupObjects } from "./support/backup-objects.ts";
 import {
@@ -121,31 +120,6 @@ describe("On a healthy ensemble", () => {
     const times = records.map(({ time }) => time);
     expect(times).toEqual(times.toSorted());
   });
-
-  test(
-    "the runbooks' steps work, and a pod reloads on SIGHUP",
-    async () => {
-      const folder = await makeFolder();
-      const shell = async (script: string) => {
-        const { code, stdout, stderr } = await run("sh", ["-ec", `cd ${folder}\n${script}`]);
-        return { code, text: stdout + stderr };
-      };
-      const inPod = "kubectl exec -n $NS $POD --";
-      const setUp = [
-        `${inPod} ensemble shell create /queue`,
-        `${inPod} ensemble shell setquota -N 9999 /app`,
-        `${inPod} mkdir /var/lib/ensemble/data/version-2/quarantine-1`,
-        `${inPod} ensemble reload /var/lib/ensemble/data/zoo.cfg`,
-      ];
-      // Other tests move members and resize volumes. Nothing has crashed or failed here.
-      const scripts = runbookScripts("kubernetes")
-        .filter((one) => !/ensemble move|Work failed/u.test(one))
-        .map((one) => one.replace(" --previous", ""))
-        .map((one) => (/^kubectl (?:patch|delete)/u.test(one) ? `${one} --dry-run=server` : one));
-      expect(await findFailingSteps([...setUp, ...scripts], { NS: namespace }, shell)).toEqual([]);
-    },
-    3 * PATIENCE_MS,
-  );
 
   test("report has objects, logs and metrics, but neither data nor secrets", async () => {
     const archive = path.join(await makeFolder(), "report.tar.gz");

@@ -137,10 +137,16 @@ export const replaceData: readonly Step[] = [
   },
   {
     text:
-      "To replace the member's volume, first check that all other members are ready, and that " +
-      "`spec.deletionProtection` is false. The operator replaces the pod, and the leader sends " +
-      "all data. The old volume is lost.",
-    kubernetes: ["kubectl delete pvc -n $NS data-$POD log-$POD --ignore-not-found --wait=false"],
+      "To replace the member's volume, first check that all other members are ready. The " +
+      "operator replaces the pod, and the leader sends all data. The old volume is lost.",
+    kubernetes: [
+      patchSpec({ deletionProtection: false }),
+      "kubectl delete pvc -n $NS data-$POD log-$POD --ignore-not-found --wait=false",
+    ],
+  },
+  {
+    text: "If deletion protection was on, turn it on again.",
+    kubernetes: [patchSpec({ deletionProtection: true })],
   },
 ];
 
