@@ -1,17 +1,23 @@
 /** The released images under Podman and Compose: the change of the image line, and the manual's tasks. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { CORE_SCHEMA, load, mergeTag } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import { FILES } from "../../../scripts/release/files.ts";
 import { manifest } from "../../../src/system/installation.ts";
+import { TestAuthority } from "../../support/certificates.ts";
+import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
+import { PageBlocks } from "../../support/page-blocks.ts";
 import { OFFLINE, findFailingSteps, runbookScripts } from "../../support/runbook-steps.ts";
+import { installJars } from "../systems/support.ts";
 import { PLAIN, Project, ROOT, podman, release, useEngine } from "./engine.ts";
 
 const POLL = { timeout: 90_000, interval: 1000 };
 const BITNAMI = { ALLOW_ANONYMOUS_LOGIN: "yes" };
 const CONFLUENT = { ZOOKEEPER_CLIENT_PORT: "2181" };
 const BOUND = ["./data:/data", "./log:/datalog"];
+const COMPOSE_PAGE = "docs/operate/compose.md";
 
 useEngine();
 
@@ -168,29 +174,127 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   expect(await project.shell("zk4", "ls /orders")).toBe("[after]");
 }, 600_000);
 
-test("the runbooks' steps work on our compose file, with an ACL on the root", async () => {
+/** Returns a page's first block in a language. */
+function blockOf(page: string, language: string): string {
+  const [, rest] = readFileSync(page, "utf8").split(`\`\`\`${language}\n`);
+  return rest!.slice(0, rest!.indexOf("```"));
+}
+
+/** Writes the files that compose.md lists, and a certificate that no ACL names. */
+function writeCertificates(folder: string): void {
+  const days = [-1, 400] as const;
+  const authority = new TestAuthority("Authority", undefined, days);
+  const write = (name: string, text: string): void => {
+    writeFileSync(join(folder, name), text, { mode: 0o600 });
+    chownSync(join(folder, name), 1000, 1000);
+  };
+  mkdirSync(folder);
+  write("ca.pem", authority.credentials.cert);
+  for (const name of ["server", "admin", "archiver", "guest"]) {
+    const names = name === "server" && { hosts: ["zk1", "zk2", "zk3"], addresses: ["127.0.0.1"] };
+    const { key, cert } = authority.issue({ subject: { CN: name }, ...names, days });
+    write(`${name}.pem`, key + cert);
+  }
+}
+
+test("the runbooks' steps work on our compose file with the production checklist", async () => {
   const project = new Project();
+  const page = new PageBlocks(COMPOSE_PAGE);
+  const write = (name: string, text: string) => writeFileSync(join(project.folder, name), text);
   const text = readFileSync(join(release, FILES.compose), "utf8");
-  writeFileSync(join(project.folder, "compose.yaml"), text.replace(/^name: .*/mu, ""));
-  writeFileSync(join(project.folder, ".env"), "ENSEMBLE_ID=shop\n");
+  write("compose.yaml", text.replace(/^name: .*/mu, ""));
+  write(".env", "ENSEMBLE_ID=shop\n");
+  write("compose.override.yaml", blockOf(COMPOSE_PAGE, "yaml"));
+  writeCertificates(join(project.folder, "tls"));
+  const whenHealthy = async (): Promise<void> => {
+    for (const one of ["zk1", "zk2", "zk3", "archiver"]) {
+      const check = async () => (await podman("healthcheck", "run", `app_${one}_1`)).exitCode;
+      await expect.poll(check, { ...POLL, message: `${one} is healthy` }).toBe(0);
+    }
+  };
   await project.run("up --detach");
-  await project.whenServing("zk1", "zk2", "zk3");
-  const isReady = async () => (await podman("healthcheck", "run", "app_archiver_1")).exitCode;
-  await expect.poll(isReady, POLL).toBe(0);
-  const values = { SERVERS: "zk1,zk2,zk3", ACCESS: "--auth-file /tmp/auth" };
-  for (const one of ["zk1", "archiver"]) await project.exec(one, "echo digest:admin:pw >/tmp/auth");
-  // The archiver has no login, and needs these permissions beside a digest entry.
-  const restrict = "setAcl / auth::cdrwa,world:anyone:ra";
-  for (const line of ["create /app", "create /queue", "setquota -N 9 /app", restrict]) {
+  await whenHealthy();
+
+  const variables = page.get("variables").commands;
+  const report = await project.script(variables + page.get("restrict").commands);
+  expect(report).toMatchObject({ code: 0 });
+  const findings = Array.from(report.text.matchAll(/"code" ?: ?"(\w+)"/gu), ([, code]) => code);
+  expect(findings).toEqual(["plain_metrics_port", "plain_files", "readable_files"]);
+
+  const valueOf = (name: string) => new RegExp(`^${name}="?([^"\n]+)`, "mu").exec(variables)![1]!;
+  const values = { ACCESS: valueOf("ACCESS"), CURL: valueOf("CURL"), ADMIN: valueOf("ADMIN") };
+  const acl = "x509:CN=admin:cdrwa";
+  for (const line of [`create /app x ${acl}`, `create /queue x ${acl}`, "setquota -N 9 /app"]) {
     await project.shell("zk1", `${values.ACCESS} ${line}`);
   }
+  // No ACL names the archiver.
+  const [, zxid] = /cZxid = (\S+)/u.exec(
+    await project.shell("zk1", `${values.ACCESS} stat /queue`),
+  )!;
+  const drill = () =>
+    project.exec("archiver", `ensemble restore /backups /tmp/$RANDOM --zxid ${zxid}`);
+  await expect.poll(drill, POLL).toMatchObject({ exitCode: 0 });
   await project.exec("zk1", "mkdir /data/version-2/quarantine-1");
-  const failing = (isOffline: boolean) => {
-    const scripts = runbookScripts("compose").filter((one) => OFFLINE.test(one) === isOffline);
-    return findFailingSteps(scripts, values, (script) => project.script(script));
-  };
-  expect(await failing(false)).toEqual([]);
+
+  const scripts = runbookScripts("compose");
+  const failing = (some: string[], given = values) =>
+    findFailingSteps(some, { ...given, SERVERS: "zk1,zk2,zk3" }, (one) => project.script(one));
+  const guarded = scripts.filter((one) =>
+    /\$CURL|\/queue|transfer-leader|backup create/u.test(one),
+  );
+  const guest = { ACCESS: values.ACCESS.replace("admin", "guest"), CURL: "--cacert /tls/ca.pem" };
+  expect.soft(await failing(guarded, { ...values, ...guest })).toHaveLength(guarded.length);
+  expect(await project.exec("zk1", "cub zk-ready localhost:2181 1")).toMatchObject({ exitCode: 1 });
+
+  expect.soft(await failing(scripts.filter((one) => !OFFLINE.test(one)))).toEqual([]);
   expect(await project.run("logs zk1")).toMatch(/binding to port.*Configuration reloaded/su);
+  await whenHealthy();
   await project.run("stop zk1");
-  expect(await failing(true)).toEqual([]);
+  expect(await failing(scripts.filter((one) => OFFLINE.test(one)))).toEqual([]);
 }, 600_000);
+
+/** Podman schedules health checks with systemd, which the engine does not have. */
+async function runHealthChecks(signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const { stdout } = await podman("ps", "--quiet", "--filter=label=org.testcontainers=true");
+    for (const id of stdout.match(/\w+/gu) ?? []) await podman("healthcheck", "run", id);
+    await sleep(1000);
+  }
+}
+
+test.for(["1.21.4", "2.0.5"])(
+  "the manual's example and wait strategies work with Testcontainers %s",
+  { timeout: 600_000 },
+  async (version) => {
+    const project = new Project();
+    const jars = await installJars(`org.testcontainers:testcontainers:${version}`);
+    const { classPath } = await installApacheZooKeeper();
+    const example = blockOf("docs/operate/image.md", "java");
+    const program = readFileSync(join(import.meta.dirname, "ManualExample.java"), "utf8")
+      .replace("// EXAMPLE", () => example)
+      .replace(`"ensemble:${manifest.version}"`, `"${PLAIN}"`);
+    writeFileSync(join(project.folder, "ManualExample.java"), program);
+    const stop = new AbortController();
+    const checks = runHealthChecks(stop.signal);
+    // Mapped ports are in the engine's network namespace. Testcontainers falls back to any other
+    // engine that it finds, so it gets an empty /run and home. Ryuk and the checks pull images.
+    const { code, text } = await project
+      .script(
+        `engine=$(pgrep --oldest --full "system service .*$DOCKER_HOST")
+        export HOME=$PWD XDG_RUNTIME_DIR=$PWD TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
+        export TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_CHECKS_DISABLE=true
+        exec nsenter --target "$engine" --net unshare --mount \
+          sh -ec 'mount -t tmpfs tmpfs /run; exec "$@"' sh \
+          java -XX:TieredStopAtLevel=1 -Duser.home="$PWD" -cp '${jars}:${classPath}' ManualExample.java`,
+      )
+      .finally(() => stop.abort());
+    await checks;
+    expect(code, text).toBe(0);
+    expect(text.match(/(?<=^> ).*/gmu)).toEqual([
+      "the example's server stores: hello",
+      "without a quorum, the log line appears: true",
+      "without a quorum, forHealthcheck returns: false",
+      "after forHealthcheck, the member stores: hello",
+    ]);
+  },
+);
