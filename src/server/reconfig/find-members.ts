@@ -41,9 +41,10 @@ export async function findMembers(
   const recordFile = join(dataDir, "version-2", "activeConfig");
   const recorded = await storage.readActiveConfig();
   const own = stated.servers.get(sid);
-  const owner = own && (reconfigEnabled || recorded !== null) ? formatOwner(own) : undefined;
+  const owner = own && formatOwner(own);
+  const volume = recorded === null ? null : await storage.readVolume();
   // Up to 0.3.0, disks did not name their server, and a removed server must survive the upgrade.
-  const isOwner = owner !== undefined && owner === ((await storage.readVolume())?.owner ?? owner);
+  const isOwner = owner !== undefined && volume !== null && owner === (volume.owner ?? owner);
   const ownerSid = isOwner ? sid : undefined;
   const active = chooseActive({ stated, file, recorded, recordFile, ownerSid }, logger);
   const filesOptions = { file, statedVersion: stated.version, sid, logger };
@@ -56,7 +57,7 @@ export async function findMembers(
 }
 
 function formatOwner({ sid, addresses: [address] }: ServerSpec): string | undefined {
-  return address && `${sid}=${address.host}:${address.electionPort}`;
+  return address && `${sid}=${address.host.toLowerCase()}:${address.electionPort}`;
 }
 
 /**

@@ -50,17 +50,23 @@ export function chooseActive(found: FoundConfigs, logger: Logger): QuorumConfig 
   if (text(stated) === text(remembered)) return remembered;
   const { version } = remembered;
   const fields = { file, version: formatHex(version), members: [...remembered.servers.keys()] };
-  // A removed server keeps its last file, and all members in that may have been replaced since.
-  const isRemoved = ownerSid !== undefined && !remembered.servers.has(ownerSid);
-  const hasOtherVoters = formatVoters(stated) !== formatVoters(remembered);
-  if (sharesAddress(stated, remembered) || (isRemoved && hasOtherVoters)) {
+  if (sharesAddress(stated, remembered)) {
     const message = "Ignoring outdated members in the configuration file";
     const advice = `To use the file instead, stop all servers, and delete '${recordFile}'`;
     logger.warn(`${message}: using the saved membership`, { ...fields, advice });
     return remembered;
   }
+  // A removed server keeps its last file, and all members in that may have been replaced since.
+  if (ownerSid !== undefined && !remembered.servers.has(ownerSid)) {
+    const advice = `If the data was copied, stop this server, and delete '${recordFile}'`;
+    logger.warn("This server is not a member: following the saved membership", {
+      ...fields,
+      advice,
+    });
+    return remembered;
+  }
   // An outdated file could otherwise form a second quorum.
-  if (hasOtherVoters) {
+  if (formatVoters(stated) !== formatVoters(remembered)) {
     const expected =
       `an address or the voters of the membership in '${recordFile}'. If the data was copied ` +
       "or moved, delete that file. Otherwise, use its server.N lines";

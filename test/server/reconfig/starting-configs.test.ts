@@ -56,6 +56,8 @@ describe("chooseActive() and findLastSeen()", () => {
   test("let a removed server restart after all members in its file were replaced", () => {
     const recorded = text("5");
     expect(choose({ stated: "server.7=old:1:2", recorded, ownerSid: 7n }).active).toBe(recorded);
+    const moved = "server.1=old:1:2\nserver.7=old:3:4:observer";
+    expect(choose({ stated: moved, recorded, ownerSid: 7n }).active).toBe(recorded);
     // The exception does not apply to a member.
     const stated = "server.1=localhost:1:2\nserver.7=staging:1:2";
     expect(() => choose({ stated, recorded, ownerSid: 1n })).toThrow("copied or moved");

@@ -1,0 +1,38 @@
+import { describe, expect, test } from "vitest";
+import { nullLogger } from "../../../src/base/index.ts";
+import { parseServerConfig } from "../../../src/config/index.ts";
+import { findMembers } from "../../../src/server/reconfig/find-members.ts";
+import type { Storage } from "../../../src/storage/index.ts";
+
+const SAVED = "server.4=source:1:2:participant\nversion=5";
+
+/** Starts server `sid` with a file that shares no address with the saved membership. */
+function start(settings: string, sid: bigint, host: string, volume: { owner?: string } | null) {
+  const text = `dataDir=/data\nclientPort=3\ninitLimit=5\nsyncLimit=2\n${settings}
+server.${sid}=${host}:1:2\nserver.2=two:1:2\nserver.3=three:1:2`;
+  const storage = { readActiveConfig: async () => SAVED, readVolume: async () => volume };
+  const config = parseServerConfig(text, "zoo.cfg", () => String(sid));
+  return findMembers(storage as unknown as Storage, { config, sid, logger: nullLogger });
+}
+
+describe.each(["reconfigEnabled=true", "reconfigEnabled=false"])("with %s", (settings) => {
+  test.each([
+    ["its own disk", "One", { owner: "1=one:2" }],
+    ["a wildcard address", "0.0.0.0", { owner: "1=0.0.0.0:2" }],
+    ["a disk of 0.3.0", "one", {}],
+  ])("a removed server with %s uses the saved members", async (_, host, volume) => {
+    const { config, owner } = await start(settings, 1n, host, volume);
+    expect([...config.servers.keys()]).toEqual([4n]);
+    expect(owner).toBe(`1=${host.toLowerCase()}:2`);
+  });
+
+  test.each([
+    ["another id", 1n, "0.0.0.0", { owner: "4=0.0.0.0:2" }],
+    ["another address", 1n, "staging", { owner: "1=one:2" }],
+    ["no volume record", 1n, "staging", null],
+    ["a member's id and wildcard address", 4n, "0.0.0.0", { owner: "4=0.0.0.0:2" }],
+    ["a member's id, on a disk of 0.3.0", 4n, "staging", {}],
+  ])("a copy with %s is refused", async (_, sid, host, volume) => {
+    await expect(start(settings, sid, host, volume)).rejects.toThrow("copied or moved");
+  });
+});
