@@ -27,6 +27,11 @@ const issue = (commonName: string, hosts = [commonName]) =>
     trusted: company.chain,
   });
 
+async function isDenied(object: string): Promise<boolean> {
+  const { stderr } = await run("kubectl", ["delete", object, "-n", namespace, "--dry-run=server"]);
+  return stderr.includes("Deletion protection is on");
+}
+
 beforeAll(async () => {
   await installOperator();
   const { key, cert, ca } = issue("three", [`three.${namespace}.svc.cluster.local`]);
@@ -48,7 +53,8 @@ beforeAll(async () => {
 
 afterAll(async () => {
   const patch = '{"spec":{"deletionProtection":false}}';
-  await kubectl(`patch ensemble three -n ${namespace} --type=merge -p ${patch}`);
+  await run("kubectl", ["patch", "ensemble/three", "-n", namespace, "--type=merge", "-p", patch]);
+  await expect.poll(() => isDenied(`namespace/${namespace}`)).toBe(false);
   await kubectl(`delete namespace ${namespace} --ignore-not-found --timeout=110s`);
   await removeOperator();
 }, PATIENCE_MS);
@@ -83,7 +89,13 @@ test("the steps work with mutual TLS, ACLs and deletion protection", async () =>
     .map((one) =>
       one.replaceAll(/^kubectl (?:patch(?!.*Protection)|delete).*/gmu, "$& --dry-run=server"),
     );
-  const guarded = scripts.filter((one) => one.includes("/queue"));
-  expect(await failing(guarded, "guest")).toHaveLength(guarded.length);
-  expect(await failing(scripts)).toEqual([]);
+  const denied = await failing(
+    scripts.filter((one) => one.includes("ls /queue")),
+    "guest",
+  );
+  expect(denied).toEqual([expect.stringContaining("permission denied")]);
+  await expect.poll(() => isDenied("pvc/data-three-0"), { timeout: 60_000 }).toBe(true);
+  const repeated = scripts.map((one) => one.replace(/^kubectl delete.*/mu, "$& || $&"));
+  expect(await failing(repeated)).toEqual([]);
+  await expect.poll(() => isDenied("pvc/data-three-0")).toBe(true);
 });

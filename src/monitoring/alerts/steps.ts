@@ -138,14 +138,15 @@ export const replaceData: readonly Step[] = [
   {
     text:
       "To replace the member's volume, first check that all other members are ready. The " +
-      "operator replaces the pod, and the leader sends all data. The old volume is lost.",
+      "operator replaces the pod, and the leader sends all data. The old volume is lost. " +
+      "If the deletion is denied, repeat it: the first command can take a second to apply.",
     kubernetes: [
       patchSpec({ deletionProtection: false }),
       "kubectl delete pvc -n $NS data-$POD log-$POD --ignore-not-found --wait=false",
     ],
   },
   {
-    text: "If deletion protection was on, turn it on again.",
+    text: "Turn deletion protection on again, unless the patch above printed `no change`.",
     kubernetes: [patchSpec({ deletionProtection: true })],
   },
 ];

@@ -243,6 +243,7 @@ test("the runbooks' steps work on our compose file with the production checklist
     /\$CURL|\/queue|transfer-leader|backup create/u.test(one),
   );
   const guest = { ACCESS: values.ACCESS.replace("admin", "guest"), CURL: "--cacert /tls/ca.pem" };
+  expect(guarded).not.toEqual([]);
   expect.soft(await failing(guarded, { ...values, ...guest })).toHaveLength(guarded.length);
   expect(await project.exec("zk1", "cub zk-ready localhost:2181 1")).toMatchObject({ exitCode: 1 });
 
@@ -287,8 +288,10 @@ test.for(["1.21.4", "2.0.5"])(
           sh -ec 'mount -t tmpfs tmpfs /run; exec "$@"' sh \
           java -XX:TieredStopAtLevel=1 -Duser.home="$PWD" -cp '${jars}:${classPath}' ManualExample.java`,
       )
-      .finally(() => stop.abort());
-    await checks;
+      .finally(() => {
+        stop.abort();
+        return checks;
+      });
     expect(code, text).toBe(0);
     expect(text.match(/(?<=^> ).*/gmu)).toEqual([
       "the example's server stores: hello",
