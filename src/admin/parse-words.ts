@@ -81,6 +81,8 @@ export interface ServerReport {
   readonly timing: ReadonlyMap<string, string>;
   /** Its process, and the time since its start or last reload. Null if SIGHUP does not reload. */
   readonly loaded: { readonly pid: number; readonly ageMs: number } | null;
+  /** The keys whose changes its last successful reload could not apply. */
+  readonly awaitingRestart: readonly string[];
   /** How often its last reloads have failed, since when, and why. */
   readonly failedReloads: string | null;
   /** On a leader: the learners that are in sync, and the last zxid that each has confirmed. */
@@ -140,6 +142,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     openMs: count("Ports open"),
     timing: new Map(all("Setting", "(\\w+)=(.*)").map(([key = "", value = ""]) => [key, value])),
     loaded: loaded ? { pid: Number(loaded[0]), ageMs: Number(loaded[1]) } : null,
+    awaitingRestart: all("Awaiting restart", "(\\S+)").flat(),
     failedReloads: one("Reloads"),
     learners: new Map(learners.map(([id, acked = ""]) => [Number(id), BigInt(acked)])),
     slowLearners: new Map(all("Too slow", "(\\d+) (.*)").map(([id, rates]) => [Number(id), rates])),

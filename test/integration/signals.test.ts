@@ -59,6 +59,16 @@ test("SIGHUP during startup reloads the JAAS users, also for workers", async () 
   await run.match(/"applied":\["java.security.auth.login.config"\]/u);
   await expect(logIn("old")).rejects.toMatchObject({ code: "authFailed" });
   await (await logIn("new")).close();
+
+  const reloadNow = () =>
+    runCommand(writeEnsembleScript(folder), ["reload", "zoo.cfg"], { cwd: folder });
+  expect((await reloadNow()).stdout).toBe("Reloaded\n");
+  writeFileSync(join(folder, "jaas"), "");
+  expect(await reloadNow()).toMatchObject({
+    stdout: expect.stringContaining("need a restart: java.security.auth.login.config\n"),
+    stderr: expect.stringContaining("no section 'Server'"),
+  });
+  await (await logIn("new")).close();
 });
 
 test("on a terminal, SIGHUP reloads, and a closed terminal stops the server", async () => {

@@ -268,7 +268,7 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
     tree: rig.tree,
     config: parseServerConfig("dataDir=/data\nclientPort=1", "zoo.cfg", () => null),
     tls: { admin: null },
-    settings: { failedReloads: { count: 1, sinceMs: 0, error: "secret" } },
+    settings: { awaitingRestart: [], failedReloads: { count: 1, sinceMs: 0, error: "secret" } },
     health: { activeAlerts: (show: (path: string) => string) => [{ message: show(path) }] },
     parts: {
       replica: {

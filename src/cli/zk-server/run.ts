@@ -199,7 +199,7 @@ async function stop(context: Context): Promise<boolean> {
 
 /** Sends SIGHUP, which needs no credentials, and waits until the server reports the result. */
 async function reload(context: Context): Promise<void> {
-  const { config, clock, stdout } = context;
+  const { config, clock, stdout, stderr } = context;
   const fail = (message: string): Error => new EnsembleError("refused", message);
   const startMs = clock.monotonicMs();
   const pid = serverOnFolder(config.dataDir);
@@ -221,9 +221,15 @@ async function reload(context: Context): Promise<void> {
     await pause(systemTimers, POLL_MS);
     report = await queryServer(config);
   } while (report?.loaded?.pid !== pid || report.loaded.ageMs > clock.monotonicMs() - startMs);
-  const { failedReloads } = report;
+  const { failedReloads, awaitingRestart } = report;
   if (failedReloads !== null) throw fail(`The server rejected the reload: ${failedReloads}`);
-  stdout.write("Reloaded. The server's log lists any changes that need a restart\n");
+  if (awaitingRestart.length === 0) {
+    stdout.write("Reloaded\n");
+    return;
+  }
+  stdout.write(`Reloaded, except for these, which need a restart: ${awaitingRestart.join(", ")}\n`);
+  // They say what that restart would do, such as turning SASL off after a typo in the JAAS file.
+  for (const { message } of config.warnings) stderr.write(`warning: ${message}\n`);
 }
 
 /** Commands such as `recover` lock the data too, and SIGHUP would kill them. Null if unknown. */

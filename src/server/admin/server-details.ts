@@ -50,6 +50,7 @@ export function formatDetails(
     ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),
     ...(showsMembers ? Object.entries(timing).map((pair) => `Setting: ${pair.join("=")}`) : []),
     `Loaded: ${process.pid} ${Math.floor(performance.now() - facts.settings.loadedMs)}`,
+    ...facts.settings.awaitingRestart.map((key) => `Awaiting restart: ${key}`),
     ...formatFailures(facts),
     ...learners
       .filter(({ stage }) => stage === "synced")
