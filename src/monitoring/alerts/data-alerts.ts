@@ -27,13 +27,13 @@ const treesDiffer: Alert = {
     {
       text:
         "Find the leader. If all its followers have this alert, the leader is the one with the " +
-        "wrong data.",
+        "wrong data: apply the mitigation to the leader, and leave the followers alone.",
       ...status,
     },
   ],
   mitigation: [
     {
-      text: "Save the evidence first, for a bug report.",
+      text: "Save the evidence first, for a bug report: the member's log, or this bundle.",
       kubernetes: ["kubectl ensemble report $NAME -n $NS $ACCESS"],
     },
     ...replaceData,

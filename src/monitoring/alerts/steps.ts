@@ -122,18 +122,28 @@ export const moveLeader: Step = {
   kubernetes: ["kubectl ensemble transfer-leader $NAME -n $NS"],
 };
 
+const MOVE_ASIDE = "mv $DATA/version-2 $DATA/before-$(date +%s)";
+
 /** Gives a member an empty disk, which the leader fills. */
 export const replaceData: readonly Step[] = [
   {
     text:
       "To replace the member's data, first check that all other members serve. Stop the member, " +
-      "and move its data aside, in `dataLogDir` too. Start it with " +
-      "`ensemble.bootstrap=explicit`, so that it votes only after the leader has sent all data. " +
-      "Under `ensemble up`, stop and start the whole command.",
-    machine: ["sudo mv $DATA/version-2 $DATA/before-$(date +%s)"],
-    compose: ["/data", "/datalog"].map(
-      (folder) => `${RUN_STOPPED} /bin/mv ${folder}/version-2 ${folder}/before-$(date +%s)`,
-    ),
+      "and move its data aside, in `dataLogDir` too. Under `ensemble up`, first stop the " +
+      "whole command.",
+    machine: ["sudo systemctl stop ensemble &&", `sudo ${MOVE_ASIDE}`],
+    up: [MOVE_ASIDE.replaceAll("$DATA", "$MEMBER/data")],
+    compose: [
+      "docker compose stop $SERVICE",
+      ...["/data", "/datalog"].map(
+        (folder) => `${RUN_STOPPED} /bin/${MOVE_ASIDE.replaceAll("$DATA", folder)}`,
+      ),
+    ],
+  },
+  {
+    text:
+      "Outside Kubernetes, start the member with `ensemble.bootstrap=explicit`, so that it votes " +
+      "only after the leader has sent all data.",
   },
   {
     text:

@@ -28,7 +28,7 @@ enforce.auth.schemes=x509
 admin.forceHttps=true
 admin.needClientAuth=true`;
 const SHIMS = `sudo() { [ "$1" != -u ] || shift 2; "$@"; }
-systemctl() { [ "$*" = "reload ensemble" ]; ${/^ExecReload=(.*)$/mu.exec(UNIT)![1]!}; }`;
+systemctl() { [ "$*" != "stop ensemble" ] || return 0; [ "$*" = "reload ensemble" ]; ${/^ExecReload=(.*)$/mu.exec(UNIT)![1]!}; }`;
 
 function secure({ all }: Site): void {
   const days = [-1, 400] as const;
