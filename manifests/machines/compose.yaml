@@ -1,5 +1,5 @@
 # Three servers and an archiver on one machine. See docs/operate/compose.md.
-#   echo "ENSEMBLE_ID=$(uuidgen)" >.env      # once, for a new ensemble
+#   grep -qs ENSEMBLE_ID .env || echo "ENSEMBLE_ID=$(uuidgen)" >>.env      # for a new ensemble
 #   docker compose up --detach
 # Clients connect to 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183.
 name: ensemble
