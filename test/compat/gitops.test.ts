@@ -90,7 +90,7 @@ test.each([
   ["EnsembleRestore", "Complete", "Healthy Current"],
 ])("an %s that is %s is %s", async (kind, phase, expected) => {
   let status: unknown;
-  const client = { apply: (_: unknown, written: KubeObject) => (status = written["status"]) };
+  const client = { apply: async (_: unknown, written: KubeObject) => (status = written["status"]) };
   const said = { phase, message: "Some words", isWarning: true, wallMs: 0 };
   await report(client as unknown as KubeClient, STORE, objectOf(kind, undefined), said);
   expect(evaluate(objectOf(kind, status))).toBe(expected);
