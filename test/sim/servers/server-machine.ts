@@ -3,7 +3,7 @@
  * server is the shipped one (`startServer`) with its `zoo.cfg`, on a simulated Node. A supervisor
  * restarts the server after it has ended.
  */
-import { randomInt } from "../../../src/base/index.ts";
+import { errnoOf, randomInt } from "../../../src/base/index.ts";
 import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
 import type { Leadership } from "../../../src/server/requests/leadership.ts";
@@ -166,8 +166,12 @@ export class ServerMachine implements Server {
           done();
         },
         (error: unknown) => {
-          // A change of role cancels a snapshot, as it must.
-          if (!(error instanceof StorageError && error.code === "cancelled")) throw error;
+          if (!(error instanceof StorageError)) throw error;
+          // A change of role cancels a snapshot, as it must. One also fails if its directory was
+          // just deleted, which the admin command reports to its caller.
+          const deletes = (this.#world.options.faults.deleteEveryMs ?? 0) > 0;
+          const isDeleted = deletes && errnoOf(error.cause) === "ENOENT";
+          if (error.code !== "cancelled" && !isDeleted) throw error;
           retry();
         },
       );
