@@ -11,6 +11,7 @@ import {
   installOperator,
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
+import { eventually } from "./support/eventually.ts";
 import { apply, kubectl, run } from "./support/kubectl.ts";
 import { ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 
@@ -54,7 +55,7 @@ beforeAll(async () => {
 afterAll(async () => {
   const patch = '{"spec":{"deletionProtection":false}}';
   await run("kubectl", ["patch", "ensemble/three", "-n", namespace, "--type=merge", "-p", patch]);
-  await expect.poll(() => isDenied(`namespace/${namespace}`)).toBe(false);
+  await eventually("protection is off", async () => !(await isDenied(`namespace/${namespace}`)));
   await kubectl(`delete namespace ${namespace} --ignore-not-found --timeout=110s`);
   await removeOperator();
 }, PATIENCE_MS);
