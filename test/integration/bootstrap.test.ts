@@ -19,10 +19,12 @@ const explicit = {
   "admin.serverPort": 0,
 };
 
-/** Returns a server's record of its disk, without the zxid, which each saves at its own time. */
+/** Returns a disk's record, without its owner, and the zxid that each saves at its own time. */
 function volumeOf(ensemble: TestEnsemble, id: number): Record<string, unknown> {
   const file = path.join(ensemble.member(id).dataFolder, "version-2", "volume.json");
-  return { ...(JSON.parse(readFileSync(file, "utf8")) as object), committedZxid: undefined };
+  const { owner, ...volume } = JSON.parse(readFileSync(file, "utf8")) as Record<string, unknown>;
+  expect(owner).toBe(`${id}=127.0.0.1:${ensemble.member(id).ports.election}`);
+  return { ...volume, committedZxid: undefined };
 }
 
 /** Returns why a server is not ready: the messages of the causes, by code. */
@@ -47,11 +49,11 @@ describe("An ensemble with explicit bootstrap", () => {
 
   test("records the same identity on all disks", async () => {
     ensemble = await TestEnsemble.start(3, explicit);
-    // A learner may already serve while it still records that the identity is final.
+    // A learner may already serve while it still records the final identity and its ancestry.
     const volumesNow = (): ReturnType<typeof volumeOf>[] =>
       ensemble.ids.map((id) => volumeOf(ensemble, id));
     await eventually("all know it for good", () =>
-      volumesNow().every((volume) => volume?.["isIdSettled"] === true),
+      volumesNow().every((volume) => volume["isIdSettled"] === true && "ancestry" in volume),
     );
     const volumes = volumesNow();
     expect(volumes[0]?.["ensembleId"]).toMatch(/^[0-9a-f-]{36}$/);
