@@ -3,6 +3,7 @@ import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import { nameMembers, type EnsembleView } from "./ensemble-view.ts";
 import { findCriticalDomain, hasCapacity, probingFor, votersOf, type Probing } from "./capacity.ts";
+import { terminatingMembers } from "./roll.ts";
 
 /** The scheduler may choose the same place again, and each move copies all data. */
 const MOVES_PER_REPLACEMENT = 2;
@@ -16,7 +17,8 @@ const MOVES_PER_REPLACEMENT = 2;
 export function planSpread(view: EnsembleView, idle: EnsembleStep): EnsembleStep | null {
   const voters = votersOf(view);
   const domain = findCriticalDomain(view, voters);
-  if (domain === null) return null;
+  // The pod of a removed member may still be terminating, and occupy its node.
+  if (domain === null || terminatingMembers(view).length > 0) return null;
   const followers = domain.members.filter((one) => one !== view.leader);
   const mayRestart = !view.observed.hasJustSpread && !view.wanted.allowsMajorityInOnePlace;
   const mobile = followers.findLast((one) => mayRestart && one.canLeave?.includes(domain.kind));

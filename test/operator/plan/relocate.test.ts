@@ -220,3 +220,19 @@ test("a restore is staged again if its source offers another checksum", () => {
   const { action } = planEnsemble(wanted({ replicas: 3, restore }), { ...rest, members, recorded });
   expect(action).toEqual({ kind: "recordStaging", offer });
 });
+
+test("voters are spread only after the pod of a removed member is gone", () => {
+  const colocated: Change = (member) => ({
+    ...member,
+    node: { ...member.node!, name: "node-1" },
+    canLeave: ["node"],
+  });
+  const observed = observedWith(3, { 2: colocated });
+  const kindWith = (...more: Member[]) =>
+    planEnsemble(wanted({ replicas: 3 }), { ...observed, members: [...observed.members, ...more] })
+      .action.kind;
+  const removed = observedWith(4, {}).members[3]!;
+  expect(kindWith()).toBe("placeProbe");
+  const pod = { ...removed.pod!, state: "terminating", isReady: false } as const;
+  expect(kindWith({ ...removed, pod, report: null })).not.toBe("placeProbe");
+});
