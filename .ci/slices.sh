@@ -137,34 +137,34 @@ measure durations ENSEMBLE_MEASURE=1 "${vitest[@]}" test/integration/{disk-full,
 
 # Usual durations: one run each on 2 cores, perhaps beside other slices. A slice without a row is
 # not measured. `.ci/nightly --write-durations` rewrites these rows.
-usual site 0m36s
-usual workflows 0m03s
+usual site 0m43s
+usual workflows 0m06s
 usual dependencies not measured
-usual package not measured
-usual node-22 not measured
+usual package 5m55s
+usual node-22 5m33s
 usual node-26 6m28s
 usual servers-quorum 12m37s
-usual servers-clients 6m07s
+usual servers-clients 7m54s
 usual servers-features 2m07s
-usual servers-security 2m09s
+usual servers-security 5m30s
 usual servers-backups 8m04s
-usual servers-tools 3m55s
+usual servers-tools 6m17s
 usual servers-operator 7m05s
 usual on-call not measured
 usual console 8m22s
 usual all-options 1m22s
 usual compat-quorum 10m29s
-usual compat-procedures not measured
+usual compat-procedures 5m23s
 usual compat-migration not measured
 usual compat-clients not measured
 usual compat-security 12m07s
 usual compat-backups 5m56s
 usual compat-tools not measured
-usual systems-kafka not measured
-usual systems not measured
+usual systems-kafka 2m22s
+usual systems 6m48s
 usual compose not measured
 usual arm64 not measured
-usual gitops not measured
+usual gitops 0m36s
 usual alerts not measured
 usual zookeeper 20m25s
 usual zookeeper-security not measured
@@ -192,25 +192,25 @@ usual fresh-properties 4m40s
 usual fresh-faults-3 8m57s
 usual fresh-faults-5 not measured
 usual fresh-contention not measured
-usual kubernetes-api not measured
+usual kubernetes-api 5m51s
 usual kubernetes-1.30 not measured
 usual kubernetes-1.37 not measured
 usual pods-install 8m55s
-usual pods-upgrade-0.2 not measured
+usual pods-upgrade-0.2 13m16s
 usual pods-upgrade-0.1 not measured
 usual pods-tools 9m48s
-usual pods-runbooks not measured
+usual pods-runbooks 7m02s
 usual pods-members 8m51s
 usual pods-lost-nodes 13m20s
 usual pods-healing 12m51s
-usual pods-rejected-specs not measured
-usual pods-platform not measured
-usual pods-ipv6 not measured
+usual pods-rejected-specs 5m54s
+usual pods-platform 16m33s
+usual pods-ipv6 3m58s
 usual pods-restores not measured
 usual pods-disasters 6m48s
-usual pods-copies not measured
+usual pods-copies 8m36s
 usual pods-security not measured
-usual pods-cert-manager not measured
+usual pods-cert-manager 14m31s
 usual pods-adopt 24m40s
 usual pods-migration 17m48s
 usual pods-release not measured
