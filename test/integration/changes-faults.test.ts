@@ -1,6 +1,9 @@
 /** `client.changes` while servers fail. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ZkError, connect, type ChangeSet } from "../../src/index.ts";
+import { isUnfinishedSnapshot } from "../../src/storage/folders/file-names.ts";
 import { restartLeader } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -63,12 +66,19 @@ test("no change is lost or doubled through killed leaders and a roll", async () 
 
 test("after a restart, a quiet reader goes on, and one from before the snapshot is told", async () => {
   const { ensemble, client } = await start(1, { snapCount: 100 });
+  const folder = join(ensemble.member(1).dataFolder, "version-2");
+  const isTakingSnapshot = () => readdirSync(folder).some(isUnfinishedSnapshot);
+  // The snapshot is large, so that it ends during the shutdown.
+  for (let count = 0; count < 30; count++) await client.create(`/n${count}`, Buffer.alloc(1e6));
   await client.create("/quiet");
   const after = client.lastZxidSeen;
   const loop = client.changes("/quiet", { after });
   const next = loop.next();
   await client.create("/loud");
-  for (let count = 0; count < 400; count++) await client.setData("/loud", "x");
+  for (let count = 0; count < 1000 && !isTakingSnapshot(); count++) {
+    await client.setData("/loud", "x");
+  }
+  await client.sync();
   await ensemble.stop();
   await ensemble.start("ensemble");
   await client.sync();

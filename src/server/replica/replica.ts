@@ -118,9 +118,9 @@ export class Replica {
     return this.#state.digests;
   }
 
-  /** The snapshots that this process has finished. */
+  /** The snapshots that this process has started. */
   get snapshotCount(): number {
-    return this.#snapshots.writtenCount;
+    return this.#snapshots.startedCount;
   }
 
   get diskCondition(): DiskCondition {
@@ -218,7 +218,7 @@ export class Replica {
     if (this.#disk.isOverfull) this.peer.stepDown("The disk and the write queue are full");
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
-    this.#commits.tick(nowMs, this.snapshotCount);
+    this.#commits.tick(nowMs, this.#snapshots.writtenCount);
     this.#commits.noteDigests(this.#state.mismatchSince);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#processReady(ready);

@@ -43,6 +43,7 @@ const TURN_BYTES_MIN = 16 * 1024;
 const TURN_BYTES_MAX = 512 * 1024;
 
 export class SnapshotWriter {
+  startedCount = 0;
   writtenCount = 0;
   readonly #options: SnapshotWriterOptions;
   #transactionsLeft = 0;
@@ -145,6 +146,7 @@ export class SnapshotWriter {
 
   async #write(tree: DataTree): Promise<void> {
     const { storage, rollLog } = this.#options;
+    this.startedCount += 1;
     rollLog();
     this.#owedBytes = 0;
     const chunks = lendSnapshotBody(tree, () =>

@@ -78,6 +78,7 @@ export class ChangeReaders {
   flush(nowMs: number): void {
     this.#makeRoom();
     this.#behind.flush(nowMs, this.#queues.bytes <= QUEUES_BYTES_MAX);
+    // A snapshot may end during the shutdown, so readers get a newer zxid as soon as it starts.
     const { snapshotCount } = this.#replica;
     if (nowMs < this.#sweepAtMs && this.#snapshotCount === snapshotCount) return;
     this.#snapshotCount = snapshotCount;
