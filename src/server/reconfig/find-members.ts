@@ -47,10 +47,13 @@ export async function findMembers(
   const isOwner = owner !== undefined && volume !== null && owner === (volume.owner ?? owner);
   const ownerSid = isOwner ? sid : undefined;
   const active = chooseActive({ stated, file, recorded, recordFile, ownerSid }, logger);
+  // A copy keeps its source's membership on disk. At its next start, it must not look removed.
+  const saved = isOwner ? undefined : readState(recorded ?? "");
+  const isCopy = saved?.servers.has(sid) === false && !sharesAddress(active, saved);
   const filesOptions = { file, statedVersion: stated.version, sid, logger };
   return {
     view: new EnsembleView(sid, active, own),
-    owner,
+    owner: isCopy ? "copy" : owner,
     config: withMembers(config, active, sid),
     files: reconfigEnabled ? new ConfigFiles(filesOptions) : undefined,
   };

@@ -6,11 +6,20 @@ import type { Storage } from "../../../src/storage/index.ts";
 
 const SAVED = "server.4=source:1:2:participant\nversion=5";
 
+type Volume = { owner?: string } | null;
+
 /** Starts server `sid` with a file that shares no address with the saved membership. */
-function start(settings: string, sid: bigint, host: string, volume: { owner?: string } | null) {
+function start(
+  settings: string,
+  sid: bigint,
+  host: string,
+  volume: Volume,
+  saved = SAVED,
+  role = "",
+) {
   const text = `dataDir=/data\nclientPort=3\ninitLimit=5\nsyncLimit=2\n${settings}
-server.${sid}=${host}:1:2\nserver.2=two:1:2\nserver.3=three:1:2`;
-  const storage = { readActiveConfig: async () => SAVED, readVolume: async () => volume };
+server.${sid}=${host}:1:2${role}\nserver.2=two:1:2\nserver.3=three:1:2`;
+  const storage = { readActiveConfig: async () => saved, readVolume: async () => volume };
   const config = parseServerConfig(text, "zoo.cfg", () => String(sid));
   return findMembers(storage as unknown as Storage, { config, sid, logger: nullLogger });
 }
@@ -34,5 +43,15 @@ describe.each(["reconfigEnabled=true", "reconfigEnabled=false"])("with %s", (set
     ["a member's id, on a disk of 0.3.0", 4n, "staging", {}],
   ])("a copy with %s is refused", async (_, sid, host, volume) => {
     await expect(start(settings, sid, host, volume)).rejects.toThrow("copied or moved");
+  });
+
+  test.each([{ owner: "2=a:2" }, null])("a copy's new observer restarts, from %j", async (disk) => {
+    const saved = "server.2=a:1:2:participant\nserver.3=b:1:2:participant\nversion=5";
+    let volume: Volume = disk;
+    for (let count = 0; count < 3; count++) {
+      const { config, owner } = await start(settings, 4n, "staging", volume, saved, ":observer");
+      expect(config.servers.get(2n)?.addresses[0]?.host).toBe("two");
+      volume = { owner };
+    }
   });
 });
