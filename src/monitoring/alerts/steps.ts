@@ -2,6 +2,9 @@
 import type { Step } from "../alert.ts";
 import { JOURNAL } from "../platforms.ts";
 
+/** Quoted, because Compose acts on all services if an unset variable leaves no argument. */
+const ONE_SERVICE = '"$SERVICE"';
+
 /** The commands of a step, for all platforms. */
 type Commands = Omit<Step, "text"> & Required<Pick<Step, "machine" | "kubernetes">>;
 
@@ -54,7 +57,7 @@ export function setLive(key: string, value: number): Commands {
     compose: [
       "docker compose exec $SERVICE ensemble reload",
       "# A changed variable needs a new container instead, one member at a time",
-      "docker compose up --detach --no-deps $SERVICE",
+      `docker compose up --detach --no-deps ${ONE_SERVICE}`,
     ],
     kubernetes: [patchSpec({ config: { [key]: String(value) } })],
   };
@@ -134,10 +137,9 @@ export const replaceData: readonly Step[] = [
     machine: ["sudo systemctl stop ensemble &&", `sudo ${MOVE_ASIDE}`],
     up: [MOVE_ASIDE.replaceAll("$DATA", "$MEMBER/data")],
     compose: [
-      "docker compose stop $SERVICE",
-      ...["/data", "/datalog"].map(
-        (folder) => `${RUN_STOPPED} /bin/${MOVE_ASIDE.replaceAll("$DATA", folder)}`,
-      ),
+      `docker compose stop ${ONE_SERVICE} &&`,
+      `${RUN_STOPPED} /bin/${MOVE_ASIDE.replaceAll("$DATA", "/data")} &&`,
+      `${RUN_STOPPED} /bin/${MOVE_ASIDE.replaceAll("$DATA", "/datalog")}`,
     ],
   },
   {
@@ -149,7 +151,7 @@ export const replaceData: readonly Step[] = [
     text:
       "To replace the member's volume, first check that all other members are ready. The " +
       "operator replaces the pod, and the leader sends all data. The old volume is lost. " +
-      "If the deletion is denied, repeat it: the first command can take a second to apply.",
+      "If the deletion is denied, repeat only that command: the patch can take a second to apply.",
     kubernetes: [
       patchSpec({ deletionProtection: false }),
       "kubectl delete pvc -n $NS data-$POD log-$POD --ignore-not-found --wait=false",
