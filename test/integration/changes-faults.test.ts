@@ -75,7 +75,8 @@ test("after a restart, a quiet reader goes on, and one from before the snapshot 
   const loop = client.changes("/quiet", { after });
   const next = loop.next();
   await client.create("/loud");
-  for (let count = 0; count < 1000 && !isTakingSnapshot(); count++) {
+  for (let count = 0; !isTakingSnapshot(); count++) {
+    expect(count, "the writes before a snapshot starts").toBeLessThan(1000);
     await client.setData("/loud", "x");
   }
   await client.sync();

@@ -54,7 +54,8 @@ test("new bind mounts are taken over by root, and refused with a remedy otherwis
   const project = new Project();
   for (const name of ["data", "log"]) mkdirSync(join(project.folder, name));
   project.write({ services: { zk: { image: PLAIN, volumes: BOUND } } });
-  const { stdout, stderr } = await project.try("run --rm -T zk");
+  const { stdout, stderr, exitCode } = await project.try("run --rm -T zk");
+  expect(exitCode).not.toBe(0);
   expect(stdout + stderr).toMatch(/'\/data' belongs to 0:0 .* runs as 1000:1000\. Run as user 0/u);
   await runOne(project, { image: ROOT, volumes: BOUND });
   expect(await userOf(project)).toBe("1000");
@@ -87,7 +88,8 @@ test("a restore into throwaway volumes, and a volume one level off, are refused"
     ["zk", "exists in '/bitnami/data'"],
     ["bare restore /backups --into zoo.cfg", "not on a persistent volume"],
   ] as const) {
-    const { stdout, stderr } = await project.try(`run --rm -T ${line}`);
+    const { stdout, stderr, exitCode } = await project.try(`run --rm -T ${line}`);
+    expect(exitCode).not.toBe(0);
     expect(stdout + stderr).toContain(words);
   }
 });
@@ -143,13 +145,14 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
       .exitCode;
   await expect.poll(drill, POLL).toBe(0);
 
-  await project.run("stop");
-  for (const one of all) await once(one, `restore /backups --into zoo.cfg --zxid ${zxid}`);
-  await up(text);
+  const restore = new PageBlocks(COMPOSE_PAGE).get("restore").commands;
+  expect(await project.script(`TARGET='--zxid ${zxid}'\n${restore}`)).toMatchObject({ code: 0 });
+  await project.whenServing(...all);
   expect(await project.shell("zk2", "ls /")).toBe("[orders, zookeeper]");
 
   await project.run("down");
-  await podman("volume", "rm", "app_data2", "app_datalog2", "app_data3", "app_datalog3");
+  const lost = ["app_data2", "app_datalog2", "app_data3", "app_datalog3"];
+  expect(await podman("volume", "rm", ...lost)).toMatchObject({ exitCode: 0 });
   const said = await once("zk1", "recover zoo.cfg --accept-data-loss");
   await up(text, "zk1");
   await project.shell("zk1", "create /orders/after");
@@ -172,6 +175,7 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   await project.run("stop");
   await up(JSON.stringify(file), ...all, "zk4");
   expect(await project.shell("zk4", "ls /orders")).toBe("[after]");
+  await expect.poll(status, POLL).toContain("4 of 4 voters are in sync");
 }, 600_000);
 
 /** Returns a page's first block in a language. */
@@ -245,13 +249,31 @@ test("the runbooks' steps work on our compose file with the production checklist
   const guest = { ACCESS: values.ACCESS.replace("admin", "guest"), CURL: "--cacert /tls/ca.pem" };
   expect(guarded).not.toEqual([]);
   expect.soft(await failing(guarded, { ...values, ...guest })).toHaveLength(guarded.length);
+  expect(await project.shell("zk1", `${guest.ACCESS} whoami`)).toContain("CN=guest");
   expect(await project.exec("zk1", "cub zk-ready localhost:2181 1")).toMatchObject({ exitCode: 1 });
 
   expect.soft(await failing(scripts.filter((one) => !OFFLINE.test(one)))).toEqual([]);
   expect(await project.run("logs zk1")).toMatch(/binding to port.*Configuration reloaded/su);
   await whenHealthy();
+  const [move, recover] = [/\bmv\b/u, /\brecover\b/u].map((word) => {
+    const found = scripts.filter((one) => word.test(one));
+    expect(found).toHaveLength(1);
+    return found;
+  });
   await project.run("stop zk1");
-  expect(await failing(scripts.filter((one) => OFFLINE.test(one)))).toEqual([]);
+  expect(await failing(recover!)).toEqual([]);
+  await project.run("start zk1");
+  await whenHealthy();
+  // Without a name, Compose would stop all services.
+  expect((await project.script(`unset SERVICE\n${move![0]!}`)).code).not.toBe(0);
+  await whenHealthy();
+  expect(await failing(move!)).toEqual([]);
+  expect((await podman("ps", "--format={{.Names}}")).stdout).not.toContain("app_zk1_1");
+  await project.run("start zk1");
+  await whenHealthy();
+  const aside = await project.exec("zk1", "ls -d /data/before-* /datalog/before-*");
+  expect(aside).toMatchObject({ exitCode: 0 });
+  expect(await project.shell("zk1", `${values.ACCESS} get /app`)).toBe("x");
 }, 600_000);
 
 /** Podman schedules health checks with systemd, which the engine does not have. */

@@ -234,5 +234,5 @@ test("voters are spread only after the pod of a removed member is gone", () => {
   const removed = observedWith(4, {}).members[3]!;
   expect(kindWith()).toBe("placeProbe");
   const pod = { ...removed.pod!, state: "terminating", isReady: false } as const;
-  expect(kindWith({ ...removed, pod, report: null })).not.toBe("placeProbe");
+  expect(kindWith({ ...removed, pod, report: null })).toBe("none");
 });
