@@ -6,6 +6,7 @@ import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
+import { TestAuthority } from "../support/certificates.ts";
 import { writeEnsembleScript } from "../support/ensemble-script.ts";
 import { eventually } from "../support/eventually.ts";
 import { runCommand } from "../support/processes/run-command.ts";
@@ -124,6 +125,34 @@ test("'reload' raises an exhausted connection limit, and rejects an unreadable j
   expect(await reload(folder)).toMatch(/^1: .*rejected the reload/su);
   expect(await ask(port, "ruok")).toBe("imok");
 });
+
+test.for(["a server.N line", "a dynamic file", "secureClientPort"])(
+  "'reload' reports a rejected file if the client port is in %s",
+  async (place) => {
+    const folder = temporaryFolder();
+    const write = (name: string, content: string) => writeFileSync(join(folder, name), content);
+    const [port, quorum, election] = await Promise.all([0, 1, 2].map(findFreePort));
+    const authority = new TestAuthority("Authority");
+    const { key, cert } = authority.issue({ subject: { CN: "server" }, addresses: ["127.0.0.1"] });
+    const server = `server.1=127.0.0.1:${quorum}:${election}`;
+    const lines = {
+      "a server.N line": `${server};127.0.0.1:${port}`,
+      "a dynamic file": "dynamicConfigFile=members",
+      secureClientPort: `${server}\nsecureClientPort=${port}\nsecureClientPortAddress=127.0.0.1
+        ssl.keyStore.location=server.pem\nssl.trustStore.location=ca.pem`,
+    }[place]!;
+    mkdirSync(join(folder, "data"));
+    write("data/myid", "1");
+    write("members", `${server};127.0.0.1:${port}`);
+    write("server.pem", key + cert);
+    write("ca.pem", authority.credentials.cert);
+    const rest = `dataDir=data\nstandaloneEnabled=false\nadmin.enableServer=false\n${lines}`;
+    write("zoo.cfg", `${rest}\ninitLimit=5\nsyncLimit=2`);
+    await new CommandRun(folder, "server", "zoo.cfg").match(/"serving":true/u);
+    write("zoo.cfg", `${rest}\ninitLimit=5\nsyncLimit=two`);
+    expect(await reload(folder)).toMatch(/^1: .*rejected the reload/su);
+  },
+);
 
 test("a server survives SIGHUP and the loss of its log's reader, and prints a diagnosis", async () => {
   const { folder, port } = await layOut();

@@ -86,15 +86,25 @@ export async function runAction(
   }
 }
 
+/** The keys that locate a server and its client port, the most needed first. */
+const LOCATING_KEYS = [
+  /^dataDir$/u,
+  /^clientPort(?:Address)?$/u,
+  /^(?:server\.\d+|dynamicConfigFile|standaloneEnabled|multiAddress\.enabled)$/u,
+  /^(?:secureClientPort(?:Address)?|serverCnxnFactory|ssl\.(?:key|trust)Store\..*)$/u,
+];
+
 /** Reads only `dataDir` and, if possible, the client port from an invalid configuration. */
 function readMinimalConfig(file: string): ServerConfig | null {
-  for (const keys of [["dataDir", "clientPort", "clientPortAddress"], ["dataDir"]]) {
+  for (let count = LOCATING_KEYS.length; count > 0; count--) {
     try {
-      const text = parseProperties(readTextFile(file, "properties") ?? "", file)
-        .filter(({ key }) => keys.includes(key))
-        .map(({ key, value }) => formatProperty(key, value))
-        .join("\n");
-      return parseServerConfig(text, file, () => null);
+      const lines = parseProperties(readTextFile(file, "properties") ?? "", file)
+        .filter(({ key }) => LOCATING_KEYS.slice(0, count).some((keys) => keys.test(key)))
+        .map(({ key, value }) => formatProperty(key, value));
+      // A list of servers requires both limits, and the file's own may be the invalid ones.
+      const text = [...lines, "initLimit=1", "syncLimit=1"].join("\n");
+      // The invalid file may be `myid`, so the last attempts read no other.
+      return parseServerConfig(text, file, count > 2 ? readTextFile : () => null);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
     }
