@@ -49,7 +49,7 @@ export interface VolumeRecord {
   readonly wrongDigestZxid?: bigint | undefined;
   /** Whether an administrator allowed a leader's diverged history to replace this one. */
   readonly givesWay?: boolean | undefined;
-  /** The id and address of the server that last started on it in a replicated ensemble. */
+  /** The id and address of the replicated server that last started on it, or `copy`. */
   readonly owner?: string | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;

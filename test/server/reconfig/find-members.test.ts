@@ -5,18 +5,14 @@ import { findMembers } from "../../../src/server/reconfig/find-members.ts";
 import type { Storage } from "../../../src/storage/index.ts";
 
 const SAVED = "server.4=source:1:2:participant\nversion=5";
+const SAME_VOTERS = "server.2=a:1:2:participant\nserver.3=b:1:2:participant\nversion=5";
 
 type Volume = { owner?: string } | null;
 
 /** Starts server `sid` with a file that shares no address with the saved membership. */
-function start(
-  settings: string,
-  sid: bigint,
-  host: string,
-  volume: Volume,
-  saved = SAVED,
-  role = "",
-) {
+function start(settings: string, sid: bigint, host: string, volume: Volume) {
+  // Server 5 is a new observer in a copy that has kept its voters' ids.
+  const [saved, role] = sid === 5n ? [SAME_VOTERS, ":observer"] : [SAVED, ""];
   const text = `dataDir=/data\nclientPort=3\ninitLimit=5\nsyncLimit=2\n${settings}
 server.${sid}=${host}:1:2${role}\nserver.2=two:1:2\nserver.3=three:1:2`;
   const storage = { readActiveConfig: async () => saved, readVolume: async () => volume };
@@ -46,10 +42,9 @@ describe.each(["reconfigEnabled=true", "reconfigEnabled=false"])("with %s", (set
   });
 
   test.each([{ owner: "2=a:2" }, null])("a copy's new observer restarts, from %j", async (disk) => {
-    const saved = "server.2=a:1:2:participant\nserver.3=b:1:2:participant\nversion=5";
     let volume: Volume = disk;
     for (let count = 0; count < 3; count++) {
-      const { config, owner } = await start(settings, 4n, "staging", volume, saved, ":observer");
+      const { config, owner } = await start(settings, 5n, "staging", volume);
       expect(config.servers.get(2n)?.addresses[0]?.host).toBe("two");
       volume = { owner };
     }
