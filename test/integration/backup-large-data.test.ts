@@ -105,7 +105,7 @@ test("verify and restore hold one tree, also past a corrupt base backup", async 
   ] as const) {
     const args = ["--require", hook, ...SMALL_HEAP, ...words];
     const { stdout, stderr } = await runCommand(process.execPath, args, { allowFailure: true });
-    expect(stderr).toContain("wrong checksum");
+    expect(stderr).toMatch(/Cannot use '\S+\.zst' .* doesn't match checksum/u);
     expect(stdout).toContain(result);
     expect(Number(/VmHWM:\s*(\d+)/u.exec(stdout)?.[1]) / 1000).toBeLessThan(2 * DATA_MB);
   }

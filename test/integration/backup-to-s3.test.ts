@@ -38,7 +38,8 @@ afterAll(async () => {
 const run = async (...args: string[]): Promise<{ output: string; exitCode: number | null }> => {
   const command = new CommandRun(folder, ...args);
   const exitCode = await command.exit;
-  return { output: command.output, exitCode };
+  // A command that takes long prints its progress.
+  return { output: command.output.replaceAll(/^\d+ objects read, .*\n/gmu, ""), exitCode };
 };
 
 test(
