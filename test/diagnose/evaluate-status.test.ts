@@ -280,8 +280,14 @@ describe("an incomplete disk", () => {
 
   test("is foreign if a follower has another ensemble id, even if the leader has none", () => {
     const foreign = answers(3, null, [incomplete, "Ensemble id: b"]);
-    const { problems } = evaluate(three, leads(1, [2]), follows(2, "Ensemble id: a"), foreign);
+    const others = [leads(1, [2]), follows(2, "Ensemble id: a")];
+    const { problems, next } = evaluate(three, ...others, foreign);
     expect(problems).toEqual([null, null, "wrongEnsemble"]);
+    // The majority may have the wrong disks.
+    expect(next.slice(0, 2)).toEqual([
+      expect.stringMatching(/^put the original data directory of server 3 /u),
+      expect.stringMatching(/^if server 3 .* has the right disk.*recover .* on server 3 /u),
+    ]);
   });
 });
 

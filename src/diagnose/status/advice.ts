@@ -2,10 +2,10 @@
 import { acceptsClients } from "../../admin/index.ts";
 import { findIdle } from "../../health/index.ts";
 import { formatHex } from "../../wire/index.ts";
-import { adviseOnBranches } from "./branches.ts";
+import { adviseOnBranches, adviseOnForeignMajority } from "./branches.ts";
 import { isMemberListComplete, isStandalone } from "./conclude.ts";
 import { adviseOnCapacity } from "./data-capacity.ts";
-import { leaderOf, reportOf, type Observation } from "./gather-status.ts";
+import { leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
 import { adviseOnLostDisks, adviseOnShortLogs, adviseOnUnproven } from "./lost-data.ts";
 import { stepForAlert } from "./member-alerts.ts";
 import { nameOf, namesOf } from "./member-names.ts";
@@ -34,11 +34,12 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   const isCause = state !== "well" && members.some(({ problem }) => problem !== null);
   // A lone server cannot tell whether the others are down, or cut off from it.
   const areOthersUnknown = !isMemberListComplete(observation) && state !== "well";
-  const diverged = members.flatMap((member, index) =>
-    hasDivergedHistory(member.problem)
-      ? [[observation.probes[index]!, nameOf(member)] as const]
-      : [],
-  );
+  const having = (matches: (problem: Problem | null) => boolean): Map<Probe, string> =>
+    new Map(
+      members.flatMap((member, index) =>
+        matches(member.problem) ? [[observation.probes[index]!, nameOf(member)] as const] : [],
+      ),
+    );
   const forLostDisks = adviseOnLostDisks(members, observation);
   // Then no leader will come, and the network is not the cause.
   const isExplained = ({ problem }: MemberStatus): boolean =>
@@ -49,7 +50,8 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     ...adviseOnSurvivor(members, observation),
     ...adviseOnMembers({ ...known, members: others }, areOthersUnknown),
     ...forLostDisks,
-    ...adviseOnBranches(new Map(diverged), observation),
+    ...adviseOnBranches(having(hasDivergedHistory), observation),
+    ...adviseOnForeignMajority(having((problem) => problem === "wrongEnsemble")),
     ...adviseOnAlerts(known),
     ...adviseOnShortLogs(members, observation),
     ...adviseOnUnproven(members, observation),

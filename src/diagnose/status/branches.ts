@@ -78,6 +78,24 @@ export function adviseOnBranches(
   });
 }
 
+/**
+ * A disk is foreign only by the majority, which may itself have the wrong disks.
+ *
+ * @param foreign the members with another ensemble's disk, with the names that steps use.
+ */
+export function adviseOnForeignMajority(foreign: ReadonlyMap<Probe, string>): string[] {
+  const newestFirst = [...foreign].sort(([a], [b]) => Number(endOf(b) - endOf(a)));
+  const ensembles = Map.groupBy(newestFirst, ([probe]) => reportOf(probe)?.ensembleId);
+  return Array.from(ensembles.values(), (same) => {
+    const [, who] = same[0]!;
+    return (
+      `if ${who} has the right disk, put the others' original data directories back; failing ` +
+      "that, to discard the live data: stop all servers, move the others' data directories " +
+      `away, run '${RECOVER}' on ${who}, and follow its steps`
+    );
+  });
+}
+
 function asChoices(steps: readonly string[]): string[] {
   return steps.map((step, index) => (index === 0 ? step : `or, ${step}`));
 }

@@ -64,6 +64,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /^put .* back; or move this one away, which discards any data that only it has/u,
     giveUpFolder,
   ],
+  ["keep a foreign disk", /^if .* has the right disk, .* and follow its steps/u, keepForeignDisk],
   ["start", /^start .*; if it exits or is still loading data, check its log/u, start],
   ["restart", /^check the network of .*; restart it if it does not step down/u, restart],
   [
@@ -225,6 +226,17 @@ function giveUpFolder(advised: Advised): boolean {
     status.leader === null ? undefined : site.member(status.leader).writesOnDisk("in use");
   site.ledger.consent((path) => own.has(path) && kept?.has(path) !== true);
   return emptyFolder(advised);
+}
+
+function keepForeignDisk(advised: Advised): boolean {
+  const { site, named } = advised;
+  const kept = named[0]!.writesOnDisk("in use");
+  site.ledger.consent((path) => !kept.has(path));
+  for (const member of site.members) member.hold();
+  for (const member of site.members.filter((one) => one !== named[0])) {
+    site.ledger.byHand(() => member.putImage());
+  }
+  return recover(advised);
 }
 
 function emptyFolder({ site, named }: Advised): boolean {
