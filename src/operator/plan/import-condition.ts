@@ -41,7 +41,11 @@ export function describeImport(view: EnsembleView): ImportFact | null {
     return { reason: "Joined", message };
   }
   const staying = imported.filter(({ sid }) => importedMembers(view).includes(sid));
-  return { reason: "TakingOver", message: `Old ${nameServers(staying)} must leave the ensemble` };
+  const message =
+    staying.length === 0
+      ? "The old servers are no longer members"
+      : `Old ${nameServers(staying)} must leave the ensemble`;
+  return { reason: "TakingOver", message };
 }
 
 function describeBeginning({ wanted, observed }: EnsembleView): ImportFact {
