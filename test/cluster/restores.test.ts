@@ -92,12 +92,14 @@ test("after the switch, a restore ends without its object and with another opera
 });
 
 test("a dead node does not stop a restore, and its member returns to the restored data", async () => {
-  const { items } = await get<{ items: { spec: { nodeName: string } }[] }>(
-    `pods -n ${NAMESPACE} -l app.kubernetes.io/instance=saved-backup`,
+  const store = await get<{ metadata: { annotations: Record<string, string> } }>(
+    `pvc store -n ${NAMESPACE}`,
   );
+  const storeNode = store.metadata.annotations["volume.kubernetes.io/selected-node"];
+  expect(storeNode).toBeDefined();
   const nodes = (await ensemble.pods()).map(({ spec }) => spec.nodeName!);
   const node = nodes.find(
-    (one) => nodes.indexOf(one) === nodes.lastIndexOf(one) && one !== items[0]?.spec.nodeName,
+    (one) => nodes.indexOf(one) === nodes.lastIndexOf(one) && one !== storeNode,
   )!;
   await killNode(node);
   await whenNodeIsReady(node, "Unknown");
