@@ -26,11 +26,11 @@ slice node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --project s
 # Real servers and commands
 slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch-up,data-centres,hand-over,ip-families}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
-  test/integration/{disk-*,known-holes,lost-log,other-tree,planned-ends,recover,slow-learner,write-history}.test.ts
+  test/integration/{disk-*,known-vulnerabilities,lost-log,digest-mismatch,graceful-shutdown,recover,slow-learner,write-history}.test.ts
 slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
-  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),second-month,sessions,throttles,watches}.test.ts
+  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),bursts-and-restarts,sessions,throttles,watches}.test.ts
 slice servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
-slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,door-logins}.test.ts \
+slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts
 slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
@@ -54,7 +54,7 @@ slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,cl
 slice compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
-slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,figures,four-letter-words}.test.ts \
+slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,metric-values,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
 slice systems-kafka "${vitest[@]}" test/compat/systems/kafka.test.ts
 slice systems "${vitest[@]}" test/compat/systems/!(kafka).test.ts

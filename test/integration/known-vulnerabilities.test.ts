@@ -1,6 +1,6 @@
 /**
  * What clients could get from ZooKeeper servers, and do not get here. Other files have the holes of
- * the admin server and the quorum: test/known-holes.test.ts lists them all.
+ * the admin server and the quorum: test/known-vulnerabilities.test.ts lists them all.
  */
 import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
