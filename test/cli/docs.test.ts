@@ -70,6 +70,15 @@ test("finds each page of 0.1.0, and each page by its own path", () => {
 });
 
 test.for([
+  ["docs/decisions/0007-handing-over-the-leadership.md", "0007-leadership-transfer"],
+  ["internals/decisions/0034-readers-pull-changes", "0034-change-feed"],
+  ["0029-a-member-judges-itself", "0029-health-checks"],
+] as const)("finds a renamed decision record as '%s'", ([former, current]) => {
+  expect(findPage(former, NAMES)).toBe(`internals/decisions/${current}`);
+});
+
+test.for([
+  ["decisions/9999-none", "No page is named 'decisions/9999-none'"],
   ["docter", "No page is named 'docter': did you mean 'tools/doctor'?"],
   ["../package.json", "No page is named '../package.json': 'ensemble docs' lists them"],
   ["constructor", "No page is named 'constructor'"],

@@ -24,7 +24,7 @@ const FORMER_NAMES = new Map([
  */
 export function findPage(given: string, names: readonly string[]): string {
   const wanted = normalise(given);
-  const path = FORMER_NAMES.get(wanted) ?? wanted;
+  const path = FORMER_NAMES.get(wanted) ?? findDecision(wanted, names) ?? wanted;
   const exact = names.find((name) => pathSuffixes(name)[0] === path);
   if (exact !== undefined) return exact;
   const ending = names.filter((name) => pathSuffixes(name).includes(path));
@@ -46,6 +46,13 @@ export function findOtherMatches(given: string, found: string, names: readonly s
   // A full path is not ambiguous.
   if (pathSuffixes(found)[0] === wanted) return [];
   return names.filter((name) => name !== found && pathSuffixes(name).includes(wanted));
+}
+
+/** A decision record keeps its number when it is renamed, so the number identifies it. */
+function findDecision(wanted: string, names: readonly string[]): string | undefined {
+  const number = /^(?:(?:internals\/)?decisions\/)?(\d{4})-[^/]+$/u.exec(wanted)?.[1];
+  if (number === undefined) return undefined;
+  return names.find((name) => name.startsWith(`internals/decisions/${number}-`));
 }
 
 function normalise(given: string): string {
