@@ -3021,7 +3021,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -3038,7 +3038,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # For users of any console, including the plugin's. Not aggregated into view, edit or admin.
@@ -3049,7 +3049,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3067,7 +3067,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3082,7 +3082,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3099,7 +3099,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 # Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
@@ -3221,7 +3221,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3243,7 +3243,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3263,7 +3263,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ensemble-operator}
 subjects:
@@ -3282,7 +3282,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -3301,7 +3301,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: ensemble-operator-leader-election}
 subjects:
@@ -3317,7 +3317,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -3334,7 +3334,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -3347,7 +3347,7 @@ spec:
       labels:
         app.kubernetes.io/name: ensemble-operator
         app.kubernetes.io/instance: ensemble-operator
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: ensemble-operator
@@ -3371,7 +3371,7 @@ spec:
                   app.kubernetes.io/instance: ensemble-operator
       containers:
       - name: operator
-        image: "ensemble:0.4.0"
+        image: "ensemble:0.5.0"
         imagePullPolicy: IfNotPresent
         # The operator's state is small and changes rarely. With the servers' heap settings,
         # garbage would take most of its memory.
@@ -3382,7 +3382,7 @@ spec:
         - /opt/ensemble/dist/main/ensemble.js
         args:
         - operator
-        - --image=ensemble:0.4.0
+        - --image=ensemble:0.5.0
         - --log-level=info
         env:
         - name: POD_NAME
@@ -3424,7 +3424,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3447,7 +3447,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
@@ -3491,7 +3491,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3513,7 +3513,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:
@@ -3559,7 +3559,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: ensemble-operator.ensemble-system.ensemble.dev
@@ -3572,7 +3572,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: data.ensemble-operator.ensemble-system.ensemble.dev
@@ -3586,7 +3586,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: definition.ensemble-operator.ensemble-system.ensemble.dev
@@ -3599,7 +3599,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:
