@@ -3,7 +3,7 @@
  * `ensemble`. `$SERVER` is the server, `$NOBODY` a free port, `$DIR` a folder with `FILES`, and
  * `$APACHE` the data folder of a ZooKeeper server. Since 0.2.0, `$SESSION` owns the node `/held`.
  */
-import { FIRST, FOURTH, SECOND, THIRD } from "../support/recordings.ts";
+import { FIFTH, FIRST, FOURTH, SECOND, THIRD } from "../support/recordings.ts";
 
 export interface CommandCase {
   /** The first release that has the command. */
@@ -207,9 +207,18 @@ const fourth: Case[] = [
   types("rejoin $DIR/member.cfg --accept-data-loss --json"),
 ];
 
+const fifth: Case[] = [
+  // `zoo.cfg` belongs to `$SERVER`. No server runs with `good.cfg`.
+  ...["zoo", "good", "none"].map((name) => code(`reload $DIR/${name}.cfg`, { isProcess })),
+  code("restore $DIR/archive --into $DIR/member.cfg --yes -D zookeeper.snapCount=1000"),
+  code("rejoin $DIR/member.cfg --accept-data-loss -D zookeeper.snapCount=1000"),
+  code("docs internals/decisions/0034-readers-pull-changes"),
+];
+
 export const COMMAND_CASES: readonly CommandCase[] = [
   ...first.map((one) => ({ ...one, since: FIRST })),
   ...second.map((one) => ({ ...one, since: SECOND })),
   ...third.map((one) => ({ ...one, since: THIRD })),
   ...fourth.map((one) => ({ ...one, since: FOURTH })),
+  ...fifth.map((one) => ({ ...one, since: FIFTH })),
 ];

@@ -3,9 +3,10 @@ import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { parseLines, typesOf, valuesOf, type Facts } from "../support/facts.ts";
-import { FOURTH, THIRD } from "../support/recordings.ts";
-import { start } from "../support/running.ts";
-import { openClient, runProcess } from "../support/version.ts";
+import { FIFTH, FOURTH, THIRD } from "../support/recordings.ts";
+import { start, startServer } from "../support/running.ts";
+import { scratchFolder } from "../support/scratch-folder.ts";
+import { loadLibrary, openClient, outputOf, runProcess } from "../support/version.ts";
 import { COMMAND_CASES, FILES, type CommandCase } from "./command-cases.ts";
 import type { Site } from "./site.ts";
 
@@ -53,7 +54,39 @@ export async function observeCommandLines(site: Site): Promise<Facts> {
   places.push(["$SESSION", `0x${holder.sessionId.toString(16)}`]);
   for (const one of cases.slice(olderCount)) await observe(one);
   if (!version.includes(FOURTH)) return facts;
-  return { ...facts, ...(await observeChanges(site)) };
+  Object.assign(facts, await observeChanges(site));
+  if (!version.includes(FIFTH)) return facts;
+  return { ...facts, ...(await observeProtectedAcls(site)) };
+}
+
+/** `import` and `mirror` open a znode under `ensemble.acl.inherit` only with `--allow-open`. */
+async function observeProtectedAcls({ version }: Site): Promise<Facts> {
+  using folder = scratchFolder();
+  const lines = ["ensemble.acl.inherit=/team"];
+  await using server = await startServer(version, folder.path, { lines });
+  const { address } = server;
+  await using client = await openClient(version, address);
+  const { Perms } = await loadLibrary(version);
+  const acl = [{ perms: Perms.all, id: { scheme: "ip", id: "127.0.0.1" } }];
+  await client.create("/open", "data");
+  await client.create("/team", "", { acl });
+  const file = join(folder.path, "open.jsonl");
+  await outputOf(version, "export", "/open", "-s", address, "-o", file);
+  const commands = {
+    import: (to: string) => [file, "-s", address, "--to", to],
+    mirror: (to: string) => ["start", `${address}/open`, address + to, "--once"],
+  };
+  const facts: Facts = {};
+  for (const [command, argsOf] of Object.entries(commands)) {
+    for (const flags of [["--json"], ["--json", "--allow-open"]]) {
+      const target = `/team/${command}-${flags.length}`;
+      const name = `'${command} ${flags.join(" ")}' into a protected subtree`;
+      const output = await outputOf(version, command, ...argsOf(target), ...flags);
+      typesOf(`${name}: output`, parseLines(output), facts);
+      valuesOf(`${name}: ACL`, (await client.getAcl(target)).acl, facts);
+    }
+  }
+  return facts;
 }
 
 /** `ensemble changes` runs until it is stopped. */

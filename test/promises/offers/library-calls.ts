@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type * as Library from "../../../src/index.ts";
 import type * as Testing from "../../../src/testing/index.ts";
 import { THERE, valuesOf, type Facts } from "../support/facts.ts";
-import { FOURTH, SECOND, THIRD } from "../support/recordings.ts";
+import { FIFTH, FOURTH, SECOND, THIRD } from "../support/recordings.ts";
 import { load, loadLibrary } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
@@ -48,6 +48,7 @@ export async function observeLibraryCalls({ version, server }: Site): Promise<Fa
       await useChanges({ library, client, see });
       await useQueueOptions({ library, client, see });
     }
+    if (version.includes(FIFTH)) await useExactlyOnce({ library, client, see }, address);
     // The second build of 0.1.0 lacks this way to connect.
     if ("connect" in library.EnsembleClient) {
       await see("EnsembleClient.connect", async () => {
@@ -320,6 +321,24 @@ async function useQueueOptions({ library, client, see }: Program): Promise<void>
       await item.done();
     }
     return [texts, await queue.size()];
+  });
+}
+
+/** The calls that came with 0.4.0. */
+async function useExactlyOnce({ library, see }: Program, address: string): Promise<void> {
+  const options = { exactlyOnce: true, sessionTimeoutMs: 30_000 };
+  await using client = await library.connect(address, options);
+  await see("exactlyOnce: create", () => client.create("/once", "one"));
+  await see("exactlyOnce: create twice", () => client.create("/once"));
+  await see("exactlyOnce: transaction", () =>
+    client.transaction().setData("/once", "two").create("/once/a").commit(),
+  );
+  await see("ZkError#reason", () =>
+    client.getData("/none").catch((error: unknown) => typeof (error as Library.ZkError).reason),
+  );
+  await see("concurrent Counter#add", () => {
+    const counter = new library.Counter(client, "/once/counter");
+    return Promise.all([1n, 2n, 3n].map((amount) => counter.add(amount)));
   });
 }
 

@@ -5,6 +5,7 @@ import type { Version } from "../support/version.ts";
 import { archive, encryptedArchive } from "./archives.ts";
 import { exportedTree } from "./exported-tree.ts";
 import { kubernetesObjects } from "./kubernetes-objects.ts";
+import { memberFolder } from "./member-folder.ts";
 import { mirrorState } from "./mirror-state.ts";
 import { restoredFolder } from "./restored-folder.ts";
 import { encryptedFolder, serverFolder } from "./server-folders.ts";
@@ -21,6 +22,7 @@ export const STORES: readonly Store[] = [
   mirrorState,
   kubernetesObjects,
   restoredFolder,
+  memberFolder,
 ];
 
 /** Opens a copy, because a version may change the files that it opens. */

@@ -12,8 +12,10 @@ export const SECOND = "daf11d0";
 export const THIRD = "6ecf53d";
 /** Version 0.3.0. */
 export const FOURTH = "334c385";
+/** Version 0.4.0. */
+export const FIFTH = "485918b";
 /** The oldest comes first. Where releases conflict, the newest holds. */
-export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH];
+export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
 /** The commit that introduced data format 2. Only its encrypted files count as released. */
 export const FORMAT_2 = "bac0f53";
 
