@@ -5,14 +5,12 @@
 
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { DEADLINE_MS } from "./test/support/deadline.ts";
 import { SumReporter } from "./test/support/runner/reporter.ts";
 
 type Suite = NonNullable<TestProjectInlineConfiguration["test"]>;
 
-const MINUTE_MS = 60_000;
-
-/** More files than cores, because tests of servers wait much of their time. */
-const FILES_AT_ONCE = Math.min(availableParallelism() + 1, 8);
+const FILES_AT_ONCE = Math.min(availableParallelism(), 8);
 
 /** One file with real servers for each main path. They need nothing but Node.js. */
 const SMOKE = [
@@ -45,12 +43,13 @@ const ZOOKEEPER = ["test/compat/zookeeper-tests.test.ts"];
 const SECURITY = ["test/compat/security/*.test.ts"];
 
 const base = {
+  tags: [{ name: "slow", description: "Left out by `npm test`; see test/support/scale.ts" }],
   // Polls wait for something to happen; they do not measure how soon.
-  expect: { poll: { timeout: 15_000 } },
+  expect: { poll: { timeout: DEADLINE_MS } },
   // A failure's first line is all that the sum of a CI run shows, so it must contain the values.
   chaiConfig: { truncateThreshold: 2000 },
-  testTimeout: 5 * MINUTE_MS,
-  hookTimeout: 5 * MINUTE_MS,
+  testTimeout: 2 * DEADLINE_MS,
+  hookTimeout: 2 * DEADLINE_MS,
   maxWorkers: FILES_AT_ONCE,
   // Each concurrent test runs an ensemble. Five of them, the default, starve two cores.
   maxConcurrency: Math.min(availableParallelism(), 5),
@@ -89,7 +88,7 @@ const USUAL: Record<string, Suite> = {
 
 /** These take part only with `--project`, because they need other programs or many minutes. */
 const ON_REQUEST: Record<string, Suite> = {
-  proof: { ...servers, include: PROOF, testTimeout: 10 * MINUTE_MS },
+  proof: { ...servers, include: PROOF },
   compat: {
     ...servers,
     include: inFolder("compat"),
@@ -103,7 +102,6 @@ const ON_REQUEST: Record<string, Suite> = {
     include: inFolder("cluster"),
     globalSetup: [...servers.globalSetup, "test/cluster/support/global-setup.ts"],
     setupFiles: [...servers.setupFiles, "test/cluster/support/watch-pods.ts"],
-    testTimeout: 10 * MINUTE_MS,
     maxWorkers: 1,
     sequence: { groupOrder: 1 },
   },
@@ -117,6 +115,7 @@ const suites = isAnyNamed ? SUITES : USUAL;
 export default defineConfig({
   test: {
     projects: Object.entries(suites).map(([name, suite]) => ({ test: { ...suite, name } })),
+    experimental: { fsModuleCache: true },
     reporters: ["default", new SumReporter()],
     coverage: {
       provider: "v8",

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The results of slices. Each slice has a file in the cache, which only grows, so that several
-# clones can share it. A line has the key, the result, the seconds, the seed, the time and the
-# commit, or else "# explained", the time and a reason. `nightly` defines the arrays of the table.
+# clones can share it. A line has the commit, the result, the seconds, the seed and the time,
+# or else "# explained", the time and a reason. `nightly` defines the arrays of the table.
 
 records=$ENSEMBLE_CACHE/slices
 
@@ -12,17 +12,15 @@ checkout_state() {
   echo "$(git rev-parse HEAD)${changes:++}"
 }
 
-# Sets `tested` and `keys`. With uncommitted changes, each key is "+", which never counts.
-read_keys() {
-  local name key lines
+# Sets `tested`, and `version_commits`: HEAD and its ancestors since package.json got its version.
+read_checkout() {
+  local first
   tested=$(checkout_state)
-  lines=$(for name in "${names[@]}"; do echo "$name ${commands[$name]//$'\n'/ }"; done |
-    PATH=$PWD/node_modules/.bin:$PATH node .ci/keys.ts) || give_up "Cannot compute the slices' keys. Run: npm ci"
-  while read -r name key; do
-    [[ $tested != *+ ]] || key=+
-    keys[$name]=$key
-  done <<<"$lines"
+  first=$(git log -1 --format=%H -G'^ *"version":' -- package.json)
+  version_commits=$(git rev-list --ancestry-path "${first:-HEAD}..HEAD" && git rev-parse "${first:-HEAD}")
 }
+
+needs_pass() { [[ ${groups[$1]} == release || ${groups[$1]} == extended ]]; }
 
 # append SLICE LINE
 append() {
@@ -30,10 +28,18 @@ append() {
 }
 
 # record SLICE RESULT SECONDS SEED
-record() { append "$1" "${keys[$1]} ${*:2} $(date -u +%FT%RZ) ${tested:0:8}${tested:40}"; }
+record() { append "$1" "$tested ${*:2} $(date -u +%FT%RZ)"; }
 
-# last_record SLICE [START]: fails if there is none
-last_record() { grep -sE '^\S+ [a-z]+ [0-9]+( \S+){2,3}$' "$records/$1.txt" | grep "^${2:+$2 }" | tail -n 1; }
+# results SLICE: oldest first; fails if there is none
+results() { grep -sE '^[0-9a-f]+\+? [a-z]+ [0-9]+ \S+ \S+$' "$records/$1.txt"; }
+
+# current_result SLICE: the last on this commit, or outside the release suite on any of this version.
+# Fails if there is none.
+current_result() {
+  local commits=$version_commits
+  [[ ${groups[$1]} != release ]] || commits=$tested
+  [[ $commits != *+ ]] && results "$1" | grep -Ff <(sed 's/$/ /' <<<"$commits") | tail -n 1
+}
 
 # Prints the oldest seed that has failed, and has neither passed nor been explained since.
 failing_seed() {
@@ -44,12 +50,12 @@ failing_seed() {
     "$records/$1.txt" 2>/dev/null | grep -x '[0-9]\+'
 }
 
-# open_slices GROUP: prints its slices that have no pass for this content
+# open_slices GROUP: prints its slices whose current result is not a pass
 open_slices() {
   local name
   for name in "${names[@]}"; do
     [[ ${groups[$name]} == "$1" ]] || continue
-    [[ $tested != *+ && $(last_record "$name" "${keys[$name]}") == *" passed "* ]] || echo "$name"
+    [[ $(current_result "$name") == *" passed "* ]] || echo "$name"
   done
 }
 
@@ -57,7 +63,7 @@ open_slices() {
 unexplained_slices() {
   local name
   for name in "${names[@]}"; do
-    [[ ${groups[$name]} != release && -e $records/$name.txt ]] || continue
+    if needs_pass "$name" || [[ ! -e $records/$name.txt ]]; then continue; fi
     awk -v name="$name" '$2 == "failed" { open = 1 } $2 == "explained" { open = 0 }
       END { if (open) print name }' "$records/$name.txt"
   done
@@ -72,29 +78,45 @@ explain() {
   append "$1" "# explained $(date -u +%FT%RZ) ${2//$'\n'/ }"
 }
 
-count_records() {
+# count_passes GROUP
+count_passes() {
   local total
-  total=$(printf '%s\n' "${groups[@]}" | grep -cx release)
+  total=$(printf '%s\n' "${groups[@]}" | grep -cx "$1")
+  echo "$((total - $(open_slices "$1" | wc -l))) of $total slices have passed"
+}
+
+count_records() {
   echo "The last output of each slice is in $records"
-  { open_slices search; open_slices measure; } | xargs -r echo "No pass for this content, and none required:"
+  { open_slices search; open_slices measure; } | xargs -r echo "No pass for this version, and none required:"
   unexplained_slices | xargs -r echo "Unexplained failures block a release (see --explain):"
+  echo "Extended suite: $(count_passes extended) for this version"
   if [[ $tested == *+ ]]; then
     echo "The checkout has changes that are not committed, so no pass counts for it"
   else
-    echo "Release suite: $((total - $(open_slices release | wc -l))) of $total slices have passed for ${tested:0:8}"
+    echo "Release suite: $(count_passes release) for ${tested:0:8}"
   fi
+}
+
+# Fails unless this commit can be released
+check_records() {
+  local open
+  count_records
+  open=$({ open_slices release; open_slices extended; unexplained_slices; } | xargs)
+  echo "The release is blocked by: ${open:-nothing}"
+  [[ ! $open ]]
 }
 
 format_seconds() { printf '%dm%02ds' $(($1 / 60)) $(($1 % 60)); }
 
-# Prints the last result of each slice for this content, or else for any other
+# Prints the current result of each slice, or else its last
 list_records() {
-  local name key commit result seconds seed failing time
+  local name remark commit result seconds seed failing time
   print_row() { printf '%-22s %-11s %8s  %-12s  %-8s %-20s %-18s %s\n' "$@"; }
   print_row SLICE RESULT DURATION USUAL GROUP COMMIT TIME SEED
   for name in "${names[@]}"; do
-    if read -r key result seconds seed time commit < <(last_record "$name" "${keys[$name]}" || last_record "$name"); then
-      [[ $key == "${keys[$name]}" ]] || commit+=" (outdated)"
+    remark=$(current_result "$name" >/dev/null || echo " (outdated)")
+    if read -r commit result seconds seed time < <(current_result "$name" || results "$name" | tail -n 1); then
+      commit=${commit:0:8}${commit:40}$remark
       seconds=$(format_seconds "$seconds")
       failing=$(failing_seed "$name")
       [[ ${failing:-$seed} == "$seed" ]] || seed+=", but $failing has failed"
@@ -112,7 +134,7 @@ write_durations() {
   local name seconds
   sed -i '/^usual /d' .ci/slices.sh
   for name in "${names[@]}"; do
-    if read -r _ _ seconds _ < <(last_record "$name" '\S* passed'); then
+    if read -r _ _ seconds _ < <(results "$name" | grep ' passed ' | tail -n 1); then
       durations[$name]=$(format_seconds "$seconds")
     fi
     echo "usual $name ${durations[$name]-not measured}"

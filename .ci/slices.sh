@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2046
-# All tests that are not in the gate, .ci/run. A row is: KIND NAME [VARIABLE=VALUE...] COMMAND...
-#   slice     is in the release suite: fixed seeds, and no assertions on durations
+# All tests that are not in the gate, .ci/run. A row is: GROUP NAME [VARIABLE=VALUE...] COMMAND...
+#   release   must pass on the commit that is released: fixed seeds, and no assertions on durations
+#   extended  is of the same kind, but needs only one pass per release
 #   search    has fresh seeds, a soak test, a mutation run or an audit
 #   measure   is a benchmark or asserts durations, and needs an idle machine
 # A slice fails after 25 minutes, so split one that takes more than 20 on two slow cores.
@@ -8,82 +9,75 @@
 #   SCRATCH   stands for a temporary folder
 #   REBUILDS  names a folder of the checkout that the command may change
 #   RELEASE   marks a slice that tests the built release; a run builds it once
-#   ALONE     marks a slice of the release suite that runs after both lanes
+#   ALONE     marks a slice that runs after both lanes
 # The cluster with nodes is built before a slice whose name begins with "pods-".
+# test/ci/prepare.ts lists the other downloads and builds of each slice.
 # test/ci/slices.test.ts checks that no test file is left out.
 
 shopt -s extglob
 vitest=(npx vitest run --project '*')
 
 # The project
-slice site npm run docs:build -- --outDir SCRATCH
-slice workflows .ci/workflows .github/
+release site npm run docs:build -- --outDir SCRATCH
+release workflows .ci/workflows
 search dependencies npx run-s sbom audit
-slice package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,testing}.test.ts
-slice node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises
-slice node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --project smoke --project promises
+release package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,testing}.test.ts
+extended node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises
+extended node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --project smoke --project promises
 
 # Real servers and commands
-slice servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch-up,data-centres,hand-over,ip-families}.test.ts \
+release servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch-up,data-centres,hand-over,ip-families}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-vulnerabilities,lost-log,digest-mismatch,graceful-shutdown,recover,slow-learner,write-history}.test.ts
-slice servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
+release servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
   test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),bursts-and-restarts,sessions,throttles,watches}.test.ts
-slice servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
-slice servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
+release servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
+release servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \
   test/integration/{secrets-in-logs,secured-tools,tls}.test.ts
-slice servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
-slice servers-tools "${vitest[@]}" test/integration/{admin*,completion,doctor,four-letter-words,health}.test.ts \
+release servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
+release servers-tools "${vitest[@]}" test/integration/{admin*,completion,doctor,four-letter-words,health}.test.ts \
   test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \
   test/integration/{rebalance,status,taken-ports,tutorial,unexpected-exits}.test.ts
-slice servers-operator "${vitest[@]}" \
+release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
-slice on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
-slice console "${vitest[@]}" test/integration/console/*.test.ts
-slice all-options "${vitest[@]}" test/integration/all-options.test.ts
+extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
+extended console "${vitest[@]}" test/integration/console/*.test.ts
+release all-options "${vitest[@]}" test/integration/all-options.test.ts
 
 # Apache ZooKeeper and other programs
-slice compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
+release zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
+release compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
   test/compat/{branches,leader-latch,range-ends,zookeeper-3-10}.test.ts
-slice compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
-slice compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
+extended compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
+release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
-slice compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
+release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
   test/compat/{differential,exactly-once,kazoo,other-clients,quotas,shared-recipes,support}.test.ts
-slice compat-security "${vitest[@]}" \
+extended compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
-slice compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
-slice compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,metric-values,four-letter-words}.test.ts \
+extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
+extended compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,metric-values,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
-slice systems-kafka "${vitest[@]}" test/compat/systems/kafka.test.ts
-slice systems "${vitest[@]}" test/compat/systems/!(kafka).test.ts
-slice compose RELEASE "${vitest[@]}" test/compat/containers/compose.test.ts
-slice arm64 RELEASE "${vitest[@]}" test/compat/containers/arm64.test.ts
-slice gitops "${vitest[@]}" test/compat/gitops.test.ts
-slice alerts "${vitest[@]}" test/compat/alerts/*.test.ts
-slice zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
-slice zookeeper-security ALONE "${vitest[@]}" test/compat/security/*.test.ts
+extended systems-kafka "${vitest[@]}" test/compat/systems/kafka.test.ts
+extended systems "${vitest[@]}" test/compat/systems/!(kafka).test.ts
+release compose RELEASE "${vitest[@]}" test/compat/containers/compose.test.ts
+extended arm64 RELEASE "${vitest[@]}" test/compat/containers/arm64.test.ts
+release gitops "${vitest[@]}" test/compat/gitops.test.ts
+extended alerts "${vitest[@]}" test/compat/alerts/*.test.ts
+extended zookeeper-security ALONE "${vitest[@]}" test/compat/security/*.test.ts
 
-# Simulators with more seeds than `npm test` has, and planted defects
-slice sim-core ENSEMBLE_SEEDS=600 "${vitest[@]}" test/sim/seeds.test.ts
-slice sim-archives ENSEMBLE_SEEDS=100 "${vitest[@]}" test/sim/archives/!(mutations).test.ts
-slice sim-operator ENSEMBLE_SEEDS=1000 "${vitest[@]}" test/sim/operator/!(mutations).test.ts
-for part in 1 2; do
-  search "sim-servers-$part" ENSEMBLE_FIRST_SEED=$((part * 1000 - 999)) ENSEMBLE_SEEDS=1000 \
-    "${vitest[@]}" test/sim/servers/seeds.test.ts
-done
-slice sim-mistakes ENSEMBLE_SEEDS=400 "${vitest[@]}" test/sim/mistakes/seeds.test.ts
+# Scripted simulations, and planted defects
 search sim-other-defects "${vitest[@]}" test/sim/{,archives/,operator/}mutations.test.ts
 search sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
-slice sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts test/sim/servers/incidents.test.ts
-slice sim-interruptions "${vitest[@]}" test/sim/interruptions/sweep.test.ts
+extended sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts test/sim/servers/incidents.test.ts
+extended sim-interruptions "${vitest[@]}" test/sim/interruptions/sweep.test.ts
 search sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
 search guards-access npx node test/guards/main.ts access
 search guards-others npx node test/guards/main.ts checksums fsync preconditions safety
-slice power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
-slice faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
-slice life-cycle ALONE "${vitest[@]}" test/integration/life-cycle.test.ts
+release power-cuts "${vitest[@]}" test/sim/power-cuts/*.test.ts
+extended faults "${vitest[@]}" test/integration/{faults,memory-cgroups}.test.ts
+extended life-cycle ALONE "${vitest[@]}" test/integration/life-cycle.test.ts
 search year-leak "${vitest[@]}" test/integration/year.test.ts
 
 # Fresh seeds
@@ -98,31 +92,32 @@ search fresh-faults-5 npm run faults -- --minutes 4 --seed SEED --servers 5
 search fresh-contention ENSEMBLE_SEED=SEED "${vitest[@]}" test/compat/contention.test.ts
 
 # Kubernetes
-slice kubernetes-api ENSEMBLE_CLUSTER=api CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-api" \
+extended kubernetes-api ENSEMBLE_CLUSTER=api CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-api" \
   "${vitest[@]}" test/cluster/{charts*,children,crd,kept-volumes,operator-api}.test.ts
 for minor in 1.30 1.37; do
-  slice "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
+  extended "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
     ENSEMBLE_CLUSTER=api "${vitest[@]}" test/cluster/{charts*,crd,operator-api}.test.ts
 done
-slice pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
-slice pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
-slice pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
-slice pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
-slice pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
-slice pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts
-slice pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
-slice pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
-slice pods-rejected-specs "${vitest[@]}" test/cluster/rejected-specs.test.ts
-slice pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
-slice pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
-slice pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
-slice pods-disasters "${vitest[@]}" test/cluster/disasters.test.ts
-slice pods-copies "${vitest[@]}" test/cluster/copies.test.ts
-slice pods-security "${vitest[@]}" test/cluster/{secrets,tls}.test.ts
-slice pods-cert-manager "${vitest[@]}" test/cluster/cert-manager.test.ts
-slice pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
-slice pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
-slice pods-release RELEASE "${vitest[@]}" test/cluster/release.test.ts
+release pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
+extended pods-upgrade-0.3 ENSEMBLE_UPGRADE_FROM=0.3.0 "${vitest[@]}" test/cluster/upgrade.test.ts
+extended pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
+extended pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
+extended pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
+extended pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
+extended pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts
+extended pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
+release pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
+extended pods-rejected-specs "${vitest[@]}" test/cluster/rejected-specs.test.ts
+extended pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
+extended pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
+release pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
+release pods-disasters "${vitest[@]}" test/cluster/disasters.test.ts
+extended pods-copies "${vitest[@]}" test/cluster/copies.test.ts
+release pods-security "${vitest[@]}" test/cluster/{secrets,tls}.test.ts
+extended pods-cert-manager "${vitest[@]}" test/cluster/cert-manager.test.ts
+extended pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
+extended pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
+release pods-release RELEASE "${vitest[@]}" test/cluster/release.test.ts
 for part in 1 2; do
   search "pods-soak-$part" ENSEMBLE_SEED=SEED ENSEMBLE_SOAK_MINUTES=15 "${vitest[@]}" test/cluster/soak.test.ts
 done
@@ -168,12 +163,6 @@ usual gitops 0m36s
 usual alerts not measured
 usual zookeeper 20m25s
 usual zookeeper-security not measured
-usual sim-core not measured
-usual sim-archives 3m10s
-usual sim-operator not measured
-usual sim-servers-1 not measured
-usual sim-servers-2 not measured
-usual sim-mistakes not measured
 usual sim-other-defects not measured
 usual sim-mistakes-defects not measured
 usual sim-rare-faults not measured

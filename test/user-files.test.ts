@@ -15,6 +15,7 @@ import { readKeyFile } from "../src/storage/encryption/key-file.ts";
 import { readUserBytes } from "../src/system/files/index.ts";
 import { systemTimers } from "../src/system/index.ts";
 import { TestAuthority } from "./support/certificates.ts";
+import { SLOW } from "./support/scale.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 import { SigningKey, keySetOf } from "./support/token-issuer.ts";
 
@@ -106,7 +107,7 @@ test("identities may have comments and spaces, and a wrong one is named by its l
   expect(() => access({ authFile: fileWith(`${text}secret`) })).toThrow(/^Line 4 of '.*' is no/);
 });
 
-test("the linter reports each other way to read a file", async () => {
+test("the linter reports each other way to read a file", SLOW, async () => {
   const eslint = new ESLint({
     ruleFilter: ({ ruleId }) => /no-restricted-(imports|syntax)$/.test(ruleId),
     overrideConfig: { languageOptions: { parserOptions: { projectService: false } } },

@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       slices:
-        description: A group or a pattern of slices
+        description: Groups or patterns of slices, separated by spaces
         type: string
         required: true
 
@@ -31,7 +31,8 @@ jobs:
         env:
           SLICES: ${{ inputs.slices || '*' }}
         run: |
-          slices=$(.ci/nightly --names "$SLICES" | jq --raw-input --null-input --compact-output '[inputs]')
+          read -ra patterns <<<"$SLICES"
+          slices=$(.ci/nightly --names "${patterns[@]}" | jq --raw-input --null-input --compact-output '[inputs]')
           echo "slices=$slices" >>"$GITHUB_OUTPUT"
 
   slice:

@@ -20,7 +20,7 @@ jobs:
   slices:
     uses: ./.github/workflows/nightly.yml
     with:
-      slices: release
+      slices: release extended
 
   build:
     uses: ./.github/workflows/debian.yml

@@ -1,4 +1,7 @@
-/** The cost of an archive grows with its data, and not with the time. */
+/**
+ * The cost of an archive grows with its data, and not with the time.
+ * @module-tag slow
+ */
 import { expect, test } from "vitest";
 import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";

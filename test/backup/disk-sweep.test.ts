@@ -14,6 +14,7 @@ import { SWITCH_GUARD_NAME, noKeys } from "../../src/storage/index.ts";
 import { writeAtomically } from "../../src/system/files/index.ts";
 import { takeKernelLock } from "../../src/system/files/kernel-lock.ts";
 import { contentBelow, withFailingCalls, type FailsCall } from "../support/failing-calls.ts";
+import { SLOW, sampled } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { BEGIN_MS, ServerHistory } from "./support/server-history.ts";
 
@@ -86,7 +87,7 @@ async function sweepRestore(
   const kept = Object.values(before).filter((bytes) => Object.values(after).includes(bytes));
   const isUndo = Object.keys(after).length < Object.keys(before).length;
   const retried = new Set<string>();
-  for (const [index, call] of calls.entries()) {
+  for (const [index, call] of sampled(calls.entries())) {
     if (!isSwept(calls, index, mode)) continue;
     const where = `call ${index + 1}: ${call}`;
     reset(root, before);
@@ -150,12 +151,12 @@ describe.for<Mode>(["transient", "permanent", "cancel"])("a restore: %s", (mode)
     await sweepRestore(folder, mode, (signal) => restore({ ...options, signal }));
   });
 
-  test("into a server's directories", async () => {
+  test("into a server's directories", SLOW, async () => {
     const { server, options } = layOut();
     await sweepRestore(server.folder, mode, (signal) => restoreInto({ ...options, signal }));
   });
 
-  test("that undoes another", async () => {
+  test("that undoes another", SLOW, async () => {
     const { server, options } = layOut();
     const { aside } = await restoreInto(options);
     const undo = { ...options, wantedAsItIs: basename(aside!), read: readerOf(aside!) };

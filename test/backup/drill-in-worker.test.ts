@@ -1,4 +1,7 @@
-/** Drills in a thread of their own: their result, their time limit, and their end. */
+/**
+ * Drills in a thread of their own: their result, their time limit, and their end.
+ * @module-tag slow
+ */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";

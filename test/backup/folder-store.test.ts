@@ -18,6 +18,7 @@ import { writeFile } from "../../src/cli/subtree/write-lines.ts";
 import { versionDirOf } from "../../src/storage/index.ts";
 import { withFailingCalls } from "../support/failing-calls.ts";
 import { runCommand } from "../support/processes/run-command.ts";
+import { SLOW } from "../support/scale.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
@@ -108,7 +109,7 @@ describe("a listing", () => {
     await expect(new FolderStore(path.join(elsewhere, "log")).list("")).rejects.toThrow("Cannot");
   });
 
-  test("passes over an unreadable folder only if it is foreign", async () => {
+  test("passes over an unreadable folder only if it is foreign", SLOW, async () => {
     const { root } = await archiveIn();
     for (const name of ["", "zk", "zk/base", path.dirname(SNAPSHOT)]) {
       chmodSync(path.join(root, name), 0o755);

@@ -8,6 +8,7 @@ import { joinHistory } from "../../src/backup/archiver/join-history.ts";
 import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
 import { ModelEnsemble } from "../sim/archives/model-ensemble.ts";
+import { SLOW } from "../support/scale.ts";
 import { MemoryStore, START_MS, toFormat1 } from "./support/archived-history.ts";
 
 function setUp(store = new MemoryStore()) {
@@ -111,26 +112,30 @@ test("leaves a history to which the copy of a standalone server has written", as
   expect((await latest(name)).tree.digest).toBe(ensemble.tree.digest);
 });
 
-test("records progress but pauses merging while deletes fail, and then cleans up", async () => {
-  const { store, time, ensemble, told, start, latest } = setUp();
-  const remove = vi.spyOn(store, "remove").mockRejectedValue(new Error("403"));
-  const count = async (folder: string) => (await store.list(`zk/${folder}`)).length;
-  const { minutes } = await start();
-  await minutes(9, true);
-  expect(told.splice(0)).toEqual(["Cannot delete outdated progress records: 403"]);
-  await minutes(70, true);
-  expect(told.splice(0)).toEqual([expect.stringContaining("merging is paused")]);
-  const before = await count("log");
-  await minutes(70, true);
-  expect(await count("log")).toBe(before + 70);
-  await minutes(4, false);
-  await readTreeAt(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
-  remove.mockRestore();
-  await minutes(65, true);
-  expect(await count("log")).toBe(before + 70 - 60 + 6);
-  expect(await count("seen")).toBe(1);
-  expect((await latest()).tree.digest).toBe(ensemble.tree.digest);
-});
+test(
+  "records progress but pauses merging while deletes fail, and then cleans up",
+  SLOW,
+  async () => {
+    const { store, time, ensemble, told, start, latest } = setUp();
+    const remove = vi.spyOn(store, "remove").mockRejectedValue(new Error("403"));
+    const count = async (folder: string) => (await store.list(`zk/${folder}`)).length;
+    const { minutes } = await start();
+    await minutes(9, true);
+    expect(told.splice(0)).toEqual(["Cannot delete outdated progress records: 403"]);
+    await minutes(70, true);
+    expect(told.splice(0)).toEqual([expect.stringContaining("merging is paused")]);
+    const before = await count("log");
+    await minutes(70, true);
+    expect(await count("log")).toBe(before + 70);
+    await minutes(4, false);
+    await readTreeAt(store, "zk", { kind: "time", timeMs: time.nowMs - 120_000 });
+    remove.mockRestore();
+    await minutes(65, true);
+    expect(await count("log")).toBe(before + 70 - 60 + 6);
+    expect(await count("seen")).toBe(1);
+    expect((await latest()).tree.digest).toBe(ensemble.tree.digest);
+  },
+);
 
 test("records progress again after an outage", async () => {
   const { store, time, told, start } = setUp();

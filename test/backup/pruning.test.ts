@@ -15,6 +15,7 @@ import type { Retention } from "../../src/backup/maintenance/plan-pruning.ts";
 import { prune } from "../../src/backup/maintenance/prune.ts";
 import { randomInt, seededRandom, type Random } from "../../src/base/index.ts";
 import { payloadZxid, zxidEpoch } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { ArchivedHistory, START_MS } from "./support/archived-history.ts";
 
 const MINUTE_MS = 60_000;
@@ -64,49 +65,53 @@ async function archiveAtRandom(random: Random): Promise<ArchivedHistory> {
 }
 
 describe("prune()", () => {
-  test("never removes what is needed: each moment that list offers can be restored", async () => {
-    const random = seededRandom(7);
-    let removedCount = 0;
-    for (let round = 0; round < 12; round++) {
-      const history = await archiveAtRandom(random);
-      const retention: Retention = {
-        keepMs: randomInt(random, 0, 3) === 0 ? null : randomInt(random, 1, 50) * MINUTE_MS,
-        daily: randomInt(random, 0, 3),
-        weekly: randomInt(random, 0, 2),
-        monthly: randomInt(random, 0, 2),
-      };
-      const before = await listRanges(history);
-      const lastRunMs = history.timeMs + 2 * MINUTE_MS;
-      for (let nowMs = history.timeMs; nowMs <= lastRunMs; nowMs += MINUTE_MS) {
-        const options = { nowMs, retention, graceMs: MINUTE_MS };
-        removedCount += (await prune(history.store, "demo", options)).removedCount;
-      }
-      const ranges = await listRanges(history);
-      expect(ranges.at(-1)?.to).toEqual(before.at(-1)?.to);
-      for (const [number, payload] of history.payloads.entries()) {
-        if (number === 0) continue;
-        const zxid = payloadZxid(payload);
-        const timeMs = START_MS + number * MINUTE_MS;
-        const isOffered = ranges.some(({ from, to }) => from.zxid <= zxid && zxid <= to.zxid);
-        const targets: RecoveryTarget[] = [
-          { kind: "zxid", zxid },
-          { kind: "time", timeMs },
-        ];
-        for (const target of targets) {
-          const children = childrenAt(history, target);
-          // The root has /zookeeper as well.
-          if (isOffered) expect(await children).toBe(number + 1);
-          else await expect(children).rejects.toThrow(/^The archive /u);
+  test(
+    "never removes what is needed: each moment that list offers can be restored",
+    SLOW,
+    async () => {
+      const random = seededRandom(7);
+      let removedCount = 0;
+      for (let round = 0; round < 12; round++) {
+        const history = await archiveAtRandom(random);
+        const retention: Retention = {
+          keepMs: randomInt(random, 0, 3) === 0 ? null : randomInt(random, 1, 50) * MINUTE_MS,
+          daily: randomInt(random, 0, 3),
+          weekly: randomInt(random, 0, 2),
+          monthly: randomInt(random, 0, 2),
+        };
+        const before = await listRanges(history);
+        const lastRunMs = history.timeMs + 2 * MINUTE_MS;
+        for (let nowMs = history.timeMs; nowMs <= lastRunMs; nowMs += MINUTE_MS) {
+          const options = { nowMs, retention, graceMs: MINUTE_MS };
+          removedCount += (await prune(history.store, "demo", options)).removedCount;
         }
-        const isInWindow = retention.keepMs !== null && timeMs >= lastRunMs - retention.keepMs;
-        const wasOffered = before.some(({ from, to }) => from.zxid <= zxid && zxid <= to.zxid);
-        if (isInWindow && wasOffered) expect(isOffered).toBe(true);
+        const ranges = await listRanges(history);
+        expect(ranges.at(-1)?.to).toEqual(before.at(-1)?.to);
+        for (const [number, payload] of history.payloads.entries()) {
+          if (number === 0) continue;
+          const zxid = payloadZxid(payload);
+          const timeMs = START_MS + number * MINUTE_MS;
+          const isOffered = ranges.some(({ from, to }) => from.zxid <= zxid && zxid <= to.zxid);
+          const targets: RecoveryTarget[] = [
+            { kind: "zxid", zxid },
+            { kind: "time", timeMs },
+          ];
+          for (const target of targets) {
+            const children = childrenAt(history, target);
+            // The root has /zookeeper as well.
+            if (isOffered) expect(await children).toBe(number + 1);
+            else await expect(children).rejects.toThrow(/^The archive /u);
+          }
+          const isInWindow = retention.keepMs !== null && timeMs >= lastRunMs - retention.keepMs;
+          const wasOffered = before.some(({ from, to }) => from.zxid <= zxid && zxid <= to.zxid);
+          if (isInWindow && wasOffered) expect(isOffered).toBe(true);
+        }
       }
-    }
-    expect(removedCount).toBeGreaterThan(50);
-  });
+      expect(removedCount).toBeGreaterThan(50);
+    },
+  );
 
-  test("keeps the first base of each day, week and month that the policy names", async () => {
+  test("keeps the first base of each day, week and month that the policy names", SLOW, async () => {
     const history = new ArchivedHistory();
     const times: number[] = [];
     const lineage = { origin: UNKNOWN_ORIGIN, follows: 0n, latestMs: 0 };

@@ -4,6 +4,7 @@ import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { readSegments } from "../../src/backup/archive/read-logs.ts";
 import { OBJECT_BYTES_MAX } from "../../src/backup/stores/store.ts";
 import { payloadZxid } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { ArchivedHistory, MemoryStore } from "./support/archived-history.ts";
 
 /** A store that answers a turn later, and counts what it is asked at the same time. */
@@ -84,7 +85,7 @@ test("readSegments() never takes a part of a truncated segment for the whole", a
   }
 });
 
-test("readSegments() lets the log of a base be longer than a segment", async () => {
+test("readSegments() lets the log of a base be longer than a segment", SLOW, async () => {
   const history = await archiveOf(0);
   for (const number of [1, 2]) history.create(`/n${number}`, number);
   await history.addSegment(1, 2);
@@ -102,4 +103,4 @@ test("readSegments() lets the log of a base be longer than a segment", async () 
     (it) => it.error?.message,
   );
   expect(read).toEqual([undefined, undefined, expect.stringContaining("limit of 160 MiB")]);
-}, 60_000);
+});

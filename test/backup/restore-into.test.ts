@@ -25,6 +25,7 @@ import { linesOf } from "../cli/support/run-commands.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { SECOND_LOOPBACK } from "../support/network/second-loopback.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
+import { SLOW } from "../support/scale.ts";
 import { BEGIN_MS, ServerHistory, runRestore, stateOf } from "./support/server-history.ts";
 
 const [port = 0, ...peerPorts] = await findFreePorts(7);
@@ -70,7 +71,7 @@ function olderSource(): string[] {
   return [source.data, "--data-log-dir", source.log];
 }
 
-test("the former data is set aside, and the printed command brings it back", async () => {
+test("the former data is set aside, and the printed command brings it back", SLOW, async () => {
   const { server, cfg, into, serve, state } = layOut();
   const former = [server.data, server.log].map((each) => contentOf(join(each, "version-2")));
   const { aside, undo, warnings } = await into(server.data, "--zxid", "0x100000003");
@@ -91,7 +92,7 @@ test.for([
   { by: "default", moment: [] },
   { by: "time", moment: ["--time", new Date(BEGIN_MS + 3000).toISOString()] },
   { by: "the next zxid", moment: ["--before", "0x100000004"] },
-])("the other voters get the zxid of a moment that is chosen by $by", async ({ moment }) => {
+])("the other voters get the zxid of a moment that is chosen by $by", SLOW, async ({ moment }) => {
   const source = new ServerHistory().add(moment.length === 0 ? 2 : 5);
   source.roll();
   const from = [source.data, "--data-log-dir", source.log];
@@ -299,41 +300,49 @@ function dyingAt(step: number) {
   return { files, died };
 }
 
-test("after a kill at any step no server starts on a mix, and the next restore finishes", async () => {
-  let refusedCount = 0;
-  for (let step = 0, isKilled = true; isKilled; step++) {
-    const { server, into, state } = layOut();
-    const before = contentOf(server.data);
-    const draft = join(server.data, ".restoring-killed");
-    mkdirSync(draft);
-    for (const name of ["snapshot.40000000001", "currentEpoch"])
-      writeFileSync(join(draft, name), "new");
-    const foldersOn = (files: typeof nodeFiles) => ({
-      data: new Folder(files, server.data),
-      log: new Folder(files, server.log),
-    });
-    const { files, died } = dyingAt(step);
-    const switching = switchFolders(foldersOn(files), new Folder(files, draft), "before-restore-1");
-    isKilled = await Promise.race([died, switching.then(() => false)]);
-    const folders = { dataDir: server.data, dataLogDir: server.log };
-    const refusal = await checkDataFolders(folders).then(() => null, String);
-    if (refusal === null) {
-      const isNew = readdirSync(draft).length === 0;
-      if (isNew) expect(readdirSync(join(server.log, "version-2"))).toEqual([]);
-      else expect(contentOf(server.data)).toMatchObject(before);
-      continue;
+test(
+  "after a kill at any step no server starts on a mix, and the next restore finishes",
+  SLOW,
+  async () => {
+    let refusedCount = 0;
+    for (let step = 0, isKilled = true; isKilled; step++) {
+      const { server, into, state } = layOut();
+      const before = contentOf(server.data);
+      const draft = join(server.data, ".restoring-killed");
+      mkdirSync(draft);
+      for (const name of ["snapshot.40000000001", "currentEpoch"])
+        writeFileSync(join(draft, name), "new");
+      const foldersOn = (files: typeof nodeFiles) => ({
+        data: new Folder(files, server.data),
+        log: new Folder(files, server.log),
+      });
+      const { files, died } = dyingAt(step);
+      const switching = switchFolders(
+        foldersOn(files),
+        new Folder(files, draft),
+        "before-restore-1",
+      );
+      isKilled = await Promise.race([died, switching.then(() => false)]);
+      const folders = { dataDir: server.data, dataLogDir: server.log };
+      const refusal = await checkDataFolders(folders).then(() => null, String);
+      if (refusal === null) {
+        const isNew = readdirSync(draft).length === 0;
+        if (isNew) expect(readdirSync(join(server.log, "version-2"))).toEqual([]);
+        else expect(contentOf(server.data)).toMatchObject(before);
+        continue;
+      }
+      refusedCount += 1;
+      expect(refusal).toContain("a restore was interrupted");
+      // The way back is killed too.
+      const second = dyingAt(2 + (step % 9));
+      await Promise.race([second.died, rollBackSwitch(foldersOn(second.files))]);
+      const { aside } = await into(server.data, "--zxid", "0x100000003");
+      expect(await state()).toMatchObject({ childCount: 2, counter: 9 });
+      expect(await stateOf(aside!, aside!.replace(server.data, server.log))).toMatchObject({
+        childCount: 9,
+      });
+      expect(readdirSync(server.data).filter((name) => /^\.|-1$/u.test(name))).toEqual([]);
     }
-    refusedCount += 1;
-    expect(refusal).toContain("a restore was interrupted");
-    // The way back is killed too.
-    const second = dyingAt(2 + (step % 9));
-    await Promise.race([second.died, rollBackSwitch(foldersOn(second.files))]);
-    const { aside } = await into(server.data, "--zxid", "0x100000003");
-    expect(await state()).toMatchObject({ childCount: 2, counter: 9 });
-    expect(await stateOf(aside!, aside!.replace(server.data, server.log))).toMatchObject({
-      childCount: 9,
-    });
-    expect(readdirSync(server.data).filter((name) => /^\.|-1$/u.test(name))).toEqual([]);
-  }
-  expect(refusedCount).toBeGreaterThan(15);
-});
+    expect(refusedCount).toBeGreaterThan(15);
+  },
+);

@@ -12,6 +12,7 @@ import { chooseProxy } from "../../src/backup/stores/s3-proxy.ts";
 import { readS3Settings } from "../../src/backup/stores/s3-settings.ts";
 import { readWhole } from "../../src/backup/stores/store.ts";
 import { TestAuthority } from "../support/certificates.ts";
+import { SLOW } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { stubAwsEnvironment } from "./support/aws-environment.ts";
 import { SmallS3, refuse, type Fault } from "./support/small-s3.ts";
@@ -59,7 +60,7 @@ function failNext(...faults: Fault[]): void {
 }
 
 describe("patience", () => {
-  test("outlasts a store that is busy or breaks connections, and says so once", async () => {
+  test("outlasts a store that is busy or breaks connections, and says so once", SLOW, async () => {
     const said: string[] = [];
     const store = await open({ onWait: (sentence) => said.push(sentence) });
     const page: Fault = (_request, response) => {
@@ -76,7 +77,7 @@ describe("patience", () => {
     ]);
   });
 
-  test("repeats a part of an upload", async () => {
+  test("repeats a part of an upload", SLOW, async () => {
     const store = await open();
     let refused = 0;
     s3.fault = (request, response) =>
@@ -247,7 +248,7 @@ describe("settings", () => {
 });
 
 describe("the way to the store", () => {
-  test("a private CA is trusted, directly and through a proxy with a password", async () => {
+  test("a private CA is trusted, directly and through a proxy with a password", SLOW, async () => {
     const authority = new TestAuthority();
     const own = authority.issue({ subject: { CN: "store" }, addresses: ["127.0.0.1"] });
     const secure = await SmallS3.start(own);

@@ -48,7 +48,10 @@ async function newKeys(name: string): Promise<{ writer: SealedStore; reader: Sea
 }
 
 const contentOf = (length: number): Buffer =>
-  Buffer.from(Uint8Array.from({ length }, (_, index) => index % 251));
+  Buffer.alloc(
+    length,
+    Uint8Array.from({ length: 251 }, (_, index) => index),
+  );
 
 describe("SealedStore", () => {
   test.each([0, 20, MIB - 1, MIB, MIB + 1, 3 * MIB])(

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { openStore } from "../../src/backup/stores/open-store.ts";
 import { S3Store } from "../../src/backup/stores/s3-store.ts";
 import { readWhole, type ArchiveStore } from "../../src/backup/stores/store.ts";
+import { SLOW } from "../support/scale.ts";
 import { stubAwsEnvironment } from "./support/aws-environment.ts";
 import { SmallS3, refuse } from "./support/small-s3.ts";
 
@@ -78,7 +79,7 @@ describe.each([
     await expect(readWhole(store, "a/1")).rejects.toMatchObject({ code: "not-found" });
   });
 
-  test("stores a large object whole, or nothing of it", async () => {
+  test("stores a large object whole, or nothing of it", SLOW, async () => {
     const chunk = Buffer.alloc(MIB / 2, "x");
     expect(await store.create("a/large", repeat(chunk, 40))).toBe(true);
     expect(await store.create("a/large", repeat(chunk, 20))).toBe(false);
@@ -126,7 +127,7 @@ describe("S3Store", () => {
     expect(await store.create("a/1", [Buffer.from("two")])).toBe(false);
   });
 
-  test("reads on where a connection breaks", async () => {
+  test("reads on where a connection breaks", SLOW, async () => {
     const store = await openStore(locationOf());
     const content = Buffer.from(Array.from({ length: 3 * MIB }, (_unused, index) => index % 251));
     await store.create("a/1", [content]);

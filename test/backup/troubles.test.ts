@@ -13,6 +13,7 @@ import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { drill } from "../../src/backup/maintenance/drill.ts";
 import { randomInt, seededRandom, type Random } from "../../src/base/index.ts";
 import { payloadZxid } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
 const HOUR_MS = 3_600_000;
@@ -54,42 +55,48 @@ function contentOf(object: Buffer): Buffer | null {
   }
 }
 
-test("two archivers that are killed 200 times leave one range, in which each zxid is read once", async () => {
-  const random = seededRandom(6);
-  const history = new ArchivedHistory(new DeadlyStore(random));
-  const { store, payloads } = history;
-  history.create("/base", 1);
-  await history.addBase();
-  store.isDeadly = true;
-  const follow = async (): Promise<void> => {
-    while (store.killCount < 200) {
-      // A new archiver begins where the archive ends, and the leader sends what follows.
-      const end = findRanges(await openArchive(store, "demo")).at(-1)!.to.zxid;
-      const writer = new SegmentWriter(store, "demo", end);
-      let next = payloads.findIndex((payload) => payload.length > 0 && payloadZxid(payload) > end);
-      try {
-        for (;;) {
-          if (next === -1 || next === payloads.length) history.create(`/n${payloads.length}`, 1);
-          if (next === -1) next = payloads.length - 1;
-          const count = randomInt(random, 1, 4);
-          for (const payload of payloads.slice(next, next + count)) writer.add(payload);
-          next = Math.min(payloads.length, next + count);
-          await writer.flush();
+test(
+  "two archivers that are killed 200 times leave one range, in which each zxid is read once",
+  SLOW,
+  async () => {
+    const random = seededRandom(6);
+    const history = new ArchivedHistory(new DeadlyStore(random));
+    const { store, payloads } = history;
+    history.create("/base", 1);
+    await history.addBase();
+    store.isDeadly = true;
+    const follow = async (): Promise<void> => {
+      while (store.killCount < 200) {
+        // A new archiver begins where the archive ends, and the leader sends what follows.
+        const end = findRanges(await openArchive(store, "demo")).at(-1)!.to.zxid;
+        const writer = new SegmentWriter(store, "demo", end);
+        let next = payloads.findIndex(
+          (payload) => payload.length > 0 && payloadZxid(payload) > end,
+        );
+        try {
+          for (;;) {
+            if (next === -1 || next === payloads.length) history.create(`/n${payloads.length}`, 1);
+            if (next === -1) next = payloads.length - 1;
+            const count = randomInt(random, 1, 4);
+            for (const payload of payloads.slice(next, next + count)) writer.add(payload);
+            next = Math.min(payloads.length, next + count);
+            await writer.flush();
+          }
+        } catch (error) {
+          expect(error).toEqual(new Error("killed"));
         }
-      } catch (error) {
-        expect(error).toEqual(new Error("killed"));
       }
-    }
-  };
-  await Promise.all([follow(), follow()]);
-  const reader = await ArchiveReader.open(store, "demo");
-  const { bases } = reader.archive;
-  expect(findRanges(reader.archive)).toHaveLength(1);
-  const zxids = (await Array.fromAsync(readTransactions(reader))).map(({ payload }) => payload);
-  const first = bases[0]!.exactFrom + 1n;
-  expect(zxids.length).toBeGreaterThan(100);
-  expect(zxids.map(payloadZxid)).toEqual(zxids.map((_, index) => first + BigInt(index)));
-});
+    };
+    await Promise.all([follow(), follow()]);
+    const reader = await ArchiveReader.open(store, "demo");
+    const { bases } = reader.archive;
+    expect(findRanges(reader.archive)).toHaveLength(1);
+    const zxids = (await Array.fromAsync(readTransactions(reader))).map(({ payload }) => payload);
+    const first = bases[0]!.exactFrom + 1n;
+    expect(zxids.length).toBeGreaterThan(100);
+    expect(zxids.map(payloadZxid)).toEqual(zxids.map((_, index) => first + BigInt(index)));
+  },
+);
 
 test("a gap is in the status, and a restore into it names the moments on both sides", async () => {
   const history = new ArchivedHistory();
@@ -127,39 +134,43 @@ test("a manifest has the zxid, time and node count that its parts alone lead to"
   expect(alone.tree.digest).toBe(history.tree.digest);
 });
 
-test("a flipped byte in any object that a restore needs is named by the next drill", async () => {
-  const history = new ArchivedHistory();
-  for (let count = 1; count <= 6; count++) {
-    history.create(`/n${count}`, count);
-    if (count === 2) await history.addBase();
-  }
-  await history.addSegment(3, 4);
-  await history.addSegment(5, 6);
-  const { objects } = history.store;
-  const names = [...objects.keys()].filter((name) => name.endsWith(".zst"));
-  expect(names).toHaveLength(3);
-  let namedCount = 0;
-  for (const name of names) {
-    const whole = objects.get(name)!;
-    for (let at = 0; at < whole.length; at++) {
-      const flipped = Buffer.from(whole);
-      flipped[at] = flipped[at]! ^ 0x01;
-      // Some bits of a segment mean nothing to a reader.
-      const isSame = contentOf(flipped)?.equals(contentOf(whole)!) === true;
-      if (isSame && name.includes("/log/")) continue;
-      namedCount += 1;
-      objects.set(name, flipped);
-      await expect(
-        drill(history.store, "demo", { nowMs: START_MS }),
-        `${name}, ${at}`,
-      ).rejects.toThrow(name);
+test(
+  "a flipped byte in any object that a restore needs is named by the next drill",
+  SLOW,
+  async () => {
+    const history = new ArchivedHistory();
+    for (let count = 1; count <= 6; count++) {
+      history.create(`/n${count}`, count);
+      if (count === 2) await history.addBase();
     }
-    objects.set(name, whole);
-  }
-  const byteCount = names.reduce((sum, name) => sum + objects.get(name)!.length, 0);
-  expect(namedCount).toBeGreaterThan(byteCount - 10);
-  expect((await openArchive(history.store, "demo")).verifiedMs).toBeNull();
-});
+    await history.addSegment(3, 4);
+    await history.addSegment(5, 6);
+    const { objects } = history.store;
+    const names = [...objects.keys()].filter((name) => name.endsWith(".zst"));
+    expect(names).toHaveLength(3);
+    let namedCount = 0;
+    for (const name of names) {
+      const whole = objects.get(name)!;
+      for (let at = 0; at < whole.length; at++) {
+        const flipped = Buffer.from(whole);
+        flipped[at] = flipped[at]! ^ 0x01;
+        // Some bits of a segment mean nothing to a reader.
+        const isSame = contentOf(flipped)?.equals(contentOf(whole)!) === true;
+        if (isSame && name.includes("/log/")) continue;
+        namedCount += 1;
+        objects.set(name, flipped);
+        await expect(
+          drill(history.store, "demo", { nowMs: START_MS }),
+          `${name}, ${at}`,
+        ).rejects.toThrow(name);
+      }
+      objects.set(name, whole);
+    }
+    const byteCount = names.reduce((sum, name) => sum + objects.get(name)!.length, 0);
+    expect(namedCount).toBeGreaterThan(byteCount - 10);
+    expect((await openArchive(history.store, "demo")).verifiedMs).toBeNull();
+  },
+);
 
 test("a time after hours without writes is restored as far as an archiver has seen it", async () => {
   const history = new ArchivedHistory();

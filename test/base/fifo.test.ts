@@ -1,9 +1,10 @@
 /** Compares the queue with an array. */
 import { expect, test } from "vitest";
 import { Fifo } from "../../src/base/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
-test("a queue keeps its order while its ring wraps around, grows and is given up", () => {
+test("a queue keeps its order while its ring wraps around, grows and is given up", SLOW, () => {
   const change = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constantFrom(1500, -1500));
   const property = fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
     const queue = new Fifo<number>();

@@ -4,11 +4,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { BENCHMARKS } from "../../bench/benchmarks.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
 function bench(...args: string[]) {
-  const options = { cwd: root, encoding: "utf8", timeout: 120_000 } as const;
+  const options = { cwd: root, encoding: "utf8", timeout: DEADLINE_MS } as const;
   return spawnSync(process.execPath, ["bench/main.ts", ...args], options);
 }
 

@@ -4,8 +4,8 @@ import { globSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { SUITES } from "../../vitest.config.ts";
 
-const PRINT_TABLE = `slice() { echo release "$@"; }; search() { echo search "$@"; }
-  measure() { echo measure "$@"; }; usual() { :; }; . .ci/slices.sh`;
+const PRINT_TABLE = `release() { echo release "$@"; }; extended() { echo extended "$@"; }
+  search() { echo search "$@"; }; measure() { echo measure "$@"; }; usual() { :; }; . .ci/slices.sh`;
 
 const files = globSync("test/**/*.test.ts");
 const rows = execFileSync("bash", ["-ec", PRINT_TABLE], { encoding: "utf8" })
@@ -36,6 +36,15 @@ test("each test file is in the gate or in a slice", () => {
   expect(unrun, "Add these files to a row of .ci/slices.sh").toEqual([]);
 });
 
+test("the gate runs at full size what npm test shortens", () => {
+  expect(gate).toContain(" .ci/slow-tests ");
+  const having = (pattern: RegExp): string[] =>
+    globSync("test/**/*.ts").filter((file) => pattern.test(readFileSync(file, "utf8")));
+  const quick = ["unit", "sim", "smoke"].flatMap(listSuite);
+  expect(having(/\/scale\.ts"/u).filter((file) => !quick.includes(file))).toEqual([]);
+  expect(having(/tags: \[?"slow"/u)).toEqual(["test/support/scale.ts"]);
+});
+
 test("each test file is in exactly one suite", () => {
   expect(Object.keys(SUITES).flatMap(listSuite).sort()).toEqual(files.toSorted());
 });
@@ -44,8 +53,8 @@ test("the gate and the slices name only files that exist", () => {
   expect(named.filter((path) => !files.some((file) => file.startsWith(path)))).toEqual([]);
 });
 
-test("the release suite has no fresh seeds, mutation runs or measurements", () => {
-  const words = rows.filter(([group]) => group === "release").flat();
+test("the release and extended suites have no fresh seeds, mutation runs or measurements", () => {
+  const words = rows.filter(([group]) => group === "release" || group === "extended").flat();
   const apart = /(?:^|=)SEED$|^ENSEMBLE_MEASURE=|^REBUILDS=|\/mutations\.test\.ts$/u;
   expect(words.filter((word) => apart.test(word))).toEqual([]);
 });
@@ -57,7 +66,14 @@ test("a measurement asserts each limit on a duration", () => {
 });
 
 test("each slice has a name of its own", () => {
-  const steps = ["install", "packages", "cluster-build", "release-build"];
-  const names = [...rows.map(([, name]) => name), ...steps, "release", "search", "measure"];
+  const steps = ["install", "packages", "prepare", "cluster-build", "release-build"];
+  const names = [
+    ...rows.map(([, name]) => name),
+    ...steps,
+    "release",
+    "extended",
+    "search",
+    "measure",
+  ];
   expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([]);
 });

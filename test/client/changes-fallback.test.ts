@@ -3,6 +3,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { connect, type ChangeSet, type Transport } from "../../src/client/index.ts";
 import { CHANGES_OP, CHANGES_PROBE, JuteReader, JuteWriter, OpCode } from "../../src/wire/index.ts";
 import { readChangesRequest, writeChangesReply } from "../../src/wire/index.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { accepted, reply, requestsOf, type SeenRequest } from "./support/server-bytes.ts";
 
 /** The zxid at which a server's log begins, or why it sends no changes. */
@@ -52,7 +53,10 @@ async function start(others: Record<string, Server>) {
   const client = await connect(`${Object.keys(servers).join()}/chroot`, options);
   onTestFinished(() => client.close());
   const expectOpen = (...hosts: string[]) =>
-    vi.waitFor(() => expect(links.flatMap((one) => (one.isOpen ? one.host : []))).toEqual(hosts));
+    vi.waitFor(
+      () => expect(links.flatMap((one) => (one.isOpen ? one.host : []))).toEqual(hosts),
+      DEADLINE_MS,
+    );
   return { client, links, expectOpen, follow: () => client.changes("/a", { after: 1n }) };
 }
 

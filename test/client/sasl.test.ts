@@ -9,6 +9,7 @@ import { EnsembleClient, fixedSession, type SaslOptions } from "../../src/client
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
 import { kdcThat } from "../auth/kerberos/support/fake-kdc.ts";
 import { keytabOf, newEntry } from "../auth/kerberos/support/realm.ts";
+import { SLOW } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { FakeTimers } from "../support/fake-timers.ts";
 import { FakeTransport, type FakeConnection } from "./support/fake-transport.ts";
@@ -114,7 +115,7 @@ test.each([
   await expect(start(sasl as SaslOptions)).rejects.toThrow(message);
 });
 
-test("importing the client does not load Kerberos", () => {
+test("importing the client does not load Kerberos", SLOW, () => {
   const script = `
     require("node:module").registerHooks({ load: (url, _, next) => (console.log(url), next(url)) });
     import("./src/index.ts");`;

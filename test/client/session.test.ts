@@ -14,6 +14,7 @@ import { Session } from "../../src/client/session/session.ts";
 import type { WatchEvent, Watcher } from "../../src/client/session/watch-table.ts";
 import { ErrorCode, EventType, JuteReader, OpCode, readSetWatches } from "../../src/wire/index.ts";
 import { LastXid, RESULT_OP } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import {
   accepted,
   acceptedWithKey,
@@ -201,7 +202,7 @@ describe("opening a session", () => {
     expect(harness.isOpen).toBe(false);
   });
 
-  test("a session with more watches than a call takes arguments loses them all", () => {
+  test("a session with more watches than a call takes arguments loses them all", SLOW, () => {
     const harness = new Harness();
     harness.open();
     for (let index = 0; index < 150_000; index++) {

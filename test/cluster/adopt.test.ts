@@ -1,8 +1,9 @@
 /** Takes over ZooKeeper servers of several set-ups while clients write, and cancels such a move. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { installOperator, removeOperator } from "./support/ensemble-on-cluster.ts";
 import { apply, get, kubectl } from "./support/kubectl.ts";
-import { OldRelease, PATIENCE_MS } from "./support/old-release.ts";
+import { OldRelease } from "./support/old-release.ts";
 import {
   OLD_IMAGE,
   bitnamiShape,
@@ -35,7 +36,7 @@ async function addPravega(namespace: string): Promise<void> {
   });
   const kind = { apiVersion: `${GROUP}/v1beta1`, kind: "ZookeeperCluster" };
   const create = () => apply({ ...kind, metadata: { name: "zk", namespace } });
-  await eventually("the kind is known", () => create().then(Boolean, () => false), 60_000);
+  await eventually("the kind is known", () => create().then(Boolean, () => false));
   const { metadata } = await get<{ metadata: { uid: string } }>(`${name} zk -n ${namespace}`);
   const ownerReferences = [{ ...kind, name: "zk", uid: metadata.uid, controller: true }];
   const patch = JSON.stringify({ metadata: { ownerReferences } });
@@ -48,8 +49,8 @@ async function addPravega(namespace: string): Promise<void> {
 }
 
 describe.skipIf(!HAS_PODS)("kubectl ensemble adopt", () => {
-  beforeAll(() => Promise.all([buildOldImage(), installOperator()]), 2 * PATIENCE_MS);
-  afterAll(removeOperator, PATIENCE_MS);
+  beforeAll(() => Promise.all([buildOldImage(), installOperator()]));
+  afterAll(removeOperator);
 
   test("takes over Bitnami's chart with its data, its sessions and its names", async () => {
     const old = new OldRelease("adopt", 3);
@@ -108,6 +109,6 @@ describe.skipIf(!HAS_PODS)("kubectl ensemble adopt", () => {
       await old.takeOver(2);
       expect(await old.finish()).toEqual([]);
     },
-    4 * PATIENCE_MS,
+    4 * DEADLINE_MS,
   );
 });

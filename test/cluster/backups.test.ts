@@ -22,7 +22,6 @@ import { ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "backups";
-const PATIENCE_MS = 120_000;
 const BASE = {
   replicas: 3,
   storage: { size: "100Mi" },
@@ -40,7 +39,7 @@ const RARE =
   /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^delete ensemble\.dev\/ensemblerestores$|\/finalizers$/u;
 
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
-const backups = new BackupObjects(NAMESPACE, PATIENCE_MS);
+const backups = new BackupObjects(NAMESPACE);
 
 function connectToPods(): Promise<EnsembleClient> {
   return connect(ensemble.connectString, { transport: clusterTransport });
@@ -80,7 +79,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     await installOperator();
     await createStore();
     await ensemble.want(BASE);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
 
   afterAll(async () => {
@@ -121,7 +120,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
       [first = ""] = lines.split("\n");
       return first !== "";
     };
-    await eventually("the archive has the deletion", isFound, PATIENCE_MS);
+    await eventually("the archive has the deletion", isFound);
     const { zxid } = JSON.parse(first) as { zxid: string };
     const spec = { ensemble: "three", store: "offsite", before: zxid };
     await backups.apply("EnsembleRestore", "undo", spec);
@@ -132,9 +131,9 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
 
     await backups.apply("EnsembleRestore", "undo", { ...spec, ensembleUid: before });
     await backups.whenPhase("ensemblerestore undo", "Complete");
-    const { status } = await ensemble.whenReady(PATIENCE_MS);
+    const { status } = await ensemble.whenReady();
     expect(status?.ensembleUid).not.toBe(before);
-    await eventually("the old session ends", () => states.includes("expired"), PATIENCE_MS);
+    await eventually("the old session ends", () => states.includes("expired"));
     await client.close();
     const next = await connectToPods();
     expect((await next.getData("/app/config")).data?.toString()).toBe("precious");
@@ -150,7 +149,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
       ({ archives = [] } = await backups.whenPhase("ensemblebackupstore offsite", "Listed"));
       return archives.length === 2;
     };
-    await eventually("the store lists both archives", hasBoth, PATIENCE_MS);
+    await eventually("the store lists both archives", hasBoth);
     const { ensembleUid, recovery } = (await ensemble.observe()).status ?? {};
     const former = recovery?.lostEnsembleUid ?? "";
     const owner = { namespace: NAMESPACE, ensemble: "three" };
@@ -190,7 +189,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
       const status = await backups.status("ensemblebackupschedule three");
       return status.lastVerifiedTime !== undefined;
     };
-    await eventually("the archive was restored as a test", isProven, PATIENCE_MS);
+    await eventually("the archive was restored as a test", isProven);
   });
 
   test("request memory for the data", async () => {
@@ -200,7 +199,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     const request = "jsonpath={.spec.template.spec.containers[0].resources.requests.memory}";
     const read = () => kubectl(`get deploy/three-archiver -n ${NAMESPACE} -o ${request}`);
     const whenRequesting = async (memory: string): Promise<void> => {
-      await expect.poll(read, { timeout: PATIENCE_MS, interval: 1000 }).toContain(memory);
+      await expect.poll(read, { interval: 1000 }).toContain(memory);
       await kubectl(`rollout status deploy/three-archiver -n ${NAMESPACE} --timeout=120s`);
     };
     await whenRequesting("512Mi");
@@ -221,7 +220,7 @@ describe.skipIf(!HAS_PODS)("The backups of an ensemble", () => {
     const { archives = [] } = await backups.whenPhase("ensemblebackupstore offsite", "Listed");
     expect(archives[0]).toMatchObject({ archive, namespace: NAMESPACE, ensemble: "three" });
     await ensemble.want({ ...BASE, bootstrap: { restore: { store: "offsite", archive } } });
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     const client = await connectToPods();
     expect((await client.getData("/app/config")).data?.toString()).toBe("precious");
     await client.close();

@@ -16,7 +16,6 @@ import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "issued";
 const DOMAIN = `${NAMESPACE}.svc.cluster.local`;
-const PATIENCE_MS = 300_000;
 const secretName = "three-tls";
 
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
@@ -73,8 +72,8 @@ async function untilShown(former?: string): Promise<void> {
     });
     return fingerprint !== former && (await Promise.all(shown)).every((one) => one === fingerprint);
   };
-  await expect.poll(isShown, { timeout: PATIENCE_MS, interval: 2000 }).toBe(true);
-  await ensemble.whenReason("TlsInSync", "InSync", PATIENCE_MS);
+  await expect.poll(isShown, { interval: 2000 }).toBe(true);
+  await ensemble.whenReason("TlsInSync", "InSync");
 }
 
 const podUids = async () => (await ensemble.pods()).map(({ metadata }) => metadata.uid);
@@ -103,9 +102,9 @@ test("a new ensemble waits for its certificate, and begins with it", async () =>
     resources: { requests: { cpu: "10m", memory: "64Mi" } },
     tls: { quorum: { secretName }, client, overlapSeconds: 0 },
   });
-  await ensemble.whenReason("Degraded", "SecretUnusable", PATIENCE_MS);
+  await ensemble.whenReason("Degraded", "SecretUnusable");
   await request("old");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await untilShown();
   firstPods = await podUids();
   load = await UnderLoad.start(ensemble.connectString);

@@ -17,7 +17,7 @@ const HOME = "console-home";
 const [SHOP, BANK, UNCOVERED] = ["console-shop", "console-bank", "console-uncovered"] as const;
 const RELEASE = ["ensemble-operator", "charts/ensemble-operator", "-n", HOME];
 const SERVICE = "ensemble-operator-console";
-const PATIENCE = { timeout: 60_000, interval: 250 };
+const POLL = { interval: 250 };
 
 const role = (right: string): string => `console-${right}.ensemble-operator.${HOME}.ensemble.dev`;
 const lack = (right: string, namespace: string = SHOP): string => {
@@ -83,7 +83,7 @@ describe("The chart's console", () => {
     }>(`deployment ${SERVICE} -n ${HOME}`);
     const args = [ENTRY_POINT, ...spec.template.spec.containers[0].args, "--host=127.0.0.1"];
     site = await runAs(await tokenOf(HOME, SERVICE), process.execPath, args);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await site.stop();
@@ -91,7 +91,7 @@ describe("The chart's console", () => {
     await must("helm", ["uninstall", "ensemble-operator", "-n", HOME]);
     await removeDefinitions();
     await kubectl(`delete namespace ${HOME} ${SHOP} ${BANK} ${UNCOVERED} --wait=false`);
-  }, 120_000);
+  });
 
   test("is off by default, and has the chart's flags", async () => {
     const render = (...values: string[]) => must("helm", ["template", ...RELEASE, ...values]);
@@ -147,7 +147,7 @@ describe("The chart's console", () => {
   test("view, edit and admin give no right to the data", async () => {
     // Kubernetes aggregates the roles after a short delay.
     const lacks = async () => (await as(tokens.builtIn).call("session", {})).lacks;
-    await expect.poll(async () => Object.keys(await lacks()), PATIENCE).toEqual(["read", "edit"]);
+    await expect.poll(async () => Object.keys(await lacks()), POLL).toEqual(["read", "edit"]);
   });
 
   test("rights end at the namespace, and the console ends at the chart's namespaces", async () => {
@@ -169,9 +169,9 @@ describe("The chart's console", () => {
       as(token)
         .call("session", {})
         .then((it) => it.lacks, String);
-    await expect.poll(lacks, PATIENCE).toEqual({});
+    await expect.poll(lacks, POLL).toEqual({});
     await kubectl(`delete rolebinding leaver-0 -n ${SHOP}`);
-    await expect.poll(lacks, PATIENCE).toContain(lack("get ensembles"));
+    await expect.poll(lacks, POLL).toContain(lack("get ensembles"));
   });
 
   test("a relay can give up rights, and gains none", async () => {

@@ -21,7 +21,6 @@ const OPERATORS = "several-operators";
 const ACCOUNT = "team-b-ensemble-operator";
 const CHART = ["charts/ensemble-operator", "-n", OPERATORS];
 const TEAM_B = ["install", "team-b", ...CHART, "--set", "watchNamespaces={team-b}"];
-const PATIENCE_MS = 60_000;
 
 /** Starts an operator with the rights that the chart gives to the second release. */
 async function startOperator(folder: string): Promise<ChildProcess> {
@@ -51,7 +50,7 @@ describe("Several operators", () => {
     }
     const values = ["--set", "watchNamespaces={team-a}"];
     await must("helm", ["install", "ensemble-operator", ...CHART, ...values]);
-  }, PATIENCE_MS);
+  });
 
   afterAll(async () => {
     if (operator?.exitCode === null) {
@@ -64,9 +63,9 @@ describe("Several operators", () => {
       const line = "delete -f crds --ignore-not-found --timeout=30s";
       return (await run("kubectl", line.split(" "))).code === 0;
     };
-    await eventually("the definition can be deleted", isGone, PATIENCE_MS);
+    await eventually("the definition can be deleted", isGone);
     await kubectl(`delete namespace ${OPERATORS} team-a team-b --ignore-not-found --wait=false`);
-  }, PATIENCE_MS);
+  });
 
   test("a second release can be installed only without the CRD", async () => {
     const { stderr } = await run("helm", TEAM_B);
@@ -100,7 +99,7 @@ describe("Several operators", () => {
       const { items } = await get<{ items: readonly object[] }>("pods -n team-b");
       return items.length > 0;
     };
-    await eventually("the operator has begun", hasPod, PATIENCE_MS);
+    await eventually("the operator has begun", hasPod);
     const ensemble = await get<object>("ensemble short-lived -n team-b");
     expect(ensemble).toMatchObject({
       metadata: { finalizers: ["ensemble.dev/volumes"] },
@@ -109,5 +108,5 @@ describe("Several operators", () => {
     const lease = await get<{ metadata: object }>(`lease ${ACCOUNT} -n ${OPERATORS}`);
     expect(lease.metadata).toMatchObject({ annotations: { "ensemble.dev/namespaces": "team-b" } });
     await kubectl("delete namespace team-b --wait=true --timeout=100s");
-  }, 240_000);
+  });
 });

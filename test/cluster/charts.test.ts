@@ -117,8 +117,8 @@ describe("The charts", () => {
       // The API server looks for new kinds every 30 s, and a policy has no effect before that.
       const isRefused = async (): Promise<boolean> =>
         (await tryToDelete(`namespace ${namespace}`)).code !== 0;
-      await eventually("the namespace cannot be deleted", isRefused, 45_000);
-    }, 90_000);
+      await eventually("the namespace cannot be deleted", isRefused);
+    });
 
     afterAll(async () => {
       await kubectl("delete --ignore-not-found -f -", policies);

@@ -26,8 +26,7 @@ import { apply, kubectl, must } from "./support/kubectl.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "shop";
-const PATIENCE_MS = 240_000;
-const PATIENCE = { timeout: PATIENCE_MS, interval: 500 };
+const POLL = { interval: 500 };
 const RELEASE = `ensemble-operator -n ${OPERATOR_NAMESPACE}`;
 const SERVICE = "ensemble-operator-console";
 const EDITOR = `console-edit.ensemble-operator.${OPERATOR_NAMESPACE}.ensemble.dev`;
@@ -48,7 +47,7 @@ function shell(line: string): Promise<string> {
 
 async function expectWell(plugin: ConsoleProcess): Promise<void> {
   const look = () => plugin.first("overview", { events: 1 });
-  await expect.poll(look, PATIENCE).toMatchObject({ state: "well" });
+  await expect.poll(look, POLL).toMatchObject({ state: "well" });
 }
 
 /** Edits `/limits` in the browser, and waits for the user's name in the member's audit log. */
@@ -61,7 +60,7 @@ async function editAs(user: string, plugin: ConsoleProcess): Promise<Page> {
   const file = "/var/lib/ensemble/data/zookeeper_audit.log";
   const name = `console/${encodeURIComponent(user)}`;
   await expect
-    .poll(() => kubectl(`exec orders-0 -n ${NAMESPACE} -- cat ${file}`), PATIENCE)
+    .poll(() => kubectl(`exec orders-0 -n ${NAMESPACE} -- cat ${file}`), POLL)
     .toMatch(new RegExp(`${name}\t.*operation=setData\tznode=/limits\tresult=success`, "u"));
   return page;
 }
@@ -87,17 +86,17 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       tokens.ada = await addUser(NAMESPACE, "ada", EDITOR);
       tokens.keeper = await addUser(NAMESPACE, "keeper", EDITOR, "edit");
       for (const name of ["orders", "payments"]) {
-        await new EnsembleOnCluster(NAMESPACE, name).whenReady(PATIENCE_MS);
+        await new EnsembleOnCluster(NAMESPACE, name).whenReady();
       }
       await kubectl(`rollout status deployment/${SERVICE} -n ${OPERATOR_NAMESPACE} --timeout=200s`);
       await shell("create /limits 600");
-    }, 2 * PATIENCE_MS);
+    });
 
     afterAll(async () => {
       await kubectl(`delete namespace ${NAMESPACE} --wait=false`);
       await must("helm", `uninstall ${RELEASE}`.split(" "));
       await removeOperator();
-    }, PATIENCE_MS);
+    });
 
     test("a user who may not forward ports edits a node through the chart's console", async () => {
       const plugin = await startPlugin(tokens.ada, `orders -n ${NAMESPACE}`);
@@ -127,7 +126,7 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       await kubectl(`create rolebinding certificate -n ${NAMESPACE} --role=certificate ${account}`);
       const plugin = await startPlugin(tokens.ada, `payments -n ${NAMESPACE} --read-only`);
       const look = () => plugin.first("followNode", { path: "/zookeeper" });
-      await expect.poll(look, PATIENCE).not.toBeNull();
+      await expect.poll(look, POLL).not.toBeNull();
       await expect(plugin.call("deleteNodes", { path: "/a", fingerprint: "" })).rejects.toThrow(
         "This console was started with --read-only",
       );

@@ -17,7 +17,6 @@ import { apply, get, kubectl } from "./support/kubectl.ts";
 import { Restoring } from "./support/restoring.ts";
 import { SavedNamespace } from "./support/saved-namespace.ts";
 
-const PATIENCE_MS = 300_000;
 const SPEC = {
   storage: { size: "100Mi" },
   networkPolicy: { enabled: false },
@@ -59,7 +58,7 @@ async function expectData(ensemble: EnsembleOnCluster): Promise<void> {
 }
 
 async function expectCopy(ensemble: EnsembleOnCluster): Promise<void> {
-  const { status } = await ensemble.whenReady(PATIENCE_MS);
+  const { status } = await ensemble.whenReady();
   expect(status?.ensembleUid).not.toBe(sourceUid);
   const said = expect.stringContaining(`Ensemble source/three (${sourceUid})`) as string;
   expect(await ensemble.events("Copied")).toEqual([said]);
@@ -79,7 +78,7 @@ beforeAll(async () => {
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "source" } });
   await restoring.backups.storeOnVolume("store");
   await source.want(SPEC);
-  await source.whenReady(PATIENCE_MS);
+  await source.whenReady();
   sourceUid = await restoring.uid();
   const retention = { all: "1h", formerArchives: ["ended"] };
   const schedule = { ensemble: "three", store: "store", retention };
@@ -89,18 +88,18 @@ beforeAll(async () => {
   await client.close();
   await restoring.backups.whenPhase(SCHEDULE, "Archiving");
   const journal = await startJournal(source.connectString);
-  await eventually("there are writes", () => journal.acknowledged.length > 100, PATIENCE_MS);
+  await eventually("there are writes", () => journal.acknowledged.length > 100);
   acknowledged = journal.acknowledged.map(({ path }) => path);
   saved = await SavedNamespace.save("source");
   await journal.stop();
   await read(source, "/value", "later");
-}, 2 * PATIENCE_MS);
+});
 
 afterAll(async () => {
   await kubectl("delete namespace source copy --ignore-not-found --timeout=200s");
   await kubectl("delete pv -l copied=true --timeout=60s");
   await removeOperator();
-}, PATIENCE_MS);
+});
 
 test("the pods of a copied namespace do not start with the source's settings", async () => {
   await saved.loadChildren("copy");
@@ -108,10 +107,10 @@ test("the pods of a copied namespace do not start with the source's settings", a
     const counts = (await copy.pods()).map(({ status }) => status.containerStatuses?.[0]);
     return counts.filter((one) => (one?.restartCount ?? 0) > 0).length === 3;
   };
-  await eventually("all members of the copy have ended", haveEnded, PATIENCE_MS);
+  await eventually("all members of the copy have ended", haveEnded);
   const hasSaid = async (): Promise<boolean> =>
     (await kubectl("logs -n copy three-2")).includes("the members of Ensemble copy/three");
-  await eventually("a member says why", hasSaid, PATIENCE_MS);
+  await eventually("a member says why", hasSaid);
 });
 
 test("the copy becomes an ensemble of its own, with the data and its own authority", async () => {
@@ -149,7 +148,7 @@ test("the namespace under its own name is the same ensemble, and archives again"
   await kubectl("delete namespace source --timeout=200s");
   await saved.loadChildren("source");
   await saved.loadEnsembles("source");
-  expect((await source.whenReady(PATIENCE_MS)).status?.ensembleUid).toBe(sourceUid);
+  expect((await source.whenReady()).status?.ensembleUid).toBe(sourceUid);
   await expectData(source);
   expect(await authoritiesOf(source)).toEqual(authorities);
   await restoring.backups.whenPhase(SCHEDULE, "Archiving");

@@ -15,11 +15,11 @@ import {
 import { buildImage } from "./support/images.ts";
 import { CLUSTER_HOME, apply, kubectl, must } from "./support/kubectl.ts";
 import { repairNode } from "./support/nodes.ts";
-import { PATIENCE_MS, SPEC } from "./support/on-three-nodes.ts";
+import { SPEC } from "./support/on-three-nodes.ts";
 
 const [NAMESPACE, BUCKETS] = ["disasters", "buckets"];
 const PASSWORD = "dummy-secret";
-const POLL = { timeout: PATIENCE_MS, interval: 2000 };
+const POLL = { interval: 2000 };
 const SCHEDULE = "ensemblebackupschedule zk";
 const BOOTSTRAP = { restore: { store: "zk", allowEmpty: true } };
 const s3 = {
@@ -114,7 +114,7 @@ async function recreate(key: string): Promise<void> {
 
 /** Creates a znode and waits until it is archived. Returns all top-level znodes. */
 async function write(path: string): Promise<string[]> {
-  const { status } = await ensemble.whenReady(PATIENCE_MS);
+  const { status } = await ensemble.whenReady();
   // An earlier write would be in the base backup, and not in the log.
   await backups.whenPhase(SCHEDULE, "Archiving");
   const client = await connect(ensemble.connectString, { transport: clusterTransport });
@@ -136,7 +136,7 @@ afterAll(async () => {
 
 test("on the first day the ensemble starts empty", async () => {
   await recreate("first");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await backups.whenPhase("ensemblerestore zk-bootstrap", "Complete", "starts empty");
   await backups.whenPhase(SCHEDULE, "Archiving");
 });
@@ -169,7 +169,7 @@ test("bootstrap.restore can be removed and added without effect", async () => {
   const before = await uids();
   for (const fields of [{}, { bootstrap: BOOTSTRAP }]) {
     await sync(fields);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   }
   expect(await uids()).toEqual(before);
 });

@@ -1,25 +1,26 @@
 /** A second node fails while the member of the first is away. Healing must not cost the quorum. */
 import { describe, expect, test } from "vitest";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { connect } from "../support/strict-client.ts";
 import { withoutNewVolumes } from "./support/cluster-programs.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import { eventually } from "./support/eventually.ts";
 import { kubectl, run } from "./support/kubectl.ts";
 import { NODES, killNode, repairNode, whenNodeIsReady } from "./support/nodes.ts";
-import { NAMESPACE, PATIENCE_MS, SPEC, ensemble, podNamed } from "./support/on-three-nodes.ts";
+import { NAMESPACE, SPEC, ensemble, podNamed } from "./support/on-three-nodes.ts";
 import { useEnsemble, volumes } from "./support/on-three-nodes.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
-const POLL = { timeout: PATIENCE_MS, interval: 1000 };
+const POLL = { interval: 1000 };
 
 async function whenSaid(words: string): Promise<void> {
   const isSaid = async () => JSON.stringify((await ensemble.observe()).status).includes(words);
-  await eventually(`the status says '${words}'`, isSaid, PATIENCE_MS);
+  await eventually(`the status says '${words}'`, isSaid);
 }
 
 /** Creates a node as soon as a quorum serves, and returns all nodes. */
 async function write(path: string): Promise<string[]> {
-  const options = { transport: clusterTransport, firstConnectTimeoutMs: PATIENCE_MS };
+  const options = { transport: clusterTransport, firstConnectTimeoutMs: DEADLINE_MS };
   const client = await connect(ensemble.connectString, options);
   try {
     await client.create(path);
@@ -34,7 +35,7 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
 
   test("a member without room keeps its volume, and counts when its node is back", async () => {
     await ensemble.want({ ...SPEC, placement: { replaceAfterSeconds: 10 } });
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     const before = await volumes();
     await killNode("node-2");
     await whenSaid("nodes are available");
@@ -50,9 +51,9 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
 
   test("a member whose new volume has no data yet goes back to its former one", async () => {
     const placement = { replaceAfterSeconds: 10, allowMajorityInOnePlace: true };
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     await ensemble.want({ ...SPEC, placement });
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     const before = await volumes();
     const lost = (await podNamed("demo-1"))!.spec.nodeName!;
     const chosenNode = async (): Promise<string> => {
@@ -81,7 +82,7 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
   });
 
   test("a new volume that votes during a pause closes the way back", async () => {
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     const field = (path: string) => () => kubectl(`get pv -o jsonpath={.items[*].${path}}`);
     const notes = field("metadata.annotations.ensemble\\.dev/kept");
     await withoutNewVolumes(async () => {
@@ -93,7 +94,7 @@ describe.skipIf(!HAS_PODS)("When a second node is lost", () => {
     });
     await expect.poll(notes, POLL).toContain('"isOutdated":true');
     await ensemble.want(SPEC);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     await expect.poll(volumes, POLL).toHaveLength(3);
   });
 });

@@ -20,7 +20,6 @@ import { HAS_PODS } from "./support/which-cluster.ts";
 import { NEXT_VERSION } from "./support/versions.ts";
 
 const NAMESPACE = "with-helm";
-const PATIENCE_MS = 120_000;
 const OPERATOR_CHART = `ensemble-operator charts/ensemble-operator -n ${OPERATOR_NAMESPACE}`;
 
 const SPEC = {
@@ -47,7 +46,7 @@ async function installEnsemble(spec: object): Promise<void> {
     `upgrade --install kept charts/ensemble -n ${NAMESPACE} --create-namespace -f -`,
     values,
   );
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 async function dump(): Promise<string[]> {
@@ -55,12 +54,12 @@ async function dump(): Promise<string[]> {
 }
 
 describe.skipIf(!HAS_PODS)("With Helm", () => {
-  beforeAll(removeDefinitions, PATIENCE_MS);
+  beforeAll(removeDefinitions);
 
   afterAll(async () => {
     await kubectl(`delete namespace ${NAMESPACE} --wait=false`);
     await removeOperator();
-  }, PATIENCE_MS);
+  });
 
   test("the operator and an ensemble are installed", async () => {
     await installOperator();
@@ -81,8 +80,8 @@ describe.skipIf(!HAS_PODS)("With Helm", () => {
         const pods = await ensemble.pods();
         return pods.every(({ spec }) => spec.containers[0]?.image.endsWith(NEXT_VERSION));
       };
-      await eventually("all members run the new version", isUpgraded, PATIENCE_MS);
-      await ensemble.whenReady(PATIENCE_MS);
+      await eventually("all members run the new version", isUpgraded);
+      await ensemble.whenReady();
     });
   });
 
@@ -91,10 +90,10 @@ describe.skipIf(!HAS_PODS)("With Helm", () => {
       await helm(`uninstall ensemble-operator -n ${OPERATOR_NAMESPACE} --wait`);
       const isAway = async (): Promise<boolean> =>
         (await kubectl(`get pods -l ${OPERATOR} -n ${OPERATOR_NAMESPACE} -o name`)) === "";
-      await eventually("the operator is away", isAway, PATIENCE_MS);
+      await eventually("the operator is away", isAway);
       await kubectl(`get ensemble kept -n ${NAMESPACE}`);
       await installOperator(`--set=image.tag=${NEXT_VERSION}`);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
@@ -107,7 +106,7 @@ describe.skipIf(!HAS_PODS)("With Helm", () => {
     const before = await dump();
     await helm(`uninstall kept -n ${NAMESPACE} --wait`);
     const isGone = async (): Promise<boolean> => (await ensemble.pods()).length === 0;
-    await eventually("the pods are gone", isGone, PATIENCE_MS);
+    await eventually("the pods are gone", isGone);
     const claims = await kubectl(`get pvc -n ${NAMESPACE} -o name`);
     expect(claims.trim().split("\n")).toHaveLength(3);
     await installEnsemble({});

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, test } from "vitest";
 import { kubectl } from "./support/kubectl.ts";
-import { OldRelease, PATIENCE_MS } from "./support/old-release.ts";
+import { OldRelease } from "./support/old-release.ts";
 import { OLD_IMAGE, bitnamiShape, buildOldImage, plainShape } from "./support/old-shapes.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 import { IMAGE } from "./support/versions.ts";
@@ -11,7 +11,7 @@ import { IMAGE } from "./support/versions.ts";
 const JAVA_ADDRESS_CACHE_MS = 30_000;
 
 describe.skipIf(!HAS_PODS)("The image line", () => {
-  beforeAll(buildOldImage, 2 * PATIENCE_MS);
+  beforeAll(buildOldImage);
 
   test.each([
     { name: "plain", shape: plainShape },

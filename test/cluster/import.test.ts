@@ -17,7 +17,6 @@ import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "import";
-const PATIENCE_MS = 120_000;
 /** The ordinal of the first pod. The server ids of the pods follow those of the old servers. */
 const FIRST_ORDINAL = 3;
 
@@ -47,14 +46,14 @@ describe.skipIf(!HAS_PODS)("An import", () => {
     load = await UnderLoad.start(addresses.join(","), { isSyncReliable: false });
     const line = `ensemble adopt ${old.addresses.join(",")} --name zk --zoo-cfg ${old.zooCfg}`;
     adopted = loadYaml(await kubectl(line)) as Adopted;
-  }, PATIENCE_MS);
+  });
 
   afterAll(async () => {
     const namespaces = `${NAMESPACE} ${GIVEN_UP}`;
     await kubectl(`delete namespace ${namespaces} --ignore-not-found --timeout=110s`);
     await removeOperator();
     await old.remove();
-  }, PATIENCE_MS);
+  });
 
   async function want(takeOver: boolean, wanted = ensemble): Promise<void> {
     const { spec } = adopted;
@@ -65,7 +64,7 @@ describe.skipIf(!HAS_PODS)("An import", () => {
     const other = new EnsembleOnCluster(GIVEN_UP, "zk", FIRST_ORDINAL);
     await load.during("import: given up with its namespace", async () => {
       await want(false, other);
-      await other.whenReason("Imported", "Joined", PATIENCE_MS);
+      await other.whenReason("Imported", "Joined");
       await kubectl(`delete namespace ${GIVEN_UP} --wait=true --timeout=110s`);
     });
   });
@@ -73,15 +72,15 @@ describe.skipIf(!HAS_PODS)("An import", () => {
   test("joins the old servers", async () => {
     await load.during("import: pods join", async () => {
       await want(false);
-      await ensemble.whenReason("Imported", "Joined", PATIENCE_MS);
+      await ensemble.whenReason("Imported", "Joined");
     });
   });
 
   test("replaces the old servers", async () => {
     await load.during("import: old servers leave", async () => {
       await want(true);
-      await ensemble.whenReason("Imported", "OldServersMayGo", PATIENCE_MS);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReason("Imported", "OldServersMayGo");
+      await ensemble.whenReady();
     });
     load.relyOnSync();
     await load.during("import: old servers stop", () => old.stop());

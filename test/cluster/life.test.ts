@@ -24,9 +24,6 @@ import { NEXT_VERSION, VERSION } from "./support/versions.ts";
 const NAMESPACE = "life";
 const ALL = ["demo-0", "demo-1", "demo-2"];
 
-/** Timeout for steps that have no target of their own; the machine may be busy. */
-const PATIENCE_MS = 120_000;
-
 /** Calls that the operator is allowed to make, but has no reason to make in this test. */
 const RARE: ReadonlySet<string> = new Set([
   // Needed only to replace or move a member.
@@ -67,7 +64,7 @@ let load: UnderLoad;
 
 async function scale(replicas: number): Promise<void> {
   await ensemble.want({ ...BASE, replicas });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 async function deletePod(name: string): Promise<void> {
@@ -89,7 +86,7 @@ async function evict(name: string): Promise<boolean> {
 async function whenReplaced(name: string, uid: string): Promise<void> {
   const isReplaced = async (): Promise<boolean> =>
     (await ensemble.pods()).some(({ metadata }) => metadata.name === name && metadata.uid !== uid);
-  await eventually(`${name} is replaced`, isReplaced, PATIENCE_MS);
+  await eventually(`${name} is replaced`, isReplaced);
 }
 
 /** Whether another pod with this name has replaced the pod `uid`, and is ready. */
@@ -103,7 +100,7 @@ async function isBack(name: string, uid: string): Promise<boolean> {
 async function setPaused(paused: true | null): Promise<void> {
   const patch = JSON.stringify({ spec: { paused } });
   await kubectl(`patch ensemble demo -n ${NAMESPACE} --type=merge -p ${patch}`);
-  if (paused === true) await ensemble.whenReason("ScaleAllowed", "Paused", PATIENCE_MS);
+  if (paused === true) await ensemble.whenReason("ScaleAllowed", "Paused");
 }
 
 async function claimUid(pod: string): Promise<string> {
@@ -119,7 +116,7 @@ async function replacePods(names: readonly string[], withVolumes: boolean): Prom
   }
   await deletePod(names.join(" "));
   for (const { name, uid } of pods.map(({ metadata }) => metadata)) {
-    await eventually(`${name} is back`, () => isBack(name, uid), PATIENCE_MS);
+    await eventually(`${name} is back`, () => isBack(name, uid));
     expect(claims.includes(await claimUid(name))).toBe(!withVolumes);
   }
 }
@@ -165,9 +162,9 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
       },
     });
     await ensemble.admitTests();
-  }, PATIENCE_MS);
+  });
 
-  afterAll(removeOperator, PATIENCE_MS);
+  afterAll(removeOperator);
 
   test("forms with three members", async () => {
     await scale(3);
@@ -183,11 +180,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
       const wanted = Array.from({ length: replicas }, (_, n) => `demo-${n}`);
       return left.split("\n").filter((name) => name !== "" && !wanted.includes(name.slice(-6)));
     };
-    await eventually(
-      "nothing is left of others",
-      async () => (await leftovers()).length === 0,
-      PATIENCE_MS,
-    );
+    await eventually("nothing is left of others", async () => (await leftovers()).length === 0);
     expect(await ensemble.pods()).toHaveLength(replicas);
   });
 
@@ -198,7 +191,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
   test("applies a setting that requires a restart", async () => {
     await load.during("roll for a setting", async () => {
       await ensemble.want({ ...TUNED, version: NEXT_VERSION, replicas: 3 });
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
@@ -209,10 +202,10 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
       await ensemble.want({ ...TUNED, version: NEXT_VERSION, replicas: 3, config });
       const areTaken = async (): Promise<boolean> =>
         (await connectionLimits()).join() === "70,70,70";
-      await eventually("all members go by it", areTaken, PATIENCE_MS);
-      await ensemble.whenReady(PATIENCE_MS);
+      await eventually("all members go by it", areTaken);
+      await ensemble.whenReady();
     });
-    await ensemble.whenReason("ConfigurationInSync", "InSync", PATIENCE_MS);
+    await ensemble.whenReason("ConfigurationInSync", "InSync");
     expect(await podUids()).toEqual(before);
   });
 
@@ -225,8 +218,8 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     await load.during("replace the authority", async () => {
       const patch = JSON.stringify({ spec: { tls: { caGeneration: 2, overlapSeconds: 0 } } });
       await kubectl(`patch ensemble demo -n ${NAMESPACE} --type=merge -p ${patch}`);
-      await ensemble.whenReady(PATIENCE_MS);
-      await ensemble.whenReason("TlsInSync", "InSync", 2 * PATIENCE_MS);
+      await ensemble.whenReady();
+      await ensemble.whenReason("TlsInSync", "InSync");
     });
     const after = await authorities();
     expect([before.size, after.size]).toEqual([1, 1]);
@@ -250,17 +243,17 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     await load.during(`delete ${loss} (${mode})`, async () => {
       await replacePods(names, loss === "a volume");
       if (mode === "paused") await setPaused(null);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
   test("completes a rolling restart although all operators are killed", async () => {
     await load.during("kill both operators in a roll", async () => {
       await ensemble.want({ ...TUNED, replicas: 3 });
-      await ensemble.whenReason("Progressing", "Rolling", PATIENCE_MS);
+      await ensemble.whenReason("Progressing", "Rolling");
       const flags = "--grace-period=0 --force --wait=false";
       await kubectl(`delete pod -l ${OPERATOR} -n ${OPERATOR_NAMESPACE} ${flags}`);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
@@ -268,12 +261,12 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     const before = await podUids();
     await load.during("kill the elected operator in a roll", async () => {
       await ensemble.want({ ...BASE, replicas: 3 });
-      await ensemble.whenReason("Progressing", "Rolling", PATIENCE_MS);
+      await ensemble.whenReason("Progressing", "Rolling");
       const { spec } = await get<LeaseSeen>(`lease ensemble-operator -n ${OPERATOR_NAMESPACE}`);
       const elected = spec.holderIdentity.split("_")[0] ?? "";
       const flags = "--grace-period=0 --force --wait=false";
       await kubectl(`delete pod ${elected} -n ${OPERATOR_NAMESPACE} ${flags}`);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
     const after = await podUids();
     expect(after.filter((uid) => before.includes(uid))).toEqual([]);
@@ -289,16 +282,16 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
         await whenReplaced(victim, metadata.uid);
         await load.progress();
       });
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
   test("reports an unavailable image, and recovers with a good one", async () => {
     await load.during("bad image, then a good one", async () => {
       await ensemble.want({ ...TUNED, version: "9.9.9", replicas: 3 });
-      await ensemble.whenReason("Degraded", "ImageUnavailable", PATIENCE_MS);
+      await ensemble.whenReason("Degraded", "ImageUnavailable");
       await ensemble.want({ ...TUNED, replicas: 3 });
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
@@ -311,7 +304,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
         "disruption budget",
       );
       await kubectl(`uncordon ${NODES.join(" ")}`);
-      await ensemble.whenReady(PATIENCE_MS);
+      await ensemble.whenReady();
     });
   });
 
@@ -322,18 +315,18 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
     const isAnotherBack = (name: string): Promise<boolean> =>
       isBack(name, pods.find((pod) => pod.name === name)?.uid ?? "");
     await load.during("evict both followers", async () => {
-      await eventually("the first may go", () => evict(first), PATIENCE_MS);
+      await eventually("the first may go", () => evict(first));
       expect(await evict(second)).toBe(false);
-      await eventually("the second may go", () => evict(second), PATIENCE_MS);
+      await eventually("the second may go", () => evict(second));
       expect(await isAnotherBack(first)).toBe(true);
-      await eventually("the second is back", () => isAnotherBack(second), PATIENCE_MS);
+      await eventually("the second is back", () => isAnotherBack(second));
     });
     await load.during("evict the leader", async () => {
-      await eventually("the leader may go", () => evict(leader), PATIENCE_MS);
-      await eventually("it is back", () => isAnotherBack(leader), PATIENCE_MS);
+      await eventually("the leader may go", () => evict(leader));
+      await eventually("it is back", () => isAnotherBack(leader));
       const leadsNoMore = async () => (await ensemble.observe()).status?.leader !== leader;
-      await eventually("another one leads", leadsNoMore, PATIENCE_MS);
-      await ensemble.whenReady(PATIENCE_MS);
+      await eventually("another one leads", leadsNoMore);
+      await ensemble.whenReady();
     });
   });
 
@@ -360,7 +353,7 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
 });
 
 describe.skipIf(!HAS_PODS)("The image", () => {
-  afterAll(() => kubectl("delete pod plain -n default --ignore-not-found"), PATIENCE_MS);
+  afterAll(() => kubectl("delete pod plain -n default --ignore-not-found"));
 
   test("serves without arguments, as any user, and passes the usual checks", async () => {
     const securityContext = { runAsUser: 54_321, runAsGroup: 54_321 };
@@ -373,7 +366,7 @@ describe.skipIf(!HAS_PODS)("The image", () => {
       must("kubectl", ["exec", "plain", "-n", "default", "--", "bash", "-ec", line]);
     const isServing = async (): Promise<boolean> =>
       (await inPod("echo srvr | nc localhost 2181")).includes("Mode: standalone");
-    await eventually("it serves", isServing, PATIENCE_MS);
+    await eventually("it serves", isServing);
     expect(await inPod("zkServer.sh status")).toContain("Mode: standalone");
     expect(await inPod("./bin/zkCli.sh ls /")).toBe("[zookeeper]\n");
     expect(await inPod("ensemble-healthcheck")).toBe("localhost:2181 is serving: standalone\n");

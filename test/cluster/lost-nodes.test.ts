@@ -8,7 +8,6 @@ import { CLUSTER_HOME, apply, get, kubectl, run } from "./support/kubectl.ts";
 import { cutOffNode, killNode, muteNode, repairNode } from "./support/nodes.ts";
 import {
   NAMESPACE,
-  PATIENCE_MS,
   SPEC,
   ensemble,
   podNamed,
@@ -35,15 +34,15 @@ async function replaceLeader(
   isByHand = false,
 ): Promise<void> {
   await ensemble.want({ ...SPEC, placement: CROWDING });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const load = await UnderLoad.start(ensemble.connectString, { root });
   const old = (await podNamed(await ensemble.leader()))!;
   const [name, node] = [old.metadata.name, old.spec.nodeName!];
   await load.during(`${root}: the member is replaced`, async () => {
     await trouble(node);
-    const message = await ensemble.whenReason("Degraded", "NodeLost", PATIENCE_MS);
+    const message = await ensemble.whenReason("Degraded", "NodeLost");
     expect(message).toContain(`Node ${node} is lost, with member ${name}`);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
   expect((await podNamed(name))?.spec.nodeName).not.toBe(node);
   await meanwhile(old);
@@ -51,11 +50,11 @@ async function replaceLeader(
   await load.during(`${root}: the node is back`, () => repairNode(node));
   await load.during(`${root}: a member is moved`, async () => {
     if (isByHand) await followAdvice(node);
-    await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReason("FaultTolerant", "SpreadOverZones");
+    await ensemble.whenReady();
   });
   const three = Array<unknown>(3).fill(expect.stringMatching(/=Delete$/u));
-  await expect.poll(volumes, { timeout: PATIENCE_MS, interval: 2000 }).toEqual(three);
+  await expect.poll(volumes, { interval: 2000 }).toEqual(three);
   console.log(load.format());
   expect(await load.finish()).toEqual([]);
 }

@@ -13,7 +13,6 @@ import { apply, get, kubectl } from "./support/kubectl.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "memory";
-const PATIENCE_MS = 120_000;
 const SPEC = {
   replicas: 3,
   storage: { size: "1Gi" },
@@ -28,7 +27,7 @@ describe.skipIf(!HAS_PODS)("Members with 256Mi", () => {
     await installOperator();
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
     await ensemble.want(SPEC);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
 
   afterAll(async () => {
@@ -43,9 +42,7 @@ describe.skipIf(!HAS_PODS)("Members with 256Mi", () => {
     const paths = await fillMemory([client], "/uploads", { data, window: 4 });
     expect(paths).toHaveLength(99);
     await expect
-      .poll(() => ensemble.whenReason("MemorySufficient", "WritesRefused", PATIENCE_MS), {
-        timeout: PATIENCE_MS,
-      })
+      .poll(() => ensemble.whenReason("MemorySufficient", "WritesRefused"))
       .toMatch(/has 256Mi.*subtrees: \/uploads/u);
     for (const path of paths.slice(50)) await client.delete(path);
     await client.create("/more", data);

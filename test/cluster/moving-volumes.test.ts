@@ -13,7 +13,7 @@ import {
 import { openKubeClient } from "./support/kube-client.ts";
 import { CLUSTER_HOME, apply, kubectl } from "./support/kubectl.ts";
 import { NODES, drainNode } from "./support/nodes.ts";
-import { PATIENCE_MS, SPEC } from "./support/on-three-nodes.ts";
+import { SPEC } from "./support/on-three-nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "moving";
@@ -87,7 +87,7 @@ test("a drained member waits for its volume, says so, and keeps its data", async
   const storage = { size: "100Mi", storageClassName: "moving" };
   const placement = { replaceAfterSeconds: 10, allowMajorityInOnePlace: true };
   await ensemble.want({ ...SPEC, storage, placement });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const load = await UnderLoad.start(ensemble.connectString);
   const volumes = async () => (await ensemble.claims()).map(({ spec }) => spec.volumeName);
   const [before, leader] = [await volumes(), await ensemble.leader()];
@@ -96,9 +96,9 @@ test("a drained member waits for its volume, says so, and keeps its data", async
   const node = (await nodeOfLeader())!;
   const { tookMs } = await load.during("the leader's volume moves", async () => {
     await drainNode(node);
-    const message = await ensemble.whenReason("Degraded", "PodRefused", PATIENCE_MS);
+    const message = await ensemble.whenReason("Degraded", "PodRefused");
     expect(message).toContain("Multi-Attach");
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
   console.log(load.format());
   expect(await load.finish()).toEqual([]);

@@ -13,18 +13,12 @@ import {
   repairNode,
   whenNodeIsReady,
 } from "./support/nodes.ts";
-import {
-  NAMESPACE,
-  PATIENCE_MS,
-  ensemble,
-  podNamed,
-  useEnsemble,
-} from "./support/on-three-nodes.ts";
+import { NAMESPACE, ensemble, podNamed, useEnsemble } from "./support/on-three-nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 import { IMAGE } from "./support/versions.ts";
 
-const PATIENCE = { timeout: PATIENCE_MS, interval: 500 };
+const POLL = { interval: 500 };
 
 /** Prints whether the address in its arguments accepts a connection. */
 const KNOCK = `net.connect(+process.argv[2],process.argv[1]).setTimeout(3000)
@@ -42,7 +36,7 @@ async function knock(from: string, to: PodSeen, port: number): Promise<string> {
  * Returns the former leader's pod from before and after that.
  */
 async function troubleLeader(root: string, trouble: (node: string) => Promise<void>) {
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const load = await UnderLoad.start(ensemble.connectString, { root });
   const leader = await ensemble.leader();
   const before = (await podNamed(leader))!;
@@ -51,13 +45,13 @@ async function troubleLeader(root: string, trouble: (node: string) => Promise<vo
     await trouble(node);
     const others = (await ensemble.pods()).filter(({ metadata }) => metadata.name !== leader);
     const leaders = expect.toBeOneOf(others.map(({ metadata }) => metadata.name));
-    await expect.poll(() => ensemble.leader(), PATIENCE).toEqual(leaders);
+    await expect.poll(() => ensemble.leader(), POLL).toEqual(leaders);
     const ready = async () => (await ensemble.observe()).status?.readyReplicas;
-    await expect.poll(ready, PATIENCE).toBe(2);
+    await expect.poll(ready, POLL).toBe(2);
   });
   await load.during(`${root}: it is back`, async () => {
     await repairNode(node);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
   console.log(load.format());
   expect(await load.finish()).toEqual([]);
@@ -74,7 +68,7 @@ describe.skipIf(!HAS_PODS)("On three nodes", () => {
     expect(pods.map(({ spec }) => spec.nodeName).sort()).toEqual(NODES);
     const zones = "{..labels.topology\\.kubernetes\\.io/zone}";
     expect(await kubectl(`get nodes -o jsonpath=${zones}`)).toBe("zone-1 zone-2 zone-3");
-    await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
+    await ensemble.whenReason("FaultTolerant", "SpreadOverZones");
   });
 
   test("a stranger's pod reaches the ports for clients and metrics, and no other", async () => {

@@ -12,8 +12,7 @@ import {
 import { apply, clusterEnv, get, kubectl, must } from "./support/kubectl.ts";
 
 const NAMESPACE = "with-operator";
-const PATIENCE_MS = 90_000;
-const POLL = { timeout: PATIENCE_MS, interval: 500 };
+const POLL = { interval: 500 };
 
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
 const backups = new BackupObjects(NAMESPACE);
@@ -50,7 +49,7 @@ afterAll(async () => {
 
 test("a refused pod is reported in the words of this version of Kubernetes", async () => {
   await ensemble.want({ podTemplate: { nodeSelector: { "old-pool": "yes" } } });
-  expect(await ensemble.whenReason("Degraded", "PodRefused", PATIENCE_MS)).toContain("quota");
+  expect(await ensemble.whenReason("Degraded", "PodRefused")).toContain("quota");
 });
 
 test("a field that leaves the spec leaves the archiver", async () => {

@@ -10,7 +10,7 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { apply, kubectl } from "./support/kubectl.ts";
-import { PATIENCE_MS, SPEC } from "./support/on-three-nodes.ts";
+import { SPEC } from "./support/on-three-nodes.ts";
 
 const NAMESPACE = "elsewhere";
 const clusterDomain = "corp.example";
@@ -37,17 +37,17 @@ afterAll(async () => {
 test("an Ensemble with the usual domain is told the right one", async () => {
   const wrong = new EnsembleOnCluster(NAMESPACE, "wrong");
   await wrong.want(SPEC);
-  const message = await wrong.whenReason("Stalled", "SpecRefused", PATIENCE_MS);
+  const message = await wrong.whenReason("Stalled", "SpecRefused");
   expect(message).toContain(`expected ${clusterDomain}`);
 });
 
 test("an ensemble forms, grows, and tells its status", async () => {
   await ensemble.want({ ...SPEC, clusterDomain });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   for (const { status } of await ensemble.pods()) expect(status.podIP).toContain(":");
   await shell("create /kept");
   await ensemble.want({ ...SPEC, clusterDomain, observers: 1 });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expect(await kubectl(`ensemble status demo -n ${NAMESPACE}`)).toMatch(/^WELL/u);
 });
 
@@ -62,7 +62,7 @@ test("it is archived, restored and rolled", async () => {
   const { ensembleUid } = (await ensemble.observe()).status ?? {};
   await backups.apply("EnsembleRestore", "demo", { ensemble: "demo", backup: "demo", ensembleUid });
   await backups.whenPhase("ensemblerestore demo", "Complete");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const nodes = await shell("ls /");
   expect([nodes.includes("kept"), nodes.includes("dropped")]).toEqual([true, false]);
 });

@@ -18,7 +18,6 @@ const STEP_MS_MAX = 40_000;
 const ROLL_GAP_MS_MAX = 1000;
 /** Milliseconds without any event, to measure the write gaps that the machine itself causes. */
 const REST_MS = 15_000;
-const PATIENCE_MS = 120_000;
 
 const BASE = {
   version: VERSION,
@@ -32,7 +31,7 @@ let load: UnderLoad;
 
 async function scale(replicas: number, version = VERSION): Promise<void> {
   await ensemble.want({ ...BASE, replicas, version });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 beforeAll(async () => {

@@ -18,8 +18,7 @@ import {
 import { apply, clusterEnv, get, kubectl, must, run, type Ran } from "./support/kubectl.ts";
 import { NODES, ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 
-const PATIENCE_MS = 120_000;
-const withRetry = { timeout: PATIENCE_MS, interval: 200 };
+const withRetry = { interval: 200 };
 
 const namespace = "backups";
 const ensemble = new EnsembleOnCluster(namespace, "three");
@@ -70,7 +69,7 @@ beforeAll(async () => {
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     podTemplate: { ...ONE_IN_EACH_ZONE, terminationGracePeriodSeconds: 10 },
   });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await backups.apply("EnsembleBackupSchedule", "three", { ensemble: "three", store: "offsite" });
   await backups.whenPhase("ensemblebackupschedule three", "Archiving");
   for (const node of ["/app", "/app/config precious"]) {
@@ -225,7 +224,7 @@ describe("On a broken ensemble", () => {
       .poll(last, withRetry)
       .toMatchObject({ state: "well", operator: { isRunning: false } });
     await kubectl(`cordon ${nodes}`);
-    await ensemble.deletePods(["three-0", "three-1"], PATIENCE_MS);
+    await ensemble.deletePods(["three-0", "three-1"]);
     await expect.poll(last, withRetry).toMatchObject({
       state: "down",
       members: [{ state: "Unschedulable" }, { state: "Unschedulable" }, { state: "has no leader" }],

@@ -14,7 +14,7 @@ import {
 } from "./support/ensemble-on-cluster.ts";
 import { eventually } from "./support/eventually.ts";
 import { CLUSTER_HOME, apply, kubectl, must } from "./support/kubectl.ts";
-import { PATIENCE_MS, SPEC } from "./support/on-three-nodes.ts";
+import { SPEC } from "./support/on-three-nodes.ts";
 
 const NAMESPACE = "ruled";
 const USER = 1_000_680_000;
@@ -75,7 +75,7 @@ beforeAll(async () => {
   );
   const bare = () => kubectl(`create secret generic bare -n ${NAMESPACE} --dry-run=server`);
   const isRefused = async () => (await bare().catch(String)).includes("No team");
-  await eventually("the policy is in force", isRefused, 60_000);
+  await eventually("the policy is in force", isRefused);
 });
 
 afterAll(async () => {
@@ -89,9 +89,9 @@ afterAll(async () => {
 
 test("an Ensemble says what is refused, and starts once it has the label", async () => {
   await ensemble.want(SPEC);
-  expect(await ensemble.whenReason("Stalled", "ObjectRefused", PATIENCE_MS)).toContain("No team");
+  expect(await ensemble.whenReason("Stalled", "ObjectRefused")).toContain("No team");
   await ensemble.want({ ...SPEC, podTemplate, commonMetadata: { labels } });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expect(await kubectl(`exec demo-0 -n ${NAMESPACE} -- id -u`)).toBe(`${USER}\n`);
 });
 
@@ -116,7 +116,7 @@ test("archiver, backup and restore run", async () => {
   const { ensembleUid } = (await ensemble.observe()).status ?? {};
   await backups.apply("EnsembleRestore", "demo", { ensemble: "demo", backup: "demo", ensembleUid });
   await backups.whenPhase("ensemblerestore demo", "Complete");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 });
 
 test("a new annotation reaches all objects and the next claims, without a restart", async () => {
@@ -127,11 +127,11 @@ test("a new annotation reaches all objects and the next claims, without a restar
   const kinds = "sts,deploy,pvc,svc,secrets,pdb,netpol";
   const selector = "app.kubernetes.io/name";
   const columns = "custom-columns=:.metadata.name,:.metadata.annotations.tier --no-headers";
-  const poll = { timeout: PATIENCE_MS, interval: 1000 };
+  const poll = { interval: 1000 };
   const all = () => kubectl(`get ${kinds} -l ${selector} -n ${NAMESPACE} -o ${columns}`);
   await expect.poll(all, poll).not.toContain("<none>");
   const path = "jsonpath={.items[*].spec.volumeClaimTemplates[0].metadata.annotations.tier}";
   await expect.poll(() => kubectl(`get sts -n ${NAMESPACE} -o ${path}`), poll).toBe("gold gold");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expect(await uids()).toEqual(before);
 });

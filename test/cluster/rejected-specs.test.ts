@@ -11,9 +11,9 @@ import {
 } from "./support/ensemble-on-cluster.ts";
 import { CLUSTER_HOME, apply, kubectl } from "./support/kubectl.ts";
 import { NODES, repairNode } from "./support/nodes.ts";
-import { NAMESPACE, PATIENCE_MS, ensemble, podNamed } from "./support/on-three-nodes.ts";
+import { NAMESPACE, ensemble, podNamed } from "./support/on-three-nodes.ts";
 
-const POLL = { timeout: PATIENCE_MS, interval: 1000 };
+const POLL = { interval: 1000 };
 
 const field = (what: string, path: string) => () =>
   kubectl(`get ${what} -n ${NAMESPACE} -o jsonpath={${path}}`);
@@ -57,10 +57,10 @@ afterAll(async () => {
 
 test("unbound claims are replaced when their storage class is corrected", async () => {
   await ensemble.want(specIn("absent"));
-  const message = await ensemble.whenReason("Degraded", "PodUnschedulable", PATIENCE_MS);
+  const message = await ensemble.whenReason("Degraded", "PodUnschedulable");
   expect(message).toContain("is unbound: check its storage class");
   await ensemble.want(specIn("movable"));
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expect(await field("pod/demo-0", ".status.qosClass")()).toBe("Burstable");
   await shell("create /kept original");
 });
@@ -84,11 +84,11 @@ test("voters spread after a drain, despite a rejected spec and a new operator", 
   await kubectl(
     `drain ${node} --delete-emptydir-data --pod-selector=app.kubernetes.io/name=ensemble`,
   );
-  await ensemble.whenReason("FaultTolerant", "MajorityOnNode", PATIENCE_MS);
+  await ensemble.whenReason("FaultTolerant", "MajorityOnNode");
   await kubectl(`uncordon ${node}`);
-  await ensemble.whenReason("FaultTolerant", "SpreadOverZones", PATIENCE_MS);
-  await ensemble.whenReason("Ready", "AsWanted", PATIENCE_MS);
-  await ensemble.whenReason("Stalled", "ObjectRefused", PATIENCE_MS);
+  await ensemble.whenReason("FaultTolerant", "SpreadOverZones");
+  await ensemble.whenReason("Ready", "AsWanted");
+  await ensemble.whenReason("Stalled", "ObjectRefused");
   expect(await volumeNames()).toBe(before);
 });
 
@@ -96,7 +96,7 @@ test("members move to a new storage class on request", async () => {
   await ensemble.want(specIn("local"));
   await kubectl(`annotate pvc --all -n ${NAMESPACE} ensemble.dev/move=true`);
   await expect.poll(field("pvc", "..storageClassName"), POLL).toBe("local local local");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expect(await shell("get /kept")).toContain("original");
   expect(await ensemble.events("QuorumLost")).toEqual([]);
 });

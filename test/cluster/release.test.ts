@@ -22,7 +22,6 @@ import { loadImage } from "./support/images.ts";
 import { apply, clusterEnv, kubectl, must, run } from "./support/kubectl.ts";
 import { VERSION } from "./support/versions.ts";
 
-const PATIENCE_MS = 240_000;
 /** A little above the size that docs/operate/image.md states. */
 const IMAGE_BYTES_MAX = 100e6;
 const SMALL = {
@@ -57,7 +56,7 @@ async function install(tarball: string, ...flags: string[]): Promise<string> {
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, "package.json"), "{}");
   const args = ["install", "--no-audit", "--no-fund", ...flags, tarball];
-  await runCommand("npm", args, { cwd, timeoutMs: PATIENCE_MS });
+  await runCommand("npm", args, { cwd });
   return cwd;
 }
 
@@ -81,7 +80,7 @@ async function expectLock(entry: string, library: string, cwd: string): Promise<
 /** Takes a lock in the members' pods, which must run the archive's image. */
 async function expectService(ensemble: EnsembleOnCluster): Promise<void> {
   const { namespace, name } = ensemble;
-  expect((await ensemble.whenReady(PATIENCE_MS)).status?.readyReplicas).toBe(3);
+  expect((await ensemble.whenReady()).status?.readyReplicas).toBe(3);
   const digest = (await readImage()).config.replace("blobs/sha256/", "sha256:");
   const images = await kubectl(
     `get pods -n ${namespace} -o jsonpath={..containerStatuses..imageID}`,
@@ -132,11 +131,11 @@ test("the image is small, keeps its health check, and stands in for ZooKeeper's"
   });
   onTestFinished(async () => {
     await kubectl("delete pod released -n default --ignore-not-found");
-  }, PATIENCE_MS);
+  });
   await kubectl(`run released -n default --image=${name}`);
   const exec = (line: string) => ["exec", "released", "-n", "default", "--", "bash", "-ec", line];
   const isHealthy = async () => (await run("kubectl", exec("ensemble-healthcheck"))).code === 0;
-  await eventually("the server is healthy", isHealthy, PATIENCE_MS);
+  await eventually("the server is healthy", isHealthy);
   const inPod = (line: string): Promise<string> => must("kubectl", exec(line));
   expect(await inPod("echo srvr | nc localhost 2181")).toContain("Mode: standalone");
   expect(await inPod("zkCli.sh ls /")).toBe("[zookeeper]\n");
@@ -151,7 +150,7 @@ test("install.yaml runs an ensemble, and the plugin from krew reports on it", as
   onTestFinished(async () => {
     await kubectl(`delete namespace ${ensemble.namespace} --ignore-not-found --timeout=110s`);
     await removeOperator();
-  }, PATIENCE_MS);
+  });
   await must("kubectl", ["apply", "--server-side", "-f", pathOf("install")]);
   await kubectl(`rollout status deployment -n ${OPERATOR_NAMESPACE} --timeout=180s`);
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: ensemble.namespace } });
@@ -178,7 +177,7 @@ test("the two charts run an ensemble", async () => {
     await kubectl(`delete namespace ${ensemble.namespace} --ignore-not-found --timeout=110s`);
     await run("helm", ["uninstall", "ensemble-operator", "-n", OPERATOR_NAMESPACE]);
     await removeOperator();
-  }, PATIENCE_MS);
+  });
   const operator = ["ensemble-operator", pathOf("operatorChart"), "-n", OPERATOR_NAMESPACE];
   await must("helm", ["install", ...operator, "--create-namespace", "--wait"]);
   const three = ["three", pathOf("ensembleChart"), "-n", ensemble.namespace, "--create-namespace"];

@@ -17,7 +17,6 @@ import { Restoring } from "./support/restoring.ts";
 import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "restores";
-const PATIENCE_MS = 240_000;
 const OUTAGE_MS_MAX = 10_000;
 const SPEC = {
   storage: { size: "100Mi" },
@@ -40,10 +39,10 @@ async function exchange(next: string): Promise<string | undefined> {
 
 async function recreate(spec: object, ...alsoDeleted: string[]): Promise<void> {
   await kubectl(`delete ensemble three -n ${NAMESPACE}`);
-  await eventually("the pods end", async () => (await ensemble.pods()).length === 0, PATIENCE_MS);
+  await eventually("the pods end", async () => (await ensemble.pods()).length === 0);
   for (const claim of alsoDeleted) await kubectl(`delete pvc ${claim} -n ${NAMESPACE}`);
   await ensemble.want(spec);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 beforeAll(async () => {
@@ -52,15 +51,15 @@ beforeAll(async () => {
   await backups.storeOnVolume("store");
   // The volume of the fourth member rests from now on.
   await ensemble.want({ ...SPEC, replicas: 4 });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await ensemble.want(SPEC);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const client = await connect(ensemble.connectString, { transport: clusterTransport });
   await client.create("/value", "saved");
   await client.close();
   await restoring.backUp("saved");
   await exchange("spoilt");
-}, 2 * PATIENCE_MS);
+});
 
 afterAll(async () => {
   await kubectl(`delete namespace ${NAMESPACE} --timeout=110s`);
@@ -72,7 +71,7 @@ test("a restore that is cancelled costs no session and no write, and leaves noth
   const load = await UnderLoad.start(ensemble.connectString);
   await load.during("a cancelled restore", () => restoring.beginAndCancel("cancelled", "saved"));
   expect(await load.finish()).toEqual([]);
-  expect((await ensemble.whenReady(PATIENCE_MS)).status?.ensembleUid).toBe(before);
+  expect((await ensemble.whenReady()).status?.ensembleUid).toBe(before);
   expect(await exchange("spoilt")).toBe("spoilt");
 });
 
@@ -80,11 +79,11 @@ test("after the switch, a restore ends without its object and with another opera
   const before = await restoring.uid();
   const outageMs = await restoring.measureOutage(async () => {
     await restoring.begin("deleted", "saved");
-    await eventually("the switch", async () => (await restoring.uid()) !== before, PATIENCE_MS);
+    await eventually("the switch", async () => (await restoring.uid()) !== before);
     await restoring.remove("deleted");
     await kubectl(`delete pod -l ${OPERATOR} -n ${OPERATOR_NAMESPACE} --wait=false`);
-    await ensemble.whenReason("Recovered", "Recovered", PATIENCE_MS);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReason("Recovered", "Recovered");
+    await ensemble.whenReady();
   });
   console.log(`Without service for ${outageMs} ms`);
   expect(await exchange("spoilt")).toBe("saved");
@@ -103,7 +102,7 @@ test("a dead node does not stop a restore, and its member returns to the restore
   )!;
   await killNode(node);
   await whenNodeIsReady(node, "Unknown");
-  await ensemble.whenReason("Degraded", "NodeLost", PATIENCE_MS);
+  await ensemble.whenReason("Degraded", "NodeLost");
   const outageMs = await restoring.measureOutage(async () => {
     await restoring.begin("beside-dead", "saved");
     await backups.whenPhase("ensemblerestore beside-dead", "Complete");
@@ -111,7 +110,7 @@ test("a dead node does not stop a restore, and its member returns to the restore
   console.log(`Without service for ${outageMs} ms`);
   expect(await exchange("newest")).toBe("saved");
   await repairNode(node);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   expectDurationBelow(outageMs, OUTAGE_MS_MAX);
 });
 

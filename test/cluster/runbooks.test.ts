@@ -15,7 +15,6 @@ import { eventually } from "./support/eventually.ts";
 import { apply, kubectl, run } from "./support/kubectl.ts";
 import { ONE_IN_EACH_ZONE } from "./support/nodes.ts";
 
-const PATIENCE_MS = 240_000;
 const namespace = "runbooks";
 const ensemble = new EnsembleOnCluster(namespace, "three");
 const backups = new BackupObjects(namespace);
@@ -49,8 +48,8 @@ beforeAll(async () => {
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     podTemplate: { ...ONE_IN_EACH_ZONE, terminationGracePeriodSeconds: 10 },
   });
-  await ensemble.whenReady(PATIENCE_MS);
-}, 2 * PATIENCE_MS);
+  await ensemble.whenReady();
+});
 
 afterAll(async () => {
   const patch = '{"spec":{"deletionProtection":false}}';
@@ -58,7 +57,7 @@ afterAll(async () => {
   await eventually("protection is off", async () => !(await isDenied(`namespace/${namespace}`)));
   await kubectl(`delete namespace ${namespace} --ignore-not-found --timeout=110s`);
   await removeOperator();
-}, PATIENCE_MS);
+});
 
 test("the steps work with mutual TLS, ACLs and deletion protection", async () => {
   const folder = temporaryFolder();
@@ -95,7 +94,7 @@ test("the steps work with mutual TLS, ACLs and deletion protection", async () =>
     "guest",
   );
   expect(denied).toEqual([expect.stringContaining("permission denied")]);
-  await expect.poll(() => isDenied("pvc/data-three-0"), { timeout: 60_000 }).toBe(true);
+  await expect.poll(() => isDenied("pvc/data-three-0")).toBe(true);
   const repeated = scripts.map((one) => one.replace(/^kubectl delete.*/mu, "$& || $&"));
   expect(await failing(repeated)).toEqual([]);
   await expect.poll(() => isDenied("pvc/data-three-0")).toBe(true);

@@ -23,7 +23,6 @@ import { apply, kubectl, run } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
 
 const NAMESPACE = "secrets";
-const PATIENCE_MS = 400_000;
 const FOLDER = "/etc/ensemble-secrets/kerberos";
 const DATA = "/var/lib/ensemble/data";
 const VALUE = "unmistakable";
@@ -113,7 +112,7 @@ beforeAll(async () => {
   await installOperator();
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
   await ensemble.want(PLAIN);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await backups.storeOnVolume("near");
   await backups.apply("EnsembleBackupSchedule", "three", { ensemble: "three", store: "near" });
 });
@@ -128,7 +127,7 @@ afterAll(async () => {
 test("no pod is replaced while a Secret is missing", async () => {
   const before = await podUids();
   await ensemble.want(SECURED);
-  const message = await ensemble.whenReason("Degraded", "FilesUnusable", PATIENCE_MS);
+  const message = await ensemble.whenReason("Degraded", "FilesUnusable");
   expect(message).toContain("Secret disk not found");
   expect(await podUids()).toEqual(before);
 });
@@ -142,7 +141,7 @@ test("encryption and Kerberos between members come on under clients", async () =
     });
     await putSecret("disk", { keys: OLD_KEY });
     await admit("three-0", "three-1", "three-2");
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
   console.log(load.format());
   expect(await load.finish()).toEqual([]);
@@ -151,7 +150,7 @@ test("encryption and Kerberos between members come on under clients", async () =
 
 test("only clients with a ticket are served, and the archiver gets their closed nodes", async () => {
   await ensemble.want(SECURED);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const acl = [{ perms: 31, id: { scheme: "sasl", id: "alice@A.TEST" } }];
   await asAlice((client) => client.create("/hers", VALUE, { acl }));
   const stranger = await connect(ensemble.connectString, { transport: clusterTransport });
@@ -166,28 +165,26 @@ test("only clients with a ticket are served, and the archiver gets their closed 
 
 test("a new member says that the keytab lacks it, and joins once it is there", async () => {
   await ensemble.want({ ...SECURED, observers: 1 });
-  const degraded = () => ensemble.whenReason("Degraded", "MemberFailing", PATIENCE_MS);
-  await expect.poll(degraded, { timeout: PATIENCE_MS }).toMatch(/keytab.*three-observers-0/u);
+  const degraded = () => ensemble.whenReason("Degraded", "MemberFailing");
+  await expect.poll(degraded).toMatch(/keytab.*three-observers-0/u);
   await admit("three-observers-0");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await ensemble.want(SECURED);
-  await ensemble.whenReady(PATIENCE_MS);
-  await expect.poll(podUids, { timeout: PATIENCE_MS, interval: 500 }).toHaveLength(3);
+  await ensemble.whenReady();
+  await expect.poll(podUids, { interval: 500 }).toHaveLength(3);
 });
 
 test("a key that disks need is missed at once, and a new one needs no restart", async () => {
   const before = await podUids();
   await putSecret("disk", { keys: NEW_KEY });
-  expect(await ensemble.whenReason("Degraded", "FilesUnusable", PATIENCE_MS)).toContain(
-    idOf(OLD_KEY),
-  );
+  expect(await ensemble.whenReason("Degraded", "FilesUnusable")).toContain(idOf(OLD_KEY));
   await putSecret("disk", { keys: `${NEW_KEY}\n${OLD_KEY}` });
-  await ensemble.whenReason("Degraded", "AsExpected", PATIENCE_MS);
+  await ensemble.whenReason("Degraded", "AsExpected");
   const isInUse = async (): Promise<boolean> => {
     await asAlice((client) => client.setData("/hers", VALUE));
     return (await keysOnDisks()).every((table) => table.includes(idOf(NEW_KEY)));
   };
-  await expect.poll(isInUse, { timeout: PATIENCE_MS, interval: 2000 }).toBe(true);
+  await expect.poll(isInUse, { interval: 2000 }).toBe(true);
   expect(await podUids()).toEqual(before);
 });
 
@@ -206,19 +203,19 @@ test("a restore waits for the KDC, and goes onto encrypted disks", async () => {
   expect((await ensemble.observe()).status).toMatchObject({ ensembleUid, readyReplicas: 3 });
   await kdc.start();
   await backups.whenPhase("ensemblerestore back", "Complete");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   await expectHiddenValue();
   for (const table of await keysOnDisks()) expect(table).not.toMatch(/^none /mu);
 });
 
 test("one encrypted disk is enough for a recovery", async () => {
   await kubectl(`delete pvc data-three-1 data-three-2 -n ${NAMESPACE} --wait=false`);
-  await ensemble.deletePods(["three-1", "three-2"], PATIENCE_MS);
-  await ensemble.whenReason("Degraded", "QuorumLost", PATIENCE_MS);
+  await ensemble.deletePods(["three-1", "three-2"]);
+  await ensemble.whenReason("Degraded", "QuorumLost");
   const { ensembleUid, members } = (await ensemble.observe()).status ?? {};
   const recovery = { survivor: 1, ensembleUid, zxid: members?.[0]?.zxid, acceptDataLoss: true };
   await ensemble.want({ ...SECURED, recovery });
-  const { status } = await ensemble.whenReady(PATIENCE_MS);
+  const { status } = await ensemble.whenReady();
   expect(status?.ensembleUid).not.toBe(ensembleUid);
   await expectHiddenValue();
 });

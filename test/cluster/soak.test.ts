@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { seededRandom } from "../../src/base/index.ts";
 import { dumpTree } from "../support/checks/tree-dump.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
@@ -31,7 +32,6 @@ import { NEXT_VERSION, VERSION } from "./support/versions.ts";
 const SEED = Number(process.env["ENSEMBLE_SEED"] ?? Math.floor(Date.now() / 1000));
 const LENGTH_MS = Number(process.env["ENSEMBLE_SOAK_MINUTES"] ?? 30) * 60_000;
 const NAMESPACE = "soak";
-const PATIENCE_MS = 300_000;
 const VERSIONS = [VERSION, NEXT_VERSION];
 /** The chance that the operator is killed during an event, and the latest time for it. */
 const KILL_CHANCE = 0.4;
@@ -63,7 +63,7 @@ function pick<T>(items: readonly T[]): T {
 async function change(fields: Partial<typeof spec>): Promise<void> {
   spec = { ...spec, ...fields };
   await ensemble.want(spec);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 /** Returns all nodes of the clients, with what a restore keeps of them. */
@@ -100,7 +100,7 @@ async function troubleNode(trouble: (node: string) => Promise<void>): Promise<vo
   if (trouble !== drainNode) await sleep(random.next() * HEALING_MS_MAX);
   await load.progress();
   await repairNode(node);
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }
 
 const UNDER_LOAD: Record<string, () => Promise<void>> = {
@@ -122,7 +122,7 @@ const WITHOUT_LOAD: Record<string, () => Promise<void>> = {
       await restoring.backups.whenPhase(`ensemblerestore ${name}`, "Complete");
     });
     console.log(`Without service for ${outageMs} ms`);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
     expect(await readNodes()).toEqual(saved.nodes);
   },
 };
@@ -139,14 +139,14 @@ beforeAll(async () => {
   await change({});
   load = await UnderLoad.start(ensemble.connectString, { root: "/load" });
   await withoutLoad(backUp);
-}, PATIENCE_MS);
+});
 
 afterAll(async () => {
   await kubectl(`delete namespace ${NAMESPACE} --timeout=110s`);
   await removeOperator();
 });
 
-const timeout = LENGTH_MS + 3 * PATIENCE_MS;
+const timeout = LENGTH_MS + 3 * DEADLINE_MS;
 
 test(`no session and no acknowledged write is lost, with seed ${SEED}`, { timeout }, async () => {
   const endMs = performance.now() + LENGTH_MS;
@@ -165,7 +165,7 @@ test(`no session and no acknowledged write is lost, with seed ${SEED}`, { timeou
       loaded ? load.during(name, loaded) : withoutLoad(unloaded!),
       killMs === null ? null : killOperator(killMs),
     ]);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   }
   console.log(load.format());
   for (const reason of ["PodAbandoned", "Fenced", "MemberMoving"]) {

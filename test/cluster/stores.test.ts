@@ -22,7 +22,6 @@ import { apply, kubectl } from "./support/kubectl.ts";
 
 const [NAMESPACE, S3_NAMESPACE] = ["stores", "minio"];
 const HOST = `minio.${S3_NAMESPACE}.svc`;
-const PATIENCE_MS = 240_000;
 const DOCKERFILE = fileURLToPath(new URL("./minio/Dockerfile", import.meta.url));
 const [USER, KEY] = ["owner", "dummy-secret"];
 
@@ -123,7 +122,7 @@ beforeAll(async () => {
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     networkPolicy: { egress: [TO_S3] },
   });
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
 }, 15 * 60_000);
 
 afterAll(async () => {
@@ -179,13 +178,13 @@ test("a backup in the bucket is restored in place, and both schedules go on", as
     ensembleUid,
   });
   await backups.whenPhase("ensemblerestore back", "Complete");
-  await ensemble.whenReady(PATIENCE_MS);
+  await ensemble.whenReady();
   const client = await connectToPods();
   expect((await client.getChildren("/")).children.toSorted()).toEqual(["first", "zookeeper"]);
   await client.close();
   const archive = (await ensemble.observe()).status?.ensembleUid;
   for (const name of ["near", "far"]) {
     const status = () => backups.whenPhase(`ensemblebackupschedule ${name}`, "Archiving");
-    await expect.poll(status, { timeout: PATIENCE_MS, interval: 1000 }).toMatchObject({ archive });
+    await expect.poll(status, { interval: 1000 }).toMatchObject({ archive });
   }
 });

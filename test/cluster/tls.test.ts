@@ -18,7 +18,6 @@ import { HAS_PODS } from "./support/which-cluster.ts";
 
 const NAMESPACE = "tls";
 const DOMAIN = `${NAMESPACE}.svc.cluster.local`;
-const PATIENCE_MS = 240_000;
 const ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const OWNER = { auth: [{ scheme: "digest", auth: "owner:secret" }] };
 const BASE = {
@@ -47,8 +46,8 @@ const issue = (commonName: string, hosts: string[]) =>
 
 async function want(tls: object, reason = "InSync"): Promise<void> {
   await ensemble.want({ ...BASE, tls: { overlapSeconds: 0, ...tls } });
-  await ensemble.whenReady(PATIENCE_MS);
-  await ensemble.whenReason("TlsInSync", reason, PATIENCE_MS);
+  await ensemble.whenReady();
+  await ensemble.whenReason("TlsInSync", reason);
 }
 
 /** Connects to the first member, and returns the client's identities. */
@@ -64,7 +63,7 @@ async function untilArchiverFollowsWithTls(): Promise<void> {
   // An archiver takes an id that no member has.
   const id: unknown = expect.toSatisfy((found: number | null) => (found ?? 0) > BASE.replicas);
   const archiver: unknown = expect.objectContaining({ port: "quorum", id, tls: true });
-  await expect.poll(connections, { timeout: PATIENCE_MS, interval: 500 }).toContainEqual(archiver);
+  await expect.poll(connections, { interval: 500 }).toContainEqual(archiver);
   await expect.poll(async () => (await connections()).filter(({ tls }) => !tls)).toEqual([]);
 }
 
@@ -92,12 +91,12 @@ describe.skipIf(!HAS_PODS)("An ensemble without TLS", () => {
       ours("EnsembleBackupSchedule", { ensemble: "zk", store: "zk", schedule: "0 0 1 1 *" }),
     );
     load = await UnderLoad.start(ensemble.connectString);
-  }, PATIENCE_MS);
+  });
 
   afterAll(async () => {
     await kubectl(`delete namespace ${NAMESPACE} --ignore-not-found --timeout=110s`);
     await removeOperator();
-  }, PATIENCE_MS);
+  });
 
   test("turns it on, for members, its archiver and a client with a token", async () => {
     await load.during("turn TLS on", () => want({ enabled: true }));

@@ -10,8 +10,6 @@ import { eventually } from "./support/eventually.ts";
 import { clusterEnv, kubectl } from "./support/kubectl.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 
-const PATIENCE_MS = 120_000;
-
 describe.skipIf(!HAS_PODS)("The tutorial", () => {
   beforeAll(removeDefinitions);
   afterAll(removeOperator);
@@ -32,15 +30,15 @@ describe.skipIf(!HAS_PODS)("The tutorial", () => {
 
     const alice = page.start("lock");
     // kubectl may print a warning of its own before the token.
-    await expect.poll(alice.output, { timeout: PATIENCE_MS }).toMatch(/^\d+\n/mu);
+    await expect.poll(alice.output).toMatch(/^\d+\n/mu);
     await page.repeat("contend", 124);
 
     const old = new Set((await ensemble.pods()).map(({ metadata }) => metadata.uid));
     await page.run("kill");
     const isReplaced = async (): Promise<boolean> =>
       (await ensemble.pods()).some(({ metadata }) => !old.has(metadata.uid));
-    await eventually("the leader's pod is replaced", isReplaced, PATIENCE_MS);
-    await ensemble.whenReady(PATIENCE_MS);
+    await eventually("the leader's pod is replaced", isReplaced);
+    await ensemble.whenReady();
     await page.repeat("status");
     await page.repeat("contend", 124);
 
@@ -48,7 +46,7 @@ describe.skipIf(!HAS_PODS)("The tutorial", () => {
     await page.run("delete");
     // The command asks only at a terminal.
     const restore = page.start("restore", [/.+/u, "script -qec '$&' /dev/null"]);
-    await expect.poll(restore.output, { timeout: PATIENCE_MS }).toContain("Type the name");
+    await expect.poll(restore.output).toContain("Type the name");
     restore.type("three");
     expect(await restore.exit, restore.output()).toBe(0);
     await page.whenShown("restore", restore.output);

@@ -27,7 +27,6 @@ const COMMIT = {
 /** Whether the old CRD lacks `spec.commonMetadata`. */
 const DROPS_FIELD = OLD === "0.1.0" || OLD === "0.2.0";
 const NAMESPACE = "upgraded";
-const PATIENCE_MS = 240_000;
 /** Longer than the operator's pause between two looks at an ensemble that is as wanted. */
 const QUIET_MS = 20_000;
 const SMALL = {
@@ -83,7 +82,7 @@ test(`the operator of ${COMMIT} runs ensembles, a schedule and a backup`, async 
   if (OLD === "0.1.0") await apply(ADMIT_ALL);
   await three.want(SMALL);
   await pinned.want({ ...SMALL, replicas: 1, version: OLD });
-  await Promise.all([three.whenReady(PATIENCE_MS), pinned.whenReady(PATIENCE_MS)]);
+  await Promise.all([three.whenReady(), pinned.whenReady()]);
   await backups.storeOnVolume("near");
   const spec = { ensemble: "three", store: "near" };
   await backups.apply("EnsembleBackupSchedule", "three", spec);
@@ -111,9 +110,9 @@ test("the upgrade replaces each pod at most once, and loses no session or write"
   };
   await isOver();
   await load.during("helm upgrade", () =>
-    Promise.all([helmUpgrade("."), eventually("all members are new", isOver, PATIENCE_MS)]),
+    Promise.all([helmUpgrade("."), eventually("all members are new", isOver)]),
   );
-  await Promise.all([three.whenReady(PATIENCE_MS), pinned.whenReady(PATIENCE_MS)]);
+  await Promise.all([three.whenReady(), pinned.whenReady()]);
   await isOver();
   const replacements = Object.fromEntries([...uids].map(([name, { size }]) => [name, size - 1]));
   console.log(replacements, load.format());
@@ -134,7 +133,7 @@ test("the schedule continues its archive without a gap", async () => {
 
 test("a new ensemble begins with the old backup", async () => {
   await restored.want({ ...SMALL, replicas: 1, bootstrap: { restore: { backup: "old" } } });
-  await restored.whenReady(PATIENCE_MS);
+  await restored.whenReady();
   const client = await connect(restored.connectString, { transport: clusterTransport });
   const { children } = await client.getChildren("/").finally(() => client.close());
   expect(children.toSorted()).toEqual(["before", "zookeeper"]);
@@ -142,7 +141,7 @@ test("a new ensemble begins with the old backup", async () => {
 
 test("an upgraded ensemble is restored while its latest spec is rejected", async () => {
   await three.want({ ...SMALL, config: { maxClientCnxn: 200 } });
-  await three.whenReason("Stalled", "SpecRefused", PATIENCE_MS);
+  await three.whenReason("Stalled", "SpecRefused");
   const ensembleUid = (await three.observe()).status?.ensembleUid;
   await backups.apply("EnsembleRestore", "back", { ensemble: "three", backup: "old", ensembleUid });
   await backups.whenPhase("ensemblerestore back", "Complete");
@@ -154,14 +153,14 @@ test("a rollback is refused only while it would drop a field", async () => {
   const isInUse = async () => (await kubectl(lease)).includes("Ensemble:commonMetadata");
   await kubectl(`delete ensemble restored -n ${NAMESPACE}`);
   await three.want({ ...SMALL, version: NEW, commonMetadata: { labels: { team: "shop" } } });
-  await eventually("the field is in use", isInUse, PATIENCE_MS);
-  await three.whenReady(PATIENCE_MS);
+  await eventually("the field is in use", isInUse);
+  await three.whenReady();
   if (DROPS_FIELD) {
     await expect(must("helm", rollBack)).rejects.toThrow("would drop spec.commonMetadata");
     expect(await kubectl(`get ensemble three -n ${NAMESPACE} -o yaml`)).toContain("team: shop");
     await helmUpgrade(".");
     await three.want({ ...SMALL, version: NEW });
-    await eventually("the field is not in use", async () => !(await isInUse()), PATIENCE_MS);
+    await eventually("the field is not in use", async () => !(await isInUse()));
   }
   await must("helm", rollBack);
   const team = `get ensemble three -n ${NAMESPACE} -o jsonpath={.spec.commonMetadata.labels.team}`;

@@ -23,7 +23,6 @@ import { HAS_PODS } from "./support/which-cluster.ts";
 const NAMESPACE = "volumes";
 const CLASS = "volumes-test";
 const ON_ONE_NODE = { "kubernetes.io/hostname": "node-1" };
-const PATIENCE_MS = 120_000;
 /** Milliseconds for which the operator must do nothing without the user's consent. */
 const RESTRAINT_MS = 3000;
 
@@ -76,14 +75,14 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
     await haveClass(false);
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
     await want("100Mi");
-    await ensemble.whenReady(PATIENCE_MS);
-  }, PATIENCE_MS);
+    await ensemble.whenReady();
+  });
 
   afterAll(async () => {
     await kubectl(`delete namespace ${NAMESPACE} --wait=true --timeout=110s`);
     await kubectl(`delete storageclass ${CLASS}`);
     await removeOperator();
-  }, PATIENCE_MS);
+  });
 
   test("on one node are a risk that the doctor names", async () => {
     const { stdout } = await run(
@@ -104,15 +103,15 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
       const before = await podUids();
       await load.during("volumes may not grow", async () => {
         await want("200Mi");
-        await ensemble.whenReason("Degraded", "VolumeGrowthRefused", PATIENCE_MS);
-        await ensemble.whenReason("Ready", "VolumesDiffer", PATIENCE_MS);
+        await ensemble.whenReason("Degraded", "VolumeGrowthRefused");
+        await ensemble.whenReason("Ready", "VolumesDiffer");
       });
       expect(await ensemble.events("ActionFailed")).toContainEqual(
         expect.stringContaining("the storageclass that provisions the pvc must support resize"),
       );
       expect(await volumeSizes()).toEqual(["100Mi", "100Mi", "100Mi"]);
       const areNewOnesLarger = async (): Promise<boolean> => (await statefulSet())[1] === "200Mi";
-      await eventually("new ones must be larger", areNewOnesLarger, PATIENCE_MS);
+      await eventually("new ones must be larger", areNewOnesLarger);
       expect(await podUids()).toEqual(before);
     });
 
@@ -123,7 +122,7 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
       const { unanswered } = await load.during("volumes grow", async () => {
         // The operator repeats a refused request only after 10 minutes, but sends others at once.
         await want("300Mi");
-        await ensemble.whenReady(PATIENCE_MS);
+        await ensemble.whenReady();
       });
       await resizer.stop();
       expect(await volumeSizes()).toEqual(["300Mi", "300Mi", "300Mi"]);
@@ -169,7 +168,7 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
 
     test("leave the ensemble without a quorum", async () => {
       journal = await startJournal(ensemble.connectString);
-      await eventually("there are writes", () => journal.acknowledged.length > 100, PATIENCE_MS);
+      await eventually("there are writes", () => journal.acknowledged.length > 100);
       const leader = await ensemble.leader();
       const pods = (await ensemble.pods()).map(({ metadata }) => metadata.name);
       survivor = pods.find((name) => name !== leader) ?? "";
@@ -177,8 +176,8 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
       had = await childrenOf(await addressOf(survivor), JOURNAL);
       const claims = others.map((name) => `data-${name}`);
       await kubectl(`delete pvc ${claims.join(" ")} -n ${NAMESPACE} --wait=false`);
-      await ensemble.deletePods(others, PATIENCE_MS, " --force");
-      await ensemble.whenReason("Degraded", "QuorumLost", PATIENCE_MS);
+      await ensemble.deletePods(others, " --force");
+      await ensemble.whenReason("Degraded", "QuorumLost");
     });
 
     test("are not abandoned without the user's consent", async () => {
@@ -187,11 +186,11 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
         const empty = status?.members?.filter(({ reason }) => reason === "VolumeIncomplete");
         return empty?.map(({ id }) => id).join() === others.map(idOf).join();
       };
-      await eventually("the others say that they have nothing", areEmpty, PATIENCE_MS);
+      await eventually("the others say that they have nothing", areEmpty);
       const before = { pods: await podUids(), status: (await ensemble.observe()).status };
       lostEnsembleUid = before.status?.ensembleUid;
       await consent(false);
-      const message = await ensemble.whenReason("Recovered", "NotAccepted", PATIENCE_MS);
+      const message = await ensemble.whenReason("Recovered", "NotAccepted");
       expect(message).toMatch(/^Recovery from member \d at 0x[0-9a-f]+\. .* may be lost .*accept/u);
       await sleep(RESTRAINT_MS);
       const { status } = await ensemble.observe();
@@ -202,9 +201,9 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
     test("are abandoned with the user's consent, and three members serve again", async () => {
       const startedMs = performance.now();
       await consent(true);
-      await ensemble.whenReason("Recovered", "Recovered", PATIENCE_MS);
+      await ensemble.whenReason("Recovered", "Recovered");
       const aloneMs = performance.now() - startedMs;
-      const { status } = await ensemble.whenReady(PATIENCE_MS);
+      const { status } = await ensemble.whenReady();
       const tookMs = performance.now() - startedMs;
       console.log(
         `Recovery: one served after ${Math.round(aloneMs)} ms, three after ${Math.round(tookMs)} ms`,
@@ -224,7 +223,7 @@ describe.skipIf(!HAS_PODS)("The volumes of an ensemble", () => {
 
     test("are replaced at the same size, with all data of the survivor", async () => {
       const size = journal.acknowledged.length;
-      await eventually("writes go on", () => journal.acknowledged.length > size + 20, PATIENCE_MS);
+      await eventually("writes go on", () => journal.acknowledged.length > size + 20);
       await journal.stop();
       expect(await volumeSizes()).toEqual(["300Mi", "300Mi", "300Mi"]);
       const addresses = await Promise.all([survivor, ...others].map(addressOf));

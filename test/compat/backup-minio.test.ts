@@ -156,7 +156,7 @@ await describeWithPeers("Archives in MinIO", [installMinio], () => {
     expect(await waits.promise).toContain("is busy or unreachable");
     const client = await connect(ensemble.connectString());
     await client.close();
-    await expect.poll(async () => (await fetch(readyz)).status, { timeout: 60_000 }).toBe(503);
+    await expect.poll(async () => (await fetch(readyz)).status).toBe(503);
     archiver.child.kill("SIGTERM");
     expect(await archiver.exit).toBe(0);
     await startMinio();

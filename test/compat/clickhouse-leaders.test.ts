@@ -35,7 +35,7 @@ await describeWithPeers("Under a ZooKeeper leader", [install], () => {
     expect(await readOffer(session)).toMatchObject(ONLY_READS);
     expect(await tryCheck(port)).toEqual([ErrorCode.marshallingError, ErrorCode.unimplemented]);
     await session.close();
-  }, 180_000);
+  });
 });
 
 test("a leader of 0.2.0 ends the connections that were promised more", async () => {
@@ -54,23 +54,15 @@ test("a leader of 0.2.0 ends the connections that were promised more", async () 
   const [promised, other] = [await open(), await open()];
   expect(await readOffer(promised)).toMatchObject({ checksAbsence: true });
   // A leader that stops would pass over server 3 if that is slow to answer.
-  await eventually(
-    "server 3 leads",
-    async () => {
-      const leader = await group.whenLed();
-      if (leader === 3) return true;
-      const request = { method: "POST", headers: { Authorization: "ip" } };
-      await askAdminJson(
-        adminPorts[leader - 1]!,
-        "/commands/transfer_leadership?target=3",
-        request,
-      );
-      return false;
-    },
-    group.timeoutMs,
-  );
+  await eventually("server 3 leads", async () => {
+    const leader = await group.whenLed();
+    if (leader === 3) return true;
+    const request = { method: "POST", headers: { Authorization: "ip" } };
+    await askAdminJson(adminPorts[leader - 1]!, "/commands/transfer_leadership?target=3", request);
+    return false;
+  });
   await eventually("the connection ends", () => promised.isClosed);
   expect(await readOffer(other)).toMatchObject(ONLY_READS);
   expect(await tryCheck(port)).toEqual([ErrorCode.ok, ErrorCode.ok]);
   await other.close();
-}, 180_000);
+});

@@ -5,7 +5,7 @@ import { layOutSteady } from "../support/ensemble/presets.ts";
 import { installClickHouseServer, startClickHouse } from "./support/clickhouse-server.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 
-const PATIENT = { timeout: 120_000, interval: 500 };
+const PATIENT = { interval: 500 };
 
 await describeWithPeers("ClickHouse servers", [installClickHouseServer], () => {
   test("replicate inserts, merges and changes, also after the leader's death", async () => {

@@ -223,7 +223,7 @@ await describeWithPeers("EnsembleClient on Apache ZooKeeper", [installApacheZooK
     await client.sync();
     transport.break();
     const witness = await open(root);
-    await expect.poll(() => witness.exists("/e"), { timeout: 20_000, interval: 200 }).toBeNull();
+    await expect.poll(() => witness.exists("/e"), { interval: 200 }).toBeNull();
     transport.mend();
     expect(await lost).toEqual({ type: "watchLost", path: "/e" });
     expect(client.state).toBe("expired");

@@ -10,8 +10,6 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { describeWithPeers } from "./support/real-peers.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 
-const PATIENTLY = { timeout: 60_000 };
-
 await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooKeeper], () => {
   for (const [way, words] of [
     ["words", "srvr,cons,dump,conf"],
@@ -47,10 +45,7 @@ await describeWithPeers("The console's clients on ZooKeeper", [installApacheZooK
         watches: null,
       };
       await expect
-        .poll(
-          () => site.call("clients", { filter: "app/lock", sort: "watches", after: "" }),
-          PATIENTLY,
-        )
+        .poll(() => site.call("clients", { filter: "app/lock", sort: "watches", after: "" }))
         .toMatchObject({
           sessions: [{ ...row, perSecond: expect.any(Number) as unknown }],
           gaps: [

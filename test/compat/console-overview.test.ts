@@ -8,7 +8,7 @@ import { describeWithPeers } from "./support/real-peers.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
-const patient = { timeout: 60_000, interval: 200 };
+const patient = { interval: 200 };
 
 await describeWithPeers("The overview of ZooKeeper's servers", [installApacheZooKeeper], () => {
   let group: TestEnsemble;

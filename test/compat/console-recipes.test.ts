@@ -8,7 +8,6 @@ import { recipePrograms, startRecipePeer, type RecipePeer } from "./support/reci
 import { layOutSteady } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
-const WAIT = { timeout: 60_000 };
 const needs = [installApacheZooKeeper, recipePrograms.curator, recipePrograms.kazoo];
 
 await describeWithPeers("The console's view of other libraries' recipes", needs, () => {
@@ -71,7 +70,7 @@ await describeWithPeers("The console's view of other libraries' recipes", needs,
       expected.push({ kind: "group", active: { total: 2 } });
       const input = { path: root, filter: "", from: 0 };
       const list = async () => (await site.first("followRecipes", input))?.recipes;
-      await expect.poll(list, WAIT).toMatchObject(expected);
+      await expect.poll(list).toMatchObject(expected);
     });
 
     test.each(["lock", "semaphore"])("a client that waits for a %s is no holder", async (kind) => {
@@ -85,13 +84,13 @@ await describeWithPeers("The console's view of other libraries' recipes", needs,
       if (kind === "semaphore" && !isKazoo) {
         // Curator creates its permit before it has the right to it.
         const permits = async () => (await client.getChildren(`${path}/leases`)).children.length;
-        await expect.poll(permits, WAIT).toBe(3);
+        await expect.poll(permits).toBe(3);
       }
       const active = { entries: holds.map(() => ({ label: "ours" })) };
-      await expect.poll(() => view(path), WAIT).toMatchObject({ active, waiting: { total: 1 } });
+      await expect.poll(() => view(path)).toMatchObject({ active, waiting: { total: 1 } });
       for (const hold of holds) await hold.release();
       const passed = { active: { entries: [{ path: await acquired }] }, waiting: { total: 0 } };
-      await expect.poll(() => view(path), WAIT).toMatchObject(passed);
+      await expect.poll(() => view(path)).toMatchObject(passed);
     });
 
     test("a queue with priorities has its order, and the age of its oldest item", async () => {
@@ -99,7 +98,7 @@ await describeWithPeers("The console's view of other libraries' recipes", needs,
       await peer.ask(path, "put", "priority", "old", 9);
       await peer.ask(path, "put", "priority", "urgent", 1);
       const waiting = { entries: [{ label: "urgent" }, { label: "old" }] };
-      await expect.poll(() => view(path), WAIT).toMatchObject({ waiting });
+      await expect.poll(() => view(path)).toMatchObject({ waiting });
       const queue = await view(path);
       expect(queue?.oldestMs).toBe(queue?.waiting.entries[1]?.sinceMs);
     });

@@ -69,7 +69,7 @@ test("the doctor names ZooKeeper's mistakes, and says what ZooKeeper does not te
 
   await Promise.all(clients.map((client) => client.close()));
   await group.kill([1, 2]);
-  await expect.poll(async () => (await byAdmin()).exitCode, { timeout: 60_000 }).toBe(4);
+  await expect.poll(async () => (await byAdmin()).exitCode).toBe(4);
   expect((await byAdmin()).findings("service")[0]).toMatch(
     /no leader, and 1 of 3 servers responded/u,
   );

@@ -4,6 +4,7 @@
  */
 import { afterAll, describe, expect, test } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { connect } from "../support/strict-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
@@ -191,7 +192,7 @@ describe("Ensemble's and ZooKeeper's answers to four-letter words", () => {
 });
 
 async function untilNotServing(port: number): Promise<void> {
-  const deadlineMs = performance.now() + 20_000;
+  const deadlineMs = performance.now() + DEADLINE_MS;
   while (performance.now() < deadlineMs) {
     const answer = await askFourLetterWord("127.0.0.1", port, "srvr");
     if (answer.startsWith("This ZooKeeper instance")) return;

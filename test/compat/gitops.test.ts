@@ -8,23 +8,22 @@ import { BACKUP_KINDS } from "../../src/operator/api/backup-schemas.ts";
 import { report } from "../../src/operator/backup/backup-object.ts";
 import { STORE } from "../../src/operator/backup/resources.ts";
 import { World } from "../operator/reconcile/support/world.ts";
-import { cachedPath } from "../support/installs/cache.ts";
+import { compileGitOps } from "./support/gitops.ts";
 
-const PROGRAM = cachedPath("gitops");
 const { data: SCRIPTS } = load(readFileSync("manifests/argocd-health.yaml", "utf8")) as {
   data: Record<string, string>;
 };
 
-beforeAll(() => {
-  const flags = ["-trimpath", "-gcflags=all=-N -l -dwarf=false", "-o", PROGRAM];
-  const options = { cwd: "test/cluster/kubernetes/go", env: { ...process.env, CGO_ENABLED: "0" } };
-  execFileSync("go", ["build", ...flags, "./cmd/gitops"], options);
+let program: string;
+
+beforeAll(async () => {
+  program = await compileGitOps();
 }, 20 * 60_000);
 
 /** Returns the verdicts of Argo CD and of Flux. */
 function evaluate(object: Record<string, unknown>): string {
   const script = SCRIPTS[`resource.customizations.health.ensemble.dev_${String(object["kind"])}`]!;
-  const output = execFileSync(PROGRAM, [script], {
+  const output = execFileSync(program, [script], {
     input: JSON.stringify(object),
     encoding: "utf8",
   });

@@ -68,13 +68,13 @@ await describeWithPeers("A leader of ours among Apache's", [installApacheZooKeep
         if (made !== undefined) acknowledged.push(made);
       }
     })();
-    await expect.poll(() => acknowledged.length, { timeout: 10_000 }).toBeGreaterThan(20);
+    await expect.poll(() => acknowledged.length).toBeGreaterThan(20);
     const answer = await transfer();
     // ZooKeeper servers elect by themselves, and do not wait long for a slow one.
     expect(answer).toMatchObject({ error: null, leader_id: expect.toBeOneOf(APACHE) });
     expect(await group.whenLed()).toBe(answer["leader_id"]);
     const before = acknowledged.length;
-    await expect.poll(() => acknowledged.length, { timeout: 20_000 }).toBeGreaterThan(before + 20);
+    await expect.poll(() => acknowledged.length).toBeGreaterThan(before + 20);
     isOver = true;
     await writing;
     await client.sync("/");

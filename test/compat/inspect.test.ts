@@ -25,7 +25,7 @@ async function runTool(className: string, args: readonly string[]): Promise<stri
     classPath,
     `org.apache.zookeeper.server.${className}`,
   ];
-  const { stdout } = await runCommand("java", [...java, ...args], { timeoutMs: 60_000 });
+  const { stdout } = await runCommand("java", [...java, ...args]);
   return stdout;
 }
 

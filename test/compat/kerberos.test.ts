@@ -15,6 +15,7 @@ import { EnsembleClient, type KerberosLogin, type Transport } from "../../src/cl
 import { nodeTransport } from "../../src/client/transport/transport-node.ts";
 import { kdcThat } from "../auth/kerberos/support/fake-kdc.ts";
 import { startInProcess } from "../integration/support/in-process-server.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { startStock } from "../support/ensemble/presets.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
@@ -82,7 +83,7 @@ function start(login: Login, kind = "ensemble") {
   onTestFinished(() => client.close());
   return {
     cut: () => cut(),
-    warned: (text: string) => vi.waitFor(() => expect(reasons.join()).toContain(text), 60_000),
+    warned: (text: string) => vi.waitFor(() => expect(reasons.join()).toContain(text), DEADLINE_MS),
     user: async () => {
       await client.whenConnected();
       return (await client.whoAmI()).find(({ scheme }) => scheme === "sasl")?.user;

@@ -11,7 +11,7 @@ const FOLLOWER = 1;
 const sessionTimeoutMs = 15_000;
 
 await describeWithPeers("Curator's LeaderLatch on a follower", [recipePrograms.curator], () => {
-  test(`keeps its leadership through ${CRASHES} leader crashes`, { timeout: 600_000 }, async () => {
+  test(`keeps its leadership through ${CRASHES} leader crashes`, async () => {
     const group = await layOutSteady(3, { maxSessionTimeout: 60_000 });
     onTestFinished(() => group.dispose());
     const [adminPort = 0] = await enableAdminServers(group);

@@ -125,7 +125,7 @@ async function load(
     );
   // At each server a lost session must expire first. Connections end a little after their sessions.
   const expected = connections.map((count) => [sessions, count]);
-  await expect.poll(open, { timeout: 20_000 }).toEqual(expected);
+  await expect.poll(open).toEqual(expected);
   const after = await Promise.all(ids.map((id) => ask(id, "monitor")));
   // `stat_reset` does not reset this figure.
   const plain = "non_mtls_local_conn_count";

@@ -159,7 +159,7 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
     }
     await client.create(ttl, "", { mode: "persistentWithTtl", ttlMs: 300 });
     await client.delete(`${container}/kid`);
-    await expect.poll(() => gone.length, { timeout: 60_000 }).toBe(2);
+    await expect.poll(() => gone.length).toBe(2);
     expect(gone.sort()).toEqual([container, ttl].map((path) => `nodeDeleted ${path}`));
     await Promise.all([client.close(), watcher.close()]);
   }

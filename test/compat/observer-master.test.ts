@@ -82,7 +82,7 @@ await describeWithPeers("Observers at followers", install, () => {
     async function expectAtFollowers(): Promise<void> {
       const count = async (): Promise<number> =>
         (await followers()).reduce((sum, [, observers]) => sum + observers, 0);
-      await expect.poll(count, { timeout: 60_000 }).toBe(2);
+      await expect.poll(count).toBe(2);
       expect(await observersOf(await group.whenLed())).toBe(0);
     }
 

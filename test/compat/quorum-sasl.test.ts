@@ -146,7 +146,7 @@ await describeWithPeers("SASL between servers", [requireKdc, installApacheZooKee
     const { group, launch } = await layOut();
     await launch("ensemble", 1, JAAS[mechanism](1), saslSteps(3));
     await launch("ensemble", 2, jaas(), saslSteps(step));
-    await expect.poll(() => group.logText(1, "ensemble"), { timeout: 120_000 }).toContain(reason);
+    await expect.poll(() => group.logText(1, "ensemble")).toContain(reason);
     for (const { id, ports } of group.members) {
       expect(await askServerMode("127.0.0.1", ports.client)).toBeUndefined();
       expect(group.logText(id, "ensemble")).not.toMatch(/s3cret|guess/u);

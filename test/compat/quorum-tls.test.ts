@@ -56,9 +56,7 @@ await describeWithPeers(
       expect(await group.whenLed()).toBe(2);
       const config = loadServerConfig(group.member(leader === "ensemble" ? 2 : 1).zooCfgPath);
       const warnings = theirs === "plain" ? [expect.stringContaining("not ready for TLS")] : [];
-      await expect
-        .poll(() => checkEnvironment(config, systemTimers), { timeout: 60_000 })
-        .toEqual(warnings);
+      await expect.poll(() => checkEnvironment(config, systemTimers)).toEqual(warnings);
       const writer = await connectTo(group, 1);
       await writer.create("/large", Buffer.alloc(300_000, 1));
       // A new session follows the write, which a sync at a ZooKeeper leader may miss.

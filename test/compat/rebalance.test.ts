@@ -35,5 +35,5 @@ await describeWithPeers("Beside ZooKeeper and Ensemble 0.2.0", [install], () => 
       `${group.connectString(2)} cannot shed clients: its version lacks the admin command shed_connections`,
       "Clients are unbalanced: a busy server cannot shed clients",
     ]);
-  }, 240_000);
+  });
 });

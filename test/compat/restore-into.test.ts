@@ -55,7 +55,7 @@ await describeWithPeers("Restores into Apache ZooKeeper", [installApacheZooKeepe
       "A restore was interrupted",
     );
     await group.startServer(1);
-    await eventually("the server has ended", () => !group.isRunning(1), group.timeoutMs);
+    await eventually("the server has ended", () => !group.isRunning(1));
     expect(group.logText(1)).toContain("invalid magic number");
   });
 });

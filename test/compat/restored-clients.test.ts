@@ -73,10 +73,8 @@ await describeWithPeers("Clients of a restored ensemble", installers, () => {
 
   /** Waits until all applications write again, and have this value. */
   async function allReport(state: string): Promise<void> {
-    await eventually(
-      `all applications have ${state}`,
-      () => applications.every(({ reports }) => reports.at(-1)?.state === state),
-      60_000,
+    await eventually(`all applications have ${state}`, () =>
+      applications.every(({ reports }) => reports.at(-1)?.state === state),
     );
     sessions.push(applications.map(({ reports }) => reports.at(-1)?.session ?? ""));
   }

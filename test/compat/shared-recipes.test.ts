@@ -265,14 +265,10 @@ for (const kind of ["ensemble", "apache"] as const) {
       await freezeProcess(peers.ours.pid);
       const passing = takeAll("other");
       // Curator looks at the claims only when the items change.
-      await eventually(
-        "the frozen consumer's claim ends",
-        async () => {
-          const { children } = await client.getChildren("/curator/faults-claims");
-          return !children.some((name) => name.startsWith("ticket-"));
-        },
-        60_000,
-      );
+      await eventually("the frozen consumer's claim ends", async () => {
+        const { children } = await client.getChildren("/curator/faults-claims");
+        return !children.some((name) => name.startsWith("ticket-"));
+      });
       await queues[0]!.put("next");
       await passing;
       const beliefs = Promise.all(all.map(({ ours }) => ours.ask("is-held")));

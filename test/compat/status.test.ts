@@ -87,7 +87,7 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     faults.begin("hang", alone.member(1).dataFolder);
     const write = client.create("/waits", "").catch(() => undefined);
     await expect
-      .poll(() => statusOf(alone.connectString(), 2000), { timeout: 60_000 })
+      .poll(() => statusOf(alone.connectString(), 2000))
       .toMatchObject({ state: "down", members: [{ problem: "writesHang" }] });
     faults.end();
     await write;
@@ -102,7 +102,7 @@ await describeWithPeers("Looking at ZooKeeper's servers", [installApacheZooKeepe
     expect(degraded).toMatchObject({ state: "degraded", inSync: 2 });
     expect(degraded.next[0]).toContain(`start server ${first} (${group.connectString(first)})`);
     await group.kill([leader]);
-    await expect.poll(statusNow, { timeout: 120_000 }).toMatchObject({
+    await expect.poll(statusNow).toMatchObject({
       state: "down",
       reason: "is not serving: it has no leader, and 1 of 3 servers responded",
       unknown: expect.arrayContaining([expect.stringContaining("reports it only in its log")]),

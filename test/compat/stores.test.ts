@@ -50,8 +50,7 @@ const peers = [installApacheZooKeeper, installJavaCompiler, installOpenssl];
 await describeWithPeers("Key and trust stores", peers, () => {
   const folder = mkdtempSync(path.join(tmpdir(), "ensemble-stores-"));
   const file = (name: string): string => path.join(folder, name);
-  const openssl = (line: string) =>
-    runCommand("openssl", line.split(" "), { cwd: folder, timeoutMs: 60_000 });
+  const openssl = (line: string) => runCommand("openssl", line.split(" "), { cwd: folder });
   const certificate = (name: string) => new X509Certificate(readFileSync(file(name)));
 
   function save(name: string, { key, cert }: Credentials, ...issuers: TestAuthority[]): void {

@@ -46,9 +46,9 @@ await describeWithPeers(
 
     const file = (name: string): string => path.join(folder, name);
     const openssl = (...args: string[]): Promise<unknown> =>
-      runCommand("openssl", args, { cwd: folder, timeoutMs: 20_000 });
+      runCommand("openssl", args, { cwd: folder });
     const keytool = (...args: string[]): Promise<unknown> =>
-      runCommand("keytool", [...args, "-noprompt"], { cwd: folder, timeoutMs: 20_000 });
+      runCommand("keytool", [...args, "-noprompt"], { cwd: folder });
 
     /** Makes `<name>.key`, `<name>.crt` and `<name>.pem` with both, signed by `ca`. */
     const issue = async (name: string, subject: string, kind = "rsa"): Promise<void> => {

@@ -33,7 +33,7 @@ await describeWithPeers("ensemble up with Kerberos", [requireKdc], () => {
       const states = await Promise.all(first.map(({ adminPort }) => ask(adminPort)));
       return states.every((state) => state?.["quorum_sasl_step"] === 3);
     };
-    await eventually("all members demand logins", areThere, 90_000);
+    await eventually("all members demand logins", areThere);
     const members = await edited.edit({ config, observers: 1 });
     expect(edited.run.output).not.toMatch(/[Nn]o quorum|unexpectedly/u);
 

@@ -4,6 +4,7 @@ import { StorageError } from "../../src/storage/index.ts";
 import { appendAll, freshStorage, range, recoverFrom } from "../storage/support/storage-world.ts";
 import { keysOf } from "../support/disk-keys.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
+import { scaled } from "../support/scale.ts";
 import { fixRandomness } from "./support/fix-randomness.ts";
 import { FUZZING, fuzz } from "./support/fuzz.ts";
 
@@ -34,7 +35,7 @@ test.for(["log.1", "snapshot.0"])(
     };
     const { nodes, txns } = await startWith(bytes);
     expect(txns).toHaveLength(12);
-    await fuzz(150, async (damage) => {
+    await fuzz(scaled(150), async (damage) => {
       try {
         const found = await startWith(damage(bytes));
         expect(found).toEqual({ nodes, txns: txns.slice(0, found.txns.length) });

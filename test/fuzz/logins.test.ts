@@ -13,6 +13,7 @@ import {
 } from "../../src/auth/kerberos/index.ts";
 import { Key, Usage } from "../../src/auth/kerberos/key.ts";
 import { NOW_MS, issue, newEntry } from "../auth/kerberos/support/realm.ts";
+import { scaled } from "../support/scale.ts";
 import { fixRandomness } from "./support/fix-randomness.ts";
 import { FUZZING, fuzz, type Damage } from "./support/fuzz.ts";
 
@@ -61,7 +62,7 @@ test.for([
   { name: "Kerberos with SHA-2", messages: 5, ends: () => kerberos(19) },
 ])("$name withstands damaged messages", FUZZING, async ({ messages, ends }) => {
   expect(logIn(ends())).toBe(USER);
-  await fuzz(500, (damage, round) => {
+  await fuzz(scaled(500), (damage, round) => {
     let count = 0;
     const wire: Damage = (bytes) => (count++ === round % messages ? damage(bytes) : bytes);
     // Both mechanisms leave some bytes unprotected.
@@ -76,7 +77,7 @@ test.for(["ticket", "authenticator", "serviceReply"] as const)(
   async (part) => {
     const encrypt = Reflect.get(Key.prototype, "encrypt");
     const users = new Set<string | null>();
-    await fuzz(400, (damage) => {
+    await fuzz(scaled(400), (damage) => {
       using spy = vi.spyOn(Key.prototype, "encrypt");
       spy.mockImplementation(function (this: Key, usage, plain) {
         return encrypt.call(this, usage, usage === Usage[part] ? damage(plain) : plain);

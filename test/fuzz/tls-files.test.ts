@@ -15,6 +15,7 @@ import {
 } from "../../src/server/tls/tls-problems.ts";
 import { revokes } from "../../src/server/tls/revocation-lists.ts";
 import { loadTlsFiles, type TlsFiles } from "../../src/server/tls/tls-files.ts";
+import { scaled } from "../support/scale.ts";
 import { findSecrets } from "../support/secrets/find-secrets.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { FUZZING, fuzz, type Damage } from "./support/fuzz.ts";
@@ -74,7 +75,7 @@ test.for<[string, keyof typeof good, (damage: Damage) => Buffer]>([
 ])("a damaged %s is refused clearly, or can be used", FUZZING, async ([, file, make]) => {
   const load = loaderOf(file);
   use(load(make((bytes) => bytes)));
-  await fuzz(300, (damage) => {
+  await fuzz(scaled(300), (damage) => {
     try {
       use(load(make(damage)));
     } catch (error) {

@@ -1,7 +1,14 @@
 /** Runs unit tests on mutated modules. One Vitest instance serves all runs, and no file is edited. */
 import { resolve } from "node:path";
 import { createVitest, type Vitest } from "vitest/node";
+import manifest from "../../package.json" with { type: "json" };
 import { SUITES } from "../../vitest.config.ts";
+
+/** The size is that of `npm test`, which must detect each mutant. Many mutants make a wait fail. */
+const ENV = {
+  ENSEMBLE_SCALE_PERCENT: /(?<=ENSEMBLE_SCALE_PERCENT=)\d+/u.exec(manifest.scripts.test)![0],
+  ENSEMBLE_DEADLINE_SECONDS: "15",
+};
 
 export class MutantRunner {
   readonly #vitest: Vitest;
@@ -16,9 +23,15 @@ export class MutantRunner {
     const sources = new Map<string, string>();
     const vitest = await createVitest(
       "test",
-      { config: false, watch: false, reporters: [{}], bail: 1 },
+      { config: false, watch: false, reporters: [{}], bail: 1, tagsFilter: ["!slow"] },
       {
-        test: { ...SUITES["unit"], maxWorkers: 1, testTimeout: 60_000 },
+        test: {
+          ...SUITES["unit"],
+          env: ENV,
+          expect: { poll: { timeout: 15_000 } },
+          maxWorkers: 1,
+          testTimeout: 60_000,
+        },
         plugins: [{ name: "mutant", enforce: "pre", load: (id) => sources.get(id) }],
       },
     );

@@ -24,7 +24,7 @@ ensemble.limits.app.identity=digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=
 ensemble.limits.app.requestsPerSecond=200\n`,
   );
   expect(server.reload().awaitingRestart).toEqual([]);
-  await expect.poll(() => ask("accounts"), { timeout: 60_000 }).toMatchObject({ total: 2 });
+  await expect.poll(() => ask("accounts")).toMatchObject({ total: 2 });
 
   // Each write expects the version that the one before it makes.
   await Promise.all(Array.from({ length: 100 }, (_, at) => client.setData("/a", "x", at)));

@@ -12,6 +12,7 @@ import { formatHex } from "../../src/wire/index.ts";
 import { TestAuthority } from "../support/certificates.ts";
 import { expectSameDigests } from "../support/checks/same-state.ts";
 import { dumpTree, formatDump, type TreeDump } from "../support/checks/tree-dump.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { formatZooCfg, type ZooCfg } from "../support/ensemble/member-layout.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
@@ -72,7 +73,6 @@ const ON = [
   "audit.enable",
 ];
 
-const TIMEOUT_MS = 120_000;
 const WRITES_PER_STEP = 60;
 const ACL = [{ perms: 31, id: { scheme: "x509", id: "CN=admin" } }];
 
@@ -99,12 +99,12 @@ const VALUES: ZooCfg = {
   "metricsProvider.httpHost": "127.0.0.1",
   connection_throttle_tokens: 1000,
   request_throttle_max_requests: 500,
-  throttled_op_wait_time: TIMEOUT_MS,
+  throttled_op_wait_time: 120_000,
   largeRequestThreshold: 100,
   maxCnxns: 100,
   txnLogSizeLimitInKb: 2048,
   snapCount: 300,
-  maxSessionTimeout: TIMEOUT_MS,
+  maxSessionTimeout: 120_000,
   initLimit: 120,
   syncLimit: 120,
 };
@@ -134,7 +134,7 @@ function writeSecrets(folder: string) {
 async function start() {
   const baseFolder = temporaryFolder();
   const { settings, tls } = writeSecrets(baseFolder);
-  const clientOptions = { tls, sessionTimeoutMs: TIMEOUT_MS, firstConnectTimeoutMs: TIMEOUT_MS };
+  const clientOptions = { tls, sessionTimeoutMs: 120_000, firstConnectTimeoutMs: DEADLINE_MS };
   const switches = Object.fromEntries(
     ON.filter((key) => key !== READ_ONLY).map((key) => [key, true]),
   );
@@ -175,7 +175,7 @@ async function run(group: TestEnsemble, line: string): Promise<void> {
 /** A read-only server counts as serving for the fixture, but not here. */
 async function whenInQuorum(group: TestEnsemble): Promise<number> {
   const modes = async () => (await Promise.all(group.ids.map((id) => group.mode(id)))).sort();
-  await expect.poll(modes, { timeout: TIMEOUT_MS }).toEqual(["follower", "follower", "leader"]);
+  await expect.poll(modes).toEqual(["follower", "follower", "leader"]);
   return group.whenLed();
 }
 
@@ -229,7 +229,7 @@ test("no write is lost in a failover, a leadership transfer, a backup and a rest
   await group.start("ensemble", crashed);
 
   const leader = await whenInQuorum(group);
-  await run(group, `transfer-leader ${access} -t ${TIMEOUT_MS}`);
+  await run(group, `transfer-leader ${access} -t ${DEADLINE_MS}`);
   expect(await whenInQuorum(group)).not.toBe(leader);
   await load.progress(WRITES_PER_STEP);
 
@@ -245,9 +245,7 @@ test("no write is lost in a failover, a leadership transfer, a backup and a rest
   const { stat } = await owner.createWithStat("/mistake");
   const store = new FolderStore(join(group.folder, "archive"));
   const archived = async () => findRanges(await openArchive(store, "all-options")).at(-1)?.to.zxid;
-  await expect
-    .poll(archived, { timeout: TIMEOUT_MS, interval: 500 })
-    .toBeGreaterThanOrEqual(stat.czxid);
+  await expect.poll(archived, { interval: 500 }).toBeGreaterThanOrEqual(stat.czxid);
   archiver.child.kill("SIGTERM");
   expect(await archiver.exit).toBe(0);
   await owner.close();

@@ -53,7 +53,7 @@ test("an archiver with a new key is ready when that key alone restores", async (
     ];
     const archiver = new CommandRun(folder, "backup", "archive", "rekeyed", ...flags);
     const [, url = ""] = await archiver.match(/^Status: (\S+)status$/mu);
-    await eventually("it is ready", async () => (await fetch(`${url}readyz`)).ok, 60_000);
+    await eventually("it is ready", async () => (await fetch(`${url}readyz`)).ok);
     archiver.child.kill();
     expect(await archiver.exit).toBe(0);
     const restore = new CommandRun(folder, "restore", "rekeyed", `${key}.data`, "--identity", key);

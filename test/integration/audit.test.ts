@@ -11,7 +11,7 @@ import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 import { RawClient, body } from "./support/raw-client.ts";
-import { PATIENTLY, TlsMember, authority, whenServing } from "./support/tls-member.ts";
+import { POLL, TlsMember, authority, whenServing } from "./support/tls-member.ts";
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -25,7 +25,7 @@ function auditLog(jaas: string) {
   const settings = `audit.enable=true
 ensemble.audit.file=${folder}/audit
 java.security.auth.login.config=${folder}/jaas\n`;
-  const has = (pattern: string) => expect.poll(text, PATIENTLY).toMatch(new RegExp(pattern, "u"));
+  const has = (pattern: string) => expect.poll(text, POLL).toMatch(new RegExp(pattern, "u"));
   return { settings, text, has };
 }
 

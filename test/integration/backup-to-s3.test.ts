@@ -13,8 +13,6 @@ import { CommandRun } from "./support/command-run.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 
-const MINUTE_MS = 60_000;
-
 let folder: string;
 let s3: SmallS3;
 let ensemble: TestEnsemble;
@@ -42,62 +40,58 @@ const run = async (...args: string[]): Promise<{ output: string; exitCode: numbe
   return { output: command.output.replaceAll(/^\d+ objects read, .*\n/gmu, ""), exitCode };
 };
 
-test(
-  "an archiver with only a public key loses nothing while it or the store is away",
-  { timeout: 3 * MINUTE_MS },
-  async () => {
-    const archive = `s3://backups/zk?endpoint=${s3.endpoint}`;
-    const keygen = await run("backup", "keygen", "private.pem");
-    expect(keygen.output).toMatch(/^x25519:\S{43}\.\S{4}\n$/u);
-    writeFileSync(path.join(folder, "readers"), keygen.output);
-    const follow = ["archive", archive, "-s", ensemble.connectString(), "--recipient", "readers"];
+test("an archiver with only a public key loses nothing while it or the store is away", async () => {
+  const archive = `s3://backups/zk?endpoint=${s3.endpoint}`;
+  const keygen = await run("backup", "keygen", "private.pem");
+  expect(keygen.output).toMatch(/^x25519:\S{43}\.\S{4}\n$/u);
+  writeFileSync(path.join(folder, "readers"), keygen.output);
+  const follow = ["archive", archive, "-s", ensemble.connectString(), "--recipient", "readers"];
 
-    const client = await connect(ensemble.connectString());
-    await client.create("/app", "a very secret value");
-    const first = new CommandRun(folder, "backup", ...follow);
-    await first.match(/^Archiving \S+ from 0x/mu);
-    expect(first.output).not.toContain("Not archiving");
+  const client = await connect(ensemble.connectString());
+  await client.create("/app", "a very secret value");
+  const first = new CommandRun(folder, "backup", ...follow);
+  await first.match(/^Archiving \S+ from 0x/mu);
+  expect(first.output).not.toContain("Not archiving");
 
-    s3.fault = (_request, response) => {
-      refuse(response, 503, "SlowDown");
-      return true;
-    };
-    const during = await client.setData("/app", "v2");
-    await first.match(/^Not archiving, retrying: Cannot write .* HTTP 503 SlowDown/mu);
-    s3.fault = () => false;
-    // The connection to the leader has lasted, so the archiver asks for nothing again.
-    await first.match(new RegExp(`^Archiving \\S+ from ${formatHex(during.mzxid)} on`, "mu"));
-    first.child.kill("SIGKILL");
-    await first.exit;
+  s3.fault = (_request, response) => {
+    refuse(response, 503, "SlowDown");
+    return true;
+  };
+  const during = await client.setData("/app", "v2");
+  await first.match(/^Not archiving, retrying: Cannot write .* HTTP 503 SlowDown/mu);
+  s3.fault = () => false;
+  // The connection to the leader has lasted, so the archiver asks for nothing again.
+  await first.match(new RegExp(`^Archiving \\S+ from ${formatHex(during.mzxid)} on`, "mu"));
+  first.child.kill("SIGKILL");
+  await first.exit;
 
-    await client.setData("/app", "v3");
-    const second = new CommandRun(folder, "backup", ...follow);
-    await second.match(/^Archiving \S+ from 0x/mu);
-    expect(second.output).not.toMatch(/Base backup of|Not archiving/u);
-    const last = await client.setData("/app", "v4");
-    await client.close();
-    await eventually("the last transaction is listed, without a key", async () => {
-      const { output } = await run("backup", "list", archive, "--json");
-      const lines = output.trim().split("\n");
-      const to = /"to":\{"zxid":"(0x[0-9a-f]+)"/u.exec(output)?.[1] ?? "0x0";
-      return lines.length === 1 && BigInt(to) >= last.mzxid;
-    });
-    second.child.kill("SIGINT");
-    expect(await second.exit).toBe(0);
+  await client.setData("/app", "v3");
+  const second = new CommandRun(folder, "backup", ...follow);
+  await second.match(/^Archiving \S+ from 0x/mu);
+  expect(second.output).not.toMatch(/Base backup of|Not archiving/u);
+  const last = await client.setData("/app", "v4");
+  await client.close();
+  await eventually("the last transaction is listed, without a key", async () => {
+    const { output } = await run("backup", "list", archive, "--json");
+    const lines = output.trim().split("\n");
+    const to = /"to":\{"zxid":"(0x[0-9a-f]+)"/u.exec(output)?.[1] ?? "0x0";
+    return lines.length === 1 && BigInt(to) >= last.mzxid;
+  });
+  second.child.kill("SIGINT");
+  expect(await second.exit).toBe(0);
 
-    for (const { content } of s3.objects.values()) expect(content.includes("secret")).toBe(false);
-    const blind = await run("backup", "verify", archive);
-    expect(blind.output).toContain("is encrypted: expected the private key of x25519:");
-    expect(blind.exitCode).toBe(2);
-    const verify = await run("backup", "verify", archive, "--identity", "private.pem");
-    expect(verify.output).toMatch(/^[^\n]+: good\n$/u);
-    const drill = await run("backup", "drill", archive, "--identity", "private.pem");
-    expect(drill.output).toMatch(/ restored, \d+ nodes: good\n$/u);
-    const restored = ["restore", archive, "restored", "--zxid", formatHex(during.mzxid)];
-    const restore = await run(...restored, "--identity", "private.pem");
-    expect(restore.output).toContain(`(${formatHex(during.mzxid)})`);
-  },
-);
+  for (const { content } of s3.objects.values()) expect(content.includes("secret")).toBe(false);
+  const blind = await run("backup", "verify", archive);
+  expect(blind.output).toContain("is encrypted: expected the private key of x25519:");
+  expect(blind.exitCode).toBe(2);
+  const verify = await run("backup", "verify", archive, "--identity", "private.pem");
+  expect(verify.output).toMatch(/^[^\n]+: good\n$/u);
+  const drill = await run("backup", "drill", archive, "--identity", "private.pem");
+  expect(drill.output).toMatch(/ restored, \d+ nodes: good\n$/u);
+  const restored = ["restore", archive, "restored", "--zxid", formatHex(during.mzxid)];
+  const restore = await run(...restored, "--identity", "private.pem");
+  expect(restore.output).toContain(`(${formatHex(during.mzxid)})`);
+});
 
 test("an archiver that cannot write asks the leader for all data less and less often", async () => {
   const tries: number[] = [];

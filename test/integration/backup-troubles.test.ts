@@ -11,6 +11,7 @@ import { verifyFolders } from "../../src/storage/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -21,7 +22,7 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   const purge = { snapCount: 200, "autopurge.purgeInterval": 1, "autopurge.snapRetainCount": 3 };
-  ensemble = await TestEnsemble.start(3, { reconfigEnabled: "true", ...purge });
+  ensemble = await TestEnsemble.start(3, { ...FAILOVER, reconfigEnabled: "true", ...purge });
 });
 
 afterAll(() => ensemble.dispose());

@@ -25,6 +25,7 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { eventually } from "../support/eventually.ts";
 import { runCommand } from "../support/processes/run-command.ts";
+import { SLOW } from "../support/scale.ts";
 import { connect } from "../support/strict-client.ts";
 import { CommandRun } from "./support/command-run.ts";
 
@@ -35,8 +36,7 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-backup-"));
-  // The writers do not retry, so a short stall must not replace their leader.
-  const config = { reconfigEnabled: "true", snapCount: 1000, "ensemble.election.timeout": 2000 };
+  const config = { reconfigEnabled: "true", snapCount: 1000 };
   ensemble = await TestEnsemble.start(3, config);
 });
 
@@ -99,7 +99,7 @@ class PairWriter {
   }
 }
 
-test("every moment under writes is restored as it was", async () => {
+test("every moment under writes is restored as it was", SLOW, async () => {
   const archive = path.join(folder, "moments");
   const client = await connectToAll();
   const writer = new PairWriter();
@@ -108,7 +108,7 @@ test("every moment under writes is restored as it was", async () => {
   await archiver.match(/^Archiving /mu);
   // More than a snapshot's worth of writes, however fast the machine is.
   const goal = writer.history.length + 1500;
-  await eventually("enough is written", () => writer.history.length >= goal, 120_000);
+  await eventually("enough is written", () => writer.history.length >= goal);
   await writer.stop();
   const last = writer.history.at(-1)!;
   const store = new FolderStore(archive);
@@ -138,7 +138,7 @@ test("every moment under writes is restored as it was", async () => {
   }
 });
 
-test("two archivers that are killed at random leave one chain without a gap", async () => {
+test("two archivers that are killed at random leave one chain without a gap", SLOW, async () => {
   const archive = path.join(folder, "race");
   const client = await connectToAll();
   const writer = new PairWriter();
@@ -172,7 +172,7 @@ test("two archivers that are killed at random leave one chain without a gap", as
   expect(verified.stdout).toMatch(/: good\n$/u);
 });
 
-test("damage anywhere is found, and named", async () => {
+test("damage anywhere is found, and named", SLOW, async () => {
   const archive = path.join(folder, "damaged");
   expect(await follow("create", archive).exit).toBe(0);
   const random = seededRandom(3);
@@ -240,7 +240,7 @@ describe("a deletion is undone in place", () => {
     await next.close();
   });
 
-  test("a folder with data is refused, and stays as it is", async () => {
+  test("a folder with data is refused, and stays as it is", SLOW, async () => {
     const { dataFolder } = ensemble.member(1);
     // The running server writes its small files at any time.
     const history = () => readdirSync(path.join(dataFolder, "version-2")).filter(isHistoryFile);
@@ -253,7 +253,7 @@ describe("a deletion is undone in place", () => {
   });
 });
 
-test("after a loss of archived transactions, the archive keeps both histories", async () => {
+test("after a loss of archived transactions, the archive keeps both histories", SLOW, async () => {
   const archive = path.join(folder, "lost");
   const write = async (count: number): Promise<void> => {
     const client = await connectToAll();

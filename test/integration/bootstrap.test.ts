@@ -72,7 +72,7 @@ describe("An ensemble with explicit bootstrap", () => {
       const all = await Promise.all([1, 2, 3].map((id) => causes(ensemble, id).catch(() => null)));
       return all.every((found) => found?.has(code));
     };
-    await eventually("all have started", allHave("looking-for-leader"), 60_000);
+    await eventually("all have started", allHave("looking-for-leader"));
     await eventually("everybody says why", allHave("too-few-whole-disks"));
     const [one, two, three] = await Promise.all([1, 2, 3].map((id) => causes(ensemble, id)));
     expect(one!.get("too-few-whole-disks")).toContain("servers 2, 3");

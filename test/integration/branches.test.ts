@@ -14,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { allowExit } from "../support/processes/exit-watch.ts";
 
 async function startWithData(settings: ZooCfg = {}): Promise<TestEnsemble> {
-  const group = await TestEnsemble.start(3, { syncLimit: 20, ...settings }, { timeoutMs: 60_000 });
+  const group = await TestEnsemble.start(3, { syncLimit: 20, ...settings });
   onTestFinished(() => group.dispose());
   await write(group, [3], "/before");
   return group;

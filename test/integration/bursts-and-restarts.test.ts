@@ -14,6 +14,7 @@ import {
   type Txn,
 } from "../../src/wire/index.ts";
 import { setDataOf } from "../support/clients/counting-writers.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { RawClient, type RawSession } from "./support/raw-client.ts";
 import { homeOf } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -28,7 +29,7 @@ async function started(starting: Promise<TestEnsemble>): Promise<TestEnsemble> {
 }
 
 test("150,000 sessions that expire together cost no leader and no live session", async () => {
-  const group = await started(TestEnsemble.layOut(3, STEADY, { timeoutMs: 120_000 }));
+  const group = await started(TestEnsemble.layOut(3, STEADY));
   const tree = new DataTree();
   const apply = (clientId: bigint, txn: Txn): void => {
     tree.apply({ clientId, cxid: 0, zxid: makeZxid(1, 1), timeMs: 1, type: txn.type }, txn);
@@ -50,7 +51,7 @@ test("150,000 sessions that expire together cost no leader and no live session",
     epochs.add(zxidEpoch((await client.setData("/live", "")).mzxid));
     return (await client.getData("/workers")).stat.numChildren === 0;
   };
-  await eventually("the dead sessions have ended", areGone, 240_000, 200);
+  await eventually("the dead sessions have ended", areGone, DEADLINE_MS, 200);
   expect(epochs.size).toBe(1);
 });
 
@@ -63,7 +64,7 @@ test("a connection whose session lives on elsewhere ends when it is silent", asy
     expect((await moved.request(OpCode.setData, setDataOf("/")))?.err).toBe(0);
     return left.isClosed;
   };
-  await eventually("the former connection is closed", isClosed, 30_000, 200);
+  await eventually("the former connection is closed", isClosed, DEADLINE_MS, 200);
   await moved.close();
 });
 
@@ -103,7 +104,6 @@ test.for([
         { ...STEADY, standaloneEnabled: count === 1 },
         {
           observers,
-          timeoutMs: 120_000,
           nodeFlags: ["--import", `data:text/javascript,${encodeURIComponent(plant)}`],
           argsOf: ({ zooCfgPath }) => [`${root}/src/main/ensemble.ts`, "server", zooCfgPath],
         },
@@ -122,6 +122,6 @@ test.for([
       }
       return epochs.size > 1;
     };
-    await eventually("a new epoch has begun", hasNewEpoch, 60_000, 0);
+    await eventually("a new epoch has begun", hasNewEpoch, DEADLINE_MS, 0);
   },
 );

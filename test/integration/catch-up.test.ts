@@ -15,7 +15,6 @@ import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { SlowLink } from "./support/slow-link.ts";
 
-const TIMEOUT_MS = 120_000;
 const VALUE_BYTES = 50_000;
 
 /** Starts servers with 20 MB of data. */
@@ -72,55 +71,37 @@ async function replaceDisk({ servers, leader, away }: Setup, bytesPerSecond: num
   await servers.startServer(away);
 }
 
-test(
-  "a follower that is faster than the writes joins at the first attempt",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const setup = await start(3);
-    const { servers, leader, away, client } = setup;
-    const before = servers.log(leader).length;
-    await replaceDisk(setup, 3e6);
-    await underWrites(setup, servers.whenServing([away]));
-    const records = servers.log(leader).slice(before);
-    expect(records.filter(({ message }) => message === "Looking for a leader again")).toEqual([]);
-    expect(records.filter(({ method }) => method === "snap")).toHaveLength(1);
-    expect(records.filter(({ message }) => message === "Dropping learner")).toEqual([]);
-    await using joined = await connect(servers.connectString([away]));
-    await joined.sync("/");
-    for (let n = 0; n < 400; n++) {
-      expect(await joined.exists(`/n${n}`)).toEqual(await client.exists(`/n${n}`));
-    }
-  },
-);
+test("a follower that is faster than the writes joins at the first attempt", async () => {
+  const setup = await start(3);
+  const { servers, leader, away, client } = setup;
+  const before = servers.log(leader).length;
+  await replaceDisk(setup, 3e6);
+  await underWrites(setup, servers.whenServing([away]));
+  const records = servers.log(leader).slice(before);
+  expect(records.filter(({ message }) => message === "Looking for a leader again")).toEqual([]);
+  expect(records.filter(({ method }) => method === "snap")).toHaveLength(1);
+  expect(records.filter(({ message }) => message === "Dropping learner")).toEqual([]);
+  await using joined = await connect(servers.connectString([away]));
+  await joined.sync("/");
+  for (let n = 0; n < 400; n++) {
+    expect(await joined.exists(`/n${n}`)).toEqual(await client.exists(`/n${n}`));
+  }
+});
 
-test(
-  "status gives both rates for a follower that is slower than the writes",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const setup = await start(3);
-    await replaceDisk(setup, 1e5);
-    const words = ["status", "-s", setup.servers.connectString()];
-    const status = async () => (await runCommands([registerStatus], words)).lines.join("\n");
-    const expected = /too slow to sync.*It receives \S+ .B\/s, and clients write \S+ .B\/s/su;
-    await underWrites(
-      setup,
-      expect.poll(status, { timeout: 60_000, interval: 1000 }).toMatch(expected),
-    );
-  },
-);
+test("status gives both rates for a follower that is slower than the writes", async () => {
+  const setup = await start(3);
+  await replaceDisk(setup, 1e5);
+  const words = ["status", "-s", setup.servers.connectString()];
+  const status = async () => (await runCommands([registerStatus], words)).lines.join("\n");
+  const expected = /too slow to sync.*It receives \S+ .B\/s, and clients write \S+ .B\/s/su;
+  await underWrites(setup, expect.poll(status, { interval: 1000 }).toMatch(expected));
+});
 
-test(
-  "a base backup that is faster than the writes completes, and is restorable",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const setup = await start(1);
-    const archive = temporaryFolder();
-    const server = `127.0.0.1:${await throttle(setup.servers.clientPort(1), 3e6)}`;
-    await underWrites(
-      setup,
-      linesOf([registerBackup], ["backup", "create", archive, "-s", server]),
-    );
-    const verified = await runCommands([registerBackup], ["backup", "verify", archive]);
-    expect(verified).toMatchObject({ error: undefined, exitCode: 0 });
-  },
-);
+test("a base backup that is faster than the writes completes, and is restorable", async () => {
+  const setup = await start(1);
+  const archive = temporaryFolder();
+  const server = `127.0.0.1:${await throttle(setup.servers.clientPort(1), 3e6)}`;
+  await underWrites(setup, linesOf([registerBackup], ["backup", "create", archive, "-s", server]));
+  const verified = await runCommands([registerBackup], ["backup", "verify", archive]);
+  expect(verified).toMatchObject({ error: undefined, exitCode: 0 });
+});

@@ -6,10 +6,11 @@ import { ZkError, connect, type ChangeSet } from "../../src/index.ts";
 import { isUnfinishedSnapshot } from "../../src/storage/folders/file-names.ts";
 import { restartLeader } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { eventually } from "../support/eventually.ts";
 
 async function start(count: number, settings = {}) {
-  const ensemble = await TestEnsemble.start(count, settings);
+  const ensemble = await TestEnsemble.start(count, { ...FAILOVER, ...settings });
   onTestFinished(() => ensemble.dispose());
   const client = await connect(ensemble.connectString());
   onTestFinished(() => client.close());
@@ -38,7 +39,7 @@ test("no change is lost or doubled through killed leaders and a roll", async () 
   });
   const progress = async () => {
     const goal = Math.max(...seen.map(({ length }) => length)) + 50;
-    await eventually("all go on", () => seen.every(({ length }) => length > goal), 60_000);
+    await eventually("all go on", () => seen.every(({ length }) => length > goal));
   };
   for (let round = 0; round < 2; round++) {
     await progress();
@@ -53,7 +54,7 @@ test("no change is lost or doubled through killed leaders and a roll", async () 
   isDone = true;
   await Promise.all(writing);
   const { version } = (await client.exists("/app/a", { linearizable: true }))!;
-  await eventually("all have all", () => seen.every(({ length }) => length >= version), 60_000);
+  await eventually("all have all", () => seen.every(({ length }) => length >= version));
   await Promise.all(readers.map((reader) => reader.close()));
   await Promise.all(reading);
   const versions = seen[0]!.map(({ changes }) =>
@@ -62,7 +63,7 @@ test("no change is lost or doubled through killed leaders and a roll", async () 
   expect(versions).toEqual(Array.from({ length: version }, (_, at) => `${at + 1},${at + 1}`));
   for (const other of seen)
     expect(other.map(({ zxid }) => zxid)).toEqual(seen[0]!.map(({ zxid }) => zxid));
-}, 240_000);
+});
 
 test("after a restart, a quiet reader goes on, and one from before the snapshot is told", async () => {
   const { ensemble, client } = await start(1, { snapCount: 100 });

@@ -236,7 +236,7 @@ test("readers that take nothing hold bounded memory, and miss nothing", async ()
     }
   };
   await Promise.all(loops.map(readOn));
-}, 120_000);
+});
 
 test("a thousand readers each get their own, from the log and live", async () => {
   const { client, start: after } = await start();
@@ -329,7 +329,7 @@ test("a reader is limited apart from the watches of its identity, and shows in t
   expect(await metrics()).toMatch(/ensemble_change_readers\t1/u);
   const top = new CommandRun(".", "top", "-s", address, "--json");
   const pull = () => first.next().then(() => top.output);
-  await expect.poll(pull, { timeout: 30_000 }).toContain('"/app"');
+  await expect.poll(pull).toContain('"/app"');
   await first.return();
   await expect.poll(metrics).toMatch(/ensemble_change_readers\t0/u);
   await follow().next();

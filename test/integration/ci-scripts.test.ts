@@ -23,7 +23,7 @@ echo "$*" >>../ran
 [ ! -e "../fail-$1" ]
 `;
 
-const TABLE = "slice one ./task one\nslice two ./task two\nslice three ./task three\n";
+const TABLE = "release one ./task one\nslice two ./task two\nslice three ./task three\n";
 
 function makeRepository(table = TABLE) {
   const root = temporaryFolder();
@@ -45,7 +45,10 @@ function makeRepository(table = TABLE) {
   write("package.json", '{"type":"module"}');
   write("package-lock.json");
   write("task", TASK);
-  write("node_modules/.bin/npm", '#!/bin/sh\n[ "$1" = ci ] || ./task "${2:-$1}"\n');
+  write(
+    "node_modules/.bin/npm",
+    '#!/bin/sh\n[ "$1" = ci ] || [ "$2" = -- ] || ./task "${2:-$1}"\n',
+  );
   git("init --quiet");
   commit();
 
@@ -100,7 +103,7 @@ test("a failure of the servers ends the gate's tests in pods", async () => {
   expect(output).toContain("cluster was cancelled");
 });
 
-test("only the slices run that have not passed for this content", async () => {
+test("only the slices run that have not passed on this commit", async () => {
   const { run, write, remove, commit, git } = makeRepository();
   write("../fail-two");
   expect(await run("nightly")).toMatchObject({ code: 1, ran: ["one", "two", "three"] });
@@ -109,47 +112,70 @@ test("only the slices run that have not passed for this content", async () => {
   expect(await run("nightly")).toMatchObject({ code: 0, ran: [] });
   expect(await run("nightly t* two")).toMatchObject({ code: 0, ran: ["two", "three"] });
   expect(git("status --porcelain")).toBe("");
-  write(".ci/slices.sh", TABLE.replace("task two", "task other"));
   commit();
-  expect((await run("nightly")).ran).toEqual(["other"]);
-  write("source");
-  commit();
-  expect((await run("nightly")).ran).toEqual(["one", "other", "three"]);
+  expect((await run("nightly")).ran).toEqual(["one", "two", "three"]);
 });
 
-test("a changed test or page repeats only the slice that reads it", async () => {
-  const { run, write, commit, root } = makeRepository(
-    "slice a ./task test/a\nslice b ./task test/b",
-  );
-  mkdirSync(join(root, "clone/test"));
-  write("test/a.test.ts", 'read("PAGE.md")');
-  const change = async (file: string) => {
-    write(file, crypto.randomUUID());
-    commit();
-    return (await run("nightly")).ran;
+test("an extended slice needs one pass per version, on an ancestor of the release", async () => {
+  const { run, write, commit, git } = makeRepository("release one true\nextended two ./task two");
+  const check = async () => {
+    expect((await run("nightly")).code).toBe(0);
+    return (await run("nightly --check")).code;
   };
-  expect(await change("test/b.test.ts")).toEqual(["test/a", "test/b"]);
-  expect(await change("test/b.test.ts")).toEqual(["test/b"]);
-  expect(await change("PAGE.md")).toEqual(["test/a"]);
+  const setVersion = (version: string): void => {
+    write("package.json", JSON.stringify({ type: "module", version }, null, 2));
+    commit();
+  };
+  setVersion("1.0.0");
+  commit();
+  expect(await check()).toBe(1);
+  expect(await run("nightly extended")).toMatchObject({ code: 0, ran: ["two"] });
+  commit();
+  expect((await run("nightly --check")).output).toContain("blocked by: one\n");
+  expect(await run("nightly extended")).toMatchObject({ code: 0, ran: [] });
+  expect(await check()).toBe(0);
+  git("tag passed");
+  git("reset --hard HEAD~2");
+  expect(await check()).toBe(1);
+  git("reset --hard passed");
+  setVersion("1.1.0");
+  expect(await check()).toBe(1);
+  git("reset --hard passed");
+  write("../fail-two");
+  await run("nightly two");
+  expect(await check()).toBe(1);
+});
+
+test("the preparation runs no slice, and its failure does not end a run", async () => {
+  const { run, write } = makeRepository();
+  await run("nightly one");
+  write("node_modules/.bin/npm", '#!/bin/sh\nshift 4; ./task prepare "$@"\n');
+  expect(await run("nightly --prepare")).toMatchObject({ code: 0, ran: ["prepare one two three"] });
+  write("../fail-prepare");
+  expect(await run("nightly")).toMatchObject({
+    code: 1,
+    ran: ["prepare two three", "two", "three"],
+  });
 });
 
 test("a failed search blocks a release until it is explained, and a missing run does not", async () => {
-  const { run, write, remove } = makeRepository("slice one ./task one\nsearch two ./task two");
+  const { run, write, remove } = makeRepository("release one ./task one\nsearch two ./task two");
   write("../fail-two");
   expect(await run("nightly search")).toMatchObject({ code: 1, ran: ["two"] });
-  expect(await run("nightly")).toMatchObject({ code: 1, ran: ["one"] });
+  expect(await run("nightly")).toMatchObject({ code: 0, ran: ["one"] });
+  expect((await run("nightly --check")).code).toBe(1);
   expect((await run("nightly --explain two")).code).toBe(1);
   await run("nightly --explain two the disk was full");
   const output = expect.stringContaining("none required: two");
-  expect(await run("nightly")).toMatchObject({ code: 0, ran: [], output });
+  expect(await run("nightly --check")).toMatchObject({ code: 0, ran: [], output });
   await run("nightly two");
   remove("../fail-two");
   expect((await run("nightly two")).code).toBe(0);
-  expect(await run("nightly")).toMatchObject({ code: 1, ran: [] });
+  expect(await run("nightly --check")).toMatchObject({ code: 1, ran: [] });
 });
 
 test("a skipped audit is only reported", async () => {
-  const { run, write } = makeRepository("slice one true\nsearch audit ../audit");
+  const { run, write } = makeRepository("release one true\nsearch audit ../audit");
   const report = JSON.stringify([
     { name: "audit", seconds: 0, passed: 0, failures: [], skipped: ["503"] },
   ]);
@@ -157,25 +183,33 @@ test("a skipped audit is only reported", async () => {
   expect((await run("nightly audit")).output).toContain("DID NOT RUN: audit: 503");
   const output = expect.stringContaining("none required: audit");
   expect(await run("nightly")).toMatchObject({ code: 0, output });
+  expect((await run("nightly --check")).code).toBe(0);
 });
 
 test("the release suite runs two lanes on one build, and a signal ends both", async () => {
-  const row = (name: string) => `slice ${name} RELEASE sh -c './task ${name} $ENSEMBLE_RELEASE'\n`;
+  const row = (name: string) =>
+    `release ${name} RELEASE sh -c './task ${name} $ENSEMBLE_RELEASE'\n`;
   const { run, start, write, remove } = makeRepository(
-    `slice quiet ALONE ./task quiet\n${row("one")}${row("pods-a")}`,
+    `release quiet ALONE ./task quiet\nrelease one ./task one\n${row("pods-a")}${row("image")}`,
   );
   for (const name of ["one", "pods-a"]) write(`../hang-${name}`);
   const { child, ran, ended } = start("nightly");
   const users = () => ran().filter((line) => line.endsWith("/release"));
-  await eventually("both lanes run", () => users().length === 2, 120_000);
+  await eventually("both lanes run", () => users().length === 1 && ran().includes("one"));
   child.kill();
   expect((await ended).output.match(/(?:one|pods-a) was cancelled/gu)).toHaveLength(2);
   for (const name of ["one", "pods-a"]) remove(`../hang-${name}`);
   expect((await run("nightly")).code).toBe(0);
-  expect(ran()).toEqual(["--call", "release", ...users(), "quiet"]);
+  expect(users()).toHaveLength(2);
+  expect(ran().toSpliced(ran().indexOf("one"), 1)).toEqual([
+    "--call",
+    "release",
+    ...users(),
+    "quiet",
+  ]);
 });
 
-test("recorded durations go into the table, and invalidate no pass", async () => {
+test("recorded durations go into the table", async () => {
   const { run, git, commit } = makeRepository(`${TABLE}usual one 99m00s\nusual two 1m02s\n`);
   await run("nightly one");
   await run("nightly --write-durations");
@@ -183,7 +217,6 @@ test("recorded durations go into the table, and invalidate no pass", async () =>
   expect(git("show HEAD:.ci/slices.sh")).toMatch(
     /three\nusual one \dm\d\ds\nusual two 1m02s\nusual three not measured\n$/u,
   );
-  expect((await run("nightly --list")).output).toContain("1 of 3 slices have passed");
 });
 
 test("a run that was stopped goes on with its unfinished slice", async () => {
@@ -224,7 +257,7 @@ test.each([
   ["does not run a file that it names", "true test/a.test.ts", "DID NOT RUN: test/a.test.ts"],
   ["needs a variable of the caller", "printenv ENSEMBLE_TEST_PROGRAM", "FAILED with exit code 1"],
 ])("a slice fails if it %s", async (_, command, reason) => {
-  const { run } = makeRepository(`slice one ${command}`);
+  const { run } = makeRepository(`release one ${command}`);
   const { code, output } = await run("nightly", { ENSEMBLE_TEST_PROGRAM: "other" });
   expect(code).toBe(1);
   expect(output).toContain(reason);
@@ -233,12 +266,12 @@ test.each([
 
 test("a run ends when the commit changes, because its table is outdated", async () => {
   const { run } = makeRepository(
-    `slice zero git -c user.name=a -c user.email=b commit --allow-empty -m c\n${TABLE}`,
+    `release zero git -c user.name=a -c user.email=b commit --allow-empty -m c\n${TABLE}`,
   );
   expect(await run("nightly")).toMatchObject({ code: 1, ran: [] });
 });
 
-test.each(['slice four "true', "slcie four true", "slice four"])(
+test.each(['release four "true', "relaese four true", "release four"])(
   "the row '%s' is refused",
   async (row) => {
     const { run } = makeRepository(`${row}\n${TABLE}`);

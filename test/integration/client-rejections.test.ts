@@ -41,7 +41,7 @@ ${settings}`);
   await (await connect(address)).close();
   const expectOnly = (reason: string) =>
     expect
-      .poll(async () => (await statusOf(address)).next.join(), { timeout: 20_000, interval: 500 })
+      .poll(async () => (await statusOf(address)).next.join(), { interval: 500 })
       .toMatch(new RegExp(`minutes \\([^;]*${reason}[^;]*: \\d+, last from 127.0.0.1\\)`, "u"));
   const read = async (options: ClientOptions) => {
     await using client = await connect(address, options);
@@ -101,7 +101,7 @@ test("a wrong digest password counts, but a missing permission does not", async 
   await using client = await connect(address, auth("digest", "app:rotated0"));
   await repeat(() => client.create("/app"));
   await expect
-    .poll(async () => (await statusOf(address)).next.join(), { timeout: 20_000 })
+    .poll(async () => (await statusOf(address)).next.join())
     .toContain("digest password does not match the ACLs: 5,");
 });
 

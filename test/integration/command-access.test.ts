@@ -86,7 +86,7 @@ zookeeper.request.timeout=5000`,
 test("an expired certificate of the command is named", async () => {
   const { run } = await start();
   const said = () => run("shell", "--tls-cert @old -t 1000 ls /").catch(String);
-  await expect.poll(said, { timeout: 60_000 }).toContain("this client's certificate expired at");
+  await expect.poll(said).toContain("this client's certificate expired at");
 });
 
 test("a wrong password is reported", async () => {

@@ -12,7 +12,6 @@ import { statusOf } from "./support/status-of.ts";
 
 const [RIGHT, WRONG] = ["primary=db1", "Primary=db1"];
 const DIFFERS = "Digest mismatch: the tree's digest is not the quorum's";
-const PATIENCE = { timeout: 60_000 };
 
 /** Returns three servers that do not run. Server 3 has another value, and wins an election. */
 async function prepare(settings = {}) {
@@ -22,7 +21,7 @@ async function prepare(settings = {}) {
   await client.create("/db", Buffer.from(RIGHT));
   await client.create("/last", Buffer.alloc(0));
   for (const id of ensemble.ids) {
-    await expect.poll(() => hasLogged(ensemble.member(id), "/last"), PATIENCE).toBe(true);
+    await expect.poll(() => hasLogged(ensemble.member(id), "/last")).toBe(true);
   }
   await ensemble.kill(ensemble.ids);
   await client.close().catch(() => undefined);
@@ -43,9 +42,9 @@ async function prepare(settings = {}) {
   };
   const reports = (id: number) => ensemble.log(id).filter(({ message }) => message === DIFFERS);
   const whenRepaired = async (name = "quarantine-1") => {
-    await expect.poll(() => existsSync(path.join(folder, name)), PATIENCE).toBe(true);
+    await expect.poll(() => existsSync(path.join(folder, name))).toBe(true);
     for (const id of ensemble.ids) {
-      await expect.poll(() => figure(id, "digest_mismatches_count"), PATIENCE).toBe(0);
+      await expect.poll(() => figure(id, "digest_mismatches_count")).toBe(0);
     }
     await ensemble.whenServing();
     expect([await read(1), await read(2), await read(3)]).toEqual([RIGHT, RIGHT, RIGHT]);
@@ -54,7 +53,7 @@ async function prepare(settings = {}) {
   };
   const whenEvaluated = (problem: string) =>
     expect
-      .poll(() => statusOf(ensemble.connectString()), PATIENCE)
+      .poll(() => statusOf(ensemble.connectString()))
       .toMatchObject({
         state: "degraded",
         members: [{ problem: null }, { problem: null }, { problem }],
@@ -82,7 +81,7 @@ describe("A server with another tree", () => {
     expect(await figure(1, "digest_mismatches_count")).toBeGreaterThan(0);
     const problems = async () =>
       (await statusOf(ensemble.connectString())).members.map(({ problem }) => problem);
-    await expect.poll(problems, PATIENCE).toEqual(["otherData", expect.any(String), "otherData"]);
+    await expect.poll(problems).toEqual(["otherData", expect.any(String), "otherData"]);
     await ensemble.startServer(2);
     await whenRepaired();
   });
@@ -93,7 +92,7 @@ describe("A server with another tree", () => {
     });
     await start(1, 2);
     await start(3);
-    await expect.poll(() => figure(3, "digest_mismatches_count"), PATIENCE).toBeGreaterThan(1);
+    await expect.poll(() => figure(3, "digest_mismatches_count")).toBeGreaterThan(1);
     expect(await read(3)).toBe(WRONG);
     await whenEvaluated("otherData");
     const move = new CommandRun(
@@ -115,7 +114,7 @@ describe("A server with another tree", () => {
     await start(1, 2);
     await start(3);
     await expect
-      .poll(() => reports(3).at(0)?.["keptBecause"], PATIENCE)
+      .poll(() => reports(3).at(0)?.["keptBecause"])
       .toContain("3 'quarantine-<n>' directories");
     rmSync(path.join(folder, "quarantine-1"), { recursive: true });
     await whenRepaired("quarantine-4");

@@ -9,6 +9,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { hasLogged } from "../support/checks/has-logged.ts";
 import { describeWithDiskFaults, diskFaults } from "../support/disk-faults.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { connect } from "../support/strict-client.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -18,7 +19,7 @@ import { allowExit } from "../support/processes/exit-watch.ts";
 const WRITES = 60;
 
 async function start(count: number): Promise<TestEnsemble> {
-  const ensemble = await TestEnsemble.start(count, { preAllocSize: 64 });
+  const ensemble = await TestEnsemble.start(count, { ...FAILOVER, preAllocSize: 64 });
   onTestFinished(() => ensemble.dispose());
   return ensemble;
 }
@@ -27,7 +28,7 @@ async function start(count: number): Promise<TestEnsemble> {
 async function startWithFaults(who: "leader" | "follower") {
   const disks = [1, 2, 3].map(() => diskFaults());
   const envOf = (id: number) => disks[id - 1]!.env;
-  const ensemble = await TestEnsemble.start(3, { preAllocSize: 64 }, { envOf });
+  const ensemble = await TestEnsemble.start(3, { ...FAILOVER, preAllocSize: 64 }, { envOf });
   onTestFinished(() => ensemble.dispose());
   const [follower] = await ensemble.followers();
   const hurt = who === "leader" ? await ensemble.whenLed() : follower!;

@@ -13,6 +13,7 @@ import { startServer } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 import { connectStringOf, layOutEnsemble } from "../support/ensemble/member-layout.ts";
 import type { MemberLayout } from "../support/ensemble/member-layout.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { eventually } from "../support/eventually.ts";
 import { expectDurationBelow } from "../support/expect-duration.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
@@ -55,7 +56,7 @@ async function start({ zooCfgPath }: MemberLayout) {
 }
 
 function layOut(count: number): Promise<MemberLayout[]> {
-  const config = { tickTime: 500, initLimit: 10, syncLimit: 4, preAllocSize: 64 };
+  const config = { tickTime: 500, ...FAILOVER, preAllocSize: 64 };
   return layOutEnsemble(count, { baseFolder: temporaryFolder(), config });
 }
 
@@ -184,13 +185,13 @@ describeWithSmallDisks("A quorum of which one disk is full", () => {
       const { logger } = servers[members.indexOf(hurt)]!;
       const others = members.filter((member) => member !== hurt);
       const writing = startWriting(await connectTo(others), "/q");
-      await eventually("writes go on", () => writing.acknowledged.length > 20, 20_000);
+      await eventually("writes go on", () => writing.acknowledged.length > 20);
       const before = logger.messages.length;
       disk.fill();
-      await eventually("the disk is full", () => logger.messages.length > before, 20_000);
+      await eventually("the disk is full", () => logger.messages.length > before);
       // More than the server may hold in memory: it gives up its role, and the others continue.
       const goal = writing.acknowledged.length + Math.ceil((40 * MiB) / WRITE_BYTES);
-      await eventually("writes go on", () => writing.acknowledged.length > goal, 240_000);
+      await eventually("writes go on", () => writing.acknowledged.length > goal);
       expect(logger.messages.slice(before)).toEqual([
         "Disk full: nothing is acknowledged until there is space",
         "The disk and the write queue are full",

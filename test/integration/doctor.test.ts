@@ -40,7 +40,7 @@ async function layOutWithAdmin(config: ZooCfg, prepare?: (ensemble: TestEnsemble
 /** On a busy machine, servers take long to load their code. */
 async function whenServing(ensemble: TestEnsemble, ids: readonly number[]): Promise<void> {
   const servers = ids.map((id) => ensemble.process(id));
-  await waitUntilServing(servers, 120_000);
+  await waitUntilServing(servers);
 }
 
 test("a good file has no errors, and its folder stays as it is", async () => {
@@ -160,7 +160,7 @@ test("a running ensemble: healthy, then misused, then without a quorum", async (
 
   await ensemble.kill([1, 2]);
   const quorumless = async () => runDoctor(...servers, "--skip", "disk-slow");
-  await expect.poll(async () => (await quorumless()).exitCode, { timeout: 60_000 }).toBe(4);
+  await expect.poll(async () => (await quorumless()).exitCode).toBe(4);
   const down = await quorumless();
   expect(down.findings("service")[0]).toMatch(/has no leader, and 1 of 3 servers responded/u);
   expect(down.status("unsafe-settings")).toBe("notChecked");
@@ -228,7 +228,7 @@ test("servers that differ from each other are named", async () => {
   await ensemble.startServer(3);
   const after = async () => runDoctor("-s", ensemble.connectString(), "--only", "ids,lists");
   await expect
-    .poll(async () => (await after()).findings("ids"), { timeout: 60_000 })
+    .poll(async () => (await after()).findings("ids"))
     .toEqual([like(/These servers have the same id, 1/u)]);
   expect((await after()).findings("lists")).toEqual([
     like(`^error ${three}: Its member list differs`),

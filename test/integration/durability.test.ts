@@ -2,11 +2,13 @@
  * No acknowledged write is lost and none is applied twice, whichever servers die. Writers pipeline
  * writes to all servers while servers are killed without warning, most often the leader. In the end
  * the writers' histories must agree with the trees of all servers.
+ * @module-tag slow
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { OpCode } from "../../src/wire/index.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -31,7 +33,7 @@ describe("An ensemble of three under load", () => {
   let ensemble: TestEnsemble;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3);
+    ensemble = await TestEnsemble.start(3, FAILOVER);
   });
 
   afterAll(() => ensemble.dispose());

@@ -15,7 +15,6 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 
 const KEY = "ensemble.encryption.keyFile";
-const patient = { timeout: 180_000 };
 
 async function write(address: string, path: string): Promise<void> {
   const client = await connect(address);
@@ -29,7 +28,7 @@ async function expectFailure(words: string[], exitCode: number, message: string)
   expect(command.output).toContain(message);
 }
 
-test("A reload rotates the key, and refuses a file without a key in use", patient, async () => {
+test("A reload rotates the key, and refuses a file without a key in use", async () => {
   const keyFile = writeKeys(join(temporaryFolder(), "keys"), 1);
   const settings = `${KEY}=${keyFile}\nadmin.serverPort=0\n4lw.commands.whitelist=mntr`;
   const { file, server } = await startInProcess(settings);
@@ -47,7 +46,7 @@ test("A reload rotates the key, and refuses a file without a key in use", patien
     const answer = await askFourLetterWord("127.0.0.1", server.clientPort, "mntr", 30_000);
     return answer.includes(`zk_${idOf(2)}_ensemble_encryption_files\t1\n`);
   };
-  await eventually("the new log is counted", isCounted, 60_000);
+  await eventually("the new log is counted", isCounted);
   const decrypt = ["decrypt", join(dirname(file), "data"), "out", "--key-file", keyFile];
   await expectFailure(decrypt, 1, "another server is running");
 });
@@ -61,7 +60,7 @@ test("A server with decryptOnly writes plain files", async () => {
   expect(new Set(needed.map(({ keyId }) => keyId))).toEqual(new Set([null]));
 });
 
-test("A missing key stops a voter, and only damage moves its files aside", patient, async () => {
+test("A missing key stops a voter, and only damage moves its files aside", async () => {
   const keyFile = writeKeys(join(temporaryFolder(), "keys"), 1);
   const ensemble = await TestEnsemble.start(3, { preAllocSize: 64, [KEY]: keyFile });
   onTestFinished(() => ensemble.dispose());
@@ -71,7 +70,7 @@ test("A missing key stops a voter, and only damage moves its files aside", patie
   await write(ensemble.connectString([id]), "/before");
   const findLog = () =>
     readdirSync(home).find((name) => name.startsWith("log.") && hasRecord(join(home, name)));
-  await eventually("the follower has logged", () => findLog() !== undefined, 60_000);
+  await eventually("the follower has logged", () => findLog() !== undefined);
   await ensemble.kill(id);
 
   const names = readdirSync(home);
@@ -92,7 +91,7 @@ test("A missing key stops a voter, and only damage moves its files aside", patie
     const present = readdirSync(home);
     return present.includes("quarantine-1") && !present.includes("quarantined");
   };
-  await eventually("the leader has replaced the history", isWhole, 60_000);
+  await eventually("the leader has replaced the history", isWhole);
   await ensemble.whenServing([id]);
   expect((await dumpTree(ensemble.connectString([id]))).has("/before")).toBe(true);
   expect(await listNeededKeys([dataFolder])).toEqual(

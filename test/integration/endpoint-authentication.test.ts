@@ -88,9 +88,7 @@ admin.needClientAuth=true`);
   expect(await call(`end_session?target=${formatHex(client.sessionId)}`, "x509", root)).toBe("200");
 
   secret.update({ lists: ofClients.revoke([root]) + ofTeam.revoke([]) });
-  await expect
-    .poll(() => call("reload", "x509", root), { timeout: 30_000 })
-    .toBe("401 a certificate is revoked");
+  await expect.poll(() => call("reload", "x509", root)).toBe("401 a certificate is revoked");
 });
 
 test("with a list of names, the admin port answers only probes under others", async () => {

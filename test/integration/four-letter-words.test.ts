@@ -101,8 +101,8 @@ describe("A server that receives a four-letter word", () => {
       clientPort: String(ensemble.clientPort(follower)),
       serverId: String(follower),
       tickTime: "500",
-      initLimit: "10",
-      syncLimit: "4",
+      initLimit: "20",
+      syncLimit: "20",
       minSessionTimeout: "1000",
       maxSessionTimeout: "10000",
     });

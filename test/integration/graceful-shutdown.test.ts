@@ -9,7 +9,6 @@ import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 
-const timeout = 240_000;
 /** The writers send no pings while they wait for each other to connect. */
 const PATIENT = { syncLimit: 20, maxSessionTimeout: 60_000 };
 
@@ -21,7 +20,7 @@ async function start(count: number, config: ZooCfg = {}): Promise<TestEnsemble> 
   return group;
 }
 
-test.for(["follower", "leader"])("a %s that stops loses no answer", { timeout }, async (role) => {
+test.for(["follower", "leader"])("a %s that stops loses no answer", async (role) => {
   const group = await start(3);
   const id = role === "leader" ? await group.whenLed() : (await group.followers())[0]!;
   const writers = await CountingWriters.start(group, group.ids, 12);
@@ -30,42 +29,38 @@ test.for(["follower", "leader"])("a %s that stops loses no answer", { timeout },
   await writers.expectAllAnswered(group.ids.filter((other) => other !== id));
 });
 
-test.for([0, 2])(
-  "a reconfiguration with %i workers loses no answer",
-  { timeout },
-  async (workers) => {
-    const group = await start(4, { "ensemble.clientWorkers": workers });
-    let members = group.ids;
-    /** The change is asked at the server that it concerns, so its own answer counts too. */
-    const change = async (id: number, next: MembershipChange, closed: number): Promise<void> => {
-      const writers = await CountingWriters.start(group, members);
-      const client = await group.client(id);
-      await client.reconfigure(next);
-      await client.close();
-      await eventually("the connections end", () => writers.closedCount >= closed);
-      await group.whenLed(members);
-      expect(writers.closedCount).toBe(closed);
-      await writers.expectAllAnswered(members);
-    };
-    const follower = (await group.followers())[0]!;
-    const asObserver = { add: [group.serverLine(follower, "observer")] };
-    await change(follower, asObserver, 6);
-    await change(follower, { add: [group.serverLine(follower, "participant")] }, 6);
-    const first = await group.whenLed();
-    await change(first, { add: [group.serverLine(first, "observer")] }, 0);
-    await change(first, { remove: [first] }, 6);
-    members = members.filter((id) => id !== first);
-    const second = await group.whenLed(members);
+test.for([0, 2])("a reconfiguration with %i workers loses no answer", async (workers) => {
+  const group = await start(4, { "ensemble.clientWorkers": workers });
+  let members = group.ids;
+  /** The change is asked at the server that it concerns, so its own answer counts too. */
+  const change = async (id: number, next: MembershipChange, closed: number): Promise<void> => {
     const writers = await CountingWriters.start(group, members);
-    await (await group.client(second)).reconfigure({ remove: [second] });
-    members = members.filter((id) => id !== second);
+    const client = await group.client(id);
+    await client.reconfigure(next);
+    await client.close();
+    await eventually("the connections end", () => writers.closedCount >= closed);
     await group.whenLed(members);
-    expect(writers.closedCount).toBe(0);
+    expect(writers.closedCount).toBe(closed);
     await writers.expectAllAnswered(members);
-  },
-);
+  };
+  const follower = (await group.followers())[0]!;
+  const asObserver = { add: [group.serverLine(follower, "observer")] };
+  await change(follower, asObserver, 6);
+  await change(follower, { add: [group.serverLine(follower, "participant")] }, 6);
+  const first = await group.whenLed();
+  await change(first, { add: [group.serverLine(first, "observer")] }, 0);
+  await change(first, { remove: [first] }, 6);
+  members = members.filter((id) => id !== first);
+  const second = await group.whenLed(members);
+  const writers = await CountingWriters.start(group, members);
+  await (await group.client(second)).reconfigure({ remove: [second] });
+  members = members.filter((id) => id !== second);
+  await group.whenLed(members);
+  expect(writers.closedCount).toBe(0);
+  await writers.expectAllAnswered(members);
+});
 
-test("a removed follower serves until it stops, and loses no answer", { timeout }, async () => {
+test("a removed follower serves until it stops, and loses no answer", async () => {
   const group = await start(3);
   const id = (await group.followers())[0]!;
   const writers = await CountingWriters.start(group, [id]);
@@ -75,7 +70,7 @@ test("a removed follower serves until it stops, and loses no answer", { timeout 
   await writers.expectAllAnswered(group.ids.filter((other) => other !== id));
 });
 
-test("a leader that cannot hand over completes its followers' writes", { timeout }, async () => {
+test("a leader that cannot hand over completes its followers' writes", async () => {
   const group = await start(2);
   const leader = await group.whenLed();
   const writers = await CountingWriters.start(group, group.ids);
@@ -84,7 +79,7 @@ test("a leader that cannot hand over completes its followers' writes", { timeout
   await writers.expectAllAnswered(group.ids);
 });
 
-test("an observer loses no answer when the follower before it leaves", { timeout }, async () => {
+test("an observer loses no answer when the follower before it leaves", async () => {
   const [observerMasterPort = 0] = await findFreePorts(1);
   const layout = { observers: [4], hasOwnAddresses: true };
   const group = await layOutSteady(4, { ...PATIENT, observerMasterPort }, layout);

@@ -4,6 +4,7 @@
  */
 import { appendFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { askAdmin } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
@@ -74,7 +75,7 @@ describe("The leadership of three servers", () => {
   let ensemble: TestEnsemble;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3, WITH_ADMIN);
+    ensemble = await TestEnsemble.start(3, { ...FAILOVER, ...WITH_ADMIN });
   });
 
   afterAll(() => ensemble.dispose());

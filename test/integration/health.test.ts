@@ -10,8 +10,6 @@ import { CommandRun } from "./support/command-run.ts";
 import { runDoctor } from "./support/run-doctor.ts";
 import { statusOf } from "./support/status-of.ts";
 
-const PATIENCE = { timeout: 60_000 };
-
 async function start(count: number, config = {}): Promise<TestEnsemble> {
   const ensemble = await TestEnsemble.start(count, { preAllocSize: 64, ...config });
   onTestFinished(() => ensemble.dispose());
@@ -24,12 +22,12 @@ describeWithSmallDisks("A disk without space", () => {
     const servers = (await start(1, { dataLogDir: disk.folder })).connectString();
     disk.fill();
     await expect
-      .poll(() => statusOf(servers), PATIENCE)
+      .poll(() => statusOf(servers))
       .toMatchObject({ state: "degraded", members: [{ problem: "diskNearlyFull" }] });
     const { findings } = await runDoctor("-s", servers, "--only", "disk-fills");
     expect(findings("disk-fills")).toContainEqual(expect.stringMatching(/^error .* has 0 B free/u));
     disk.empty();
-    await expect.poll(() => statusOf(servers), PATIENCE).toMatchObject({ state: "well" });
+    await expect.poll(() => statusOf(servers)).toMatchObject({ state: "well" });
   });
 });
 
@@ -44,7 +42,7 @@ test("a host at its limit of connections cannot tell, and later hears of the ref
   expect(doctor.findings("service")[0]).toContain("cannot be checked from here");
   for (const client of clients) await client.close();
   await expect
-    .poll(async () => (await statusOf(servers)).next.join(), PATIENCE)
+    .poll(async () => (await statusOf(servers)).next.join())
     .toContain("ensemble runbook EnsembleConnectionsRefused");
 });
 
@@ -77,10 +75,10 @@ test("on one host, a copied myid is named, and servers that are down count once"
   expect(findings("ids")).toEqual([expect.stringMatching(/myid is 2, .* those of server 3/u)]);
   await ensemble.startServer(3);
   const problems = async () => (await statusOf(servers)).members.map(({ problem }) => problem);
-  await expect.poll(problems, PATIENCE).toEqual([null, null, "wrongId"]);
+  await expect.poll(problems).toEqual([null, null, "wrongId"]);
   await ensemble.kill([2, 3]);
   await expect
-    .poll(() => statusOf(servers), PATIENCE)
+    .poll(() => statusOf(servers))
     .toMatchObject({ reason: "is not serving: it has no leader, and 1 of 3 servers responded" });
   expect((await statusOf(ensemble.connectString(2))).state).toBe("unknown");
 });
@@ -111,9 +109,9 @@ test("a member that keeps crashing rejoins, but transfers and a rolling restart 
     await ensemble.start("ensemble", id);
   }
   await expect
-    .poll(() => flapsOf(ensemble), PATIENCE)
+    .poll(() => flapsOf(ensemble))
     .toMatch(new RegExp(`^server ${id} rejoined [56] times .*process exited`, "u"));
-}, 180_000);
+});
 
 test("a member with a shorter tick keeps rejoining, and the doctor names the setting", async () => {
   const config = { tickTime: 2000, syncLimit: 5, "ensemble.election.timeout": 0 };
@@ -127,7 +125,7 @@ test("a member with a shorter tick keeps rejoining, and the doctor names the set
   await ensemble.start("ensemble", [2, 3]);
   await ensemble.startServer(1);
   await expect
-    .poll(() => flapsOf(ensemble), { ...PATIENCE, interval: 500 })
+    .poll(() => flapsOf(ensemble), { interval: 500 })
     .toMatch(/^server 1 rejoined \d+ times/u);
   const { findings } = await runDoctor("-s", ensemble.connectString(), "--only", "lists");
   expect(findings("lists")).toEqual([expect.stringMatching(/tickTime differs.* 100 on /u)]);

@@ -59,11 +59,7 @@ test("the compose file makes three servers, whose health is their own", async ()
   expect(status).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Mode: /mu) });
 
   await members[modes.indexOf("leader")]!.server.kill();
-  await eventually(
-    "it has no quorum",
-    async () => (await root.exec(HEALTHCHECK)).exitCode === 1,
-    60_000,
-  );
+  await eventually("it has no quorum", async () => (await root.exec(HEALTHCHECK)).exitCode === 1);
   const alive = await root.exec("/usr/local/bin/ensemble", "container", "--health", "running");
   expect(alive).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("not serving") });
 });
@@ -136,11 +132,7 @@ test("the health check reaches a server that has only a port for TLS", async () 
     ZOO_ADMINSERVER_ENABLED: "false",
   };
   const { root, server } = await run(variables, port);
-  await eventually(
-    "it serves",
-    () => readFileSync(server.logPath).includes('"serving":true'),
-    60_000,
-  );
+  await eventually("it serves", () => readFileSync(server.logPath).includes('"serving":true'));
   const { stdout } = await root.exec(HEALTHCHECK);
   expect(stdout).toBe(`127.0.0.1:${port} is serving: standalone\n`);
 });

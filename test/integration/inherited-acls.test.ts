@@ -75,10 +75,7 @@ test("leader and followers name the voters that lack the setting", async () => {
     await reload(ports[id - 1]!);
   };
   const named = (id: number) =>
-    expect.poll(
-      async () => (await reported(ports[id - 1]!, "uneven_inheritance"))?.split(": ")[1],
-      { timeout: 30_000 },
-    );
+    expect.poll(async () => (await reported(ports[id - 1]!, "uneven_inheritance"))?.split(": ")[1]);
   await set(one!, "/a,/b");
   await named(one!).toBe([leader, other].sort().join(", "));
   await set(leader, "/b,/a");

@@ -27,7 +27,7 @@ const CAP = memoryCap(512);
 function runCapped(words: readonly string[], source = "") {
   const [shell, ...cap] = CAP;
   const args = ["-c", `${source} "$@"`, "sh", shell, ...cap, process.execPath, ...words];
-  return runCommand(shell, args, { allowFailure: true, timeoutMs: 240_000 });
+  return runCommand(shell, args, { allowFailure: true });
 }
 
 function fileWith(name: string, content: string | Buffer): string {

@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { OpCode } from "../../src/wire/index.ts";
 import { hasLogged } from "../support/checks/has-logged.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
@@ -21,6 +22,7 @@ describe("A server that comes back", () => {
 
   beforeAll(async () => {
     ensemble = await TestEnsemble.start(3, {
+      ...FAILOVER,
       commitLogCount: COMMIT_LOG_COUNT,
       // Leaves the log files out: slow-learner.test.ts covers synchronisation from them.
       snapshotSizeFactor: -1,

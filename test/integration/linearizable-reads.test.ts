@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { connect, type ReadOptions } from "../../src/index.ts";
 import { enableAdminServers } from "../support/clients/admin-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { eventually } from "../support/eventually.ts";
 import { LoopbackNetwork } from "../support/network/loopback-network.ts";
 import { between } from "../support/network/network.ts";
@@ -12,7 +13,7 @@ const LINEARIZABLE = { "ensemble.reads": "linearizable" };
 
 async function start(settings = {}) {
   const network = await LoopbackNetwork.open([1, 2, 3]);
-  const ensemble = await TestEnsemble.layOut(3, settings, { network });
+  const ensemble = await TestEnsemble.layOut(3, { ...FAILOVER, ...settings }, { network });
   onTestFinished(async () => {
     await ensemble.dispose();
     network.close();

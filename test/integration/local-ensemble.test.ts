@@ -25,8 +25,6 @@ import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { allowExit, reportMemberExit } from "../support/processes/exit-watch.ts";
 
-const timeout = 120_000;
-
 function ensembleOf(replicas: number, name = "demo"): Ensemble {
   return {
     apiVersion: "ensemble.dev/v1",
@@ -134,7 +132,7 @@ function isTrue(text: string): boolean {
 }
 
 describe("LocalEnsemble", () => {
-  test("forms an ensemble, and stops the leader last", { timeout }, async () => {
+  test("forms an ensemble, and stops the leader last", async () => {
     const folder = join(temporaryFolder(), "a", "b");
     const run = await Run.open(folder);
     const { members } = await run.next("serving");
@@ -147,62 +145,54 @@ describe("LocalEnsemble", () => {
     expect(readdirSync(folder).sort()).toEqual(names);
   });
 
-  test(
-    "keeps its ports after a restart, and lets no member without data form the ensemble",
-    { timeout },
-    async () => {
-      const folder = join(temporaryFolder(), "e");
-      const first = await Run.open(folder);
-      await first.next("serving");
-      const before = first.local.report().map(({ clientAddress }) => clientAddress);
-      const client = await connect(before.join(","));
-      await client.create("/kept", "x");
-      await client.close();
-      await first.stop();
-      rmSync(join(folder, "member-1"), { recursive: true });
-      const again = await Run.open(folder);
-      await again.next("serving");
-      expect(again.local.report().map(({ clientAddress }) => clientAddress)).toEqual(before);
-      const late = await connect(before[0]!, { firstConnectTimeoutMs: 60_000 });
-      expect((await late.getData("/kept")).data?.toString()).toBe("x");
-      await late.close();
-      expect(foundings(folder, 1)).toEqual([false]);
-      await again.stop();
-    },
-  );
+  test("keeps its ports after a restart, and lets no member without data form the ensemble", async () => {
+    const folder = join(temporaryFolder(), "e");
+    const first = await Run.open(folder);
+    await first.next("serving");
+    const before = first.local.report().map(({ clientAddress }) => clientAddress);
+    const client = await connect(before.join(","));
+    await client.create("/kept", "x");
+    await client.close();
+    await first.stop();
+    rmSync(join(folder, "member-1"), { recursive: true });
+    const again = await Run.open(folder);
+    await again.next("serving");
+    expect(again.local.report().map(({ clientAddress }) => clientAddress)).toEqual(before);
+    const late = await connect(before[0]!, { firstConnectTimeoutMs: 60_000 });
+    expect((await late.getData("/kept")).data?.toString()).toBe("x");
+    await late.close();
+    expect(foundings(folder, 1)).toEqual([false]);
+    await again.stop();
+  });
 
-  test(
-    "replaces an old folder's peer ports, and an admin port that another program takes",
-    { timeout },
-    async () => {
-      const folder = join(temporaryFolder(), "e");
-      cpSync(join(import.meta.dirname, "../fixtures/ensemble-up"), folder, { recursive: true });
-      // Members keep their client ports, and other programs may now use those recorded in the folder.
-      // So this run asks for free ones.
-      const run = await Run.open(folder, ensembleOf(3, "quickstart"), await findClientPorts());
-      const { members } = await run.next("serving");
-      const client = await connect(members[0]!.clientAddress);
-      expect((await client.getData("/kept")).data?.toString()).toBe("by the first version");
-      const { text } = await client.getConfig();
-      // The old ports between members are among those that the system gives to outgoing connections.
-      expect(text).not.toMatch(/:388\d\d/u);
-      expect(text).toContain(`;${members[0]!.clientAddress}\n`);
-      await client.close();
-      const { id, pid, adminAddress } = members.find(({ role }) => role === "follower")!;
-      allowExit("SIGKILL");
-      process.kill(pid!, "SIGKILL");
-      // The member may restart before its admin port is seen to be taken.
-      allowExit("exit code 1");
-      await occupy(adminAddress);
-      const now = () => run.local.report().find((member) => member.id === id)!;
-      await expect.poll(() => now().role, { timeout }).toBe("none");
-      await expect.poll(() => now().role, { timeout }).toBe("follower");
-      expect(now().adminAddress).not.toBe(adminAddress);
-      await run.stop();
-    },
-  );
+  test("replaces an old folder's peer ports, and an admin port that another program takes", async () => {
+    const folder = join(temporaryFolder(), "e");
+    cpSync(join(import.meta.dirname, "../fixtures/ensemble-up"), folder, { recursive: true });
+    // Members keep their client ports, and other programs may now use those recorded in the folder.
+    // So this run asks for free ones.
+    const run = await Run.open(folder, ensembleOf(3, "quickstart"), await findClientPorts());
+    const { members } = await run.next("serving");
+    const client = await connect(members[0]!.clientAddress);
+    expect((await client.getData("/kept")).data?.toString()).toBe("by the first version");
+    const { text } = await client.getConfig();
+    // The old ports between members are among those that the system gives to outgoing connections.
+    expect(text).not.toMatch(/:388\d\d/u);
+    expect(text).toContain(`;${members[0]!.clientAddress}\n`);
+    await client.close();
+    const { id, pid, adminAddress } = members.find(({ role }) => role === "follower")!;
+    allowExit("SIGKILL");
+    process.kill(pid!, "SIGKILL");
+    // The member may restart before its admin port is seen to be taken.
+    allowExit("exit code 1");
+    await occupy(adminAddress);
+    const now = () => run.local.report().find((member) => member.id === id)!;
+    await expect.poll(() => now().role).toBe("none");
+    await expect.poll(() => now().role).toBe("follower");
+    expect(now().adminAddress).not.toBe(adminAddress);
+    await run.stop();
+  });
 
-  test("opens a folder of the first version, and scales the ensemble up", { timeout }, async () => {
+  test("opens a folder of the first version, and scales the ensemble up", async () => {
     const folder = join(temporaryFolder(), "e");
     const first = await Run.open(folder, ensembleOf(1));
     const [member] = (await first.next("serving")).members;
@@ -224,7 +214,7 @@ describe("LocalEnsemble", () => {
     await grown.stop();
   });
 
-  test("fails with a member's last error when the member never starts", { timeout }, async () => {
+  test("fails with a member's last error when the member never starts", async () => {
     const folder = join(temporaryFolder(), "e");
     mkdirSync(join(folder, "member-1", "data"), { recursive: true });
     writeFileSync(join(folder, "member-1", "data", "version-2"), "in the way");
@@ -239,7 +229,6 @@ describe("LocalEnsemble", () => {
 
   test.each(["console.log", "zoo.cfg"])(
     "keeps the quorum while one member's %s is unusable, and restarts that member afterwards",
-    { timeout },
     async (name) => {
       const folder = join(temporaryFolder(), "e");
       const run = await Run.open(folder);
@@ -261,14 +250,14 @@ describe("LocalEnsemble", () => {
       await expect.poll(() => run.events).toContainEqual(expect.objectContaining(failure));
       expect(run.local.report()).toHaveLength(3);
       rmSync(file, { recursive: true });
-      await expect.poll(() => run.local.report()[id - 1]?.role, { timeout }).toBe("follower");
+      await expect.poll(() => run.local.report()[id - 1]?.role).toBe("follower");
       const stopped = run.events.filter((one) => one.kind === "memberStopping" && one.id !== id);
       expect(stopped).toEqual([]);
       await run.stop();
     },
   );
 
-  test("ends at once on kill(), even when a member is frozen", { timeout }, async () => {
+  test("ends at once on kill(), even when a member is frozen", async () => {
     const run = await Run.open(join(temporaryFolder(), "e"), ensembleOf(1));
     const [member] = (await run.next("serving")).members;
     // A frozen member does not react to the request to stop.
@@ -279,7 +268,7 @@ describe("LocalEnsemble", () => {
     expect(await run.ended).toBeNull();
   });
 
-  test("refuses a folder that is in use or belongs to another ensemble", { timeout }, async () => {
+  test("refuses a folder that is in use or belongs to another ensemble", async () => {
     const folder = join(temporaryFolder(), "e");
     const run = await Run.open(folder, ensembleOf(1));
     await expect(Run.open(folder)).rejects.toThrow("another 'ensemble up'");

@@ -72,7 +72,7 @@ async function prepare(settings: Record<string, string> = {}, footprintBytes = 0
     whenSwitched: async (id: number) => {
       const isNew = async () => (await stateOf(id))?.["ensemble_id"] === NEW;
       // A switch is a stop and a start, so it has the time of a start.
-      await eventually(`${id} has switched`, isNew, pods.timeoutMs).catch((cause: unknown) => {
+      await eventually(`${id} has switched`, isNew).catch((cause: unknown) => {
         const log = JSON.stringify(pods.log(id).slice(-12), null, 1);
         throw new Error(`Member ${id} has not switched. Its log ends with ${log}`, { cause });
       });

@@ -13,8 +13,6 @@ import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { allowExit } from "../support/processes/exit-watch.ts";
 
-const timeout = 120_000;
-
 function roles(...ids: readonly number[]): Record<number, ServerRole> {
   return Object.fromEntries(ids.map((id) => [id, "participant"] as const));
 }
@@ -34,72 +32,64 @@ function volumeOf(pods: TestEnsemble, id: number): Record<string, unknown> {
 }
 
 describe("The members of an ensemble", () => {
-  test(
-    "form it, add a fourth member, and restore a member that lost its volume",
-    { timeout },
-    async () => {
-      const { pods, configMap } = await layOutPods(4);
-      await form({ pods, configMap }, [1, 2, 3]);
-      expect(volumeOf(pods, 1)).toMatchObject({ ensembleId: configMap.ensembleUid });
-      const client = await pods.client([1, 2, 3]);
-      await client.create("/kept", "x");
+  test("form it, add a fourth member, and restore a member that lost its volume", async () => {
+    const { pods, configMap } = await layOutPods(4);
+    await form({ pods, configMap }, [1, 2, 3]);
+    expect(volumeOf(pods, 1)).toMatchObject({ ensembleId: configMap.ensembleUid });
+    const client = await pods.client([1, 2, 3]);
+    await client.create("/kept", "x");
 
-      // The operator starts another member, which finds the others and gets their data.
-      configMap.write([1, 2, 3, 4], { ...roles(1, 2, 3), 4: "observer" });
-      await pods.startServer(4);
-      await pods.whenServing(4);
-      const { version } = await client.getConfig();
-      await client.reconfigure(
-        { add: [pods.serverLine(4, "participant")] },
-        { fromVersion: version },
-      );
-      await eventually("it votes", async () => (await votersSeenBy(pods, 4)).includes("4"));
+    // The operator starts another member, which finds the others and gets their data.
+    configMap.write([1, 2, 3, 4], { ...roles(1, 2, 3), 4: "observer" });
+    await pods.startServer(4);
+    await pods.whenServing(4);
+    const { version } = await client.getConfig();
+    await client.reconfigure(
+      { add: [pods.serverLine(4, "participant")] },
+      { fromVersion: version },
+    );
+    await eventually("it votes", async () => (await votersSeenBy(pods, 4)).includes("4"));
 
-      // The operator's configuration for this member is out of date by now.
-      await pods.kill(4);
-      await pods.startServer(4);
-      await pods.whenServing(4);
-      expect(await votersSeenBy(pods, 4)).toEqual(["1", "2", "3", "4"]);
+    // The operator's configuration for this member is out of date by now.
+    await pods.kill(4);
+    await pods.startServer(4);
+    await pods.whenServing(4);
+    expect(await votersSeenBy(pods, 4)).toEqual(["1", "2", "3", "4"]);
 
-      await pods.kill(2);
-      await pods.wipe(2);
-      await pods.startServer(2);
-      await pods.whenServing(2);
-      expect(volumeOf(pods, 2)).toMatchObject({ isIncomplete: false });
-      const own = await pods.client(2);
-      expect((await own.getData("/kept")).data?.toString()).toBe("x");
-      expect((await own.getConfig()).text.match(/:participant;/gu)).toHaveLength(4);
-    },
-  );
+    await pods.kill(2);
+    await pods.wipe(2);
+    await pods.startServer(2);
+    await pods.whenServing(2);
+    expect(volumeOf(pods, 2)).toMatchObject({ isIncomplete: false });
+    const own = await pods.client(2);
+    expect((await own.getData("/kept")).data?.toString()).toBe("x");
+    expect((await own.getConfig()).text.match(/:participant;/gu)).toHaveLength(4);
+  });
 
-  test(
-    "form it although a founder starts late, and do not form a second one",
-    { timeout },
-    async () => {
-      const { pods, configMap } = await layOutPods(3);
-      configMap.write([1, 2, 3], roles(1, 2, 3), [1, 2, 3]);
-      await pods.startServer(3);
-      await pods.startServer(1);
-      await pods.whenServing([1, 3]);
-      await (await pods.client([1, 3])).create("/kept", "x");
-      await pods.startServer(2);
-      await pods.whenServing(2);
+  test("form it although a founder starts late, and do not form a second one", async () => {
+    const { pods, configMap } = await layOutPods(3);
+    configMap.write([1, 2, 3], roles(1, 2, 3), [1, 2, 3]);
+    await pods.startServer(3);
+    await pods.startServer(1);
+    await pods.whenServing([1, 3]);
+    await (await pods.client([1, 3])).create("/kept", "x");
+    await pods.startServer(2);
+    await pods.whenServing(2);
 
-      // The ensemble has formed, so a majority of empty volumes must not form another one.
-      configMap.write([1, 2, 3], roles(1, 2, 3));
-      await pods.kill([1, 2, 3]);
-      await pods.wipe([1, 2]);
-      for (const id of [1, 2]) await pods.startServer(id);
-      await eventually("they say why", async () => {
-        const answer = await askAdmin(pods.member(2).ports.admin, "/readyz").catch(() => null);
-        return answer?.body.includes("too-few-whole-disks") === true;
-      });
-      expect(await pods.mode(1)).toBeUndefined();
-      expect(volumeOf(pods, 2)).toMatchObject({ isIncomplete: true });
-    },
-  );
+    // The ensemble has formed, so a majority of empty volumes must not form another one.
+    configMap.write([1, 2, 3], roles(1, 2, 3));
+    await pods.kill([1, 2, 3]);
+    await pods.wipe([1, 2]);
+    for (const id of [1, 2]) await pods.startServer(id);
+    await eventually("they say why", async () => {
+      const answer = await askAdmin(pods.member(2).ports.admin, "/readyz").catch(() => null);
+      return answer?.body.includes("too-few-whole-disks") === true;
+    });
+    expect(await pods.mode(1)).toBeUndefined();
+    expect(volumeOf(pods, 2)).toMatchObject({ isIncomplete: true });
+  });
 
-  test("grow from one to three, and keep the data", { timeout }, async () => {
+  test("grow from one to three, and keep the data", async () => {
     const { pods, configMap } = await layOutPods(3);
     await form({ pods, configMap }, [1]);
     const client = await pods.client(1);
@@ -124,7 +114,7 @@ describe("The members of an ensemble", () => {
     expect((await others.getData("/kept")).data?.toString()).toBe("x");
   });
 
-  test("refuse a volume of another ensemble, and leave it unchanged", { timeout }, async () => {
+  test("refuse a volume of another ensemble, and leave it unchanged", async () => {
     const { pods, configMap } = await layOutPods(1);
     await form({ pods, configMap }, [1]);
     await pods.process(1).stop();
@@ -137,7 +127,7 @@ describe("The members of an ensemble", () => {
     expect(volumeOf(pods, 1)).toEqual(before);
   });
 
-  test("hand over the leadership when the leader is stopped", { timeout }, async () => {
+  test("hand over the leadership when the leader is stopped", async () => {
     const { pods, configMap } = await layOutPods(3);
     await form({ pods, configMap }, [1, 2, 3]);
     const leader = await pods.whenLed([1, 2, 3]);
@@ -149,57 +139,50 @@ describe("The members of an ensemble", () => {
     for (const client of clients) expect(client.state).toBe("connected");
   });
 
-  test(
-    "apply live settings at once, and report the settings that need a restart",
-    { timeout },
-    async () => {
-      const { pods, configMap } = await layOutPods(1);
-      await form({ pods, configMap }, [1]);
-      const client = await pods.client(1);
-      const { admin } = pods.member(1).ports;
-      const stateOf = async (): Promise<Record<string, unknown>> =>
-        (await askAdminJson(admin, "/commands/member_state"))["settings"] as Record<
-          string,
-          unknown
-        >;
-      const { digest: first } = await stateOf();
-      const edit = (settings: Record<string, string | undefined>): void => {
-        configMap.settings = settings;
-        configMap.write([1], roles(1));
-      };
+  test("apply live settings at once, and report the settings that need a restart", async () => {
+    const { pods, configMap } = await layOutPods(1);
+    await form({ pods, configMap }, [1]);
+    const client = await pods.client(1);
+    const { admin } = pods.member(1).ports;
+    const stateOf = async (): Promise<Record<string, unknown>> =>
+      (await askAdminJson(admin, "/commands/member_state"))["settings"] as Record<string, unknown>;
+    const { digest: first } = await stateOf();
+    const edit = (settings: Record<string, string | undefined>): void => {
+      configMap.settings = settings;
+      configMap.write([1], roles(1));
+    };
 
-      edit({ maxClientCnxns: "77" });
-      await eventually("the limit is in force", async () => {
-        const { max_client_cnxns } = await askAdminJson(admin, "/commands/configuration");
-        return max_client_cnxns === 77;
-      });
-      const second = await stateOf();
-      expect(second).toMatchObject({ awaiting_restart: [] });
-      expect(second["digest"]).not.toBe(first);
+    edit({ maxClientCnxns: "77" });
+    await eventually("the limit is in force", async () => {
+      const { max_client_cnxns } = await askAdminJson(admin, "/commands/configuration");
+      return max_client_cnxns === 77;
+    });
+    const second = await stateOf();
+    expect(second).toMatchObject({ awaiting_restart: [] });
+    expect(second["digest"]).not.toBe(first);
 
-      edit({ maxClientCnxns: "78", maxCnxns: "many" });
-      await eventually("it refuses them", () =>
-        Promise.resolve(pods.logText(1).includes("maxCnxns: expected a whole number")),
-      );
-      expect(await stateOf()).toEqual(second);
+    edit({ maxClientCnxns: "78", maxCnxns: "many" });
+    await eventually("it refuses them", () =>
+      Promise.resolve(pods.logText(1).includes("maxCnxns: expected a whole number")),
+    );
+    expect(await stateOf()).toEqual(second);
 
-      edit({ maxClientCnxns: "79", tickTime: "600" });
-      await eventually(
-        "it has read them",
-        async () => (await stateOf())["digest"] !== second["digest"],
-      );
-      expect(await stateOf()).toMatchObject({ awaiting_restart: ["tickTime"] });
-      expect(await askAdminJson(admin, "/commands/configuration")).toMatchObject({
-        max_client_cnxns: 79,
-        tick_time: 500,
-      });
-      expect(await client.exists("/")).not.toBeNull();
+    edit({ maxClientCnxns: "79", tickTime: "600" });
+    await eventually(
+      "it has read them",
+      async () => (await stateOf())["digest"] !== second["digest"],
+    );
+    expect(await stateOf()).toMatchObject({ awaiting_restart: ["tickTime"] });
+    expect(await askAdminJson(admin, "/commands/configuration")).toMatchObject({
+      max_client_cnxns: 79,
+      tick_time: 500,
+    });
+    expect(await client.exists("/")).not.toBeNull();
 
-      const waiting = await stateOf();
-      await pods.kill(1);
-      await pods.startServer(1);
-      await pods.whenServing(1);
-      expect(await stateOf()).toEqual({ ...waiting, awaiting_restart: [] });
-    },
-  );
+    const waiting = await stateOf();
+    await pods.kill(1);
+    await pods.startServer(1);
+    await pods.whenServing(1);
+    expect(await stateOf()).toEqual({ ...waiting, awaiting_restart: [] });
+  });
 });

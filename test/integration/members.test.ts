@@ -8,7 +8,6 @@ import type { ServerRole } from "../../src/wire/index.ts";
 import { form, layOutPods, operatorPassword } from "../support/ensemble/pods.ts";
 import { eventually } from "../support/eventually.ts";
 
-const timeout = 120_000;
 const never = new AbortController().signal;
 const refused = { code: "MEMBERS_REFUSED" };
 
@@ -32,7 +31,7 @@ async function formThree(count = 3) {
 }
 
 describe("The members' reports", () => {
-  test("contain each member's role, last zxid, lag and configuration", { timeout }, async () => {
+  test("contain each member's role, last zxid, lag and configuration", async () => {
     const { pods, configMap, access, targetOf } = await formThree();
     const leader = await pods.whenLed([1, 2, 3]);
     const client = await pods.client([1, 2, 3]);
@@ -75,7 +74,7 @@ describe("The members' reports", () => {
     }
   });
 
-  test("show the incomplete disk when the quorum is lost", { timeout }, async () => {
+  test("show the incomplete disk when the quorum is lost", async () => {
     const { pods, configMap, access, targetOf } = await formThree();
     await pods.kill([1, 2, 3]);
     await pods.wipe([1, 2]);
@@ -98,7 +97,7 @@ describe("The members' reports", () => {
 });
 
 describe("The committed membership", () => {
-  test("changes only when the request names the current version", { timeout }, async () => {
+  test("changes only when the request names the current version", async () => {
     const { pods, configMap, access, targetOf } = await formThree(4);
     const target = targetOf(1, 2, 3);
     const before = (await access.readMembership(target, never))!;
@@ -141,7 +140,7 @@ describe("The committed membership", () => {
     expect(after).toMatchObject({ voters: [1, 2, 3], observers: [] });
   });
 
-  test("does not change when the password is wrong", { timeout }, async () => {
+  test("does not change when the password is wrong", async () => {
     const { access, targetOf } = await formThree();
     const target = { ...targetOf(1, 2, 3), adminPassword: "guessed" };
     const change = { sid: 3, fromVersion: 0x100000000n };
@@ -151,23 +150,19 @@ describe("The committed membership", () => {
 });
 
 describe("The leadership", () => {
-  test(
-    "moves to the member that the operator names, or the request fails with the reason",
-    { timeout },
-    async () => {
-      const { pods, access, targetOf } = await formThree();
-      const target = targetOf(1, 2, 3);
-      const from = await pods.whenLed([1, 2, 3]);
-      const [to = 0, down = 0] = [1, 2, 3].filter((id) => id !== from);
-      await access.transferLeadership(target, { from, to }, never);
-      expect(await pods.whenLed([1, 2, 3])).toBe(to);
-      await pods.kill(down);
-      const failed = (change: { from: number; to: number }) =>
-        expect(access.transferLeadership(target, change, never)).rejects;
-      await failed({ from, to }).toThrow("This server is not the leader");
-      await failed({ from: to, to: down }).toThrow(`Server ${down} is down`);
-      await failed({ from: down, to }).toMatchObject(refused);
-      await failed({ from: 9, to }).toThrow("Member 9 has no address");
-    },
-  );
+  test("moves to the member that the operator names, or the request fails with the reason", async () => {
+    const { pods, access, targetOf } = await formThree();
+    const target = targetOf(1, 2, 3);
+    const from = await pods.whenLed([1, 2, 3]);
+    const [to = 0, down = 0] = [1, 2, 3].filter((id) => id !== from);
+    await access.transferLeadership(target, { from, to }, never);
+    expect(await pods.whenLed([1, 2, 3])).toBe(to);
+    await pods.kill(down);
+    const failed = (change: { from: number; to: number }) =>
+      expect(access.transferLeadership(target, change, never)).rejects;
+    await failed({ from, to }).toThrow("This server is not the leader");
+    await failed({ from: to, to: down }).toThrow(`Server ${down} is down`);
+    await failed({ from: down, to }).toMatchObject(refused);
+    await failed({ from: 9, to }).toThrow("Member 9 has no address");
+  });
 });

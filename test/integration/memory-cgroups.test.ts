@@ -39,7 +39,6 @@ describeUnless(whyNoMemoryCgroup(), "Servers in cgroups", () => {
       {
         nodeFlags: ["--max-semi-space-size=8"],
         launcherOf: (id) => groups[id - 1]!.launcher,
-        timeoutMs: 90_000,
       },
     );
     onTestFinished(() => ensemble.dispose());

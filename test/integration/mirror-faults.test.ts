@@ -2,6 +2,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { ZkError, type EnsembleClient } from "../../src/client/index.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { Cable } from "./support/cable.ts";
 import { Site, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -27,9 +29,9 @@ async function churn({ client }: Site, rounds: number): Promise<void> {
 }
 
 async function expectEqual(mirror: ReturnType<typeof startMirror>, east: Site, west: Site) {
-  const wanted = await vi.waitFor(() => east.nodes(), 40_000);
+  const wanted = await vi.waitFor(() => east.nodes(), DEADLINE_MS);
   await mirror.caughtUp();
-  expect(await vi.waitFor(() => west.nodes(), 40_000)).toEqual(wanted);
+  expect(await vi.waitFor(() => west.nodes(), DEADLINE_MS)).toEqual(wanted);
   expect(mirror.events.filter(({ event }) => event === "problem")).toEqual([]);
 }
 
@@ -83,7 +85,7 @@ test.each(["source", "target"] as const)(
 
     const witness = await vi.waitFor(
       () => client.create("/session-", "", { mode: "ephemeralSequential" }),
-      40_000,
+      DEADLINE_MS,
     );
     await churn(east, 5);
     transport.pullOut();
@@ -97,7 +99,7 @@ test.each(["source", "target"] as const)(
 );
 
 test("the leader dies in an ensemble that is one mirror's target and another's source", async () => {
-  const ensemble = await TestEnsemble.start(3);
+  const ensemble = await TestEnsemble.start(3, FAILOVER);
   onTestFinished(() => ensemble.dispose());
   const [east, west] = [await Site.start({ "/app": "" }), await Site.start()];
   const middle = await Site.at(ensemble.connectString());

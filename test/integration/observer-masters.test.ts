@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { connectStringOf } from "../support/ensemble/member-layout.ts";
 import { connectTo, expectSameTrees, moveSession } from "../support/checks/mixed-use.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { complaintsOf } from "../support/checks/complaints.ts";
 import { dumpTree } from "../support/checks/tree-dump.ts";
@@ -18,7 +19,6 @@ import { connect } from "../support/strict-client.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
-const TEST_TIMEOUT_MS = 120_000;
 const VOTERS = [1, 2, 3];
 const OBSERVERS = [4, 5];
 
@@ -29,11 +29,11 @@ describe("Observers of three voters", () => {
     const [observerMasterPort = 0] = await findFreePorts(1);
     group = await layOutSteady(
       5,
-      { observerMasterPort, initLimit: 10, syncLimit: 4, globalOutstandingLimit: 1000 },
+      { observerMasterPort, ...FAILOVER, globalOutstandingLimit: 1000 },
       { observers: OBSERVERS, hasOwnAddresses: true },
     );
     await group.start("ensemble");
-  }, TEST_TIMEOUT_MS);
+  });
 
   afterAll(() => group.dispose());
 

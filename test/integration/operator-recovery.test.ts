@@ -13,7 +13,6 @@ import { connect } from "../support/strict-client.ts";
 
 const ALL = [1, 2, 3];
 const SURVIVOR = 2;
-const PATIENCE_MS = 150_000;
 /** Pods on loopback mount no Secrets. test/cluster/volumes.test.ts has a recovery with TLS. */
 const SPEC = {
   replicas: 3,
@@ -21,7 +20,7 @@ const SPEC = {
   config: { tickTime: 500, initLimit: 20, syncLimit: 10 },
 };
 
-describe("A permanently lost quorum", { timeout: 2 * PATIENCE_MS }, () => {
+describe("A permanently lost quorum", () => {
   let operator: LoopbackOperator;
   /** The nodes that the survivor had before the others lost their volumes. */
   let had: string[];
@@ -55,24 +54,17 @@ describe("A permanently lost quorum", { timeout: 2 * PATIENCE_MS }, () => {
         await client.create(`/load/${String(n).padStart(6, "0")}`).catch(() => (isLost = true));
       }
     })();
-    await eventually(
-      "there are writes",
-      async () => (await nodesOf(SURVIVOR)).length > 100,
-      PATIENCE_MS,
-    );
+    await eventually("there are writes", async () => (await nodesOf(SURVIVOR)).length > 100);
     had = await nodesOf(SURVIVOR);
     for (const sid of others) operator.pods.loseVolume(sid);
     await operator.until("Degraded", "True/QuorumLost");
     isLost = true;
     await Promise.all([writing, client.close()]);
-    await eventually(
-      "the members say what they have",
-      () =>
-        others.every(
-          (sid) =>
-            operator.status.members?.find(({ id }) => id === sid)?.reason === "VolumeIncomplete",
-        ),
-      PATIENCE_MS,
+    await eventually("the members say what they have", () =>
+      others.every(
+        (sid) =>
+          operator.status.members?.find(({ id }) => id === sid)?.reason === "VolumeIncomplete",
+      ),
     );
   });
 
@@ -126,11 +118,7 @@ describe("A permanently lost quorum", { timeout: 2 * PATIENCE_MS }, () => {
     const { ensembleUid, recovery } = operator.status;
     // The survivor may lose its volume like any other member, and then joins the others.
     operator.pods.loseVolume(SURVIVOR);
-    await eventually(
-      "it is gone",
-      () => operator.conditionOf("Ready").startsWith("False"),
-      PATIENCE_MS,
-    );
+    await eventually("it is gone", () => operator.conditionOf("Ready").startsWith("False"));
     await operator.until("Ready", "True/AsWanted");
     expect(operator.status).toMatchObject({ phase: "Running", ensembleUid, recovery });
     expect(await nodesOf(SURVIVOR)).toContain("after");

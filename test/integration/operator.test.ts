@@ -70,18 +70,10 @@ test("the operator becomes leader, reports it, and releases the lease when it st
   const ports = ["--health-port", String(port), "--metrics-port", String(port)];
   const operator = start(server.url, ...ports, "--namespace", "blue");
   const origin = `http://127.0.0.1:${port}`;
-  await eventually(
-    "it is ready",
-    async () => (await read(`${origin}/readyz`)) === "200 ok\n",
-    40_000,
-  );
+  await eventually("it is ready", async () => (await read(`${origin}/readyz`)) === "200 ok\n");
   expect(await read(`${origin}/healthz`)).toBe("200 ok\n");
   const leads = 'leader_election_master_status{name="ensemble-operator"} 1';
-  await eventually(
-    "it leads",
-    async () => (await read(`${origin}/metrics`)).includes(leads),
-    40_000,
-  );
+  await eventually("it leads", async () => (await read(`${origin}/metrics`)).includes(leads));
   const lists = server.requests.filter(({ verb }) => verb === "LIST");
   expect(lists.length).toBeGreaterThan(5);
   expect(lists.every(({ path: asked }) => asked.includes("/namespaces/blue/"))).toBe(true);
@@ -108,7 +100,7 @@ test("two operators with different leases both lead, each for its own namespace"
   const green = start(server.url, ...ports, "--namespace", "green", "--lease-name", "green");
   for (const [name, operator] of Object.entries({ blue, green })) {
     const leads = (): boolean => operator.log().includes('"Elected leader"');
-    await eventually(`the operator for ${name} leads`, leads, 40_000);
+    await eventually(`the operator for ${name} leads`, leads);
   }
   expect(server.get("leases", "ensemble-operator", "system")).toBeDefined();
   expect(server.get("leases", "green", "system")).toBeDefined();
@@ -119,7 +111,7 @@ test("the operator exits with 1 when another one takes the lease, and does not r
   closers.push(() => server.close());
   const operator = start(server.url, "--health-port", "0", "--metrics-port", "0");
   const lease = () => server.get("leases", "ensemble-operator", "system");
-  await eventually("it has the lease", () => lease() !== undefined, 40_000);
+  await eventually("it has the lease", () => lease() !== undefined);
   const held = lease()!;
   const spec = { ...(held["spec"] as object), holderIdentity: "another" };
   server.patch("leases", held, { spec });

@@ -17,13 +17,12 @@ import { TestAuthority, type Credentials } from "../support/certificates.ts";
 import { fingerprintOf } from "../support/mounted-secret.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { connect } from "../support/strict-client.ts";
-import { PATIENTLY, TlsMember, authority, handOver, whenServing } from "./support/tls-member.ts";
+import { POLL, TlsMember, authority, handOver, whenServing } from "./support/tls-member.ts";
 
 type Three = [TlsMember, TlsMember, TlsMember];
 
 const other = new TestAuthority("Other authority");
 const SESSION = { sessionTimeoutMs: 40_000 };
-const LONG = { timeout: 240_000 };
 
 /** Writes without a pause. A lost connection would fail the write that is under way. */
 async function startLoad(clients: readonly Awaited<ReturnType<typeof connect>>[]) {
@@ -49,7 +48,7 @@ async function startLoad(clients: readonly Awaited<ReturnType<typeof connect>>[]
   });
   const advance = async (): Promise<void> => {
     const before = count;
-    await expect.poll(() => count, PATIENTLY).toBeGreaterThan(before + 20);
+    await expect.poll(() => count, POLL).toBeGreaterThan(before + 20);
   };
   return { advance, stop };
 }
@@ -81,7 +80,7 @@ function isAnswered(
   }).finally(() => socket.destroy());
 }
 
-describe("With sslQuorum", LONG, () => {
+describe("With sslQuorum", () => {
   test("an observer learns from a follower, and no connection is plain", async () => {
     const members = await TlsMember.layOut(3, [3]);
     const [port] = await findFreePorts(1);
@@ -119,7 +118,7 @@ describe("With sslQuorum", LONG, () => {
     }
     expect(leader.warnings).toContain("Refusing a server: it connects without TLS");
     await expect
-      .poll(() => leader.metric("tls_peers_refused_total"), PATIENTLY)
+      .poll(() => leader.metric("tls_peers_refused_total"), POLL)
       .toBeGreaterThanOrEqual(12);
     leader.set("ssl.quorum.hostnameVerification=false");
     expect(await isAnswered(leader, "election", 3n, stranger!)).toBe(true);
@@ -131,7 +130,7 @@ describe("With sslQuorum", LONG, () => {
     for (const one of [first, second]) await one.startWithTls();
     const reason = "certificate is for 'IP Address:127.0.0.2', not for 127.0.0.1";
     expect(first.warnings).toContain(`may fail with these files: the ${reason}`);
-    await expect.poll(() => second.warnings, PATIENTLY).toContain(`with TLS: its ${reason}`);
+    await expect.poll(() => second.warnings, POLL).toContain(`with TLS: its ${reason}`);
     first.secret.update({ own: first.own });
     await whenServing([first, second]);
   });
@@ -149,12 +148,12 @@ describe("With sslQuorum", LONG, () => {
     joiner.set(`${joiner.secret.lines()}sslQuorum=true\nreconfigEnabled=true`);
     const check = () => checkEnvironment(loadServerConfig(zooCfgPath), systemTimers);
     const refusal: unknown = expect.stringContaining("it refuses this server's certificate");
-    await expect.poll(check, PATIENTLY).toEqual([refusal, refusal]);
+    await expect.poll(check, POLL).toEqual([refusal, refusal]);
     // With reconfiguration, servers rewrite their files, so a line may be needed again.
     const setGuests = async (names: string): Promise<void> => {
       const key = "ensemble.ssl.quorum.guests";
       for (const one of old) {
-        await expect.poll(() => one.set(`${key}=${names}`)?.applied, PATIENTLY).toEqual([key]);
+        await expect.poll(() => one.set(`${key}=${names}`)?.applied, POLL).toEqual([key]);
       }
     };
     await setGuests(joiner.host);
@@ -167,7 +166,7 @@ describe("With sslQuorum", LONG, () => {
     await client.close();
     await setGuests("");
     await handOver(members);
-    await expect.poll(check, PATIENTLY).toEqual([]);
+    await expect.poll(check, POLL).toEqual([]);
   });
 
   test("a revoked member loses its connections, and returns with a new certificate", async () => {
@@ -179,15 +178,15 @@ describe("With sslQuorum", LONG, () => {
     const leader = await whenServing(members);
     const revoked = members.find((one) => one !== leader)!;
     for (const one of members) one.secret.update({ lists: authority.revoke([revoked.own]) });
-    await expect.poll(() => leader.warnings, PATIENTLY).toMatch(/Refusing a server: .* revoked/u);
-    await expect.poll(() => revoked.mode(), PATIENTLY).toBeUndefined();
+    await expect.poll(() => leader.warnings, POLL).toMatch(/Refusing a server: .* revoked/u);
+    await expect.poll(() => revoked.mode(), POLL).toBeUndefined();
     expect(await isAnswered(leader, "quorum", BigInt(revoked.layout.id), revoked.own)).toBe(false);
     revoked.secret.update({ own: revoked.issueBy(authority) });
     await whenServing(members);
   });
 });
 
-describe("A running ensemble", LONG, () => {
+describe("A running ensemble", () => {
   test("changes from plain to TLS without a restart", async () => {
     const members = (await TlsMember.layOut(3)) as Three;
     const [first, second, last] = members;
@@ -205,7 +204,7 @@ describe("A running ensemble", LONG, () => {
       expect(one.set(`${one.secret.lines()}portUnification=true`)?.awaitingRestart).toEqual([]);
     }
     const readiness = () => first.ask("/commands/tls_members");
-    await expect.poll(readiness, PATIENTLY).toMatchObject({
+    await expect.poll(readiness, POLL).toMatchObject({
       ready: false,
       members: [
         { id: 2, problem: null },
@@ -216,7 +215,7 @@ describe("A running ensemble", LONG, () => {
       await checkEnvironment(loadServerConfig(first.layout.zooCfgPath), systemTimers),
     ).toContainEqual(expect.stringMatching(/^server 3 at .* is not ready for TLS/u));
     last.set(`${last.secret.lines()}portUnification=true`);
-    await expect.poll(readiness, PATIENTLY).toMatchObject({ ready: true });
+    await expect.poll(readiness, POLL).toMatchObject({ ready: true });
 
     for (const one of members) one.set("sslQuorum=true");
     await load.advance();
@@ -231,8 +230,8 @@ describe("A running ensemble", LONG, () => {
     for (const one of members) one.set("portUnification=false");
     for (const one of members) {
       const kinds = async () => new Set((await one.connections()).map(({ tls }) => tls));
-      await expect.poll(kinds, PATIENTLY).toEqual(new Set([true]));
-      await expect.poll(() => one.ask("/readyz"), PATIENTLY).toEqual({ status: "ok" });
+      await expect.poll(kinds, POLL).toEqual(new Set([true]));
+      await expect.poll(() => one.ask("/readyz"), POLL).toEqual({ status: "ok" });
     }
     await handOver(members);
   });
@@ -260,7 +259,7 @@ describe("A running ensemble", LONG, () => {
     // A certificate that comes before its authority has to wait for it.
     leader.secret.update({ own: renewed[members.indexOf(leader)]! });
     await expect
-      .poll(() => leader.ask("/readyz"), PATIENTLY)
+      .poll(() => leader.ask("/readyz"), POLL)
       .toMatchObject({ status: "ok", warnings: [{ code: "tls-files-refused" }] });
     leader.secret.update({ own: leader.own });
 
@@ -273,7 +272,7 @@ describe("A running ensemble", LONG, () => {
       for (const [at, one] of members.entries()) {
         one.secret.update(step(at));
         await expect
-          .poll(() => one.ask("/commands/tls_members"), PATIENTLY)
+          .poll(() => one.ask("/commands/tls_members"), POLL)
           .toMatchObject({ ready: true });
         await load.advance();
       }

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../src/index.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { RawClient, body, dataOf } from "./support/raw-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
@@ -20,7 +21,7 @@ describe("A server without a quorum", () => {
   const mode = (): Promise<string> => askFourLetterWord("127.0.0.1", port(), "isro");
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3, { "readonlymode.enabled": "true" });
+    ensemble = await TestEnsemble.start(3, { ...FAILOVER, "readonlymode.enabled": "true" });
   });
 
   afterAll(() => ensemble.dispose());
@@ -92,7 +93,7 @@ describe("A server without a quorum", () => {
     await expect(client.delete("/fallback")).rejects.toMatchObject({ code: "notReadOnly" });
     expect(client.sessionSignal.aborted).toBe(true);
     await ensemble.startServer(others[0]!);
-    await eventually("the client may write", () => !client.serverIsReadOnly, 30_000);
+    await eventually("the client may write", () => !client.serverIsReadOnly);
     await client.delete("/fallback");
     expect(client.sessionSignal.aborted).toBe(false);
   });

@@ -14,8 +14,6 @@ import { eventually } from "../support/eventually.ts";
 import { connect } from "../support/strict-client.ts";
 import { Edited, addressesOf } from "./support/edited.ts";
 
-const timeout = 240_000;
-
 interface Result {
   readonly even: boolean;
   readonly reason: string | null;
@@ -29,7 +27,7 @@ beforeAll(async () => {
   await enableAdminServers(group);
   await appendFile(group.member(1).zooCfgPath, "ensemble.clientWorkers=1\n");
   await group.start("ensemble");
-}, timeout);
+});
 
 afterAll(() => group.dispose());
 
@@ -57,24 +55,20 @@ async function connectMany(count: number, servers: string): Promise<EnsembleClie
   return clients;
 }
 
-test(
-  "shed_connections closes the share that was asked, and loses no answer",
-  { timeout },
-  async () => {
-    const writers = await CountingWriters.start(group, [1], 12);
-    expect(await shed('{"percentage": 0}')).toMatchObject({ status: 200, connections_shed: 0 });
-    expect(await shed('{"percentage": 25}')).toEqual({
-      status: 200,
-      command: "shed_connections",
-      error: null,
-      connections_shed: 3,
-      percentage_requested: 25,
-    });
-    await eventually("three have ended", () => writers.closedCount === 3);
-    expect(await shed('{"percentage": 100}')).toMatchObject({ connections_shed: 9 });
-    await writers.expectAllAnswered([2]);
-  },
-);
+test("shed_connections closes the share that was asked, and loses no answer", async () => {
+  const writers = await CountingWriters.start(group, [1], 12);
+  expect(await shed('{"percentage": 0}')).toMatchObject({ status: 200, connections_shed: 0 });
+  expect(await shed('{"percentage": 25}')).toEqual({
+    status: 200,
+    command: "shed_connections",
+    error: null,
+    connections_shed: 3,
+    percentage_requested: 25,
+  });
+  await eventually("three have ended", () => writers.closedCount === 3);
+  expect(await shed('{"percentage": 100}')).toMatchObject({ connections_shed: 9 });
+  await writers.expectAllAnswered([2]);
+});
 
 test("shed_connections refuses bad input, and callers without a login", async () => {
   const values = ["101", "-1", "2.5", '"half"', "null", ""];
@@ -93,7 +87,7 @@ test("shed_connections refuses bad input, and callers without a login", async ()
   expect(got.statusCode).toBe(405);
 });
 
-test("rebalance gives a restarted server its share, once all is well", { timeout }, async () => {
+test("rebalance gives a restarted server its share, once all is well", async () => {
   await group.stop(3);
   const clients = await connectMany(30, group.connectString());
   const sessions = clients.map(({ sessionId }) => sessionId);
@@ -123,7 +117,7 @@ test("rebalance gives a restarted server its share, once all is well", { timeout
   expect(await status()).toMatchObject({ next: [] });
 });
 
-test("rebalance gives up on clients that know only one server", { timeout }, async () => {
+test("rebalance gives up on clients that know only one server", async () => {
   await connectMany(15, group.connectString([2]));
   const result = await rebalance();
   expect(result).toMatchObject({ even: false, exitCode: 1 });
@@ -131,7 +125,7 @@ test("rebalance gives up on clients that know only one server", { timeout }, asy
   expect(result.servers[1]).toMatchObject({ before: 15, after: 15, closed: 20 });
 });
 
-test("the operator evens out the clients after a roll, on request", { timeout }, async () => {
+test("the operator evens out the clients after a roll, on request", async () => {
   const spec = { replicas: 3, config: { tickTime: 2000 } };
   const edited = new Edited(spec);
   const clients = await connectMany(30, addressesOf(await edited.run.members()));
@@ -140,6 +134,6 @@ test("the operator evens out the clients after a roll, on request", { timeout },
   const usedCount = () => new Set(clients.flatMap(({ server }) => server ?? [])).size;
   expect(edited.run.output).not.toContain("ClientsMoved");
   await edited.say({ ...rolled, rebalanceClients: true }, /^ClientsMoved: /mu);
-  await eventually("all members have clients", () => usedCount() === 3, 90_000);
+  await eventually("all members have clients", () => usedCount() === 3);
   expect(edited.run.output.match(/^OutOfDate: /gmu)).toHaveLength(3);
 });

@@ -18,8 +18,6 @@ import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
-const timeout = 180_000;
-
 /** Lays out `folderCount` servers, and starts the first `count` of them as an ensemble. */
 async function start(count: number, folderCount: number, config = {}): Promise<TestEnsemble> {
   const ensemble = await layOutReconfigurable(folderCount, config);
@@ -90,54 +88,46 @@ async function startMover(connectString: string): Promise<{
 }
 
 describe("A reconfiguration", () => {
-  test(
-    "adds a server as an observer, then makes it a voter, and fires watches",
-    { timeout },
-    async () => {
-      const ensemble = await start(3, 4);
-      const client = await ensemble.client([1, 2, 3]);
-      const events: string[] = [];
-      const before = await client.getConfig({ watch: ({ path }) => events.push(path) });
-      const mover = await startMover(ensemble.connectString([1, 2, 3]));
-      expect(before.version).toBeGreaterThan(0n);
-      await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
-      await ensemble.whenServing(4);
-      const joined = await client.reconfigure({ add: [ensemble.serverLine(4, "observer")] });
-      expect(joined.text).toContain(ensemble.serverLine(4, "observer"));
-      expect(joined.stat).toMatchObject({ version: -1, mzxid: joined.version });
-      expect(events).toEqual(["/zookeeper/config"]);
-      await eventually("a client moves to the new server", () => {
-        return mover.ports.at(-1) === ensemble.clientPort(4) && mover.client.state === "connected";
-      });
-      expect(await mover.finish()).toEqual([]);
-      const promoted = await reconfigure(ensemble, [1, 2, 3], { add: [ensemble.serverLine(4)] });
-      expect(promoted.text).toContain(ensemble.serverLine(4));
-      expect(await whenAgreed(ensemble, 1, 2, 3, 4)).toBe(promoted.text);
-    },
-  );
+  test("adds a server as an observer, then makes it a voter, and fires watches", async () => {
+    const ensemble = await start(3, 4);
+    const client = await ensemble.client([1, 2, 3]);
+    const events: string[] = [];
+    const before = await client.getConfig({ watch: ({ path }) => events.push(path) });
+    const mover = await startMover(ensemble.connectString([1, 2, 3]));
+    expect(before.version).toBeGreaterThan(0n);
+    await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
+    await ensemble.whenServing(4);
+    const joined = await client.reconfigure({ add: [ensemble.serverLine(4, "observer")] });
+    expect(joined.text).toContain(ensemble.serverLine(4, "observer"));
+    expect(joined.stat).toMatchObject({ version: -1, mzxid: joined.version });
+    expect(events).toEqual(["/zookeeper/config"]);
+    await eventually("a client moves to the new server", () => {
+      return mover.ports.at(-1) === ensemble.clientPort(4) && mover.client.state === "connected";
+    });
+    expect(await mover.finish()).toEqual([]);
+    const promoted = await reconfigure(ensemble, [1, 2, 3], { add: [ensemble.serverLine(4)] });
+    expect(promoted.text).toContain(ensemble.serverLine(4));
+    expect(await whenAgreed(ensemble, 1, 2, 3, 4)).toBe(promoted.text);
+  });
 
-  test(
-    "is refused with the right error code when it is invalid, and changes nothing",
-    { timeout },
-    async () => {
-      const ensemble = await start(3, 5, { standaloneEnabled: true });
-      const client = await ensemble.client([1, 2, 3]);
-      const { version, text } = await client.getConfig();
-      const observer = { add: [ensemble.serverLine(4, "observer")] };
-      expect(await failureOf(client, observer, version - 1n)).toBe("badVersion");
-      expect(await failureOf(client, { remove: [2, 3] })).toBe("badArguments");
-      expect(await failureOf(client, { add: ["server.4=h:1:2"] })).toBe("badArguments");
-      const absent = {
-        members: [ensemble.serverLine(1), ensemble.serverLine(4), ensemble.serverLine(5)],
-      };
-      expect(await failureOf(client, absent)).toBe("newConfigNoQuorum");
-      expect((await client.getConfig()).text).toBe(text);
-      expect(await failureOf(client, observer, version)).toBe("success");
-      expect(await failureOf(client, observer, version)).toBe("badVersion");
-    },
-  );
+  test("is refused with the right error code when it is invalid, and changes nothing", async () => {
+    const ensemble = await start(3, 5, { standaloneEnabled: true });
+    const client = await ensemble.client([1, 2, 3]);
+    const { version, text } = await client.getConfig();
+    const observer = { add: [ensemble.serverLine(4, "observer")] };
+    expect(await failureOf(client, observer, version - 1n)).toBe("badVersion");
+    expect(await failureOf(client, { remove: [2, 3] })).toBe("badArguments");
+    expect(await failureOf(client, { add: ["server.4=h:1:2"] })).toBe("badArguments");
+    const absent = {
+      members: [ensemble.serverLine(1), ensemble.serverLine(4), ensemble.serverLine(5)],
+    };
+    expect(await failureOf(client, absent)).toBe("newConfigNoQuorum");
+    expect((await client.getConfig()).text).toBe(text);
+    expect(await failureOf(client, observer, version)).toBe("success");
+    expect(await failureOf(client, observer, version)).toBe("badVersion");
+  });
 
-  test("needs write access to the configuration's node", { timeout }, async () => {
+  test("needs write access to the configuration's node", async () => {
     const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="; // super:test
     const key = "DigestAuthenticationProvider.superDigest";
     const ensemble = await start(3, 4, { skipACL: "no", [key]: superDigest });
@@ -148,7 +138,7 @@ describe("A reconfiguration", () => {
     expect(await failureOf(client, change)).toBe("success");
   });
 
-  test("is refused when reconfigEnabled is false, and writes no file", { timeout }, async () => {
+  test("is refused when reconfigEnabled is false, and writes no file", async () => {
     const ensemble = await start(3, 4, { reconfigEnabled: false });
     const client = await ensemble.client(1);
     expect(await failureOf(client, { remove: [3] })).toBe("reconfigDisabled");
@@ -157,7 +147,7 @@ describe("A reconfiguration", () => {
     expect(names.filter((name) => name.startsWith("zoo.cfg"))).toEqual(["zoo.cfg"]);
   });
 
-  test("can remove the leader, and another server takes over", { timeout }, async () => {
+  test("can remove the leader, and another server takes over", async () => {
     const ensemble = await start(3, 3);
     const leader = await ensemble.whenLed([1, 2, 3]);
     const others = [1, 2, 3].filter((id) => id !== leader);
@@ -175,7 +165,7 @@ describe("A reconfiguration", () => {
     expect(await whenAgreed(ensemble, 1, 2, 3)).not.toContain(`server.${leader}=`);
   });
 
-  test("changes the addresses of all members, one by one", { timeout }, async () => {
+  test("changes the addresses of all members, one by one", async () => {
     const ensemble = await start(3, 3);
     const client = await ensemble.client([1, 2, 3]);
     await client.create("/kept", "x");
@@ -183,10 +173,8 @@ describe("A reconfiguration", () => {
       const others = [1, 2, 3].filter((other) => other !== id);
       await ensemble.movePorts(id);
       await reconfigure(ensemble, others, { add: [ensemble.serverLine(id)] });
-      await eventually(
-        `server ${id} serves where it is now`,
-        async () => ["leader", "follower"].includes((await ensemble.mode(id)) ?? ""),
-        60_000,
+      await eventually(`server ${id} serves where it is now`, async () =>
+        ["leader", "follower"].includes((await ensemble.mode(id)) ?? ""),
       );
     }
     const moved = await ensemble.client([1, 2, 3]);
@@ -198,7 +186,7 @@ describe("A reconfiguration", () => {
 });
 
 describe("After a restart", () => {
-  test("a removed server follows members that its file does not list", { timeout }, async () => {
+  test("a removed server follows members that its file does not list", async () => {
     const ensemble = await start(1, 2);
     await join(ensemble, 2, [1]);
     const { text } = await reconfigure(ensemble, [2], { remove: [1] });
@@ -209,87 +197,75 @@ describe("After a restart", () => {
     expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
   });
 
-  test(
-    "the committed membership counts, not outdated configuration files",
-    { timeout },
-    async () => {
-      const ensemble = await start(3, 4);
-      await join(ensemble, 4, [1, 2, 3]);
-      const { text } = await reconfigure(ensemble, [1, 2, 4], { remove: [3] });
-      expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
-      await ensemble.kill([1, 2, 3, 4]);
-      for (const id of [1, 2]) await startListing(ensemble, id, [1, 2, 3]);
-      await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
-      await ensemble.whenServing([1, 2, 4]);
-      expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
-      // Two of three voters are enough, whatever the removed server 3 does.
-      await ensemble.kill(1);
-      await ensemble.whenServing([2, 4]);
-      const client = await ensemble.client([2, 4]);
-      await client.create("/goes-on");
-      // The removed server's own file still lists it as a voter, but it comes back without a vote.
-      await startListing(ensemble, 3, [1, 2, 3]);
-      await ensemble.whenServing(3);
-      expect(await whenAgreed(ensemble, 2, 3, 4)).toBe(text);
-    },
-  );
+  test("the committed membership counts, not outdated configuration files", async () => {
+    const ensemble = await start(3, 4);
+    await join(ensemble, 4, [1, 2, 3]);
+    const { text } = await reconfigure(ensemble, [1, 2, 4], { remove: [3] });
+    expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
+    await ensemble.kill([1, 2, 3, 4]);
+    for (const id of [1, 2]) await startListing(ensemble, id, [1, 2, 3]);
+    await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
+    await ensemble.whenServing([1, 2, 4]);
+    expect(await whenAgreed(ensemble, 1, 2, 4)).toBe(text);
+    // Two of three voters are enough, whatever the removed server 3 does.
+    await ensemble.kill(1);
+    await ensemble.whenServing([2, 4]);
+    const client = await ensemble.client([2, 4]);
+    await client.create("/goes-on");
+    // The removed server's own file still lists it as a voter, but it comes back without a vote.
+    await startListing(ensemble, 3, [1, 2, 3]);
+    await ensemble.whenServing(3);
+    expect(await whenAgreed(ensemble, 2, 3, 4)).toBe(text);
+  });
 
-  test(
-    "the committed membership is kept although its file could not be written",
-    { timeout },
-    async () => {
-      const ensemble = await layOutReconfigurable(3);
-      onTestFinished(() => ensemble.dispose());
-      for (const id of [1, 2, 3]) {
-        // Blocks the first file that the server would write.
-        await mkdir(`${ensemble.member(id).zooCfgPath}.dynamic.100000000.tmp`);
-        await startListing(ensemble, id, [1, 2, 3]);
-      }
-      await ensemble.whenServing([1, 2, 3]);
-      const before = await readFile(ensemble.member(1).zooCfgPath, "utf8");
-      const { version } = await (await ensemble.client(1)).getConfig();
-      expect(version).toBe(0x100000000n);
-      await ensemble.kill([1, 2, 3]);
-      expect(await readFile(ensemble.member(1).zooCfgPath, "utf8")).toBe(before);
-      for (const id of [1, 2, 3]) await ensemble.startServer(id);
-      await ensemble.whenServing([1, 2, 3]);
-      expect((await (await ensemble.client(1)).getConfig()).version).toBe(version);
-    },
-  );
+  test("the committed membership is kept although its file could not be written", async () => {
+    const ensemble = await layOutReconfigurable(3);
+    onTestFinished(() => ensemble.dispose());
+    for (const id of [1, 2, 3]) {
+      // Blocks the first file that the server would write.
+      await mkdir(`${ensemble.member(id).zooCfgPath}.dynamic.100000000.tmp`);
+      await startListing(ensemble, id, [1, 2, 3]);
+    }
+    await ensemble.whenServing([1, 2, 3]);
+    const before = await readFile(ensemble.member(1).zooCfgPath, "utf8");
+    const { version } = await (await ensemble.client(1)).getConfig();
+    expect(version).toBe(0x100000000n);
+    await ensemble.kill([1, 2, 3]);
+    expect(await readFile(ensemble.member(1).zooCfgPath, "utf8")).toBe(before);
+    for (const id of [1, 2, 3]) await ensemble.startServer(id);
+    await ensemble.whenServing([1, 2, 3]);
+    expect((await (await ensemble.client(1)).getConfig()).version).toBe(version);
+  });
 });
 
-test(
-  "An ensemble scales from one voter to five, three and one without losing writes",
-  { timeout },
-  async () => {
-    const ensemble = await start(1, 5);
-    const load = await Workload.start(ensemble.connectString([1, 2, 3, 4, 5]), "/load");
-    const members = [1];
-    for (const id of [2, 3, 4, 5]) {
-      await join(ensemble, id, members);
-      members.push(id);
-      await load.progress(10);
-    }
-    expect(await whenAgreed(ensemble, ...members)).toMatch(/(.*:participant;.*\n){5}version=/u);
-    const leader = await ensemble.whenLed(members);
-    const leaving = [leader, ...members.filter((id) => id !== leader)].slice(0, 2);
-    let left = members.filter((id) => !leaving.includes(id));
-    await reconfigure(ensemble, left, { remove: leaving });
-    await ensemble.kill(leaving);
-    await load.progress(20);
-    const [last, ...others] = left;
-    // Through the server that stays, which must know of the commit before the others die.
-    await reconfigure(ensemble, [last!], { remove: others });
-    await ensemble.kill(others);
-    left = [last!];
-    await load.progress(20);
-    const history = await load.finish();
-    const tree = await dumpTree(ensemble.connectString(left));
-    expect(findViolations(history, tree)).toEqual([]);
-    await ensemble.kill(left);
-    await ensemble.startServer(last!);
-    await ensemble.whenServing(last);
-    const again = await dumpTree(ensemble.connectString(left));
-    expect(formatDump(again)).toEqual(formatDump(tree));
-  },
-);
+test("An ensemble scales from one voter to five, three and one without losing writes", async () => {
+  const ensemble = await start(1, 5);
+  const load = await Workload.start(ensemble.connectString([1, 2, 3, 4, 5]), "/load");
+  const members = [1];
+  for (const id of [2, 3, 4, 5]) {
+    await join(ensemble, id, members);
+    members.push(id);
+    await load.progress(10);
+  }
+  expect(await whenAgreed(ensemble, ...members)).toMatch(/(.*:participant;.*\n){5}version=/u);
+  const leader = await ensemble.whenLed(members);
+  const leaving = [leader, ...members.filter((id) => id !== leader)].slice(0, 2);
+  let left = members.filter((id) => !leaving.includes(id));
+  await reconfigure(ensemble, left, { remove: leaving });
+  await ensemble.kill(leaving);
+  await load.progress(20);
+  const [last, ...others] = left;
+  // Through the server that stays, which must know of the commit before the others die.
+  await reconfigure(ensemble, [last!], { remove: others });
+  await ensemble.kill(others);
+  left = [last!];
+  await load.progress(20);
+  const history = await load.finish();
+  const tree = await dumpTree(ensemble.connectString(left));
+  expect(findViolations(history, tree)).toEqual([]);
+  await ensemble.kill(left);
+  await ensemble.startServer(last!);
+  await ensemble.whenServing(last);
+  const again = await dumpTree(ensemble.connectString(left));
+  expect(formatDump(again)).toEqual(formatDump(tree));
+});

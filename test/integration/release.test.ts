@@ -28,7 +28,7 @@ async function setUp() {
   await runCommand("sh", ["-c", `git init && git add . && ${git} commit -m a`], { cwd });
   const out = join(root, "out");
   const release = (PATH = `${bin}:${process.env["PATH"]}`) => {
-    const options = { cwd, env: { PATH, TMPDIR: work }, allowFailure: true, timeoutMs: 240_000 };
+    const options = { cwd, env: { PATH, TMPDIR: work }, allowFailure: true };
     return runCommand(process.execPath, [MAIN, out], options);
   };
   onTestFinished(() => {
@@ -65,7 +65,7 @@ test("a failing program ends the others, and its output is shown", async () => {
 test("a second run is refused, and an interrupted one leaves nothing", async () => {
   const { root, release } = await setUp();
   const first = release();
-  await eventually("it builds", () => existsSync(join(root, "pid")), 120_000);
+  await eventually("it builds", () => existsSync(join(root, "pid")));
   const second = await release();
   process.kill(Number(readFileSync(join(root, "pid"), "utf8")), "SIGINT");
   expect(await first).toMatchObject({

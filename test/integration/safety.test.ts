@@ -34,7 +34,7 @@ async function start(more = "") {
     const { findings } = (await (await ask("safety")).json()) as { findings: Finding[] };
     const lines = findings.map((one) => `safety: ${one.code}: ${one.message}. ${one.advice}.`);
     const check = () => checkSafety(loadServerConfig(file), systemTimers).then(formatSafetyReport);
-    await expect.poll(check, { timeout: 30_000 }).toEqual(lines);
+    await expect.poll(check).toEqual(lines);
     return lines.join("\n");
   };
   return {
@@ -133,7 +133,7 @@ test("the query of the URL of keys is in neither the report nor the warnings", a
   const lines = `admin.serverPort=0\n${TOKEN_LINES}ensemble.jwt.keysUrl=${url}sig=hush`;
   const { file, server } = await startInProcess(lines);
   const ask = async () => JSON.stringify(await askAdminJson(server.adminPort!, "/commands/safety"));
-  await expect.poll(ask, { timeout: 30_000 }).toContain(`Cannot get keys from ${url}***: `);
+  await expect.poll(ask).toContain(`Cannot get keys from ${url}***: `);
   const warnings = await checkTokenKeys(loadServerConfig(file).auth);
   expect(warnings).toEqual([expect.stringContaining(`${url}***: `)]);
 });

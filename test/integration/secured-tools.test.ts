@@ -112,7 +112,7 @@ async function useNodes(tools: Tools): Promise<void> {
   await tools.run(`shell ${access} get /copy`, "value");
   await using client = await connect(site.address(), { tls: site.tls });
   const touch = () => client.setData("/app", "value").then(() => watch.child.exitCode);
-  await expect.poll(touch, { timeout: 60_000, interval: 200 }).toBe(0);
+  await expect.poll(touch, { interval: 200 }).toBe(0);
 }
 
 async function backUp(tools: Tools): Promise<void> {
@@ -130,7 +130,7 @@ async function backUp(tools: Tools): Promise<void> {
   await archiver.match(/^Archiving /mu);
   await tools.run(`shell ${access} ${PATIENT} delete /imported`);
   const blame = () => tools.start("blame archive /imported").exit;
-  await expect.poll(blame, { timeout: 60_000, interval: 500 }).toBe(0);
+  await expect.poll(blame, { interval: 500 }).toBe(0);
   archiver.child.kill("SIGTERM");
   expect(await archiver.exit).toBe(0);
   for (const name of ["list", "verify", "log", "drill"]) await tools.run(`backup ${name} archive`);
@@ -172,9 +172,7 @@ async function administer(tools: Tools): Promise<void> {
   expect(await page.call("settings", {})).toMatchObject({ servers: ["1", "2", "3"], gaps: [] });
   const leader = await site.whenServing();
   const target = (leader % 3) + 1;
-  await expect
-    .poll(() => page.call("handOver", { leader, target }), { timeout: 60_000 })
-    .toEqual({ leader: target });
+  await expect.poll(() => page.call("handOver", { leader, target })).toEqual({ leader: target });
   await page.stop();
 }
 
@@ -224,7 +222,7 @@ test("an ensemble without findings keeps all its tools", async () => {
     await client.create("/app", "value", { acl });
     for (const path of ["/zookeeper/quota", "/zookeeper", "/"]) await client.setAcl(path, acl);
   }
-  await expect.poll(() => site.findings(), { timeout: 60_000 }).toEqual([]);
+  await expect.poll(() => site.findings()).toEqual([]);
 
   const tools = new Tools(site);
   await look(tools);

@@ -22,7 +22,7 @@ async function modeOf(port: number): Promise<string | undefined> {
 
 test("leaderServes=no keeps clients away from a leader", async () => {
   const port = await startLeader("leaderServes=no");
-  await expect.poll(() => modeOf(port), { timeout: 10_000 }).toBe("leader");
+  await expect.poll(() => modeOf(port)).toBe("leader");
   await expect(connect(`127.0.0.1:${port}`, { firstConnectTimeoutMs: 500 })).rejects.toMatchObject({
     name: "ZkError",
   });
@@ -37,7 +37,7 @@ test("maxClientCnxns does not count clients that have disconnected", async () =>
 
 test("a leader serves clients by default, also with TCP keep-alive", async () => {
   const port = await startLeader("clientTcpKeepAlive=true\ntcpKeepAlive=true");
-  await expect.poll(() => modeOf(port), { timeout: 10_000 }).toBe("leader");
+  await expect.poll(() => modeOf(port)).toBe("leader");
   const client = await connect(`127.0.0.1:${port}`);
   expect(await client.getChildren("/")).toBeDefined();
   await client.close();

@@ -78,12 +78,12 @@ test("on a terminal, SIGHUP reloads, and a closed terminal stops the server", as
   const terminal = spawn("script", ["-qc", line, "/dev/null"], { cwd: folder });
   onTestFinished(() => void terminal.kill("SIGKILL"));
   const answer = (word: string): Promise<string> => ask(port, word).catch(() => "");
-  await eventually("it serves", async () => (await answer("srvr")).includes("Mode"), 60_000);
+  await eventually("it serves", async () => (await answer("srvr")).includes("Mode"));
   appendFileSync(join(folder, "zoo.cfg"), "4lw.commands.whitelist=ruok\n");
   process.kill(Number(readFileSync(join(folder, "pid"), "utf8")), "SIGHUP");
   await eventually("it has reloaded", async () => (await answer("ruok")) === "imok");
   terminal.kill("SIGKILL");
-  await eventually("it has stopped", async () => (await answer("ruok")) === "", 60_000);
+  await eventually("it has stopped", async () => (await answer("ruok")) === "");
 });
 
 async function reload(folder: string): Promise<string> {

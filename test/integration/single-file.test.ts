@@ -28,9 +28,7 @@ async function startRefuser(): Promise<{ url: string; requests: string[] }> {
 
 test("the single file is the whole program", async () => {
   const built = join(temporaryFolder(), "ensemble.mjs");
-  await runCommand(process.execPath, ["scripts/build/bundle-single.ts", built], {
-    timeoutMs: 120_000,
-  });
+  await runCommand(process.execPath, ["scripts/build/bundle-single.ts", built]);
   const folder = temporaryFolder();
   const entry = join(folder, "ensemble.mjs");
   copyFileSync(built, entry);
@@ -111,5 +109,5 @@ ssl.keyStore.password=p\\u00e4ssw\\u00f6rd
   const operator = spawn(process.execPath, words, { cwd: folder, env, stdio: "ignore" });
   onTestFinished(() => void operator.kill("SIGKILL"));
   const asksApi = () => requests.some((path) => path.startsWith("/api"));
-  await eventually("the operator asks Kubernetes", asksApi, 60_000);
+  await eventually("the operator asks Kubernetes", asksApi);
 });

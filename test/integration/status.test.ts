@@ -54,7 +54,7 @@ beforeAll(async () => {
     }
     await ensemble.startServer(id, { env: faults?.env });
   }
-  await ensemble.whenLed(ensemble.ids, 90_000);
+  await ensemble.whenLed(ensemble.ids);
   await ensemble.whenServing();
   members = await findMembers(ensemble.connectString([1]), patient);
 });
@@ -156,9 +156,9 @@ test("top obeys its keys, and gives the terminal back", async () => {
   let text = "";
   terminal.stdout.on("data", (chunk: Buffer) => (text += chunk.toString()));
   const shows = (pattern: RegExp) => () => pattern.test(text.split("\x1b[H").at(-1) ?? "");
-  await eventually("both tables", shows(/PATH.*CLIENT.*q quit/su), 60_000);
+  await eventually("both tables", shows(/PATH.*CLIENT.*q quit/su));
   terminal.stdin.write("c");
-  await eventually("only clients", shows(/^(?!.*PATH).*CLIENT.*q quit/su), 60_000);
+  await eventually("only clients", shows(/^(?!.*PATH).*CLIENT.*q quit/su));
   terminal.stdin.write("q");
   await once(terminal, "close");
   expect(text.split("\x1b[?25h\x1b[?1049l")[1]).toMatch(/^code 0.* icanon .* echo /su);
@@ -241,7 +241,7 @@ test("status tells a frozen server from a stopped one", async () => {
   onTestFinished(() => ensemble.resume(follower));
   // With so short a limit, a busy server may look frozen too; then the test looks again.
   await expect
-    .poll(() => statusNow({ timeoutMs: 500 }), { timeout: 60_000 })
+    .poll(() => statusNow({ timeoutMs: 500 }))
     .toMatchObject({
       state: "degraded",
       next: expect.arrayContaining([expect.stringContaining(`check whether server ${follower}`)]),
@@ -270,7 +270,7 @@ test("status follows an outage, and the last server tells why it does not serve"
   expect(await run("top", last, "--once").exit).toBe(4);
   const lost = new ZkError("connectionLoss", "No session");
   const explain = async () => String(await explainNoServer(lost, ensemble.connectString([last])));
-  await expect.poll(explain, { timeout: 60_000 }).toContain("is running but has no quorum");
+  await expect.poll(explain).toContain("is running but has no quorum");
 });
 
 test("sessions does not call a search complete if it cannot see ephemeral nodes", async () => {

@@ -4,6 +4,7 @@
 import { appendFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { FAILOVER } from "../support/ensemble/timing.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { startInProcess } from "./support/in-process-server.ts";
@@ -31,7 +32,7 @@ describe("A quorum port", () => {
   let ensemble: TestEnsemble;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(3);
+    ensemble = await TestEnsemble.start(3, FAILOVER);
   });
 
   afterAll(() => ensemble.dispose());
@@ -63,7 +64,7 @@ describe("A quorum port", () => {
     expect(await ensemble.whenLed([follower, 3], 5000)).toBe(follower);
 
     other.close();
-    await expect.poll(causes, { timeout: 5000 }).toEqual([]);
+    await expect.poll(causes).toEqual([]);
     await ensemble.startServer(leader);
     await ensemble.whenServing();
     await ensemble.kill(follower);

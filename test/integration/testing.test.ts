@@ -9,6 +9,7 @@ import { askWord } from "../../src/admin/index.ts";
 import type * as Library from "../../src/index.ts";
 import type * as Testing from "../../src/testing/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { eventually } from "../support/eventually.ts";
 import { runCommand } from "../support/processes/run-command.ts";
@@ -18,7 +19,6 @@ const urlOf = (file: string): string => pathToFileURL(join(ENTRY_POINT, "../..",
 const { startEnsemble } = (await import(urlOf("testing/index.js"))) as typeof Testing;
 const { connect } = (await import(urlOf("index.js"))) as typeof Library;
 
-const WAIT_MS = 60_000;
 const IMPORT = `import { startEnsemble } from "${urlOf("testing/index.js")}";`;
 
 /** The temporary folder of the machine, as the code under test sees it. */
@@ -56,7 +56,7 @@ const leftOver = (pids = processesOf(process.pid)): unknown[] => {
 /** Sends a four-letter word to a single server. */
 async function ask({ connectString }: Testing.TestEnsemble, word: string): Promise<string> {
   const [host = "", port] = connectString.split(":");
-  const answer = await askWord({ host, port: Number(port) }, word, { timeoutMs: WAIT_MS });
+  const answer = await askWord({ host, port: Number(port) }, word, { timeoutMs: DEADLINE_MS });
   return answer.ok ? answer.value : answer.message;
 }
 
@@ -93,7 +93,7 @@ test("a test kills the leader, restarts servers, and keeps its client and its da
   await Promise.all([direct.close(), routed.close()]);
   await ensemble.close();
   expect(leftOver(pids)).toEqual([]);
-  await eventually("the client is closed", () => client.hasEnded, WAIT_MS);
+  await eventually("the client is closed", () => client.hasEnded);
   await expect(ensemble.restart(1)).rejects.toThrow(
     "Cannot restart server 1: the ensemble is closed",
   );
@@ -102,20 +102,23 @@ test("a test kills the leader, restarts servers, and keeps its client and its da
 test("a client that is cut off loses its session, and returns after 'restore'", async () => {
   await using ensemble = await startEnsemble();
   const other = await ensemble.connect();
-  const client = await ensemble.connect({ sessionTimeoutMs: 1000, firstConnectTimeoutMs: WAIT_MS });
+  const client = await ensemble.connect({
+    sessionTimeoutMs: 1000,
+    firstConnectTimeoutMs: DEADLINE_MS,
+  });
   await ensemble.cutOff(client);
   const { sessionId } = client;
   const isExpired = async (): Promise<boolean> => {
     const dump = await ask(ensemble, "dump");
     return dump.includes(formatHex(other.sessionId)) && !dump.includes(formatHex(sessionId));
   };
-  await eventually("only the session of that client has expired", isExpired, WAIT_MS);
-  await eventually("the client has noticed", () => client.state !== "connected", WAIT_MS);
+  await eventually("only the session of that client has expired", isExpired);
+  await eventually("the client has noticed", () => client.state !== "connected");
   expect((await other.getChildren("/")).children).toEqual(["zookeeper"]);
 
   await ensemble.restore(client);
   const isBack = (): boolean => client.state === "connected" && client.sessionId !== sessionId;
-  await eventually("the client has a new session", isBack, WAIT_MS);
+  await eventually("the client has a new session", isBack);
   await expect(ensemble.expireSession(sessionId)).rejects.toThrow(
     `Cannot expire a session: No session ${formatHex(sessionId)}: it has ended`,
   );
@@ -185,7 +188,7 @@ describe("nothing stays behind", () => {
       const controller = new AbortController();
       const start = startEnsemble({ signal: controller.signal });
       // Blocks this process, so that the start cannot end meanwhile.
-      const deadlineMs = performance.now() + WAIT_MS;
+      const deadlineMs = performance.now() + DEADLINE_MS;
       while (processesOf(process.pid).length < count && performance.now() < deadlineMs) {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
       }
@@ -217,13 +220,13 @@ describe("nothing stays behind", () => {
     expect(pids).toHaveLength(count);
     if (killsSupervisor) process.kill(pids[0]!, "SIGKILL");
     child.kill("SIGKILL");
-    await expect.poll(() => leftOver(pids), { timeout: WAIT_MS }).toEqual([]);
+    await expect.poll(() => leftOver(pids)).toEqual([]);
   });
 
   test("when a program forgets to close its ensemble, which does not keep it alive", async () => {
     const program = `${IMPORT} await (await startEnsemble()).openRoute();`;
     await runCommand(process.execPath, ["--input-type=module", "--eval", program]);
-    await expect.poll(() => leftOver(), { timeout: WAIT_MS }).toEqual([]);
+    await expect.poll(() => leftOver()).toEqual([]);
   });
 });
 
@@ -241,7 +244,7 @@ test("a server that ends by itself is reported until it is restarted", async () 
   await using ensemble = await startEnsemble();
   const server = processesOf(process.pid)[1]!;
   process.kill(server, "SIGKILL");
-  await eventually("the server is gone", () => !isRunning(server), WAIT_MS);
+  await eventually("the server is gone", () => !isRunning(server));
   await expect(ensemble.leader()).rejects.toThrow("server 1 exited (SIGKILL)");
   await ensemble.restart(1);
   expect(await ensemble.leader()).toBe(1);

@@ -69,7 +69,7 @@ async function start(
     return /^Mode: (.*)$/mu.exec((await socket.toArray()).join(""))?.[1];
   };
   const ask = config.isClientTlsRequired ? modeWithTls : mode;
-  await expect.poll(ask, { interval: 10, timeout: 10_000 }).toBe("standalone");
+  await expect.poll(ask, { interval: 10 }).toBe("standalone");
   return { plain: running.clientPort, secure: running.secureClientPort };
 }
 

@@ -26,7 +26,7 @@ test("a reader starts, writes, watches, locks, kills the leader and undoes a del
   await watch.stop();
 
   const alice = page.start("lock");
-  await expect.poll(alice.output, { timeout: 120_000 }).toMatch(/^\d+\n/u);
+  await expect.poll(alice.output).toMatch(/^\d+\n/u);
   await page.repeat("contend", 124);
 
   // A starved machine may have had another election since the table was printed.

@@ -14,7 +14,6 @@ import { dumpTree } from "../support/checks/tree-dump.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
 
-const timeout = 300_000;
 /** Long timeouts, because the machine may be busy. */
 const clientOptions = { sessionTimeoutMs: 20_000, firstConnectTimeoutMs: 40_000 };
 
@@ -30,7 +29,7 @@ async function votersOf(members: readonly ShownMember[]): Promise<string[]> {
 }
 
 describe("ensemble up, when the file is edited", () => {
-  test("scales from three to five, three, one and three", { timeout }, async () => {
+  test("scales from three to five, three, one and three", async () => {
     const config = { tickTime: 1000 };
     const edited = new Edited({ replicas: 3, config });
     const first = await edited.run.members();
@@ -55,44 +54,40 @@ describe("ensemble up, when the file is edited", () => {
     expect(await edited.run.exit).toBe(0);
   });
 
-  test(
-    "restarts members with new settings, the leader last, and refuses invalid files",
-    { timeout },
-    async () => {
-      const edited = new Edited({ replicas: 3, config: { tickTime: 1000 } });
-      const { run } = edited;
-      const members = await run.members();
-      const workload = await Workload.start(addressesOf(members), "/load", clientOptions);
+  test("restarts members with new settings, the leader last, and refuses invalid files", async () => {
+    const edited = new Edited({ replicas: 3, config: { tickTime: 1000 } });
+    const { run } = edited;
+    const members = await run.members();
+    const workload = await Workload.start(addressesOf(members), "/load", clientOptions);
 
-      const from = run.output.length;
-      const refusal = /^e\.yaml:.+: the ensemble is unchanged$/mu;
-      expect(await edited.say({ replcas: 4 }, refusal)).toContain("did you mean 'replicas'?");
-      expect(await edited.say("a: [1", refusal)).toContain("invalid YAML");
-      expect(await edited.say({ replicas: 3, config: { tickTme: 1 } }, refusal)).toContain(
-        "did you mean 'tickTime'?",
-      );
+    const from = run.output.length;
+    const refusal = /^e\.yaml:.+: the ensemble is unchanged$/mu;
+    expect(await edited.say({ replcas: 4 }, refusal)).toContain("did you mean 'replicas'?");
+    expect(await edited.say("a: [1", refusal)).toContain("invalid YAML");
+    expect(await edited.say({ replicas: 3, config: { tickTme: 1 } }, refusal)).toContain(
+      "did you mean 'tickTime'?",
+    );
 
-      edited.write({ replicas: 3, config: { tickTime: 1000, snapCount: 77777 } });
-      const [lastSteps, leader] = await run.match(
-        /^LeadershipMoved: .* from member (\d) to member \d$[^]*^OutOfDate: [^]*^Member \1 is follower$/mu,
-        from,
-      );
-      expect(lastSteps.match(/^OutOfDate: .*$/gmu)).toEqual([
-        `OutOfDate: restarting member ${leader}`,
-      ]);
-      await workload.progress(5);
-      const history = await workload.finish();
-      expect(findViolations(history, await dumpTree(addressesOf(members)))).toEqual([]);
-      const replaced = run.output.slice(from).matchAll(/^OutOfDate: restarting member (\d)/gmu);
-      expect([...replaced].map(([, id]) => Number(id)).sort()).toEqual([1, 2, 3]);
-      for (const { id } of members) {
-        const text = readFileSync(join(edited.folder, `here/member-${id}/data/zoo.cfg`), "utf8");
-        expect(text).toContain("snapCount=77777");
-      }
-    },
-  );
+    edited.write({ replicas: 3, config: { tickTime: 1000, snapCount: 77777 } });
+    const [lastSteps, leader] = await run.match(
+      /^LeadershipMoved: .* from member (\d) to member \d$[^]*^OutOfDate: [^]*^Member \1 is follower$/mu,
+      from,
+    );
+    expect(lastSteps.match(/^OutOfDate: .*$/gmu)).toEqual([
+      `OutOfDate: restarting member ${leader}`,
+    ]);
+    await workload.progress(5);
+    const history = await workload.finish();
+    expect(findViolations(history, await dumpTree(addressesOf(members)))).toEqual([]);
+    const replaced = run.output.slice(from).matchAll(/^OutOfDate: restarting member (\d)/gmu);
+    expect([...replaced].map(([, id]) => Number(id)).sort()).toEqual([1, 2, 3]);
+    for (const { id } of members) {
+      const text = readFileSync(join(edited.folder, `here/member-${id}/data/zoo.cfg`), "utf8");
+      expect(text).toContain("snapCount=77777");
+    }
+  });
 
-  test("applies live settings without restarting members", { timeout }, async () => {
+  test("applies live settings without restarting members", async () => {
     const edited = new Edited({ replicas: 3, config: { tickTime: 1000 } });
     const { run } = edited;
     const members = await run.members();
@@ -116,7 +111,7 @@ describe("ensemble up, when the file is edited", () => {
     const before = await rejected();
     const sockets = [1, 2, 3].map(() => openSocket(member.port, "127.0.0.1"));
     onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
-    await expect.poll(rejected, { timeout: 10_000 }).not.toBe(before);
+    await expect.poll(rejected).not.toBe(before);
     sockets.forEach((socket) => socket.destroy());
     expect(findViolations(history, await dumpTree(addressesOf(members)))).toEqual([]);
     expect(run.output.slice(from)).not.toMatch(/is stopping|started, pid|exited unexpectedly/u);
@@ -124,26 +119,22 @@ describe("ensemble up, when the file is edited", () => {
     expect(await edited.run.exit).toBe(0);
   });
 
-  test(
-    "adds an observer, and deletes its data on removal if the file requests it",
-    { timeout },
-    async () => {
-      const config = { tickTime: 1000 };
-      const storage = { retention: { whenScaled: "Delete" } };
-      const edited = new Edited({ replicas: 1, config, storage });
-      await edited.run.members();
-      const members = await edited.edit({ replicas: 1, observers: 1, config, storage });
-      expect(members.map(({ id, role }) => [id, role])).toEqual([
-        [1, "leader"],
-        [101, "observer"],
-      ]);
-      expect(await votersOf(members)).toEqual(["1"]);
-      await edited.say(
-        { replicas: 1, config, storage },
-        /VolumeDeleted: member-101\/data was deleted/u,
-      );
-      expect(existsSync(join(edited.folder, "here/member-101/data"))).toBe(false);
-      expect(existsSync(join(edited.folder, "here/member-1/data"))).toBe(true);
-    },
-  );
+  test("adds an observer, and deletes its data on removal if the file requests it", async () => {
+    const config = { tickTime: 1000 };
+    const storage = { retention: { whenScaled: "Delete" } };
+    const edited = new Edited({ replicas: 1, config, storage });
+    await edited.run.members();
+    const members = await edited.edit({ replicas: 1, observers: 1, config, storage });
+    expect(members.map(({ id, role }) => [id, role])).toEqual([
+      [1, "leader"],
+      [101, "observer"],
+    ]);
+    expect(await votersOf(members)).toEqual(["1"]);
+    await edited.say(
+      { replicas: 1, config, storage },
+      /VolumeDeleted: member-101\/data was deleted/u,
+    );
+    expect(existsSync(join(edited.folder, "here/member-101/data"))).toBe(false);
+    expect(existsSync(join(edited.folder, "here/member-1/data"))).toBe(true);
+  });
 });

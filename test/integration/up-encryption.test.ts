@@ -12,7 +12,6 @@ import type { ShownMember } from "./support/command-run.ts";
 import { allowExit } from "../support/processes/exit-watch.ts";
 import { Edited, addressesOf } from "./support/edited.ts";
 
-const PATIENCE_MS = 90_000;
 const SUPER = `super:${createHash("sha1").update("super:horse").digest("base64")}`;
 const flags = (value: string) => ({ env: [{ name: "SERVER_JVMFLAGS", value }] });
 
@@ -24,7 +23,7 @@ async function whenAllUse(members: readonly ShownMember[], key: string): Promise
     return isServing && (state?.["disk_keys"] as string[])[0] === id;
   };
   const allUse = async () => (await Promise.all(members.map(uses))).every(Boolean);
-  await eventually(`all members encrypt with ${id}`, allUse, PATIENCE_MS);
+  await eventually(`all members encrypt with ${id}`, allUse);
 }
 
 test("a running ensemble gets a key and then another, and is kept from losing one", async () => {

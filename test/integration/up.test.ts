@@ -11,6 +11,7 @@ import { SECOND_LOOPBACK } from "../support/network/second-loopback.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
+import { SLOW } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { connect } from "../support/strict-client.ts";
 import { allowExit } from "../support/processes/exit-watch.ts";
@@ -36,7 +37,8 @@ async function fourLetterWord(port: number, word: string): Promise<string> {
 
 describe("ensemble up", () => {
   test("serves, survives the death of its leader, stops at Ctrl-C and starts again", async () => {
-    const folder = folderWith(YAML);
+    // Only the kill may replace the leader.
+    const folder = folderWith(`${YAML}spec: {config: {ensemble.election.timeout: 10000}}`);
     const first = CommandRun.up(folder, ...ANY_PORTS);
     const members = await first.members();
     expect(members.map(({ id }) => id)).toEqual([1, 2, 3]);
@@ -81,42 +83,49 @@ describe("ensemble up", () => {
     expect(await second.exit).toBe(0);
   });
 
-  test("moves to another address and admin port, and prints events for programs", async () => {
-    const folder = folderWith(`${YAML}spec: {replicas: 1}`);
-    const first = CommandRun.up(folder, ...ANY_PORTS, "--admin-port-base", "0");
-    const [{ port }] = (await first.members()) as [ShownMember];
-    first.child.kill("SIGINT");
-    await first.exit;
+  test(
+    "moves to another address and admin port, and prints events for programs",
+    SLOW,
+    async () => {
+      const folder = folderWith(`${YAML}spec: {replicas: 1}`);
+      const first = CommandRun.up(folder, ...ANY_PORTS, "--admin-port-base", "0");
+      const [{ port }] = (await first.members()) as [ShownMember];
+      first.child.kill("SIGINT");
+      await first.exit;
 
-    const [adminPort] = await findFreePorts(1);
-    const flags = ["--json", "--host", SECOND_LOOPBACK, "--admin-port-base", String(adminPort)];
-    const run = CommandRun.up(folder, ...flags);
-    const [serving] = await run.match(/^.*"event":"serving".*\n/mu);
-    const host = formatHost(SECOND_LOOPBACK);
-    const [clientAddress, adminAddress] = [`${host}:${port}`, `${host}:${adminPort}`];
-    expect(JSON.parse(serving)).toMatchObject({
-      connectionString: clientAddress,
-      members: [{ id: 1, role: "leader", clientAddress, adminAddress, pid: expect.any(Number) }],
-    });
-    expect((await fetch(`http://${adminAddress}/commands/ruok`)).status).toBe(200);
-    await expect(fourLetterWord(port, "ruok")).rejects.toThrow("ECONNREFUSED");
-    writeFileSync(join(folder, "e.yaml"), `${YAML}spec: {replicas: 1, observers: 1}`);
-    await run.match(/"event":"membersChanged"/u);
-    const client = await connect(clientAddress);
-    const lines = String((await client.getData("/zookeeper/config")).data).split("\n");
-    const line = expect.stringMatching(/=127\.0\.0\.1:.*;(?:127\.0\.0\.2|\[[0:]+1\]):/u);
-    expect(lines.slice(0, 2)).toEqual([line, line]);
-    await client.close();
-    run.child.kill("SIGINT");
-    expect(await run.exit).toBe(0);
-    const events = run.output
-      .trimEnd()
-      .split("\n")
-      .map((text): unknown => JSON.parse(text));
-    expect([events[0], events.at(-1)]).toMatchObject([{ event: "starting" }, { event: "stopped" }]);
-  });
+      const [adminPort] = await findFreePorts(1);
+      const flags = ["--json", "--host", SECOND_LOOPBACK, "--admin-port-base", String(adminPort)];
+      const run = CommandRun.up(folder, ...flags);
+      const [serving] = await run.match(/^.*"event":"serving".*\n/mu);
+      const host = formatHost(SECOND_LOOPBACK);
+      const [clientAddress, adminAddress] = [`${host}:${port}`, `${host}:${adminPort}`];
+      expect(JSON.parse(serving)).toMatchObject({
+        connectionString: clientAddress,
+        members: [{ id: 1, role: "leader", clientAddress, adminAddress, pid: expect.any(Number) }],
+      });
+      expect((await fetch(`http://${adminAddress}/commands/ruok`)).status).toBe(200);
+      await expect(fourLetterWord(port, "ruok")).rejects.toThrow("ECONNREFUSED");
+      writeFileSync(join(folder, "e.yaml"), `${YAML}spec: {replicas: 1, observers: 1}`);
+      await run.match(/"event":"membersChanged"/u);
+      const client = await connect(clientAddress);
+      const lines = String((await client.getData("/zookeeper/config")).data).split("\n");
+      const line = expect.stringMatching(/=127\.0\.0\.1:.*;(?:127\.0\.0\.2|\[[0:]+1\]):/u);
+      expect(lines.slice(0, 2)).toEqual([line, line]);
+      await client.close();
+      run.child.kill("SIGINT");
+      expect(await run.exit).toBe(0);
+      const events = run.output
+        .trimEnd()
+        .split("\n")
+        .map((text): unknown => JSON.parse(text));
+      expect([events[0], events.at(-1)]).toMatchObject([
+        { event: "starting" },
+        { event: "stopped" },
+      ]);
+    },
+  );
 
-  test("writes each member's log as JSON lines", async () => {
+  test("writes each member's log as JSON lines", SLOW, async () => {
     const folder = folderWith(`${YAML}spec: {replicas: 1}`);
     const run = CommandRun.up(folder, ...ANY_PORTS, "--data-dir", "here");
     await run.members();
@@ -131,7 +140,7 @@ describe("ensemble up", () => {
     }
   });
 
-  test("leaves no server running when it is killed itself", async () => {
+  test("leaves no server running when it is killed itself", SLOW, async () => {
     const folder = folderWith(`${YAML}spec: {replicas: 1}`);
     const run = CommandRun.up(folder, ...ANY_PORTS);
     const [member] = await run.members();
@@ -178,7 +187,7 @@ describe("ensemble up", () => {
     ["no room", YAML, ["--admin-port-base", "65535"], "--admin-port-base: expected room for 3"],
     ["no folder", YAML, ["--data-dir", ""], "Expected a directory."],
     ["a file in the way", YAML, ["--data-dir", "e.yaml/data"], /Cannot create .*not a directory/u],
-  ])("refuses %s with a one-line error", async (what, yaml, flags, message) => {
+  ])("refuses %s with a one-line error", SLOW, async (what, yaml, flags, message) => {
     const folder = yaml === null ? temporaryFolder() : folderWith(yaml);
     const run = CommandRun.up(folder, ...flags);
     const isUsage = what === "a bad option" || what === "no folder";
@@ -188,7 +197,7 @@ describe("ensemble up", () => {
     expect(readdirSync(folder)).toEqual(yaml === null ? [] : ["e.yaml"]);
   });
 
-  test("refuses an unwritable folder with its owner and the remedy", async () => {
+  test("refuses an unwritable folder with its owner and the remedy", SLOW, async () => {
     const folder = folderWith(YAML);
     mkdirSync(join(folder, "locked"), 0o500);
     // Root may write anywhere, unless it gives up that right.
@@ -206,27 +215,31 @@ describe("ensemble up", () => {
 });
 
 describe("ensemble server", () => {
-  test("runs a standalone server from a ZooKeeper configuration until it is asked to stop", async () => {
-    const folder = temporaryFolder();
-    const [port] = await findFreePorts(1);
-    writeFileSync(
-      join(folder, "zoo.cfg"),
-      `tickTime=2000\ndataDir=${folder}/data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`,
-    );
-    const run = new CommandRun(folder, "server", "zoo.cfg");
-    let reply = "";
-    while (!reply.includes("Mode:")) {
-      reply = await fourLetterWord(port!, "srvr").catch(() => "");
-      if (run.child.exitCode !== null) throw new Error(run.output);
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-    expect(reply).toMatch(/^Mode: standalone$/mu);
-    run.child.kill("SIGTERM");
-    expect(await run.exit).toBe(0);
-    expect(existsSync(join(folder, "data/version-2"))).toBe(true);
-  });
+  test(
+    "runs a standalone server from a ZooKeeper configuration until it is asked to stop",
+    SLOW,
+    async () => {
+      const folder = temporaryFolder();
+      const [port] = await findFreePorts(1);
+      writeFileSync(
+        join(folder, "zoo.cfg"),
+        `tickTime=2000\ndataDir=${folder}/data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`,
+      );
+      const run = new CommandRun(folder, "server", "zoo.cfg");
+      let reply = "";
+      while (!reply.includes("Mode:")) {
+        reply = await fourLetterWord(port!, "srvr").catch(() => "");
+        if (run.child.exitCode !== null) throw new Error(run.output);
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      }
+      expect(reply).toMatch(/^Mode: standalone$/mu);
+      run.child.kill("SIGTERM");
+      expect(await run.exit).toBe(0);
+      expect(existsSync(join(folder, "data/version-2"))).toBe(true);
+    },
+  );
 
-  test("refuses an invalid configuration with a one-line error", async () => {
+  test("refuses an invalid configuration with a one-line error", SLOW, async () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, "zoo.cfg"), "dataDir=/x\ntickTime=soon\n");
     const run = new CommandRun(folder, "server", "zoo.cfg");

@@ -19,7 +19,6 @@ import { Cable } from "./support/cable.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 import { statusOf } from "./support/status-of.ts";
 
-const PATIENTLY = { timeout: 30_000 };
 const key = new SigningKey();
 const expired = key.token({ exp: 1 });
 const ownOnly = { acl: [{ perms: 31, id: { scheme: "auth", id: "" } }] };
@@ -49,7 +48,7 @@ async function start(settings = "") {
     { ...nullLogger, debug: log, info: log, warn: log, error: log },
   );
   const logged = () => inspect(log.mock.calls, { depth: null, maxArrayLength: null });
-  await expect.poll(logged, PATIENTLY).toContain("Loaded JWT signing keys");
+  await expect.poll(logged).toContain("Loaded JWT signing keys");
   return { server, port: server.clientPort, keysFile, tokenFile, logged };
 }
 
@@ -64,8 +63,8 @@ test("a token's subject owns nodes, and the token shows nowhere", async () => {
   const wrong = other.addAuth("jwt", key.token({ aud: "api" }));
   await expect(wrong).rejects.toMatchObject({ code: "authFailed" });
   expect(logged()).toContain("expected the audience 'zk'");
-  await expect.poll(() => readFileSync(audit, "utf8"), PATIENTLY).toContain(WEB);
-  await expect.poll(() => readFileSync(audit, "utf8"), PATIENTLY).toContain("the audience 'zk'");
+  await expect.poll(() => readFileSync(audit, "utf8")).toContain(WEB);
+  await expect.poll(() => readFileSync(audit, "utf8")).toContain("the audience 'zk'");
   const answers = ["dump", "cons", "conf", "sysp", "mntr"].map(async (name) =>
     (await fetch(`http://127.0.0.1:${server.adminPort}/commands/${name}`)).text(),
   );
@@ -91,7 +90,7 @@ test.each([
     await expect(read).rejects.toMatchObject({ code: "authFailed" });
   }
   await expect
-    .poll(async () => (await statusOf(`127.0.0.1:${port}`)).next.join(), PATIENTLY)
+    .poll(async () => (await statusOf(`127.0.0.1:${port}`)).next.join())
     .toMatch(/\(token authentication failed: \d+, last from 127.0.0.1\)/u);
 });
 
@@ -104,14 +103,14 @@ test("a client follows its token file, and a server its file of keys", async () 
   rmSync(tokenFile);
   transport.pullOut();
   transport.plugIn();
-  await expect.poll(() => inspect(warn.mock.calls), PATIENTLY).toContain("ENOENT");
+  await expect.poll(() => inspect(warn.mock.calls)).toContain("ENOENT");
   writeFileSync(keysFile, keySetOf(next));
   writeFileSync(tokenFile, next.token({ sub: "next" }));
-  await expect.poll(() => namesOf(client), PATIENTLY).toEqual(["jwt next"]);
+  await expect.poll(() => namesOf(client)).toEqual(["jwt next"]);
   expect((await client.exists("/mine"))?.ephemeralOwner).toBe(client.sessionId);
   const late = await open(port, presenting(key.token()));
   const outcome = () => late.exists("/").catch((error: unknown) => error);
-  await expect.poll(outcome, PATIENTLY).toMatchObject({ code: "authFailed" });
+  await expect.poll(outcome).toMatchObject({ code: "authFailed" });
 });
 
 test("a server starts without its issuer, and sends clients with tokens away", async () => {

@@ -3,6 +3,7 @@ import { Exec } from "@kubernetes/client-node";
 import { expect, test, vi } from "vitest";
 import type { Cluster } from "../../src/kube/user/cluster.ts";
 import { execInPod } from "../../src/kube/user/pod-exec.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 
 test("an unanswered exec times out, and closes a tunnel that opens later", async () => {
   const [opening, limit] = [Promise.withResolvers<never>(), new AbortController()];
@@ -16,5 +17,5 @@ test("an unanswered exec times out, and closes a tunnel that opens later", async
   await expect(running).rejects.toThrow("the node of zk-0 is not responding");
   const close = vi.fn();
   opening.resolve({ close } as never);
-  await vi.waitFor(() => expect(close).toHaveBeenCalledOnce());
+  await vi.waitFor(() => expect(close).toHaveBeenCalledOnce(), DEADLINE_MS);
 });

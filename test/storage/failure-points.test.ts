@@ -11,6 +11,7 @@ import { DataTree } from "../../src/tree/index.ts";
 import { History } from "../../src/zab/history.ts";
 import { TrackedFiles } from "../support/failing-files.ts";
 import { MemoryFiles } from "../support/memory-files.ts";
+import { STRIDE } from "../support/scale.ts";
 import { RememberingTarget, appendAll, bodyOf, findLeaks } from "./support/storage-world.ts";
 import { freshStorage, openStorage, payloadOf, range } from "./support/storage-world.ts";
 
@@ -114,7 +115,7 @@ describe.for(Object.entries(formats))("%s files", ([, format]) => {
   describe.for(swept)("$name", ({ run, cancel, lastZxid, isVital = false }) => {
     test.for(faults)("survives $fault at each call, $how", async ({ fault, calls, how }) => {
       const disk = await fill(settings);
-      for (let nth = 1, count = 1; nth <= count + 1; nth++) {
+      for (let nth = 1, count = 1; nth <= count + 1; nth += STRIDE) {
         const files = new TrackedFiles(new MemoryFiles(disk));
         let server = await start({ ...settings, files });
         let closing: Promise<void> | undefined;

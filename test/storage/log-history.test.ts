@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import type { LogHistory, Storage } from "../../src/storage/index.ts";
 import { LOG_HEADER_BYTES } from "../../src/storage/log/log-format.ts";
 import { runOf, RECORD_OVERHEAD_BYTES, makeZxid } from "../../src/wire/index.ts";
+import { STRIDE } from "../support/scale.ts";
 import {
   RememberingTarget,
   appendAll,
@@ -154,7 +155,7 @@ test.each([
   const name = path.join(folder, "version-2", `log.${first.toString(16)}`);
   const whole = readFileSync(name);
   const end = LOG_HEADER_BYTES + 2 * (RECORD_OVERHEAD_BYTES + payloadOf(first).length);
-  for (let at = LOG_HEADER_BYTES; at < end; at++) {
+  for (let at = LOG_HEADER_BYTES; at < end; at += STRIDE) {
     const rotten = Buffer.from(whole);
     rotten[at]! ^= 0x10;
     writeFileSync(name, rotten);

@@ -17,6 +17,7 @@ import { StorageError } from "../../src/storage/index.ts";
 import { scanLogFile } from "../../src/storage/log/log-file-reader.ts";
 import { encodeLogHeader } from "../../src/storage/log/log-format.ts";
 import { encodeRecord, RECORD_OVERHEAD_BYTES } from "../../src/wire/index.ts";
+import { SLOW, scaled } from "../support/scale.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import {
@@ -110,41 +111,49 @@ describe("recover() of a folder that Apache ZooKeeper wrote", () => {
 });
 
 describe("recover() after a crash", () => {
-  test("recovers a prefix of the log wherever its last file is cut, and accepts new writes", async () => {
-    const template = await folderWith([range(1n, 3n)]);
-    const copy = memoryFolder();
-    const { log, ends } = logBytes(range(4n, 6n));
-    for (let cut = 0; cut <= log.length; cut++) {
-      const folder = path.join(copy, String(cut));
-      cpSync(template, folder, { recursive: true });
-      writeFileSync(fileIn(folder, "log.4"), log.subarray(0, cut));
-      const storage = await openStorage(folder, { forceSync: false });
-      const target = new RememberingTarget();
-      const { lastZxid } = await storage.recover(target, 10);
-      const whole = BigInt(Math.max(0, ends.filter((end) => end <= cut).length - 1));
-      expect(lastZxid).toBe(3n + whole);
-      expect(target.zxids).toEqual(range(1n, lastZxid));
-      await appendAll(storage, [lastZxid + 1n, lastZxid + 2n]);
-      await storage.close();
-      const again = await recoverFrom(folder);
-      expect(again.target.zxids).toEqual(range(1n, lastZxid + 2n));
-    }
-  });
+  test(
+    "recovers a prefix of the log wherever its last file is cut, and accepts new writes",
+    SLOW,
+    async () => {
+      const template = await folderWith([range(1n, 3n)]);
+      const copy = memoryFolder();
+      const { log, ends } = logBytes(range(4n, 6n));
+      for (let cut = 0; cut <= log.length; cut++) {
+        const folder = path.join(copy, String(cut));
+        cpSync(template, folder, { recursive: true });
+        writeFileSync(fileIn(folder, "log.4"), log.subarray(0, cut));
+        const storage = await openStorage(folder, { forceSync: false });
+        const target = new RememberingTarget();
+        const { lastZxid } = await storage.recover(target, 10);
+        const whole = BigInt(Math.max(0, ends.filter((end) => end <= cut).length - 1));
+        expect(lastZxid).toBe(3n + whole);
+        expect(target.zxids).toEqual(range(1n, lastZxid));
+        await appendAll(storage, [lastZxid + 1n, lastZxid + 2n]);
+        await storage.close();
+        const again = await recoverFrom(folder);
+        expect(again.target.zxids).toEqual(range(1n, lastZxid + 2n));
+      }
+    },
+  );
 
-  test("finds a prefix of a padded log, however much of its end was not written (ClickHouse#112101)", async () => {
-    const folder = memoryFolder();
-    const file = path.join(folder, "log.1");
-    const { log, ends } = logBytes(range(1n, 20n));
-    for (let cut = 0; cut <= log.length; cut++) {
-      writeFileSync(file, Buffer.concat([log.subarray(0, cut), Buffer.alloc(5000)]));
-      const zxids: bigint[] = [];
-      const scan = await scanLogFile(nodeFiles, file, (zxid) => zxids.push(zxid) > 0);
-      const whole = ends.filter((end) => end <= cut).length - 1;
-      expect(zxids.length).toBe(Math.max(0, whole));
-      // The second half of the header is zeros anyway.
-      expect(scan.endOffset).toBe(cut < 8 ? 0 : ends[Math.max(0, whole)]);
-    }
-  });
+  test(
+    "finds a prefix of a padded log, however much of its end was not written (ClickHouse#112101)",
+    SLOW,
+    async () => {
+      const folder = memoryFolder();
+      const file = path.join(folder, "log.1");
+      const { log, ends } = logBytes(range(1n, 20n));
+      for (let cut = 0; cut <= log.length; cut++) {
+        writeFileSync(file, Buffer.concat([log.subarray(0, cut), Buffer.alloc(5000)]));
+        const zxids: bigint[] = [];
+        const scan = await scanLogFile(nodeFiles, file, (zxid) => zxids.push(zxid) > 0);
+        const whole = ends.filter((end) => end <= cut).length - 1;
+        expect(zxids.length).toBe(Math.max(0, whole));
+        // The second half of the header is zeros anyway.
+        expect(scan.endOffset).toBe(cut < 8 ? 0 : ends[Math.max(0, whole)]);
+      }
+    },
+  );
 
   test("cuts off a torn tail, and logs its offset", async () => {
     const folder = await folderWith([range(1n, 3n)]);
@@ -287,7 +296,7 @@ describe("recover() of a damaged log", () => {
           expect(error).toBeInstanceOf(StorageError);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });

@@ -5,6 +5,7 @@ import {
   type SnapshotTrailer,
 } from "../../src/storage/snapshots/snapshot-format.ts";
 import { WireError, encodeSnapshotBody } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { PlainTree, bodyOf, fixtureNames, readFixture } from "./support/storage-world.ts";
 
 function decode(...chunks: readonly Buffer[]): { tree: PlainTree; trailer: SnapshotTrailer } {
@@ -32,7 +33,7 @@ describe.each(fixtureNames("snapshot."))("%s of Apache ZooKeeper", (name) => {
     expect(encode(tree, trailer).toString("hex")).toBe(file.toString("hex"));
   });
 
-  test("decodes to the same tree in two parts, wherever it is split", () => {
+  test("decodes to the same tree in two parts, wherever it is split", SLOW, () => {
     const whole = decode(file);
     for (let split = 0; split <= file.length; split++) {
       const parts = decode(file.subarray(0, split), file.subarray(split));
@@ -42,7 +43,7 @@ describe.each(fixtureNames("snapshot."))("%s of Apache ZooKeeper", (name) => {
   });
 });
 
-test("SnapshotFileDecoder.push() copies what it needs, so the buffer can be reused", () => {
+test("SnapshotFileDecoder.push() copies what it needs, so the buffer can be reused", SLOW, () => {
   const encoder = new SnapshotFileEncoder();
   const chunks = [...bodyOf(5)].map((chunk) => encoder.body(chunk));
   const file = Buffer.concat([encoder.header(), ...chunks]);

@@ -13,6 +13,7 @@ import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Storage, StorageError } from "../../src/storage/index.ts";
 import { runOf } from "../../src/wire/index.ts";
+import { scaled } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import {
   RememberingTarget,
@@ -442,7 +443,7 @@ describe("purge()", () => {
           rmSync(path.join(folder, "version-2", `snapshot.${kept.toString(16)}`));
         }
       }),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 

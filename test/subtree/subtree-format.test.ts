@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { NodeList, SubtreeError, SubtreeParser, formatSubtree } from "../../src/subtree/index.ts";
 import type { Subtree, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
 const header = {
@@ -29,7 +30,7 @@ function parse(lines: Iterable<string>): Listed {
   return { ...subtree, nodes: [...subtree.nodes] };
 }
 
-test("a subtree comes back as it was, whatever its data", () => {
+test("a subtree comes back as it was, whatever its data", SLOW, () => {
   const nodes = fc
     .record({
       data: fc.option(

@@ -4,14 +4,14 @@
  */
 import { readFile, readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { DEADLINE_MS } from "./deadline.ts";
 
-const WAIT_MS_MAX = 5000;
 const POLL_MS = 2;
 
 /** Stops `pid` with SIGSTOP; resolves when each of its threads stands still. */
 export async function freezeProcess(pid: number): Promise<void> {
   process.kill(pid, "SIGSTOP");
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  const deadlineMs = performance.now() + DEADLINE_MS;
   while (!(await isFrozen(pid))) {
     if (performance.now() > deadlineMs) throw new Error(`Process ${pid} does not stop`);
     await sleep(POLL_MS);

@@ -22,20 +22,16 @@ export async function restoreInTurns(group: TestEnsemble, program: Program): Pro
   const client = await connect(group.connectString(VOTERS), { renewSession: true });
   const given: string[] = [];
   const write = (value: string): Promise<void> =>
-    eventually(
-      `the client has written ${value}`,
-      async () => {
-        try {
-          given.push(await client.create("/q/n-", null, { mode: "persistentSequential" }));
-          await client.setData("/v", value);
-          return true;
-        } catch (error) {
-          if (error instanceof ZkError) return false;
-          throw error;
-        }
-      },
-      group.timeoutMs,
-    );
+    eventually(`the client has written ${value}`, async () => {
+      try {
+        given.push(await client.create("/q/n-", null, { mode: "persistentSequential" }));
+        await client.setData("/v", value);
+        return true;
+      } catch (error) {
+        if (error instanceof ZkError) return false;
+        throw error;
+      }
+    });
   const restore = async (id: number, ...words: string[]): Promise<string> => {
     const into = ["--into", group.member(id).zooCfgPath, "--json"];
     const run = new CommandRun(group.folder, "restore", ...words, ...into);

@@ -26,7 +26,7 @@ interface Terminal {
   readonly stop: () => Promise<void>;
 }
 
-const PATIENCE = { timeout: 120_000, interval: 250 };
+const POLL = { interval: 250 };
 
 export class Tutorial {
   readonly #blocks: PageBlocks;
@@ -60,7 +60,7 @@ export class Tutorial {
       printed = output();
       return { code: ended, missing: this.#findMissing(name, printed), printed };
     };
-    await expect.poll(attempt, PATIENCE).toMatchObject({ code, missing: [] });
+    await expect.poll(attempt, POLL).toMatchObject({ code, missing: [] });
     return printed;
   }
 
@@ -68,7 +68,7 @@ export class Tutorial {
   async whenShown(name: string, output: () => string): Promise<void> {
     this.#used.add(name);
     const look = (): object => ({ missing: this.#findMissing(name, output()), printed: output() });
-    await expect.poll(look, PATIENCE).toMatchObject({ missing: [] });
+    await expect.poll(look, POLL).toMatchObject({ missing: [] });
   }
 
   start(name: string, edit?: Edit): Terminal {

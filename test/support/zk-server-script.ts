@@ -23,7 +23,7 @@ export function installZkServer({ zooCfgPath, dataFolder }: MemberLayout) {
     pidFile: join(dataFolder, "zookeeper_server.pid"),
     /** Returns the exit code and the standard output. */
     run: async (...args: readonly string[]): Promise<string> => {
-      const options = { allowFailure: true, timeoutMs: 150_000 };
+      const options = { allowFailure: true };
       const { exitCode, stdout } = await runCommand(file, args, options);
       return `${exitCode}: ${stdout.trimEnd()}`;
     },

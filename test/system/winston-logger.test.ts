@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { createWinstonLogger } from "../../src/system/process/winston-logger.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { withFailingCalls } from "../support/failing-calls.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
@@ -91,7 +92,7 @@ test("the log file continues after it could not be reopened at a rotation", asyn
     await vi.waitFor(() => {
       logger.info("Filler");
       expect(opens).toBeGreaterThan(1);
-    }, 4000);
+    }, DEADLINE_MS);
     logger.info("Written");
     await logger.close();
   });

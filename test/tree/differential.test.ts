@@ -11,6 +11,7 @@ import { WireError, decodeTxn, encodeSnapshotBody, writeTxn } from "../../src/wi
 import { isKeeperWrite } from "../../src/wire/index.ts";
 import { addBusyParent } from "../support/busy-parent.ts";
 import { numberIn } from "../support/number-in.ts";
+import { scaled } from "../support/scale.ts";
 import { DataTree as ReferenceTree } from "./reference/data-tree.ts";
 import { Preparer as ReferencePreparer } from "./reference/prepare.ts";
 import { replyError, writeTxnReply } from "./reference/txn-reply.ts";
@@ -178,7 +179,7 @@ function codeOfError(read: () => unknown): string | undefined {
   }
 }
 
-describe.each(Array.from({ length: 16 }, (_, seed) => seed))("with seed %i", (seed) => {
+describe.each(Array.from({ length: scaled(16) }, (_, seed) => seed))("with seed %i", (seed) => {
   test("transactions, replies, events and digests are those of the reference", () => {
     const leaders = new Leaders(seed);
     for (let step = 0; step < STEPS; step++) leaders.step();

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
 import { PathKey, hashSecret } from "../../src/tree/nodes/path-key.ts";
 import { SnapshotBodyDecoder, WireError, encodeSnapshotBody } from "../../src/wire/index.ts";
+import { scaled } from "../support/scale.ts";
 import { describeTree } from "./support/leader-rig.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
@@ -62,7 +63,7 @@ test("encoded nodes give the same tree as decoded ones, or the same error", () =
       bytes[at % bytes.length] = byte;
       expect(load(bytes, size + 20)).toEqual(load(bytes, size + 20, true));
     }),
-    { numRuns: 200 },
+    { numRuns: scaled(200) },
   );
 });
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { NodeTable } from "../../src/tree/nodes/node-table.ts";
 import { JuteReader, JuteWriter, baseName, encodeData, parentPath } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 
 /** A table and a map that get the same random changes. */
 class Twins {
@@ -51,7 +52,7 @@ function namesIn(bytes: Buffer): string[] {
 }
 
 describe.each([1, 2, 3])("NodeTable, seed %i,", (seed) => {
-  test("behaves like a map", () => {
+  test("behaves like a map", SLOW, () => {
     const twins = new Twins(seed);
     const { table, model } = twins;
     const [actual, expected] = [new JuteWriter(), new JuteWriter()];
@@ -95,7 +96,7 @@ describe.each([1, 2, 3])("NodeTable, seed %i,", (seed) => {
     }
   });
 
-  test("lists the children of one moment in pieces, whatever happens between them", () => {
+  test("lists the children of one moment in pieces, whatever happens between them", SLOW, () => {
     const twins = new Twins(seed);
     const change = (count: number): void => {
       for (let left = count; left > 0; left--)

@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { expect, test } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import { PageAllocator, type Page } from "../../src/tree/nodes/page-allocator.ts";

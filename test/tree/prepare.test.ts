@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ErrorCode, JuteWriter, OpCode, decodeTxn, openAcl } from "../../src/wire/index.ts";
 import type { Acl, Id, MultiOp, Txn } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 import {
   LeaderRig,
   createBody,
@@ -424,7 +425,7 @@ describe("prepare() of a multi", () => {
   });
 });
 
-test("keeps the pending changes of a long burst, and goes on after it", () => {
+test("keeps the pending changes of a long burst, and goes on after it", SLOW, () => {
   const rig = new LeaderRig({ windowMax: 10_000 });
   const pathOf = (at: number): string => `/${String(at).padStart(120, "n")}`;
   for (const count of [12_000, 10]) {

@@ -1,6 +1,7 @@
 /** Tests random requests against the laws that hold for all requests. */
 import { describe, expect, test } from "vitest";
 import { DataTree } from "../../src/tree/index.ts";
+import { scaled } from "../support/scale.ts";
 import { digestFromScratch } from "./support/digest-from-scratch.ts";
 import { OpCode, SnapshotBodyDecoder, encodeSnapshotBody, openAcl } from "../../src/wire/index.ts";
 import type { Acl, MultiOp } from "../../src/wire/index.ts";
@@ -128,7 +129,7 @@ describe("random requests", () => {
         expect(rig.mismatches).toEqual([]);
         expect(rig.preparer.pendingCount).toBe(0);
       }),
-      { numRuns: 150 },
+      { numRuns: scaled(150) },
     );
   });
 
@@ -146,7 +147,7 @@ describe("random requests", () => {
         );
         expect(describeTree(windowed.tree)).toEqual(describeTree(direct.tree));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 
@@ -158,7 +159,7 @@ describe("random requests", () => {
         rig.applyAll();
         expect(rig.tree.digest).toBe(digestFromScratch(rig.tree));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 
@@ -178,7 +179,7 @@ describe("random requests", () => {
         }
         expect(describeTree(copy)).toEqual(describeTree(rig.tree));
       }),
-      { numRuns: 50 },
+      { numRuns: scaled(50) },
     );
   });
 
@@ -211,7 +212,7 @@ describe("random requests", () => {
         }
         expect(describeTree(restored)).toEqual(describeTree(rig.tree));
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 });

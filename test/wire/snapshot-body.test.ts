@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SnapshotBodyDecoder, WireError, encodeSnapshotBody } from "../../src/wire/index.ts";
 import type { Acl, SnapshotNode, SnapshotSink, SnapshotSource } from "../../src/wire/index.ts";
+import { SLOW } from "../support/scale.ts";
 
 const acl: Acl[] = [{ perms: 1, id: { scheme: "digest", id: "u:h" } }];
 
@@ -68,17 +69,21 @@ describe("snapshot body", () => {
     expect(items.slice(49_999)).toEqual([pairs.at(-1), ...expected.slice(2)]);
   });
 
-  test("is read as it was written, split at any offset, without the bytes that follow it", () => {
-    for (let at = 0; at <= whole.length; at++) {
-      const { items, sink } = collector();
-      const decoder = new SnapshotBodyDecoder(sink);
-      const early = decoder.push(whole.subarray(0, at));
-      const rest = decoder.push(Buffer.concat([whole.subarray(at), Buffer.from("rest")]));
-      expect(early === null || at === whole.length).toBe(true);
-      expect(rest?.toString()).toBe("rest");
-      expect(items).toEqual(expected);
-    }
-  });
+  test(
+    "is read as it was written, split at any offset, without the bytes that follow it",
+    SLOW,
+    () => {
+      for (let at = 0; at <= whole.length; at++) {
+        const { items, sink } = collector();
+        const decoder = new SnapshotBodyDecoder(sink);
+        const early = decoder.push(whole.subarray(0, at));
+        const rest = decoder.push(Buffer.concat([whole.subarray(at), Buffer.from("rest")]));
+        expect(early === null || at === whole.length).toBe(true);
+        expect(rest?.toString()).toBe("rest");
+        expect(items).toEqual(expected);
+      }
+    },
+  );
 
   test("may contain nothing but the end marker", () => {
     const { items, sink } = collector();

@@ -16,11 +16,9 @@ export interface BackupStatus {
 
 export class BackupObjects {
   readonly #namespace: string;
-  readonly #patienceMs: number;
   readonly #client = openKubeClient();
 
-  constructor(namespace: string, patienceMs = 180_000) {
-    this.#patienceMs = patienceMs;
+  constructor(namespace: string) {
     this.#namespace = namespace;
   }
 
@@ -53,12 +51,10 @@ export class BackupObjects {
       status = await this.status(what);
       return status.phase === phase && (status.conditions?.[0]?.message ?? "").includes(words);
     };
-    await eventually(`${what} is ${phase}`, hasPhase, this.#patienceMs).catch(
-      async (cause: unknown) => {
-        const { stdout } = await run("kubectl", ["get", "ens,pods,events", "-n", this.#namespace]);
-        throw new Error(`${what}: ${JSON.stringify(status)}\n${stdout}`, { cause });
-      },
-    );
+    await eventually(`${what} is ${phase}`, hasPhase).catch(async (cause: unknown) => {
+      const { stdout } = await run("kubectl", ["get", "ens,pods,events", "-n", this.#namespace]);
+      throw new Error(`${what}: ${JSON.stringify(status)}\n${stdout}`, { cause });
+    });
     return status;
   }
 
@@ -67,6 +63,6 @@ export class BackupObjects {
     const pod = ["exec", "-n", this.#namespace, `deploy/${schedule}-archiver`, "--"];
     const log = ["ensemble", "backup", "log", location, "--path", path, "--json"];
     const isThere = async () => (await run("kubectl", [...pod, ...log])).stdout.includes(path);
-    await eventually(`the archive of ${schedule} has ${path}`, isThere, this.#patienceMs);
+    await eventually(`the archive of ${schedule} has ${path}`, isThere);
   }
 }

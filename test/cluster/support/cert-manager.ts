@@ -13,7 +13,7 @@ const SOURCES = fileURLToPath(new URL("../kubernetes/cert-manager/", import.meta
 const COMPILE_MS_MAX = 30 * 60_000;
 
 /** Returns the folder with the program and with `crds.yaml`. */
-function installCertManager(): Promise<string> {
+export function installCertManager(): Promise<string> {
   const hash = createHash("sha256");
   for (const name of readdirSync(SOURCES).sort()) hash.update(readFileSync(join(SOURCES, name)));
   return installOnce(`cert-manager-${hash.digest("hex").slice(0, 12)}`, async (folder) => {

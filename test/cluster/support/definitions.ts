@@ -15,7 +15,7 @@ export async function whenEstablished(source = "crds"): Promise<void> {
     status?.conditions?.some((one) => one.type === "Established" && one.status === "True") === true;
   const areAll = async (): Promise<boolean> =>
     (await get<{ items: Definition[] }>(`-f ${source}`)).items.every(isEstablished);
-  await eventually(`the definitions in ${source} are established`, areAll, 120_000);
+  await eventually(`the definitions in ${source} are established`, areAll);
 }
 
 /** Installs definitions in place of those that an earlier test has left. */

@@ -123,7 +123,7 @@ export class EnsembleOnCluster {
   }
 
   /** Waits until the last applied spec is in effect. @throws with the conditions if it is not. */
-  async whenReady(timeoutMs: number): Promise<Observed> {
+  async whenReady(): Promise<Observed> {
     let seen = await this.observe();
     const isReady = async (): Promise<boolean> => {
       seen = await this.observe();
@@ -131,7 +131,7 @@ export class EnsembleOnCluster {
       return ready?.status === "True" && ready.observedGeneration === seen.metadata.generation;
     };
     try {
-      await eventually(`${this.name} is ready`, isReady, timeoutMs);
+      await eventually(`${this.name} is ready`, isReady);
     } catch (error) {
       throw new Error(await this.#explain(seen), { cause: error });
     }
@@ -139,14 +139,14 @@ export class EnsembleOnCluster {
   }
 
   /** Waits until a condition has this reason; returns the condition's message. */
-  async whenReason(type: string, reason: string, timeoutMs: number): Promise<string> {
+  async whenReason(type: string, reason: string): Promise<string> {
     let seen = await this.observe();
     const hasReason = async (): Promise<boolean> => {
       seen = await this.observe();
       return conditionOf(seen, type)?.reason === reason;
     };
     try {
-      await eventually(`${type} is ${reason}`, hasReason, timeoutMs);
+      await eventually(`${type} is ${reason}`, hasReason);
     } catch (error) {
       throw new Error(await this.#explain(seen), { cause: error });
     }
@@ -176,7 +176,7 @@ export class EnsembleOnCluster {
    * names, and `kubectl delete` can mistake those for the old ones and wait forever
    * (https://github.com/kubernetes/kubernetes/issues/135562).
    */
-  async deletePods(names: readonly string[], timeoutMs: number, flags = ""): Promise<void> {
+  async deletePods(names: readonly string[], flags = ""): Promise<void> {
     const old = (await this.pods()).filter(({ metadata }) => names.includes(metadata.name));
     const uids = new Set(old.map(({ metadata }) => metadata.uid));
     // The operator deletes a pod that has lost its volume, maybe before this line does.
@@ -184,7 +184,7 @@ export class EnsembleOnCluster {
     await kubectl(`${line} --wait=false${flags}`);
     const areGone = async (): Promise<boolean> =>
       (await this.pods()).every(({ metadata }) => !uids.has(metadata.uid));
-    await eventually(`${names.join(", ")} are gone`, areGone, timeoutMs);
+    await eventually(`${names.join(", ")} are gone`, areGone);
   }
 
   /** Adds a NetworkPolicy that lets the tests' own process reach the members' admin ports. */
@@ -271,7 +271,7 @@ export async function removeOperator(): Promise<void> {
   const line = "delete -f manifests/install.yaml --ignore-not-found --wait=true --timeout=110s";
   // The definition cannot be deleted while the API server still knows the policy that protects it.
   const isGone = async (): Promise<boolean> => (await run("kubectl", line.split(" "))).code === 0;
-  await eventually("the operator and the definition are gone", isGone, 110_000);
+  await eventually("the operator and the definition are gone", isGone);
 }
 
 /** Deletes definitions that another test has left, because Helm takes over only its own. */

@@ -5,6 +5,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { connect } from "../../support/strict-client.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { clusterTransport } from "./cluster-transport.ts";
@@ -13,8 +14,6 @@ import { eventually } from "./eventually.ts";
 import { get, kubectl, must, run, type Ran } from "./kubectl.ts";
 import { podHosts } from "./old-shapes.ts";
 import { UnderLoad } from "./under-load.ts";
-
-export const PATIENCE_MS = 240_000;
 
 interface Listed {
   readonly items: readonly {
@@ -43,7 +42,7 @@ export class OldRelease {
       if (task.result?.state === "fail") console.log(await this.#explain());
       await Promise.allSettled(this.#loads.map((load) => load.stop()));
       await kubectl(`delete namespace ${namespace} --ignore-not-found --timeout=200s`);
-    }, PATIENCE_MS);
+    });
   }
 
   /** Installs the objects, and starts the clients. */
@@ -73,7 +72,7 @@ export class OldRelease {
   /** Runs `kubectl ensemble adopt`, and prints what it says. */
   async adopt(flags = ""): Promise<Ran> {
     const line = `ensemble adopt statefulset/zk -n ${this.namespace} --dns-wait 1s ${flags}`;
-    const limit = flags.includes("--timeout") ? [] : ["--timeout", `${PATIENCE_MS / 1000}s`];
+    const limit = flags.includes("--timeout") ? [] : ["--timeout", `${DEADLINE_MS / 1000}s`];
     const ran = await run("kubectl", [...line.trim().split(" "), ...limit]);
     console.log(`adopt ${flags}: ${ran.code}\n${ran.stdout}${ran.stderr}`);
     return ran;
@@ -109,7 +108,7 @@ export class OldRelease {
     await this.during("uninstall", async () => {
       await must("helm", ["uninstall", "old", "-n", this.namespace]);
       const areBack = async (): Promise<boolean> => (await addresses()) === before;
-      await eventually("the Services have their addresses again", areBack, 60_000);
+      await eventually("the Services have their addresses again", areBack);
       await this.whenServing();
     });
     expect(await this.describe("pvc")).toEqual(expect.arrayContaining(claims));

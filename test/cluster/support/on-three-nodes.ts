@@ -9,7 +9,6 @@ import {
 import { apply, kubectl } from "./kubectl.ts";
 
 export const NAMESPACE = "nodes";
-export const PATIENCE_MS = 180_000;
 
 export const SPEC = {
   storage: { size: "100Mi" },
@@ -30,7 +29,7 @@ export function useEnsemble(): void {
     await installOperator();
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
     await ensemble.want(SPEC);
-    await ensemble.whenReady(PATIENCE_MS);
+    await ensemble.whenReady();
   });
 
   afterAll(async () => {

@@ -8,7 +8,6 @@ import type { EnsembleOnCluster } from "./ensemble-on-cluster.ts";
 import { eventually } from "./eventually.ts";
 import { apply, kubectl } from "./kubectl.ts";
 
-const PATIENCE_MS = 180_000;
 const PAUSE_MS = 200;
 
 export class Restoring {
@@ -69,11 +68,11 @@ export class Restoring {
     const words = "must download the restored data before the switch. Member";
     await this.backups.whenPhase(`ensemblerestore ${name}`, "Restoring", words);
     const isStaged = async (): Promise<boolean> => (await this.#folders()).includes("restored-");
-    await eventually(`a member of ${ensemble} has the data of ${name}`, isStaged, PATIENCE_MS);
+    await eventually(`a member of ${ensemble} has the data of ${name}`, isStaged);
     await this.remove(name);
     await kubectl(`delete networkpolicy ${name} -n ${namespace}`);
     const isClean = async (): Promise<boolean> => !/restor/u.test(await this.#folders());
-    await eventually(`${ensemble} has nothing left of ${name}`, isClean, PATIENCE_MS);
+    await eventually(`${ensemble} has nothing left of ${name}`, isClean);
     expect(await this.uid()).toBe(before);
   }
 

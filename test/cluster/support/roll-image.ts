@@ -7,8 +7,6 @@ import type { UnderLoad } from "./under-load.ts";
 /** The event's name in the table of pauses. */
 export const ROLL = "roll to another image";
 
-const PATIENCE_MS = 120_000;
-
 export async function rollImage(
   ensemble: EnsembleOnCluster,
   load: UnderLoad,
@@ -21,18 +19,14 @@ export async function rollImage(
   const order: string[] = [];
   await load.during(ROLL, async () => {
     await ensemble.want(wanted);
-    await eventually(
-      "all pods are replaced",
-      async () => {
-        for (const { metadata, spec } of await ensemble.pods()) {
-          const isNew = spec.containers[0]?.image.endsWith(`:${wanted.version}`) === true;
-          if (isNew && !order.includes(metadata.name)) order.push(metadata.name);
-        }
-        return order.length === 3;
-      },
-      PATIENCE_MS,
-    );
-    await ensemble.whenReady(PATIENCE_MS);
+    await eventually("all pods are replaced", async () => {
+      for (const { metadata, spec } of await ensemble.pods()) {
+        const isNew = spec.containers[0]?.image.endsWith(`:${wanted.version}`) === true;
+        if (isNew && !order.includes(metadata.name)) order.push(metadata.name);
+      }
+      return order.length === 3;
+    });
+    await ensemble.whenReady();
   });
   expect(order.at(-1)).toBe(leader);
   expect((await podNamed(leader)).metadata.uid).not.toBe(before.metadata.uid);

@@ -10,7 +10,7 @@ import { startServerProcess } from "../../support/processes/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { describeWithPrometheus, scrape } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
-import { PATIENCE_MS, WatchedServers } from "./support/watched-servers.ts";
+import { WatchedServers } from "./support/watched-servers.ts";
 
 /** Starts a command that serves metrics on `port`. */
 async function start(port: number, args: readonly string[], env = {}) {
@@ -19,7 +19,7 @@ async function start(port: number, args: readonly string[], env = {}) {
   onTestFinished(() => run.kill());
   const read = async (series: string) => (await scrape(`127.0.0.1:${port}`)).get(series) ?? NaN;
   const until = (series: string, isReached: (value: number) => boolean) =>
-    eventually(series, async () => isReached(await read(series)), PATIENCE_MS);
+    eventually(series, async () => isReached(await read(series)));
   return { run, read, until };
 }
 

@@ -6,7 +6,7 @@ import { hasLogged } from "../../support/checks/has-logged.ts";
 import { spoilLog } from "../../support/ensemble/spoil-log.ts";
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
-import { PATIENCE_MS, WatchedServers } from "./support/watched-servers.ts";
+import { WatchedServers } from "./support/watched-servers.ts";
 
 const VALUE = "a value to spoil";
 
@@ -19,7 +19,7 @@ async function spoilFollower(servers: WatchedServers, checksum: "wrong" | "match
   // Damage at the very end of a log would pass for an interrupted write.
   for (let count = 0; count < 20; count++) await client.create(`/after-${count}`, "x".repeat(500));
   const isLogged = () => hasLogged(ensemble.member(id), "/after-19");
-  await expect.poll(isLogged, { timeout: PATIENCE_MS }).toBe(true);
+  await expect.poll(isLogged).toBe(true);
   await ensemble.kill(id);
   const folder = spoilLog(ensemble.member(id), VALUE, checksum);
   return { id, folder, client };

@@ -12,7 +12,6 @@ import { runCommand } from "../../support/processes/run-command.ts";
 import { startServerProcess } from "../../support/processes/server-process.ts";
 import { describeWithPrometheus } from "./support/prometheus.ts";
 import { Recording } from "./support/recording.ts";
-import { PATIENCE_MS } from "./support/watched-servers.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 
 const FOLDER = "manifests/monitoring";
@@ -116,7 +115,7 @@ describeWithPrometheus("The shipped files", () => {
         const values = await Promise.all(titles.map(valuesOf));
         return titles.filter((_, index) => !values[index]!.some(Number.isFinite));
       };
-      const patience = { timeout: PATIENCE_MS, interval: 500 };
+      const patience = { interval: 500 };
       // Pending alerts do not count, and none has had the time to fire.
       await expect.poll(findEmpty, patience).toEqual(["Firing alerts"]);
       await expect.poll(() => valuesOf("Voters in sync"), patience).toEqual([3]);

@@ -10,10 +10,10 @@ import { TestAuthority } from "../../support/certificates.ts";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
 import { PageBlocks } from "../../support/page-blocks.ts";
 import { OFFLINE, findFailingSteps, runbookScripts } from "../../support/runbook-steps.ts";
-import { installJars } from "../systems/support.ts";
+import { TESTCONTAINERS } from "../systems/installs.ts";
 import { PLAIN, Project, ROOT, podman, release, useEngine } from "./engine.ts";
 
-const POLL = { timeout: 90_000, interval: 1000 };
+const POLL = { interval: 1000 };
 const BITNAMI = { ALLOW_ANONYMOUS_LOGIN: "yes" };
 const CONFLUENT = { ZOOKEEPER_CLIENT_PORT: "2181" };
 const BOUND = ["./data:/data", "./log:/datalog"];
@@ -176,7 +176,7 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   await up(JSON.stringify(file), ...all, "zk4");
   expect(await project.shell("zk4", "ls /orders")).toBe("[after]");
   await expect.poll(status, POLL).toContain("4 of 4 voters are in sync");
-}, 600_000);
+});
 
 /** Returns a page's first block in a language. */
 function blockOf(page: string, language: string): string {
@@ -274,7 +274,7 @@ test("the runbooks' steps work on our compose file with the production checklist
   const aside = await project.exec("zk1", "ls -d /data/before-* /datalog/before-*");
   expect(aside).toMatchObject({ exitCode: 0 });
   expect(await project.shell("zk1", `${values.ACCESS} get /app`)).toBe("x");
-}, 600_000);
+});
 
 /** Podman schedules health checks with systemd, which the engine does not have. */
 async function runHealthChecks(signal: AbortSignal): Promise<void> {
@@ -285,12 +285,11 @@ async function runHealthChecks(signal: AbortSignal): Promise<void> {
   }
 }
 
-test.for(["1.21.4", "2.0.5"])(
+test.for(Object.entries(TESTCONTAINERS))(
   "the manual's example and wait strategies work with Testcontainers %s",
-  { timeout: 600_000 },
-  async (version) => {
+  async ([, install]) => {
     const project = new Project();
-    const jars = await installJars(`org.testcontainers:testcontainers:${version}`);
+    const jars = await install();
     const { classPath } = await installApacheZooKeeper();
     const example = blockOf("docs/operate/image.md", "java");
     const program = readFileSync(join(import.meta.dirname, "ManualExample.java"), "utf8")

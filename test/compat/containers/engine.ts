@@ -27,7 +27,6 @@ const home = mkdtempSync(join(tmpdir(), "podman-"));
 const url = `unix://${home}/socket`;
 const env = { CONTAINERS_CONF: `${home}/conf`, DOCKER_HOST: url, COMPOSE_HTTP_TIMEOUT: "240" };
 const STORE = ["--root", `${home}/store`, "--runroot", `${home}/run`, "--tmpdir", `${home}/tmp`];
-const timeoutMs = 240_000;
 
 const SETTINGS = `[containers]
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
@@ -43,11 +42,11 @@ network_config_dir = "${home}/networks"
 export const release = given ?? join(home, "release");
 
 export function podman(...args: string[]) {
-  return runCommand("podman", ["--url", url, ...args], { timeoutMs, allowFailure: true });
+  return runCommand("podman", ["--url", url, ...args], { allowFailure: true });
 }
 
 function local(...args: string[]) {
-  return runCommand("podman", [...STORE, ...args], { env, timeoutMs });
+  return runCommand("podman", [...STORE, ...args], { env });
 }
 
 async function buildOriginals(): Promise<void> {
@@ -78,7 +77,7 @@ export function useEngine(architecture: Architecture = "amd64"): void {
     const words = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", ...service];
     const child = spawn("unshare", words, { env: { ...process.env, ...env }, stdio: "ignore" });
     stop = async () => child.kill() && once(child, "exit");
-    await eventually("the engine listens", () => existsSync(join(home, "socket")), 60_000);
+    await eventually("the engine listens", () => existsSync(join(home, "socket")));
   }, 20 * 60_000);
 
   afterAll(async () => {
@@ -86,7 +85,7 @@ export function useEngine(architecture: Architecture = "amd64"): void {
     await stop();
     await runCommand("umount", [`${home}/store/overlay`], { allowFailure: true });
     await runCommand("rm", ["-rf", "--one-file-system", home]);
-  }, timeoutMs);
+  });
 }
 
 /** A folder with a compose file. Its containers and volumes go when the test ends. */
@@ -97,7 +96,7 @@ export class Project {
     mkdirSync(this.folder);
     onTestFinished(async () => {
       await this.try("down --volumes --remove-orphans --timeout 0");
-    }, timeoutMs);
+    });
   }
 
   write(file: object): void {
@@ -106,7 +105,7 @@ export class Project {
 
   /** Runs Compose with a line of the shell. */
   try(line: string, allowFailure = true) {
-    const options = { cwd: this.folder, env, timeoutMs, allowFailure };
+    const options = { cwd: this.folder, env, allowFailure };
     return runCommand("sh", ["-c", `docker-compose ${line}`], options);
   }
 
@@ -115,7 +114,7 @@ export class Project {
     const script = text
       .replaceAll("docker compose", "docker-compose")
       .replaceAll(/(?<=compose (?:exec|run)) /gu, " -T ");
-    const options = { cwd: this.folder, env, timeoutMs, allowFailure: true };
+    const options = { cwd: this.folder, env, allowFailure: true };
     const { exitCode, stdout, stderr } = await runCommand("sh", ["-ec", script], options);
     return { code: exitCode, text: stdout + stderr };
   }
@@ -133,7 +132,7 @@ export class Project {
     const serves = async (one: string) =>
       (await this.exec(one, "cub zk-ready localhost:2181 5")).exitCode === 0;
     try {
-      for (const one of services) await eventually(`${one} serves`, () => serves(one), 90_000);
+      for (const one of services) await eventually(`${one} serves`, () => serves(one));
     } catch (cause) {
       throw new Error(await this.run("logs --no-color --tail 15"), { cause });
     }

@@ -9,6 +9,7 @@ import { connect, type EnsembleClient } from "../../../src/index.ts";
 import { catchUp, childrenOf } from "../../../src/recipes/nodes.ts";
 import { queueLayouts } from "../../../src/recipes/queues/queue-layouts.ts";
 import { inAnySession } from "../../../src/recipes/retry.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { eventually } from "../../support/eventually.ts";
 import type { RecipePeer } from "../support/recipe-peer.ts";
@@ -36,14 +37,13 @@ export interface Verdict {
 }
 
 const LAYOUTS = ["curator", "kazoo"] as const;
-const PATIENCE_MS = 180_000;
 
 export async function runContention(options: ContentionOptions): Promise<Verdict> {
   const ensemble = await TestEnsemble.start(3, { syncLimit: 10 });
   const contenders: Contender[] = [];
   try {
     await ensemble.whenLed();
-    const patient = { sessionTimeoutMs: 10_000, firstConnectTimeoutMs: PATIENCE_MS };
+    const patient = { sessionTimeoutMs: 10_000, firstConnectTimeoutMs: DEADLINE_MS };
     await using client = await connect(ensemble.connectString(), patient);
     for (const name of ["one", "two", ...LAYOUTS] as const) {
       const links = await Links.open(ensemble.ids.map((id) => ensemble.clientPort(id)));
@@ -219,7 +219,7 @@ class Contention {
   }
 
   #until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    return eventually(what, async () => this.#violations.length > 0 || isTrue(), PATIENCE_MS);
+    return eventually(what, async () => this.#violations.length > 0 || isTrue());
   }
 
   #ask<T>(requests: () => Promise<T>): Promise<T> {

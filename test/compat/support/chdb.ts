@@ -10,7 +10,6 @@ import { runCommand, type CommandResult } from "../../support/processes/run-comm
 const VERSION = "26.11.1";
 const ENTRY = `chdb-core-${VERSION}`;
 const INSTALL_TIMEOUT_MS = 400_000;
-const SCRIPT_TIMEOUT_MS = 120_000;
 
 /**
  * Installs ClickHouse into the cache, or finds it there. Returns its folder.
@@ -39,5 +38,5 @@ export async function runClickHouse(
   input: string,
 ): Promise<CommandResult> {
   const env = { PYTHONPATH: await installClickHouse() };
-  return runCommand("python3", ["-B", file, ...args], { env, timeoutMs: SCRIPT_TIMEOUT_MS, input });
+  return runCommand("python3", ["-B", file, ...args], { env, input });
 }

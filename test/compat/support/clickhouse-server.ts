@@ -59,6 +59,6 @@ export async function startClickHouse(folder: string, keepers: readonly number[]
     if (!response.ok) throw new Error(text);
     return text;
   };
-  await expect.poll(() => query("select 1"), { timeout: 120_000 }).toBe("1");
+  await expect.poll(() => query("select 1")).toBe("1");
   return query;
 }

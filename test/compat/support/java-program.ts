@@ -4,6 +4,7 @@
  * program runs, and so take turns with it.
  */
 import { spawn } from "node:child_process";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { installApacheZooKeeper } from "../../support/installs/apache-zookeeper.ts";
 import { requireTools } from "../../support/installs/missing-tools.ts";
 
@@ -20,7 +21,6 @@ export interface JavaProgram {
 }
 
 const JAVA = "java";
-const RUN_TIMEOUT_MS = 55_000;
 
 /** @throws MissingToolError when there is no Java compiler. */
 export async function installJavaCompiler(): Promise<void> {
@@ -37,7 +37,7 @@ export async function startJavaProgram(
   const flags = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-Densemble.log.level=ERROR"];
   const child = spawn(JAVA, [...flags, "-cp", classPath, sourcePath, ...args], {
     stdio: ["ignore", "pipe", "pipe"],
-    timeout: RUN_TIMEOUT_MS,
+    timeout: DEADLINE_MS,
     killSignal: "SIGKILL",
   });
   let text = "";

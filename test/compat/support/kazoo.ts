@@ -13,8 +13,6 @@ const KAZOO_VERSION = "2.11.0";
 const PURE_SASL_VERSION = "0.6.2";
 const KERBEROS_VERSION = "1.3.1";
 const ENTRY = `kazoo-${KAZOO_VERSION}-sasl-${PURE_SASL_VERSION}`;
-const INSTALL_TIMEOUT_MS = 180_000;
-const SCRIPT_TIMEOUT_MS = 60_000;
 
 /** A Python that can import kazoo. */
 export interface Kazoo {
@@ -44,11 +42,10 @@ async function install(entry: string, extras: string[], tools: ToolName[]): Prom
     requireTools("install kazoo", ["python3", "venv", "pip", ...tools]);
   }
   const folder = await installOnce(entry, async (building) => {
-    const options = { timeoutMs: INSTALL_TIMEOUT_MS };
-    await runCommand("python3", ["-m", "venv", building], options);
+    await runCommand("python3", ["-m", "venv", building]);
     const pip = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check"];
     const packages = [`kazoo==${KAZOO_VERSION}`, `pure-sasl==${PURE_SASL_VERSION}`];
-    await runCommand(pythonOf(building), [...pip, ...packages, ...extras], options);
+    await runCommand(pythonOf(building), [...pip, ...packages, ...extras]);
   });
   return { version: KAZOO_VERSION, python: pythonOf(folder) };
 }
@@ -62,14 +59,14 @@ export async function runKazoo(
   args: readonly string[] = [],
 ): Promise<CommandResult> {
   const { python } = await installKazoo();
-  return runCommand(python, ["-c", script, ...args], { timeoutMs: SCRIPT_TIMEOUT_MS });
+  return runCommand(python, ["-c", script, ...args]);
 }
 
 /** Like {@link runKazoo}, for a script in a file. The script can import its neighbours. */
 export async function runKazooFile(file: string, args: readonly string[]): Promise<CommandResult> {
   const { python } = await installKazoo();
   // -B: no compiled files beside the sources.
-  return runCommand(python, ["-B", file, ...args], { timeoutMs: SCRIPT_TIMEOUT_MS });
+  return runCommand(python, ["-B", file, ...args]);
 }
 
 function pythonOf(folder: string): string {

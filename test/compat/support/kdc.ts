@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, vi } from "vitest";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { requireTools } from "../../support/installs/missing-tools.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
@@ -61,7 +62,7 @@ export class TestKdc {
   }
 
   async run(program: string, ...args: string[]): Promise<string> {
-    const options = { env: this.env, cwd: this.#folder, timeoutMs: 60_000 };
+    const options = { env: this.env, cwd: this.#folder };
     return (await runCommand(program, args, options)).stdout;
   }
 
@@ -94,7 +95,7 @@ export class TestKdc {
       env: { ...this.env, LC_ALL: "C" },
     }));
     const isUp = () => expect(readFileSync(logPath, "utf8")).toContain("commencing operation");
-    await vi.waitFor(isUp, 60_000);
+    await vi.waitFor(isUp, DEADLINE_MS);
   }
 
   #configure(): void {

@@ -13,8 +13,6 @@ import { superUser } from "../../support/checks/tree-dump.ts";
 import { writeEnsembleScript } from "../../support/ensemble-script.ts";
 import { PageBlocks } from "../../support/page-blocks.ts";
 
-const RUN_TIMEOUT_MS = 240_000;
-
 /** The server kinds, by the names of the programs on the page. */
 const kinds: Readonly<Record<string, Program>> = { zookeeper: "apache", ensemble: "ensemble" };
 
@@ -55,7 +53,6 @@ export class MigrationPage {
     const commands = ["tools", ...names].map((name) => this.#blocks.get(name).commands);
     const script = ["set -euo pipefail", this.#yours(), ...commands].join("\n");
     const { stdout } = await runCommand("bash", ["-c", script], {
-      timeoutMs: RUN_TIMEOUT_MS,
       env: { PATH: `${this.#names}:${process.env["PATH"] ?? ""}` },
     });
     return stdout;

@@ -41,7 +41,6 @@ export interface Outcome {
 
 const CURATOR_VERSION = "5.9.0";
 const NODE_CLIENT_VERSION = "1.1.3";
-const PROGRAM_TIMEOUT_MS = 90_000;
 const INSTALL_TIMEOUT_MS = 300_000;
 
 const basics = ["nodes", "transactions", "pipeline", "access control"];
@@ -84,8 +83,7 @@ export async function runClientProgram(
   leaderPid?: number,
 ): Promise<Outcome[]> {
   const more = leaderPid === undefined ? [] : [String(leaderPid)];
-  const options = { timeoutMs: PROGRAM_TIMEOUT_MS };
-  const { stdout } = await runCommand(file, [...args, connectString, ...more], options);
+  const { stdout } = await runCommand(file, [...args, connectString, ...more]);
   const lines = stdout.split("\n").filter((line) => line !== "");
   return lines.map((line) => JSON.parse(line) as Outcome);
 }

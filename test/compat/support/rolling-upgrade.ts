@@ -15,7 +15,6 @@ import { layOutSteady } from "../../support/ensemble/presets.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { eventually } from "../../support/eventually.ts";
 
-const PATIENCE_MS = 180_000;
 const IN_FLIGHT = 8;
 /** Acknowledged creations of each client between two steps. */
 const WRITES_PER_STEP = 100;
@@ -82,10 +81,9 @@ export async function rollFromAndBack(commit: string): Promise<void> {
   const entries = new Map<number, string>();
   const group = await layOutSteady(
     3,
-    { maxSessionTimeout: PATIENCE_MS, snapCount: 5000 },
+    { maxSessionTimeout: 180_000, snapCount: 5000 },
     {
-      timeoutMs: PATIENCE_MS,
-      clientOptions: { sessionTimeoutMs: PATIENCE_MS },
+      clientOptions: { sessionTimeoutMs: 180_000 },
       argsOf: ({ id, zooCfgPath }) => [entries.get(id) ?? release, "server", zooCfgPath],
     },
   );
@@ -106,7 +104,7 @@ export async function rollFromAndBack(commit: string): Promise<void> {
     const goals = writers.map(({ created }) => created.length + WRITES_PER_STEP);
     const isDone = ({ created, errors }: Writer, at: number): boolean =>
       errors.length > 0 || created.length >= goals[at]!;
-    await eventually("all clients write", () => writers.every(isDone), PATIENCE_MS);
+    await eventually("all clients write", () => writers.every(isDone));
     expect(writers.flatMap(({ errors }) => errors)).toEqual([]);
   };
 

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { test } from "vitest";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { describeWithPeers } from "../support/real-peers.ts";
-import { TEST_MS, installJars, putThrough, setStage } from "./support.ts";
+import { SYSTEMS } from "./installs.ts";
+import { TEST_MS, putThrough, setStage } from "./support.ts";
 
-const install = () =>
-  installJars("org.apache.bookkeeper:bookkeeper-server:4.17.2", "org.slf4j:slf4j-simple:2.0.17");
+const install = SYSTEMS.bookkeeper;
 
 await describeWithPeers("BookKeeper", [install], () => {
   test(

@@ -1,9 +1,10 @@
 /** HBase on Ensemble. */
 import { expect, test } from "vitest";
 import { describeWithPeers } from "../support/real-peers.ts";
-import { TEST_MS, installJars, putThrough, setStage } from "./support.ts";
+import { SYSTEMS } from "./installs.ts";
+import { TEST_MS, putThrough, setStage } from "./support.ts";
 
-const install = () => installJars("org.apache.hbase:hbase-server:2.6.4-hadoop3");
+const install = SYSTEMS.hbase;
 
 await describeWithPeers("HBase", [install], () => {
   test(

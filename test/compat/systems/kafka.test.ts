@@ -2,13 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { eventually } from "../../support/eventually.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { describeWithPeers } from "../support/real-peers.ts";
-import { PATIENCE_MS, TEST_MS, installJars, putThrough, setStage } from "./support.ts";
+import { SYSTEMS } from "./installs.ts";
+import { TEST_MS, putThrough, setStage } from "./support.ts";
 
-const install = () =>
-  installJars("org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-reload4j:1.7.36");
+const install = SYSTEMS.kafka;
 
 await describeWithPeers("Kafka", [install], () => {
   test(
@@ -75,7 +76,7 @@ await describeWithPeers("Kafka", [install], () => {
         "inter.broker.protocol.version": "3.9",
       });
       const isDual = () => /to DUAL_WRITE/u.test(readFileSync(controller.logPath, "utf8"));
-      await eventually("the controller writes to both", isDual, PATIENCE_MS, 500);
+      await eventually("the controller writes to both", isDual, DEADLINE_MS, 500);
       // The page explains why Kafka does not survive a killed leader now.
       await putThrough(stage, { job, kept: ["/kafka/brokers/ids"], killsLeader: false });
       await stage.whenThere(`/kafka/brokers/topics/${await job()}`);

@@ -3,25 +3,18 @@ import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dump } from "js-yaml";
 import { expect, onTestFinished, test } from "vitest";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { eventually } from "../../support/eventually.ts";
-import { installOnce } from "../../support/installs/cache.ts";
-import { requireTools } from "../../support/installs/missing-tools.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
 import { describeWithPeers } from "../support/real-peers.ts";
-import { PATIENCE_MS, TEST_MS, putThrough, setStage } from "./support.ts";
+import { SYSTEMS } from "./installs.ts";
+import { TEST_MS, putThrough, setStage } from "./support.ts";
 
-const PACKAGES = ["patroni[zookeeper]==4.1.5", "psycopg2-binary"];
 /** PostgreSQL refuses to run as root. */
 const AS_USER = ["--user", "--map-user=65534", "--map-group=65534"];
 
-function install(): Promise<string> {
-  requireTools("run Patroni", ["python3", "pip", "postgres"]);
-  return installOnce("patroni-4.1.5", async (folder) => {
-    const words = ["-m", "pip", "install", "--quiet", "--target", folder, ...PACKAGES];
-    await runCommand("python3", words, { timeoutMs: 300_000 });
-  });
-}
+const install = SYSTEMS.patroni;
 
 await describeWithPeers("Patroni", [install], () => {
   test(
@@ -54,11 +47,11 @@ await describeWithPeers("Patroni", [install], () => {
         const words = [...AS_USER, "python3", "-m", "patroni", `${name}.yaml`];
         const patroni = await stage.start(name, "unshare", words, env);
         // Only an orderly stop also ends its PostgreSQL.
-        onTestFinished(() => patroni.stop(60_000), 90_000);
+        onTestFinished(() => patroni.stop(60_000));
         const isUp = async () =>
           (await fetch(`http://${api}/${at === 0 ? "primary" : "replica"}`).catch(() => null))
             ?.ok === true;
-        await eventually(`${name} is up`, isUp, PATIENCE_MS, 500);
+        await eventually(`${name} is up`, isUp, DEADLINE_MS, 500);
       }
       const ask = async (port: number, sql: string): Promise<string> => {
         const words = ["-h", "127.0.0.1", "-p", String(port), "-U", "postgres", "-qAtc", sql];
@@ -82,7 +75,7 @@ await describeWithPeers("Patroni", [install], () => {
       });
       expect(await answer.text()).toMatch(/Successfully/u);
       const isPrimary = async () => (await ask(two, "select pg_is_in_recovery()")) === "f";
-      await eventually("the replica is promoted", isPrimary, PATIENCE_MS, 500);
+      await eventually("the replica is promoted", isPrimary, DEADLINE_MS, 500);
       await add(two);
     },
     TEST_MS,

@@ -1,9 +1,10 @@
 /** SolrCloud on Ensemble. */
 import { expect, test } from "vitest";
 import { describeWithPeers } from "../support/real-peers.ts";
-import { TEST_MS, installJars, putThrough, setStage } from "./support.ts";
+import { SYSTEMS } from "./installs.ts";
+import { TEST_MS, putThrough, setStage } from "./support.ts";
 
-const install = () => installJars("org.apache.solr:solr-test-framework:9.10.1");
+const install = SYSTEMS.solr;
 
 await describeWithPeers("Solr", [install], () => {
   test(

@@ -6,15 +6,12 @@ import { createInterface } from "node:readline";
 import { load } from "js-yaml";
 import { expect, onTestFailed, onTestFinished } from "vitest";
 import type { EnsembleClient } from "../../../src/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
 import { startStock } from "../../support/ensemble/presets.ts";
 import { eventually } from "../../support/eventually.ts";
-import { installOnce } from "../../support/installs/cache.ts";
-import { copyJars } from "../../support/installs/maven.ts";
-import { requireTools } from "../../support/installs/missing-tools.ts";
 import { startServerProcess, type ServerProcess } from "../../support/processes/server-process.ts";
 
-export const PATIENCE_MS = 180_000;
 export const TEST_MS = 900_000;
 
 /** A short start matters more than speed. */
@@ -25,20 +22,6 @@ const JAVA_FLAGS = [
     .concat("sun.nio.ch", "jdk.internal.misc")
     .map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`),
 ];
-
-/** Returns the class path for artifacts such as `group:name:version`. */
-export async function installJars(...coordinates: [string, ...string[]]): Promise<string> {
-  const artifacts = coordinates.map((text) => {
-    const [group = "", name = "", version = ""] = text.split(":");
-    return { group, name, version };
-  });
-  const { name, version } = artifacts[0]!;
-  const folder = await installOnce(`${name}-${version}`, async (building) => {
-    requireTools(`install ${name}`, ["java", "javac", "mvn"]);
-    await copyJars(building, { artifacts });
-  });
-  return join(folder, "lib", "*");
-}
 
 export type Stage = Awaited<ReturnType<typeof setStage>>;
 
@@ -109,7 +92,7 @@ export async function setStage(page: string) {
       eventually(
         `${path} exists`,
         async () => (await client.exists(path)) !== null,
-        PATIENCE_MS,
+        DEADLINE_MS,
         250,
       ),
   };

@@ -193,9 +193,7 @@ describeInBrowser("backups", () => {
     const page = await openPage(site, "/backups", PHONE);
     await button(page, "Back up now…").click();
     await button(page, "Back up").click();
-    await expect
-      .poll(() => region(page, "Base backups").getByRole("row").count(), { timeout: 45_000 })
-      .toBe(3);
+    await expect.poll(() => region(page, "Base backups").getByRole("row").count()).toBe(3);
     await client.setData(`/mail/${HOSTILE}`, `${"x".repeat(299)}y`);
     await client.multi(boxes.map((path) => ({ type: "delete", path })));
     await page.getByLabel("A base backup").check();

@@ -13,7 +13,7 @@ import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { connect } from "../../support/strict-client.ts";
 import { RawClient, body } from "../support/raw-client.ts";
-import { PATIENTLY } from "../support/tls-member.ts";
+import { POLL } from "../support/tls-member.ts";
 import {
   PHONE,
   describeInBrowser,
@@ -56,7 +56,7 @@ describeInBrowser("clients and settings", () => {
     return client;
   };
   const expectExpired = (client: EnsembleClient) => {
-    return expect.poll(() => client.state, PATIENTLY).toBe("expired");
+    return expect.poll(() => client.state, POLL).toBe("expired");
   };
 
   beforeAll(async () => {
@@ -135,7 +135,7 @@ describeInBrowser("clients and settings", () => {
     const audit = `${ensemble.member(1).dataFolder}/zookeeper_audit.log`;
     const fields = `port=admin\ttarget=${idOf(holder)}\tclaimed_user=console/ada\tresult=success`;
     await expect
-      .poll(() => readFileSync(audit, "utf8"), PATIENTLY)
+      .poll(() => readFileSync(audit, "utf8"), POLL)
       .toContain(`user=root\tip=127.0.0.1\toperation=end_session\t${fields}`);
   });
 
@@ -169,7 +169,7 @@ describeInBrowser("clients and settings", () => {
       pairs.map(async ([own, asked]) => {
         const client = await join(own, null, `/shop/${own}-${asked}`);
         const ask = () => admin(asked, `sessions?session=${idOf(client)}`);
-        await expect.poll(ask, PATIENTLY).toMatchObject({ ephemerals: 1 });
+        await expect.poll(ask, POLL).toMatchObject({ ephemerals: 1 });
         const answer = await post(asked, `end_session?target=${idOf(client)}`);
         expect(answer).toMatchObject({ error: null, ephemerals: 1 });
         await expectExpired(client);
@@ -200,7 +200,7 @@ describeInBrowser("clients and settings", () => {
     await client.destroy();
     const id = formatHex(session.sessionId);
     await expect
-      .poll(() => site.call("clients", { ...firstPage, filter: "orphan" }), PATIENTLY)
+      .poll(() => site.call("clients", { ...firstPage, filter: "orphan" }), POLL)
       .toMatchObject({ unconnected: 1, sessions: [{ id, address: null, ephemerals: 1 }] });
     expect(await site.call("endSession", { session: id })).toEqual({ ephemerals: 1 });
   });
@@ -269,7 +269,7 @@ describeInBrowser("clients and settings", () => {
 
     const phone = await openPage(site, "/settings", PHONE);
     await phone.getByLabel("Only where servers differ").check();
-    await expect.poll(() => rowOf(phone, "dataDir").count(), PATIENTLY).toBe(0);
+    await expect.poll(() => rowOf(phone, "dataDir").count(), POLL).toBe(0);
     await expectText(rowOf(phone, "forceSync"), "servers differ");
     await expectAccessible(phone);
   });

@@ -46,7 +46,7 @@ describeInBrowser("locks and queues", () => {
     const before = await count();
     const hold = acquire({ signal: ending.signal });
     hold.catch(() => undefined);
-    await eventually("the contender has a node", async () => (await count()) > before, 45_000);
+    await eventually("the contender has a node", async () => (await count()) > before);
     return { hold };
   }
   const lock = (path: string, id: string) => {
@@ -104,7 +104,7 @@ describeInBrowser("locks and queues", () => {
     })) {
       await expectText(rowOf(page, `/shop/${name}`), text);
     }
-    await expect.poll(() => page.getByRole("listitem").count(), { timeout: 45_000 }).toBe(8);
+    await expect.poll(() => page.getByRole("listitem").count()).toBe(8);
     await expectAccessible(page);
     await takePicture(page, "locks");
 

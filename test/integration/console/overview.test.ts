@@ -18,7 +18,7 @@ import {
 } from "./support/browser.ts";
 import { ConsoleProcess } from "./support/console-process.ts";
 
-const patient = { timeout: 45_000, interval: 200 };
+const patient = { interval: 200 };
 
 const region = (page: Page, name: string) => page.getByRole("region", { name });
 const row = (page: Page, id: number) => page.getByRole("row", { name: `Server ${id} ` });
@@ -74,7 +74,7 @@ describeInBrowser("the overview", () => {
       await appendFile(ensemble.member(id).zooCfgPath, `admin.serverPort=${adminPorts[id - 1]}\n`);
       await ensemble.startServer(id);
     }
-    await ensemble.whenLed(ensemble.ids, 90_000);
+    await ensemble.whenLed(ensemble.ids);
     await ensemble.whenServing();
     clients = await Promise.all(ensemble.ids.map((id) => connect(ensemble.connectString([id]))));
     load = Promise.all(clients.map(work));

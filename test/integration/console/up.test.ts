@@ -66,7 +66,7 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
     await site.call("createNode", { path: "/a", value, isSequential: false, isOpen: true });
     const shown = async () => (await site.first("overview", { events: 0 })).handOver;
     const choice = { leader: 1, targets: [{ id: 2, hindrance: null }] };
-    await expect.poll(shown, { timeout: 60_000 }).toEqual(choice);
+    await expect.poll(shown).toEqual(choice);
     expect(await site.call("handOver", { leader: 1, target: 2 })).toEqual({ leader: 2 });
 
     const pid = consolePidOf(run);
@@ -100,7 +100,7 @@ describe.skipIf(!existsSync("/proc/self/status"))("the console of ensemble up", 
     const pids = [consolePidOf(run), member!.pid];
     run.child.kill("SIGKILL");
     const areGone = () => pids.every((pid) => readProcess(pid, "cmdline") === "");
-    await eventually("the console and the member end", areGone, 60_000);
+    await eventually("the console and the member end", areGone);
   });
 
   test("leaves the ensemble running when its port is taken", async () => {

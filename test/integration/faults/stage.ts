@@ -9,6 +9,7 @@ import { canHaveDiskFaults, diskFaultsIn } from "../../support/disk-faults-libra
 import type { DiskFaults } from "../../support/disk-faults-library.ts";
 import { formatZooCfg, type ZooCfg } from "../../support/ensemble/member-layout.ts";
 import { TestEnsemble, type EnsembleOptions } from "../../support/ensemble/test-ensemble.ts";
+import { FAILOVER } from "../../support/ensemble/timing.ts";
 import type { Impairment, Network } from "../../support/network/network.ts";
 import { Administrator, administratorConfig } from "./administrator.ts";
 
@@ -56,11 +57,15 @@ export async function setStage(
     "autopurge.purgeInterval": 1,
   };
   const diskFaults = new Map<number, DiskFaults>();
-  const ensemble = await TestEnsemble.layOut(count, config, {
-    ...place,
-    ...(hasDisks ? { disk: { bytes: DISK_BYTES } } : {}),
-    envOf: (id) => diskFaults.get(id)?.env ?? {},
-  });
+  const ensemble = await TestEnsemble.layOut(
+    count,
+    { ...FAILOVER, ...config },
+    {
+      ...place,
+      ...(hasDisks ? { disk: { bytes: DISK_BYTES } } : {}),
+      envOf: (id) => diskFaults.get(id)?.env ?? {},
+    },
+  );
   await enableAdminServers(ensemble);
   for (const { id, zooCfgPath } of ensemble.members) {
     appendFileSync(zooCfgPath, formatZooCfg(settingsOf?.(id) ?? {}));

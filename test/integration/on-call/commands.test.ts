@@ -1,12 +1,13 @@
 /** The manual's commands on the machines of machines.md, with their defaults. */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { eventually } from "../../support/eventually.ts";
-import { PATIENCE_MS, SERVERS, Site } from "./machines.ts";
+import { SERVERS, Site } from "./machines.ts";
 
 const site = new Site();
 const { zk1, zk2, zk3 } = site;
 const has = (machine: typeof zk1, log: string, pattern: RegExp) =>
-  eventually(`${log} has ${pattern}`, () => pattern.test(machine.read(log)), PATIENCE_MS);
+  eventually(`${log} has ${pattern}`, () => pattern.test(machine.read(log)));
 
 beforeAll(async () => {
   await site.boot();
@@ -15,8 +16,8 @@ beforeAll(async () => {
   zk1.background("ensemble backup archive backups --health-port 8090", "archiver.log");
   const isReady = async () =>
     (await zk1.run("curl --fail --silent 127.0.0.1:8090/readyz")).code === 0;
-  await eventually("the archiver is ready", isReady, PATIENCE_MS, 500);
-}, 2 * PATIENCE_MS);
+  await eventually("the archiver is ready", isReady, DEADLINE_MS, 500);
+});
 
 afterAll(() => site[Symbol.asyncDispose]());
 
@@ -39,9 +40,9 @@ test.each([["localhost:2181"], ["zk1:2181"], [SERVERS]])(
       const { text } = await zk1.run(`ensemble sessions -s ${servers} /locks/report`);
       return (id = /0x[0-9a-f]{12,}/u.exec(text)?.[0]) !== undefined;
     };
-    await eventually("the holder is listed", isListed, PATIENCE_MS, 1000);
+    await eventually("the holder is listed", isListed, DEADLINE_MS, 1000);
     await zk1.must(`ensemble end-session -s ${servers} ${id}`);
-    await eventually("the holder has ended", () => holder.exitCode !== null, PATIENCE_MS);
+    await eventually("the holder has ended", () => holder.exitCode !== null);
   },
 );
 
@@ -60,7 +61,7 @@ test("top shows paths, errors and short sessions", async () => {
   let text = "";
   const isShown = async () =>
     /noAuth +\/shop\/a$/mu.test((text = await zk1.must("ensemble top -s zk1:2181 --once")));
-  await eventually("top shows the errors", isShown, PATIENCE_MS);
+  await eventually("top shows the errors", isShown);
   loop.kill();
   expect(text).toMatch(/noNode +\/shop\/orders\/a$/mu);
   expect(text.match(/ no\w+ +10\.77\.1\.2 +short /gu)).toHaveLength(1);

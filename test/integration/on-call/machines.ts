@@ -7,13 +7,13 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { writeEnsembleScript } from "../../support/ensemble-script.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
 import { watchCommand, watchServer } from "../../support/processes/exit-watch.ts";
 
 export const SERVERS = "zk1:2181,zk2:2181,zk3:2181";
-export const PATIENCE_MS = 120_000;
 
 const PAGE = readFileSync("docs/operate/machines.md", "utf8");
 const ZOO_CFG = /```properties\n(.*?)```/su.exec(PAGE)![1]!;
@@ -64,7 +64,7 @@ export class Machine {
 
   /** Runs a line of the shell in this machine's folder. */
   async run(line: string): Promise<{ code: number; text: string }> {
-    const options = { allowFailure: true, timeoutMs: PATIENCE_MS };
+    const options = { allowFailure: true };
     const { exitCode, stdout, stderr } = await runCommand("nsenter", this.#words(line), options);
     return { code: exitCode, text: stdout + stderr };
   }
@@ -172,7 +172,7 @@ export class Site {
       ({ text } = await machine.run(`ensemble ${command} -s ${SERVERS}`));
       return patterns.every((pattern) => pattern.test(text));
     };
-    await eventually(patterns.join(" and "), has, PATIENCE_MS / 2, 2500).catch((cause: unknown) => {
+    await eventually(patterns.join(" and "), has, DEADLINE_MS, 2500).catch((cause: unknown) => {
       const logs = this.all.map((one) => one.read("server.log").slice(-4000)).join("\n");
       throw new Error(`${command} lacks ${patterns.join(" and ")}:\n${text}\n${logs}`, { cause });
     });

@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { TestAuthority } from "../../support/certificates.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { writeEnsembleScript } from "../../support/ensemble-script.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
@@ -13,7 +14,7 @@ import { digestJaas, saslSteps } from "../../support/quorum-jaas.ts";
 import { OFFLINE, findFailingSteps, runbookScripts } from "../../support/runbook-steps.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ANY_PORTS, CommandRun } from "../support/command-run.ts";
-import { PATIENCE_MS, SERVERS, Site, type Machine } from "./machines.ts";
+import { SERVERS, Site, type Machine } from "./machines.ts";
 
 const UNIT = readFileSync("manifests/machines/ensemble.service", "utf8");
 const ACCESS = "--tls-ca ca.pem --tls-cert admin.pem";
@@ -66,7 +67,7 @@ test(
     await using site = new Site();
     const { zk1 } = site;
     const until = (line: string) =>
-      eventually(line, async () => (await zk1.run(line)).code === 0, PATIENCE_MS, 1000);
+      eventually(line, async () => (await zk1.run(line)).code === 0, DEADLINE_MS, 1000);
     await site.boot();
     secure(site);
     await install(zk1);
@@ -120,34 +121,30 @@ test(
       ),
     ).toEqual([]);
   },
-  3 * PATIENCE_MS,
+  3 * DEADLINE_MS,
 );
 
-test(
-  "the steps for 'ensemble up' work with their examples",
-  async () => {
-    const folder = temporaryFolder();
-    writeEnsembleScript(folder);
-    writeFileSync(join(folder, "e.yaml"), readFileSync("manifests/quickstart.yaml"));
-    const up = CommandRun.up(folder, ...ANY_PORTS);
-    const [first] = await up.members();
-    const member = join(folder, "data/default/quickstart/member-1");
-    process.kill(first!.pid, "SIGHUP");
-    await eventually("it has reloaded", () =>
-      readFileSync(join(member, "server.log")).includes("Configuration reloaded"),
-    );
-    up.child.kill();
-    await up.exit;
-    mkdirSync(join(member, "data/version-2/quarantine-1"));
-    const run = async (script: string) => {
-      const options = { cwd: folder, allowFailure: true };
-      const ran = await runCommand("sh", ["-ec", `PATH=$PWD:$PATH\n${script}`], options);
-      return { code: ran.exitCode, text: ran.stdout + ran.stderr };
-    };
-    const scripts = runbookScripts("up").sort(
-      (a, b) => Number(OFFLINE.test(a)) - Number(OFFLINE.test(b)),
-    );
-    expect(await findFailingSteps(scripts, {}, run)).toEqual([]);
-  },
-  PATIENCE_MS,
-);
+test("the steps for 'ensemble up' work with their examples", async () => {
+  const folder = temporaryFolder();
+  writeEnsembleScript(folder);
+  writeFileSync(join(folder, "e.yaml"), readFileSync("manifests/quickstart.yaml"));
+  const up = CommandRun.up(folder, ...ANY_PORTS);
+  const [first] = await up.members();
+  const member = join(folder, "data/default/quickstart/member-1");
+  process.kill(first!.pid, "SIGHUP");
+  await eventually("it has reloaded", () =>
+    readFileSync(join(member, "server.log")).includes("Configuration reloaded"),
+  );
+  up.child.kill();
+  await up.exit;
+  mkdirSync(join(member, "data/version-2/quarantine-1"));
+  const run = async (script: string) => {
+    const options = { cwd: folder, allowFailure: true };
+    const ran = await runCommand("sh", ["-ec", `PATH=$PWD:$PATH\n${script}`], options);
+    return { code: ran.exitCode, text: ran.stdout + ran.stderr };
+  };
+  const scripts = runbookScripts("up").sort(
+    (a, b) => Number(OFFLINE.test(a)) - Number(OFFLINE.test(b)),
+  );
+  expect(await findFailingSteps(scripts, {}, run)).toEqual([]);
+});

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Barrier, Counter, DoubleBarrier, Election, Group, Lock } from "../../../src/index.ts";
 import { Partitioner, Queue, ReadWriteLock, Semaphore, Services } from "../../../src/index.ts";
 import { connect, type EnsembleClient } from "../../../src/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { eventually } from "../../support/eventually.ts";
 import { twoClients } from "../support/two-clients.ts";
 
@@ -49,7 +50,7 @@ test.each(["one by one", "at once", "beforehand"])(
       for (const name of names) {
         await queue.put(name);
         if (how === "one by one")
-          await eventually("it is done", () => done.includes(name), 30_000, 1);
+          await eventually("it is done", () => done.includes(name), DEADLINE_MS, 1);
       }
       if (how === "beforehand") void Promise.all(consume());
       await eventually("all are done", () => done.length === jobs);
@@ -184,7 +185,7 @@ test("members that name different items leave none without an owner", async () =
   const old = takePart(steady, "/shards", "old", "bcdef");
   await eventually("it has all", () => old.items === "bcdef");
   const young = takePart(shaky, "/shards", "new", "abcde");
-  await expect.poll(() => `${young.items} ${old.items}`, { timeout: 30_000 }).toBe("ace bdf");
+  await expect.poll(() => `${young.items} ${old.items}`).toBe("ace bdf");
 });
 
 test("items that a member without a list leaves over are reported", async () => {
@@ -196,12 +197,12 @@ test("items that a member without a list leaves over are reported", async () => 
     parents: "persistent",
   });
   const member = takePart(client, "/mixed", "ours", "abcd");
-  await eventually("it is told", () => errors.length > 0, 60_000);
+  await eventually("it is told", () => errors.length > 0);
   expect([member.items, errors]).toEqual([
     "bd",
     [expect.stringContaining("no member owns 2 of them (a, c)")],
   ]);
-}, 90_000);
+});
 
 test("an update leaves an instance disabled that somebody else has disabled", async () => {
   const services = new Services(steady, "/services");

@@ -30,7 +30,7 @@ test.for([
   },
 ])("at $end, all recipes end alike, and the process exits", async ({ end, reported, ...kinds }) => {
   const args = [PROGRAM, String(ensemble.clientPort(1)), end];
-  const { stdout, stderr } = await runCommand(process.execPath, args, { timeoutMs: 120_000 });
+  const { stdout, stderr } = await runCommand(process.execPath, args);
   const result = JSON.parse(stdout) as { ended: Record<string, string> };
   const byKind: Record<string, string> = { ...kinds, pass: kinds.loop, term: "ends" };
   const names = Object.keys(result.ended);

@@ -8,6 +8,7 @@ import path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../../src/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
@@ -54,7 +55,7 @@ test.each(examples)("$name prints what the page says", async ({ name, code, outp
     .replaceAll(SERVER, ensemble.connectString() + chroot)
     .replaceAll('from "ensemble"', `from "${LIBRARY}"`);
   writeFileSync(file, own);
-  const options = { encoding: "utf8", timeout: 20_000 } as const;
+  const options = { encoding: "utf8", timeout: DEADLINE_MS } as const;
   const { stdout, stderr, status } = spawnSync(process.execPath, [file], options);
   expect({ stdout, stderr, status }).toEqual({ stdout: output, stderr: "", status: 0 });
 });

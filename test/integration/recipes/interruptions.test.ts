@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Barrier, Counter, Election, LiveConfig, Perms, Semaphore } from "../../../src/index.ts";
 import { Services, ZkError, connect } from "../../../src/index.ts";
 import { deleteInBatches } from "../../../src/recipes/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { Cable } from "../support/cable.ts";
 import { twoClients } from "../support/two-clients.ts";
 
@@ -24,7 +25,7 @@ test("a configuration is parsed again after a transient failure of its parser", 
   await steady.create("/config", "value");
   const parse = vi.fn((text: string) => Promise.resolve(text));
   parse.mockRejectedValueOnce(ZkError.withCode("connectionLoss", "read the schema"));
-  const signal = AbortSignal.timeout(20_000);
+  const signal = AbortSignal.timeout(DEADLINE_MS);
   using config = await LiveConfig.open(steady, "/config", parse, { signal });
   expect(config.value).toBe("value");
 });

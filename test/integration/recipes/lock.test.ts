@@ -1,4 +1,7 @@
-/** Locks of several clients while leaders die and sessions expire. */
+/**
+ * Locks of several clients while leaders die and sessions expire.
+ * @module-tag slow
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, type EnsembleClient } from "../../../src/client/index.ts";

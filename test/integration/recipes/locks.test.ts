@@ -10,6 +10,7 @@ import {
   Semaphore,
 } from "../../../src/recipes/index.ts";
 import type { Hold, LockLayoutName } from "../../../src/recipes/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { eventually } from "../../support/eventually.ts";
 
@@ -176,7 +177,7 @@ test("several locks are all or none, and one that is lost ends the hold", async 
   const all = new MultiLock(other, ["/all/c", "/all/b", "/all/a"]);
   expect(await all.tryAcquire()).toBeNull();
   await expect(all.acquire({ signal: AbortSignal.timeout(50) })).rejects.toThrow(/timeout/u);
-  const a = await new Lock(one, "/all/a").acquire({ signal: AbortSignal.timeout(5000) });
+  const a = await new Lock(one, "/all/a").acquire({ signal: AbortSignal.timeout(DEADLINE_MS) });
   await Promise.all([a.release(), single.release()]);
   const hold = await all.acquire();
   await one.delete(hold.holds.get("/all/b")!.path);

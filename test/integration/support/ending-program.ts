@@ -184,7 +184,7 @@ if (end === "close") await client.close();
 if (end === "expiry") {
   await client.create("/session", "", { mode: "ephemeral" });
   cable.pullOut();
-  await eventually("it has expired", async () => (await other.exists("/session")) === null, 60_000);
+  await eventually("it has expired", async () => (await other.exists("/session")) === null);
   cable.plugIn();
 }
 const ended = Object.fromEntries(await outcomes);

@@ -12,7 +12,7 @@ export const creatorOnly = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }
 
 /** Asserts that a value comes about. */
 export function soon<T>(read: () => T) {
-  return expect.poll(read, { timeout: 40_000, interval: 25 });
+  return expect.poll(read, { interval: 25 });
 }
 
 export class Site {

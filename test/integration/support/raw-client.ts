@@ -22,9 +22,9 @@ import {
   writeSetWatches,
 } from "../../../src/wire/index.ts";
 import type { ConnectRequest, ConnectResponse, SetWatches } from "../../../src/wire/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 
 const FRAME_BYTES_MAX = 16 * 1024 * 1024;
-const REPLY_TIMEOUT_MS = 15_000;
 
 /** One reply or watch event. */
 export interface RawReply {
@@ -203,8 +203,8 @@ export class RawClient {
     this.write(framed(Buffer.concat([request(xid, type).subarray(4), bytes])));
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(new Error(`No reply to a request of type ${type} in ${REPLY_TIMEOUT_MS} ms`));
-      }, REPLY_TIMEOUT_MS);
+        reject(new Error(`No reply to a request of type ${type} in ${DEADLINE_MS} ms`));
+      }, DEADLINE_MS);
       this.#requests.set(xid, (reply) => {
         clearTimeout(timer);
         this.#requests.delete(xid);
@@ -291,8 +291,8 @@ export class RawClient {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#waiters.splice(this.#waiters.indexOf(waiter), 1);
-        reject(new Error(`No reply within ${REPLY_TIMEOUT_MS} ms`));
-      }, REPLY_TIMEOUT_MS);
+        reject(new Error(`No reply within ${DEADLINE_MS} ms`));
+      }, DEADLINE_MS);
       const waiter = {
         resolve: (next: Buffer): void => {
           clearTimeout(timer);

@@ -43,5 +43,5 @@ export async function endOf(run: CommandRun): Promise<[number | null, string]> {
 /** Waits until a lock has this many holders and waiters. */
 export function whenQueued(client: EnsembleClient, path: string, count: number): Promise<void> {
   const isQueued = async () => (await childrenOf(client, path, {})).length === count;
-  return eventually(`${count} contend for ${path}`, isQueued, 60_000);
+  return eventually(`${count} contend for ${path}`, isQueued);
 }

@@ -107,7 +107,7 @@ export class SecuredEnsemble {
       modes = await Promise.all(IDS.map(modeOf));
       return modes.includes("leader") && !modes.includes(null);
     };
-    await eventually("all members serve", allServe, 120_000);
+    await eventually("all members serve", allServe);
     return modes.indexOf("leader") + 1;
   }
 

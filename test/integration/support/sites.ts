@@ -4,6 +4,7 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
+import { FAILOVER } from "../../support/ensemble/timing.ts";
 import { SlowLink } from "./slow-link.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 
@@ -47,7 +48,7 @@ export async function withSites(
 ): Promise<void> {
   const ensemble = await TestEnsemble.layOut(
     sites.flat().length,
-    { syncLimit: 6, ...config },
+    { ...FAILOVER, syncLimit: 6, ...config },
     { observers },
   );
   const links: SlowLink[] = [];

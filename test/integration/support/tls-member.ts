@@ -18,7 +18,7 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 export const authority = new TestAuthority();
 
 /** Limits for `expect.poll` that hold on a busy machine. */
-export const PATIENTLY = { timeout: 60_000, interval: 25 };
+export const POLL = { interval: 25 };
 
 /** Long limits, so that no link ends because the machine is busy. */
 const config = {
@@ -135,7 +135,7 @@ export async function whenServing(members: readonly TlsMember[]): Promise<TlsMem
     leader = members[modes.indexOf("leader")];
     return leader !== undefined && modes.every((mode) => typeof mode === "string");
   };
-  await eventually("all members serve", allServe, PATIENTLY.timeout);
+  await eventually("all members serve", allServe);
   return leader!;
 }
 
@@ -145,6 +145,6 @@ export async function handOver(members: readonly TlsMember[]): Promise<void> {
     const leader = await whenServing(members);
     return (await leader.ask("/commands/transfer_leadership", "POST"))["error"] === null;
   };
-  await eventually("the leadership moves", hasMoved, PATIENTLY.timeout);
+  await eventually("the leadership moves", hasMoved);
   await whenServing(members);
 }

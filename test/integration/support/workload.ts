@@ -8,7 +8,6 @@ import type { WriteRecord } from "./write-history.ts";
 import { Writer, makeNode, splitOptions, type WriterOptions } from "./writer.ts";
 
 const WRITERS = 4;
-const PROGRESS_TIMEOUT_MS = 30_000;
 
 export class Workload {
   readonly writers: Writer[];
@@ -41,10 +40,8 @@ export class Workload {
   /** Waits until every writer had another `count` writes acknowledged. @throws if one has failed. */
   async progress(count: number): Promise<void> {
     const goals = this.writers.map((writer) => writer.acknowledged.length + count);
-    const progress = eventually(
-      "writes go on",
-      () => this.writers.every((writer, n) => writer.acknowledged.length >= (goals[n] ?? 0)),
-      PROGRESS_TIMEOUT_MS,
+    const progress = eventually("writes go on", () =>
+      this.writers.every((writer, n) => writer.acknowledged.length >= (goals[n] ?? 0)),
     );
     await Promise.race([progress, Promise.all(this.#runs).then(() => progress)]);
   }

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { randomInt, type Random } from "../../../src/base/index.ts";
 import { CreateMode, ErrorCode, OpCode, Xid, errorCodeName } from "../../../src/wire/index.ts";
 import { writeCreateRequest, type ConnectRequest } from "../../../src/wire/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import type { MemberLayout } from "../../support/ensemble/member-layout.ts";
 import { RawClient, body, connectRequest, request, unlessLost } from "../support/raw-client.ts";
 
@@ -17,8 +18,6 @@ export const GUEST_PREFIX = "guest-";
 const AT_ONCE = 48;
 const SESSION_TIMEOUT_MS = 4000;
 const RETRY_MS = 100;
-/** The crowd gives up if no server grants a session for so long. */
-const PATIENCE_MS = 90_000;
 const OWNER_CHANCE = 0.25;
 /** The chances of the ends other than a close, each with those before it. */
 const [slowBelow, silentBelow, movingBelow, vanishingBelow] = [0.0002, 0.005, 0.01, 0.04];
@@ -50,7 +49,7 @@ export class Crowd {
         const error = await this.#visit().catch(unlessLost);
         if (error === undefined) await sleep(RETRY_MS);
         else if (!USUAL.includes(error)) throw new Error(`A guest got ${errorCodeName(error)}`);
-        if (performance.now() - this.#grantedAtMs > PATIENCE_MS) throw new Error("No sessions");
+        if (performance.now() - this.#grantedAtMs > DEADLINE_MS) throw new Error("No sessions");
       }
     });
     await Promise.all(visitors).finally(() => this.stop());

@@ -10,6 +10,7 @@ import type {
   MigrationState,
   MigrationStep,
 } from "../../../src/operator/adopt/stateful-set/next-step.ts";
+import { scaled } from "../../support/scale.ts";
 import { fc } from "../../support/seeded-fast-check.ts";
 
 const MOVE: Migration = {
@@ -194,7 +195,7 @@ test("commands that overtake each other keep a quorum, and end the move or undo 
       expect(model).toMatchObject({ pods: [], ensemble: "alone" });
     }
   });
-  fc.assert(property, { numRuns: 300 });
+  fc.assert(property, { numRuns: scaled(300) });
 });
 
 test("a pod that does not serve holds up the restart of the others, but not its own", () => {

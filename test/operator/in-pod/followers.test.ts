@@ -11,8 +11,9 @@ import {
 } from "../../../src/operator/desired/member-orders.ts";
 import { RestoreFollower, followSettings } from "../../../src/operator/in-pod/index.ts";
 import { Folder } from "../../../src/storage/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 
-const WAIT = { timeout: 10_000 };
+const WAIT = { timeout: DEADLINE_MS };
 const STAGING = formatStagingOrder({ ensembleUid: "new", source: "unused", checksum: "sum" });
 
 let root: string;

@@ -11,7 +11,7 @@ test("a failed read is retried although the file does not change", async () => {
   const texts: (string | null)[] = [];
   const watch = watchText(file, "old", (text) => texts.push(text));
   onTestFinished(() => watch.close());
-  const both = () => expect.poll(() => texts.length, { timeout: 10_000 }).toBe(2);
+  const both = () => expect.poll(() => texts.length).toBe(2);
   await withFailingCalls(file, () => texts.length === 0, both);
   expect(texts).toEqual([null, "new"]);
 });

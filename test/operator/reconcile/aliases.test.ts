@@ -1,4 +1,7 @@
-/** An ensemble keeps the names of the servers that it has replaced. */
+/**
+ * An ensemble keeps the names of the servers that it has replaced.
+ * @module-tag slow
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { World } from "./support/world.ts";

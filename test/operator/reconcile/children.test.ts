@@ -1,6 +1,7 @@
 /**
  * Tests of the objects around an ensemble's pods. The operator leaves the objects of others alone.
  * When an object is refused that members can do without, the operator still manages the members.
+ * @module-tag slow
  */
 
 import { afterEach, expect, test } from "vitest";

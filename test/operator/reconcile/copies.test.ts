@@ -1,6 +1,7 @@
 /**
  * Objects and volumes that were made for another Ensemble. The fake cluster has one namespace, so a
  * test lets an ensemble serve, and then rewrites its objects as if they had come from "prod".
+ * @module-tag slow
  */
 import { afterEach, expect, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";

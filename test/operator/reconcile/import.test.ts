@@ -1,6 +1,7 @@
 /**
  * Tests of how the controller takes over the servers of another ensemble, on a fake API server with
  * simulated members. test/compat/import.test.ts takes over real servers.
+ * @module-tag slow
  */
 import { afterEach, expect, test } from "vitest";
 import type { Json } from "../../kube/support/fake-api-server.ts";

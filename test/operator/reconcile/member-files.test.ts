@@ -1,6 +1,7 @@
 /**
  * Members with Secrets, keys for their disks and logins. In every test, any two members can connect
  * to each other at all times.
+ * @module-tag slow
  */
 import { afterEach, describe, expect, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";

@@ -1,4 +1,7 @@
-/** Tests of lost nodes, moves and the spread of members, on the fake API server. */
+/**
+ * Tests of lost nodes, moves and the spread of members, on the fake API server.
+ * @module-tag slow
+ */
 import { expect, onTestFinished, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";

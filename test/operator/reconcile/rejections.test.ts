@@ -1,4 +1,7 @@
-/** A rejected spec or write blocks only itself. */
+/**
+ * A rejected spec or write blocks only itself.
+ * @module-tag slow
+ */
 import { afterEach, expect, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";

@@ -1,5 +1,6 @@
 /**
  * Tests of the reports to people, by `kubectl get` and `describe`, and to programs, by conditions.
+ * @module-tag slow
  */
 import { afterEach, expect, test } from "vitest";
 import { MEMBER_CONTAINER } from "../../../src/operator/desired/pod-template.ts";

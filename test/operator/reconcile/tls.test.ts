@@ -7,6 +7,7 @@ import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts"
 import { issueLeaf, issueRoot } from "../../../src/operator/certificates/issue.ts";
 import { formatCertificates, formatKey } from "../../../src/operator/certificates/stores.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
+import { SLOW } from "../../support/scale.ts";
 import { certificatesIn } from "./support/fake-tls.ts";
 import { World } from "./support/world.ts";
 
@@ -75,7 +76,7 @@ function issue(name: string, hosts = HOSTS) {
 }
 
 describe("The own authority", () => {
-  test("secures a new ensemble from its first pod on, and no pod gets its key", async () => {
+  test("secures a new ensemble from its first pod on, and no pod gets its key", SLOW, async () => {
     await start({ tls: { dnsNames: ["zk.example.com"] } });
     await untilReady();
     expect(world.members().tlsOf(1).stage).toBe("Required");
@@ -88,32 +89,36 @@ describe("The own authority", () => {
     expect(JSON.stringify(world.server.all("pods"))).not.toContain("zk-own-ca");
   });
 
-  test("is replaced without a restart, at the pace of the slowest member and the clients", async () => {
-    await start();
-    await untilReady();
-    const [pods, old] = [podUids(), shown("quorum").issuer];
-    world.members().inattentive.add(3);
-    world.apply({ tls: { caGeneration: 2 } });
-    await world.until(() => message()?.startsWith("Member zk-2 must trust") === true);
-    await steps(20);
-    expect(shown("quorum").issuer).toBe(old);
-    world.members().inattentive.clear();
-    world.cluster.remount();
-    await until("AwaitingClients");
-    expect(shown("quorum").issuer).not.toBe(old);
-    expect(shown("client").issuer).toBe(old);
-    expect(world.condition("Ready")).toBe("True/AsWanted");
-    await comeBackAfter(7 * DAY_MS);
-    await world.until(() => message()?.includes("certificates from the old CA") === true);
-    expect(shown("client").issuer).not.toBe(old);
-    expect(bundle()).toHaveLength(2);
-    await comeBackAfter(7 * DAY_MS);
-    await until("InSync");
-    expect(bundle().map(({ subject }) => subject)).toEqual([shown("client").issuer]);
-    expect(podUids()).toEqual(pods);
-  });
+  test(
+    "is replaced without a restart, at the pace of the slowest member and the clients",
+    SLOW,
+    async () => {
+      await start();
+      await untilReady();
+      const [pods, old] = [podUids(), shown("quorum").issuer];
+      world.members().inattentive.add(3);
+      world.apply({ tls: { caGeneration: 2 } });
+      await world.until(() => message()?.startsWith("Member zk-2 must trust") === true);
+      await steps(20);
+      expect(shown("quorum").issuer).toBe(old);
+      world.members().inattentive.clear();
+      world.cluster.remount();
+      await until("AwaitingClients");
+      expect(shown("quorum").issuer).not.toBe(old);
+      expect(shown("client").issuer).toBe(old);
+      expect(world.condition("Ready")).toBe("True/AsWanted");
+      await comeBackAfter(7 * DAY_MS);
+      await world.until(() => message()?.includes("certificates from the old CA") === true);
+      expect(shown("client").issuer).not.toBe(old);
+      expect(bundle()).toHaveLength(2);
+      await comeBackAfter(7 * DAY_MS);
+      await until("InSync");
+      expect(bundle().map(({ subject }) => subject)).toEqual([shown("client").issuer]);
+      expect(podUids()).toEqual(pods);
+    },
+  );
 
-  test("can be replaced again at any point of a replacement, by any operator", async () => {
+  test("can be replaced again at any point of a replacement, by any operator", SLOW, async () => {
     await start();
     await untilReady();
     for (let caGeneration = 2; caGeneration < 10; caGeneration += 1) {
@@ -148,49 +153,61 @@ describe("The own authority", () => {
     expect(shown("quorum").issuer).toBe(issuer);
   });
 
-  test.each(["zk-member-tls", "zk-own-ca"])("survives the loss of Secret %s", async (name) => {
-    await start({ tls: { overlapSeconds: 0 } });
-    await untilReady();
-    const before = shown("quorum").fingerprint256;
-    world.server.remove("secrets", name);
-    await comeBackAfter(0);
-    await world.until(() => shown("quorum").fingerprint256 !== before);
-    await untilReady();
-  });
+  test.each(["zk-member-tls", "zk-own-ca"])(
+    "survives the loss of Secret %s",
+    SLOW,
+    async (name) => {
+      await start({ tls: { overlapSeconds: 0 } });
+      await untilReady();
+      const before = shown("quorum").fingerprint256;
+      world.server.remove("secrets", name);
+      await comeBackAfter(0);
+      await world.until(() => shown("quorum").fingerprint256 !== before);
+      await untilReady();
+    },
+  );
 
-  test.each(["zk-member-tls", "zk-own-ca"])("leaves somebody's Secret %s alone", async (name) => {
-    await start({}, () => world.server.put("secrets", name, { data: { a: "Yg==" } }));
-    await until("SecretUnusable");
-    expect(message()).toContain(`Secret ${name} exists and does not belong to this Ensemble`);
-    expect(world.server.get("secrets", name)?.["data"]).toEqual({ a: "Yg==" });
-    expect(podUids()).toEqual([]);
-  });
+  test.each(["zk-member-tls", "zk-own-ca"])(
+    "leaves somebody's Secret %s alone",
+    SLOW,
+    async (name) => {
+      await start({}, () => world.server.put("secrets", name, { data: { a: "Yg==" } }));
+      await until("SecretUnusable");
+      expect(message()).toContain(`Secret ${name} exists and does not belong to this Ensemble`);
+      expect(world.server.get("secrets", name)?.["data"]).toEqual({ a: "Yg==" });
+      expect(podUids()).toEqual([]);
+    },
+  );
 });
 
 describe("A Secret of the user", () => {
   const tls = { quorum: { secretName: "mine" }, client: { secretName: "mine" }, overlapSeconds: 0 };
 
-  test("is awaited, may change its authority at once, and reaches members only if it fits", async () => {
-    await start({ tls });
-    await until("SecretUnusable");
-    expect(podUids()).toEqual([]);
-    const first = issue("mine");
-    await untilReady();
-    const pods = podUids();
-    expect(world.server.get("secrets", "zk-own-ca")).toBeUndefined();
-    issue("mine", ["other.example.com"]);
-    await world.until(() => world.condition("Degraded") === "True/SecretUnusable");
-    expect(message()).toContain(
-      `Secret mine: expected a certificate with the DNS name ${HOSTS[0]}`,
-    );
-    expect(shown("quorum").fingerprint256).toBe(first);
-    const second = issue("mine");
-    await untilReady();
-    expect(shown("quorum").fingerprint256).toBe(second);
-    expect(podUids()).toEqual(pods);
-  });
+  test(
+    "is awaited, may change its authority at once, and reaches members only if it fits",
+    SLOW,
+    async () => {
+      await start({ tls });
+      await until("SecretUnusable");
+      expect(podUids()).toEqual([]);
+      const first = issue("mine");
+      await untilReady();
+      const pods = podUids();
+      expect(world.server.get("secrets", "zk-own-ca")).toBeUndefined();
+      issue("mine", ["other.example.com"]);
+      await world.until(() => world.condition("Degraded") === "True/SecretUnusable");
+      expect(message()).toContain(
+        `Secret mine: expected a certificate with the DNS name ${HOSTS[0]}`,
+      );
+      expect(shown("quorum").fingerprint256).toBe(first);
+      const second = issue("mine");
+      await untilReady();
+      expect(shown("quorum").fingerprint256).toBe(second);
+      expect(podUids()).toEqual(pods);
+    },
+  );
 
-  test("is served before its stricter rules apply to clients", async () => {
+  test("is served before its stricter rules apply to clients", SLOW, async () => {
     await start();
     await untilReady();
     world.apply({ replicas: 5, tls: { client: { secretName: "mine" } } });
@@ -205,33 +222,39 @@ describe("A Secret of the user", () => {
 });
 
 describe("An ensemble without TLS", () => {
-  test("of the first version stays as it is, until it asks; then it can go back", async () => {
-    await start({ tls: { enabled: false } });
-    await untilReady("Off");
-    await world.stopOperators();
-    const pods = podUids();
-    world.apply({ tls: {} });
-    const before = { ...status() };
-    delete before.tls;
-    world.server.patch("ensembles", world.ensemble(), { status: before });
-    world.startOperator();
-    await untilReady("Off");
-    await steps(20);
-    expect([podUids(), status().tls]).toEqual([pods, undefined]);
-    expect(settings()).not.toMatch(/ssl|Unification/);
+  test(
+    "of the first version stays as it is, until it asks; then it can go back",
+    SLOW,
+    async () => {
+      await start({ tls: { enabled: false } });
+      await untilReady("Off");
+      await world.stopOperators();
+      const pods = podUids();
+      world.apply({ tls: {} });
+      const before = { ...status() };
+      delete before.tls;
+      world.server.patch("ensembles", world.ensemble(), { status: before });
+      world.startOperator();
+      await untilReady("Off");
+      await steps(20);
+      expect([podUids(), status().tls]).toEqual([pods, undefined]);
+      expect(settings()).not.toMatch(/ssl|Unification/);
 
-    world.apply({ tls: { enabled: true } });
-    await untilReady();
-    const members = world.members();
-    expect(members.alive.map((sid) => members.tlsOf(sid).stage).join()).toMatch(/^(Required,?)+$/);
-    expect([members.plainLearners.size, members.starts]).toEqual([0, 6]);
-    world.apply({ tls: { enabled: false } });
-    await untilReady("Off");
-    expect(JSON.stringify(world.server.all("pods"))).not.toContain("zk-member-tls");
-    expect([members.quorumLosses, members.elections]).toEqual([0, 0]);
-  });
+      world.apply({ tls: { enabled: true } });
+      await untilReady();
+      const members = world.members();
+      expect(members.alive.map((sid) => members.tlsOf(sid).stage).join()).toMatch(
+        /^(Required,?)+$/,
+      );
+      expect([members.plainLearners.size, members.starts]).toEqual([0, 6]);
+      world.apply({ tls: { enabled: false } });
+      await untilReady("Off");
+      expect(JSON.stringify(world.server.all("pods"))).not.toContain("zk-member-tls");
+      expect([members.quorumLosses, members.elections]).toEqual([0, 0]);
+    },
+  );
 
-  test("may change its mind in every stage", async () => {
+  test("may change its mind in every stage", SLOW, async () => {
     await start({ tls: { enabled: false } });
     await untilReady("Off");
     const turns = ["Accepting", "Off", "Dialling", "Accepting", "Required", "Dialling", "Required"];
@@ -243,7 +266,7 @@ describe("An ensemble without TLS", () => {
     expect(world.members().quorumLosses).toBe(0);
   });
 
-  test("with one voter restarts its observers to end their plain links", async () => {
+  test("with one voter restarts its observers to end their plain links", SLOW, async () => {
     await start({ replicas: 1, observers: 1, tls: { enabled: false } });
     await untilReady("Off");
     world.apply({ tls: { enabled: true } });
@@ -251,7 +274,7 @@ describe("An ensemble without TLS", () => {
     expect(world.members().plainLearners.size).toBe(0);
   });
 
-  test("is what an image without support gets, until its next version", async () => {
+  test("is what an image without support gets, until its next version", SLOW, async () => {
     await start({ version: "0.0.1" }, () => (world.members().knowsTls = false));
     await untilReady("Off");
     world.members().knowsTls = true;
@@ -259,23 +282,27 @@ describe("An ensemble without TLS", () => {
     await untilReady();
   });
 
-  test("is what a spec with its own TLS keys gets, and it cannot have both", async () => {
+  test("is what a spec with its own TLS keys gets, and it cannot have both", SLOW, async () => {
     await start({ config: { portUnification: "true" } });
     await untilReady("Off");
     world.apply({ tls: { enabled: true } });
     await world.until(() => world.condition("Stalled") === "True/SpecRefused");
   });
 
-  test("that is imported gets it after the old servers have left, without a restart", async () => {
-    const bootstrap = { import: { servers: ["a:2181", "b:2181", "c:2181"], takeOver: true } };
-    await start({ bootstrap, tls: { enabled: true } }, () => world.members().beginElsewhere(3));
-    await world.until(() => status()?.phase === "Running");
-    for (const sid of [1, 2, 3]) world.members().stop(sid);
-    await untilReady();
-    expect(world.members().starts).toBe(3);
-  });
+  test(
+    "that is imported gets it after the old servers have left, without a restart",
+    SLOW,
+    async () => {
+      const bootstrap = { import: { servers: ["a:2181", "b:2181", "c:2181"], takeOver: true } };
+      await start({ bootstrap, tls: { enabled: true } }, () => world.members().beginElsewhere(3));
+      await world.until(() => status()?.phase === "Running");
+      for (const sid of [1, 2, 3]) world.members().stop(sid);
+      await untilReady();
+      expect(world.members().starts).toBe(3);
+    },
+  );
 
-  test("keeps its plain pods when its status is lost", async () => {
+  test("keeps its plain pods when its status is lost", SLOW, async () => {
     await start({ tls: { enabled: false } });
     await untilReady("Off");
     await world.stopOperators();

@@ -2,6 +2,7 @@
  * Tests of growing volumes on the fake API server. The operator first changes the claims, then
  * replaces the StatefulSets without their pods. It replaces pods only where a file system does not
  * grow otherwise.
+ * @module-tag slow
  */
 
 import { afterEach, expect, test } from "vitest";

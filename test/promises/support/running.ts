@@ -3,11 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { askServerMode } from "../../support/clients/four-letter-word.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { startServerProcess } from "../../support/processes/server-process.ts";
 import type { Version } from "./version.ts";
-
-const WAIT_MS_MAX = 120_000;
 
 export interface Running extends AsyncDisposable {
   /** Returns standard output and standard error so far. */
@@ -35,7 +34,7 @@ export async function start(
   return {
     output,
     async until(ask) {
-      const endMs = Date.now() + WAIT_MS_MAX;
+      const endMs = Date.now() + DEADLINE_MS;
       while (Date.now() < endMs) {
         const answer = await ask();
         if (answer !== undefined && answer !== false) return answer;

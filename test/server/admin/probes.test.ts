@@ -24,7 +24,7 @@ test("a member that downloads restored data is alive but not ready, and frees th
   const ask = async (probe: string) => (await fetch(`http://127.0.0.1:${port}/${probe}`)).ok;
   const download = Promise.withResolvers<undefined>();
   const done = answerProbesDuring(download.promise, port, 0);
-  await expect.poll(() => ask("startupz?allow=loading"), { timeout: 20_000 }).toBe(true);
+  await expect.poll(() => ask("startupz?allow=loading")).toBe(true);
   expect([await ask("livez"), await ask("readyz"), await ask("startupz")]).toEqual([
     true,
     false,

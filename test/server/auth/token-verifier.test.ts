@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { randomInt, seededRandom, nullLogger } from "../../../src/base/index.ts";
 import { IssuerKeys } from "../../../src/server/auth/tokens/issuer-keys.ts";
 import { TokenVerifier } from "../../../src/server/auth/tokens/token-verifier.ts";
+import { SLOW } from "../../support/scale.ts";
 import { EXPECTED, SigningKey, WEB } from "../../support/token-issuer.ts";
 
 const NOW = 1_800_000_000;
@@ -76,7 +77,7 @@ test("an unknown key leads to a load, unless the token has expired", async () =>
   expect((await verify(stranger.token())).kind).toBe("undecided");
 });
 
-test("3000 damaged tokens prove nothing, and no verdict quotes them", async () => {
+test("3000 damaged tokens prove nothing, and no verdict quotes them", SLOW, async () => {
   const { verify } = await open();
   const random = seededRandom(18);
   const below = (end: number) => randomInt(random, 0, end);

@@ -1,4 +1,7 @@
-/** What short requests grow into: long replies, and output that clients leave unread. */
+/**
+ * What short requests grow into: long replies, and output that clients leave unread.
+ * @module-tag slow
+ */
 import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { EventType, KeeperOpCode, ListType, OpCode, openAcl } from "../../../src/wire/index.ts";

@@ -8,6 +8,7 @@ import type { Replica } from "../../../src/server/replica/replica.ts";
 import { DataTree } from "../../../src/tree/index.ts";
 import { JuteWriter, OpCode, TxnView, runOf, writeTxn } from "../../../src/wire/index.ts";
 import { History } from "../../../src/zab/history.ts";
+import { SLOW } from "../../support/scale.ts";
 
 const START = 0x1_0000_0000n;
 const MB = 1024 * 1024;
@@ -117,7 +118,7 @@ describe.each([
   ["memory", Infinity],
   ["the log", 0],
 ])("a backlog in %s", (_, entriesMax) => {
-  test("is decoded once, even if it is larger than all queues", async () => {
+  test("is decoded once, even if it is larger than all queues", SLOW, async () => {
     const [server, reader, decode] = [new Server(entriesMax), new Reader("/a"), spyOnDecode()];
     const zxids = times(200, () => server.write("/a", 200_000));
     await server.run([reader], 1, 20);
@@ -127,14 +128,14 @@ describe.each([
     expect(decode).toHaveBeenCalledTimes(200);
   });
 
-  test("may hold a transaction that is larger than all queues", async () => {
+  test("may hold a transaction that is larger than all queues", SLOW, async () => {
     const [server, reader] = [new Server(entriesMax), new Reader("/a")];
     const zxids = [1, 33 * MB, 1].map((bytes) => server.write("/a", bytes));
     await server.run([reader], 10, 3);
     expect(reader.zxids).toEqual(zxids);
   });
 
-  test("is not decoded again for readers that compete for memory", async () => {
+  test("is not decoded again for readers that compete for memory", SLOW, async () => {
     const [server, decode] = [new Server(entriesMax), spyOnDecode()];
     const readers = times(50, (at) => new Reader(`/${at}`));
     const zxids = readers.map(({ path }) => [server.write(path, MB)]);

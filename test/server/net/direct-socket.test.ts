@@ -12,7 +12,7 @@ import { Chunks, LONG_READ_BYTES, makeDirect } from "../../../src/server/net/dir
 
 /** More than the system's buffers of both ends take. */
 const FLOOD_BYTES = 24 * 2 ** 20;
-const PATIENCE = { timeout: 60_000, interval: 5 };
+const POLL = { interval: 5 };
 
 async function connectPair(): Promise<{ near: Socket; far: Socket }> {
   const server = createServer().listen(0, "127.0.0.1");
@@ -82,7 +82,7 @@ test("bytes that were put back come before later ones", async () => {
   near.pause().unshift(head);
   makeDirect(near);
   far.end(" second");
-  await expect.poll(() => near.readableLength, PATIENCE).toBe(12);
+  await expect.poll(() => near.readableLength, POLL).toBe(12);
   expect(String(await readToEnd(near))).toBe("first second");
 });
 
@@ -92,7 +92,7 @@ test("a paused socket delivers nothing and keeps little, however often it is res
   let count = 0;
   near.on("data", () => (count += 1)).pause();
   far.end(bytes);
-  await expect.poll(() => near.readableLength >= near.readableHighWaterMark, PATIENCE).toBe(true);
+  await expect.poll(() => near.readableLength >= near.readableHighWaterMark, POLL).toBe(true);
   for (let round = 0; round < 20; round++) {
     near.resume().pause();
     await turn();
@@ -108,7 +108,7 @@ test("a paused socket notices that the other end is gone", async () => {
   await turn();
   near.pause();
   far.resetAndDestroy();
-  await expect.poll(() => near.destroyed, PATIENCE).toBe(true);
+  await expect.poll(() => near.destroyed, POLL).toBe(true);
 });
 
 test("a short write needs no stream, and frees its buffer at once", async () => {

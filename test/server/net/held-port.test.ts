@@ -36,7 +36,7 @@ test("HeldPort reports a port in use, and listens on it soon after it is free", 
     "the port is in use by another process";
   expect(port.problem?.message).toBe(message);
   other.close();
-  await expect.poll(() => attempts, { timeout: 3000 }).toEqual([message, undefined]);
+  await expect.poll(() => attempts).toEqual([message, undefined]);
   expect(port.problem).toBeUndefined();
 });
 

@@ -57,7 +57,7 @@ test("a peer that does not answer votes is dialled again, and the old connection
   const vote = { leader: 2n, zxid: 0n, electionEpoch: 1n, peerEpoch: 0n, config: null };
   const again = setInterval(() => network.send(1n, { state: PeerState.looking, ...vote }), 100);
   open.push({ close: () => clearInterval(again) });
-  await expect.poll(() => connections.length, { timeout: 3000 }).toBe(2);
+  await expect.poll(() => connections.length).toBe(2);
   await expect.poll(() => connections[0]?.isOpen).toBe(false);
   expect(connections[1]?.isOpen).toBe(true);
 });

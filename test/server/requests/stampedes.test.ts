@@ -1,6 +1,7 @@
 /** Work that all clients bring at once is spread over turns, and others are served in between. */
 import { expect, test } from "vitest";
 import { OpCode, writeMultiRequest, writeSetWatches } from "../../../src/wire/index.ts";
+import { SLOW } from "../../support/scale.ts";
 import { createOp } from "../../tree/support/leader-rig.ts";
 import { ScriptedServer, type ScriptedClient } from "./scripted-server.ts";
 
@@ -91,7 +92,7 @@ test("the events that a session's end will cause count as its size", () => {
   expect(server.sent.filter((line) => line === "request closeSession")).toHaveLength(1);
 });
 
-test("an event for many watchers leaves in turns, but always before a later reply", () => {
+test("an event for many watchers leaves in turns, but always before a later reply", SLOW, () => {
   const server = new ScriptedServer();
   const clients = many(1500, () => server.clientWithSession());
   for (const client of clients) client.getData(1, NODE, true);

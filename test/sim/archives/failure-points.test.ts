@@ -22,6 +22,8 @@ import { joinHistory } from "../../../src/backup/archiver/join-history.ts";
 import { LinkRecorder } from "../../../src/backup/archiver/link-recorder.ts";
 import { FileError } from "../../../src/system/files/index.ts";
 import { START_MS } from "../../backup/support/archived-history.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
+import { STRIDE } from "../../support/scale.ts";
 import { FAULTS, FailingStore } from "./failing-store.ts";
 import { ModelEnsemble } from "./model-ensemble.ts";
 
@@ -158,7 +160,7 @@ async function checkPoint(world: World, operation: Operation, checked: Set<strin
   });
   await vi.waitFor(() => expect([store.openCount, source.connectionCount]).toEqual([0, 0]), {
     interval: 1,
-    timeout: 10_000,
+    timeout: DEADLINE_MS,
   });
   store.recover();
   // Compressed sizes vary with the model's session ids.
@@ -181,7 +183,7 @@ describe.each(Object.entries(operations))("%s", (_, operation) => {
   // An operation without a signal is cancelled through its store, where all calls then fail.
   const faults = FAULTS.filter((fault) => fault !== "cancellation" || operation.run.length > 1);
   test.each(faults)("survives each failure point: %s", async (fault) => {
-    for (let step = 1; step < 500; step++) {
+    for (let step = 1; step < 500; step += STRIDE) {
       const world = new World(original);
       await operation.prepare?.(world);
       world.store.failAt(step, fault);

@@ -3,37 +3,34 @@
  * `npm run sim:archives -- --count 10000`.
  */
 import { expect, test } from "vitest";
-import { blocksOfSeeds } from "../blocks-of-seeds.ts";
+import { IS_FULL_SCALE, SLOW, scaled } from "../../support/scale.ts";
 import { edited } from "../machine/substitution.ts";
 import { defects } from "./defects.ts";
 import { runSimulation } from "./simulation.ts";
 
-const SEEDS = 20;
+const SEEDS = scaled(20);
 
-test.each(blocksOfSeeds(SEEDS))(
-  "from seed %i on, each read of a moment equals the model, or lacks something that it needs",
-  async (first) => {
-    const steps = new Set<string>();
-    for (let seed = first; seed < first + SEEDS; seed += 1) {
-      const counts = await runSimulation(seed).catch((cause: unknown) => {
-        const repeat = `npm run sim:archives -- --seed ${seed} --verbose`;
-        throw new Error(`Seed ${seed}: ${String(cause)}\n  ${repeat}`, { cause });
-      });
-      for (const kind of Object.keys(counts)) steps.add(kind);
-    }
-    // A simulation in which nothing happens would also keep all rules.
-    const reads = ["latest", "zxid", "before", "time"].flatMap((it) => [
-      `read-${it}`,
-      `refuse-${it}`,
-    ]);
-    const changes = ["copy", "rebuild", "restore", "staging", "drill", "prune", "clock"];
-    const harm = ["lost", "cut", "flipped", "overwritten", "duplicated", "refused"];
-    expect([...steps]).toEqual(expect.arrayContaining([...reads, ...changes, ...harm]));
-  },
-  300_000,
-);
+test("each read of a moment equals the model, or lacks something that it needs", async () => {
+  const steps = new Set<string>();
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const counts = await runSimulation(seed).catch((cause: unknown) => {
+      const repeat = `npm run sim:archives -- --seed ${seed} --verbose`;
+      throw new Error(`Seed ${seed}: ${String(cause)}\n  ${repeat}`, { cause });
+    });
+    for (const kind of Object.keys(counts)) steps.add(kind);
+  }
+  if (!IS_FULL_SCALE) return;
+  // A simulation in which nothing happens would also keep all rules.
+  const reads = ["latest", "zxid", "before", "time"].flatMap((it) => [
+    `read-${it}`,
+    `refuse-${it}`,
+  ]);
+  const changes = ["copy", "rebuild", "restore", "staging", "drill", "prune", "clock"];
+  const harm = ["lost", "cut", "flipped", "overwritten", "duplicated", "refused"];
+  expect([...steps]).toEqual(expect.arrayContaining([...reads, ...changes, ...harm]));
+});
 
-test("the same seed repeats a run exactly", async () => {
+test("the same seed repeats a run exactly", SLOW, async () => {
   const linesOf = async (seed: number): Promise<string[]> => {
     const lines: string[] = [];
     await runSimulation(seed, (line) => lines.push(line));

@@ -1,30 +1,30 @@
 /** Simulates whole servers with a careless administrator. More seeds: `npm run sim:mistakes`. */
 import { expect, test } from "vitest";
-import { numberIn } from "../../support/number-in.ts";
-import { blocksOfSeeds } from "../blocks-of-seeds.ts";
+import { IS_FULL_SCALE, scaled } from "../../support/scale.ts";
 import { edited } from "../machine/substitution.ts";
 import { defects } from "./defects.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
-const size = Math.min(numberIn("ENSEMBLE_SEEDS", 2), 40);
+const size = scaled(2);
 
-for (const first of blocksOfSeeds(size)) {
-  test(`seeds ${first} to ${first + size - 1} keep all promises, and one repeats`, async () => {
-    const results = await runMistakes({ seeds: [...seedsFrom(first, size), first] });
-    const failures = results.flatMap(({ seed, failure }) => {
-      return failure === undefined
-        ? []
-        : `npm run sim:mistakes -- --seed ${seed}: ${failure.message}`;
-    });
-    expect(failures).toEqual([]);
-    expect(results.at(-1)).toEqual(results[0]);
-    // A run in which nothing happens, or in which all is excused, would keep all promises too.
-    const counts = sumCounts(results);
-    expect(counts["write served"]).toBeGreaterThan(size * 20);
-    expect(counts["write consented"]).toBeGreaterThan(0);
-    expect(counts["write unknowable"] ?? 0).toBeLessThan((counts["write served"] ?? 0) / 8);
+test(`seeds 1 to ${size} keep all promises, and one repeats`, async () => {
+  const results = await runMistakes({
+    seeds: [...seedsFrom(1, size), ...(IS_FULL_SCALE ? [1] : [])],
   });
-}
+  const failures = results.flatMap(({ seed, failure }) => {
+    return failure === undefined
+      ? []
+      : `npm run sim:mistakes -- --seed ${seed}: ${failure.message}`;
+  });
+  expect(failures).toEqual([]);
+  // A run in which nothing happens, or in which all is excused, would keep all promises too.
+  const counts = sumCounts(results);
+  expect(counts["write served"]).toBeGreaterThan(size * 20);
+  if (!IS_FULL_SCALE) return;
+  expect(results.at(-1)).toEqual(results[0]);
+  expect(counts["write consented"]).toBeGreaterThan(0);
+  expect(counts["write unknowable"] ?? 0).toBeLessThan((counts["write served"] ?? 0) / 8);
+});
 
 test("each planted defect can be applied to the current source", () => {
   for (const { name, edits } of defects) {

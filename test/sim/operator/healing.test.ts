@@ -1,20 +1,18 @@
 /** Healing is never worse than waiting. More seeds: `npm run sim:operator -- --healing`. */
 import { describe, expect, test } from "vitest";
 import { planEnsemble, type ObservedEnsembleMember } from "../../../src/operator/plan/index.ts";
-import { blocksOfSeeds } from "../blocks-of-seeds.ts";
+import { IS_FULL_SCALE, SLOW, scaled } from "../../support/scale.ts";
 import { Violation } from "../violation.ts";
 import { NO_CROWD, NO_WORSE, compareWithWaiting } from "./healing.ts";
 import { OLD_VOLUME_LAST } from "./node-rules.ts";
 import type { Planner } from "./planner.ts";
 
-const SEEDS = 100;
+const SEEDS = scaled(100);
 
 describe("healing keeps each quorum of waiting", () => {
-  const blocks: Record<string, number>[] = [];
-
-  test.each(blocksOfSeeds(SEEDS))("from seed %i on", (first) => {
+  test("and some that waiting loses", () => {
     const sums: Record<string, number> = {};
-    for (let seed = first; seed < first + SEEDS; seed += 1) {
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
       const compare = (): void => {
         for (const [what, count] of Object.entries(compareWithWaiting({ seed }))) {
           sums[what] = (sums[what] ?? 0) + count;
@@ -22,23 +20,17 @@ describe("healing keeps each quorum of waiting", () => {
       };
       expect(compare, `npm run sim:operator -- --healing --seed ${seed} --verbose`).not.toThrow();
     }
-    blocks.push(sums);
-    for (const what of ["abandonPod", "recallVolumes", "requestMove"]) {
+    if (!IS_FULL_SCALE) return;
+    for (const what of ["abandonPod", "recallVolumes", "requestMove", "better"]) {
       expect(sums[what], what).toBeGreaterThan(SEEDS / 20);
     }
     expect(sums["excused"] ?? 0).toBeLessThan(sums["equal"]! / 5);
   });
 
-  // This is so rare that the count of a single block is chance.
-  test("and keeps some that waiting loses", () => {
-    const better = blocks.reduce((sum, block) => sum + (block["better"] ?? 0), 0);
-    expect(better).toBeGreaterThan((blocks.length * SEEDS) / 20);
-  });
-
   test.each([
     [626, "a probe ran in the place of another member"],
     [955, "excused: a member was replaced twice in a row"],
-  ])("with seed %i (%s)", (seed) => {
+  ])("with seed %i (%s)", SLOW, (seed) => {
     expect(() => compareWithWaiting({ seed })).not.toThrow();
   });
 });
@@ -76,7 +68,7 @@ test.each<[string, string, Planner]>([
     "all becomes as wanted",
     (wanted, observed) => planEnsemble(wanted, { ...observed, ownMoves: Infinity }),
   ],
-])("the comparison notices an operator that %s", (_, rule, planner) => {
+])("the comparison notices an operator that %s", SLOW, (_, rule, planner) => {
   const isFound = Array.from({ length: 50 }).some((__, index) => {
     try {
       compareWithWaiting({ seed: index + 1, planner });

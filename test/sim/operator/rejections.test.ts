@@ -1,4 +1,7 @@
-/** One seed of `rejections.ts`; `npm run sim:operator -- --rejections` runs more. */
+/**
+ * One seed of `rejections.ts`; `npm run sim:operator -- --rejections` runs more.
+ * @module-tag slow
+ */
 import { expect, test } from "vitest";
 import { runRejections } from "./rejections.ts";
 

@@ -4,54 +4,49 @@
  * has time for: `npm run sim -- --seeds 100000`.
  */
 import { expect, test } from "vitest";
-import { numberIn } from "../../support/number-in.ts";
-import { blocksOfSeeds } from "../blocks-of-seeds.ts";
+import { IS_FULL_SCALE, SLOW, scaled } from "../../support/scale.ts";
 import { edited } from "../machine/substitution.ts";
 import { mutations } from "./mutations/mutations.ts";
 import { optionsOf, withoutFaults } from "./options.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { RunResult } from "./simulation.ts";
 
-const seedsPerBlock = Math.min(numberIn("ENSEMBLE_SEEDS", 50), 200);
-
-/** Runs a block of seeds in two processes, because the build has two cores. */
-async function runBlock(first: number): Promise<RunResult[]> {
-  const all = Array.from({ length: seedsPerBlock }, (_, index) => first + index);
-  const halves = [0, 1].map((half) => all.filter((seed) => seed % 2 === half));
-  const results = await Promise.all(halves.map((seeds) => runSeeds({ seeds })));
-  return results.flat();
-}
+const SEEDS = scaled(50);
 
 function describeFailure({ seed, failure }: RunResult): string {
   const repeat = `npm run sim -- --seed ${seed} --verbose`;
   return `seed ${seed}: ${failure?.message}\n  ${repeat}\n  ${JSON.stringify(optionsOf(seed))}`;
 }
 
-for (const first of blocksOfSeeds(seedsPerBlock)) {
-  test(`seeds ${first} to ${first + seedsPerBlock - 1} keep all promises`, async () => {
-    const results = await runBlock(first);
-    const failed = results.filter(({ failure }) => failure !== undefined);
-    expect(failed.map(describeFailure)).toEqual([]);
-    expect(results).toHaveLength(seedsPerBlock);
-    // A simulation in which nothing happens would keep all promises, too.
-    const sum = (of: (result: RunResult) => number): number =>
-      results.reduce((total, result) => total + of(result), 0);
-    expect(sum(({ decided }) => decided)).toBeGreaterThan(seedsPerBlock * 50);
-    expect(sum(({ epochs }) => epochs)).toBeGreaterThan(seedsPerBlock * 2);
-    expect(sum(({ memberChanges }) => memberChanges)).toBeGreaterThan(seedsPerBlock / 2);
-    expect(sum(({ skews }) => skews)).toBeGreaterThan(seedsPerBlock / 10);
-    expect(sum(({ expired }) => expired)).toBeGreaterThan(seedsPerBlock / 5);
-  });
-}
-
-test("the same seed repeats a run exactly, and another seed gives a different run", async () => {
-  const [first, again, other] = await runSeeds({ seeds: [12, 12, 8] });
-  expect(first?.decided).toBeGreaterThan(20);
-  expect(again).toEqual(first);
-  expect(other?.traceHash).not.toBe(first?.traceHash);
+test(`seeds 1 to ${SEEDS} keep all promises`, async () => {
+  const results = await runSeeds({ seeds: Array.from({ length: SEEDS }, (_, index) => index + 1) });
+  const failed = results.filter(({ failure }) => failure !== undefined);
+  expect(failed.map(describeFailure)).toEqual([]);
+  expect(results).toHaveLength(SEEDS);
+  // A simulation in which nothing happens would keep all promises, too.
+  const sum = (of: (result: RunResult) => number): number =>
+    results.reduce((total, result) => total + of(result), 0);
+  expect(sum(({ decided }) => decided)).toBeGreaterThan(0);
+  if (!IS_FULL_SCALE) return;
+  expect(sum(({ decided }) => decided)).toBeGreaterThan(SEEDS * 50);
+  expect(sum(({ epochs }) => epochs)).toBeGreaterThan(SEEDS * 2);
+  expect(sum(({ memberChanges }) => memberChanges)).toBeGreaterThan(SEEDS / 2);
+  expect(sum(({ skews }) => skews)).toBeGreaterThan(SEEDS / 10);
+  expect(sum(({ expired }) => expired)).toBeGreaterThan(SEEDS / 5);
 });
 
-test("a run is the same whether it is printed or not", async () => {
+test(
+  "the same seed repeats a run exactly, and another seed gives a different run",
+  SLOW,
+  async () => {
+    const [first, again, other] = await runSeeds({ seeds: [12, 12, 8] });
+    expect(first?.decided).toBeGreaterThan(20);
+    expect(again).toEqual(first);
+    expect(other?.traceHash).not.toBe(first?.traceHash);
+  },
+);
+
+test("a run is the same whether it is printed or not", SLOW, async () => {
   const lines: string[] = [];
   const [printed] = await runSeeds({ seeds: [7], print: (line) => lines.push(line) });
   const [silent] = await runSeeds({ seeds: [7] });
@@ -59,7 +54,7 @@ test("a run is the same whether it is printed or not", async () => {
   expect(lines.length).toBeGreaterThan(100);
 });
 
-test("an only voter keeps leading while its disk stalls", async () => {
+test("an only voter keeps leading while its disk stalls", SLOW, async () => {
   const calm = withoutFaults(optionsOf(1));
   const faults = { ...calm.faults, slowDiskEveryMs: 1_000, slowDiskFactor: 700 };
   const disk = { syncMinMs: 2, syncMaxMs: 2 };

@@ -5,6 +5,7 @@ import type { StorageError } from "../../../src/storage/index.ts";
 import { scanLogFile } from "../../../src/storage/log/log-file-reader.ts";
 import { keysOf } from "../../support/disk-keys.ts";
 import { MemoryFiles } from "../../support/memory-files.ts";
+import { sampled } from "../../support/scale.ts";
 import {
   appendAll,
   freshStorage,
@@ -43,7 +44,7 @@ test.each([
 ])("Each flipped byte of %s is damage, with padding %d", async (file, padding, code) => {
   const { bytes, startWith } = await diskWith(file);
   expect(await startWith(bytes, Buffer.alloc(padding))).toBe(6n);
-  for (const at of bytes.keys()) {
+  for (const at of sampled(bytes.keys())) {
     for (const mask of [1 << (at % 8), 0xff]) {
       const flipped = Buffer.from(bytes);
       flipped[at]! ^= mask;
@@ -56,7 +57,7 @@ test.each([0, 2048])(
   "A log torn at any byte keeps its whole records, padding %d",
   async (padding) => {
     const { bytes, startWith } = await diskWith(LOG);
-    for (const at of bytes.keys()) {
+    for (const at of sampled(bytes.keys())) {
       const whole = BigInt(Math.max(0, Math.floor((at - HEADER_BYTES) / RECORD_BYTES)));
       expect(await startWith(bytes.subarray(0, at), Buffer.alloc(padding)), `at ${at}`).toBe(whole);
     }
@@ -81,7 +82,7 @@ test("The records behind a hole are kept encrypted", async () => {
 
 test("A snapshot that is cut off at any byte is damaged", async () => {
   const { bytes, startWith } = await diskWith(SNAPSHOT);
-  for (const at of bytes.keys()) {
+  for (const at of sampled(bytes.keys())) {
     expect(await startWith(bytes.subarray(0, at)), `at ${at}`).toBe("corrupt-snapshot");
   }
 });

@@ -14,6 +14,7 @@ import {
   writeTxn,
 } from "../../../src/wire/index.ts";
 import type { Acl, SnapshotNode, SnapshotSink, SnapshotSource } from "../../../src/wire/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 import { TrackedFiles } from "../../support/failing-files.ts";
 import { trackLogHolds } from "../../support/log-holds.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
@@ -162,7 +163,10 @@ function track(files = nodeFiles): TrackedFiles {
     onTestFinished(async () => {
       try {
         // A release closes its file in the background.
-        await vi.waitFor(() => expect(findLeaks(), "leaks of the storage").toEqual([]), 15_000);
+        await vi.waitFor(
+          () => expect(findLeaks(), "leaks of the storage").toEqual([]),
+          DEADLINE_MS,
+        );
       } finally {
         tracked = undefined;
       }

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { planStep, type SeenNode } from "../../../src/subtree/mirror/plan-step.ts";
 import { Perms, isSameAcl, type Acl, type Stat } from "../../../src/wire/index.ts";
+import { scaled } from "../../support/scale.ts";
 import { fc } from "../../support/seeded-fast-check.ts";
 
 const users = ["ann", "bob", "anyone"];
@@ -37,5 +38,5 @@ test("three steps suffice, and none shows data to somebody who may not read it",
     expect(String(copy.data)).toBe("new");
     expect(isSameAcl(copy.acl, after)).toBe(true);
   });
-  fc.assert(property, { numRuns: 2000 });
+  fc.assert(property, { numRuns: scaled(2000) });
 });

@@ -16,7 +16,7 @@ export async function untilLevel(group: TestEnsemble, ids: readonly number[]): P
     const answers = await Promise.all(ids.map((id) => ask(group, id, "srvr")));
     return new Set(answers.map((answer) => /^Zxid: (\S+)$/mu.exec(answer)?.[1])).size;
   };
-  await expect.poll(lastZxids, { timeout: 30_000 }).toBe(1);
+  await expect.poll(lastZxids).toBe(1);
 }
 
 /**
@@ -53,7 +53,7 @@ export async function expectSameDigests(
  */
 export async function untilSameDisks(group: TestEnsemble): Promise<void> {
   const distinct = async () => [...new Set(await statesOnDisk(group, group.ids))];
-  await expect.poll(distinct, { timeout: 60_000 }).toEqual([expect.any(String)]);
+  await expect.poll(distinct).toEqual([expect.any(String)]);
 }
 
 /** Kills all members when they have logged everything, and checks what they leave behind. */

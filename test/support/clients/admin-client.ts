@@ -4,6 +4,7 @@
  */
 import { appendFile } from "node:fs/promises";
 import { request, type IncomingHttpHeaders } from "node:http";
+import { DEADLINE_MS } from "../deadline.ts";
 import type { TestEnsemble } from "../ensemble/test-ensemble.ts";
 
 /** An HTTP answer, unchanged. */
@@ -31,7 +32,7 @@ export function askAdmin(
 ): Promise<AdminAnswer> {
   return new Promise((resolve, reject) => {
     const options = { host, port, path, method, headers, agent: false };
-    const asked = request({ ...options, timeout: 10_000 }, (response) => {
+    const asked = request({ ...options, timeout: DEADLINE_MS }, (response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
       response.once("error", reject);

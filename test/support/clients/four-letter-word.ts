@@ -3,6 +3,7 @@
  * plain text back, then the server closes.
  */
 import { connect } from "node:net";
+import { DEADLINE_MS } from "../deadline.ts";
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
 /** Short, because callers ask again, and the server may be frozen. */
@@ -16,7 +17,7 @@ export function askFourLetterWord(
   host: string,
   port: number,
   word: string,
-  timeoutMs = 15_000,
+  timeoutMs = DEADLINE_MS,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];

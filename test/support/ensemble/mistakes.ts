@@ -3,6 +3,7 @@ import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:f
 import path from "node:path";
 import type { Status } from "../../../src/diagnose/status/status-result.ts";
 import { askFourLetterWord } from "../clients/four-letter-word.ts";
+import { DEADLINE_MS } from "../deadline.ts";
 import { ENTRY_POINT } from "../entry-point.ts";
 import { eventually } from "../eventually.ts";
 import { runCommand } from "../processes/run-command.ts";
@@ -69,7 +70,7 @@ export async function whenReported(
   // A server that still starts would change what `status` says about the others.
   for (const { host, ports } of group.members.filter((member) => group.isRunning(member.id))) {
     const answers = () => askFourLetterWord(host, ports.client, "srvr").then(Boolean, () => false);
-    await eventually(`port ${ports.client} answers`, answers, 60_000);
+    await eventually(`port ${ports.client} answers`, answers);
   }
   let status!: Status;
   const isReported = async (): Promise<boolean> => {
@@ -77,7 +78,7 @@ export async function whenReported(
     status = JSON.parse(stdout) as Status;
     return status.members.find((member) => member.id === id)?.problem === problem;
   };
-  await eventually(`server ${id} has the problem ${problem}`, isReported, 60_000, 250);
+  await eventually(`server ${id} has the problem ${problem}`, isReported, DEADLINE_MS, 250);
   return status;
 }
 

@@ -16,6 +16,7 @@ import type { ServerRole } from "../../../src/wire/index.ts";
 import { ENTRY_POINT } from "../entry-point.ts";
 import type { MemberLayout } from "./member-layout.ts";
 import { TestEnsemble } from "./test-ensemble.ts";
+import { STABLE_LEADER, withElectionTimeout } from "./timing.ts";
 
 /** The password with which the operator authenticates. */
 export const operatorPassword = "operator-sesame";
@@ -24,7 +25,7 @@ const description = {
   apiVersion: "ensemble.dev/v1",
   kind: "Ensemble",
   metadata: { name: "demo" },
-  spec: { config: { tickTime: 500, initLimit: 20, syncLimit: 8 } },
+  spec: { config: withElectionTimeout({ tickTime: 500, ...STABLE_LEADER }) },
 };
 
 /** Lays out `count` pods for the current test. Their clients log in as the operator. */
@@ -34,7 +35,6 @@ export async function layOutPods(count: number) {
     argsOf: (member) => [ENTRY_POINT, "member", "--config", mountOf(member)],
     envOf: (id) => ({ POD_NAME: `demo-${id - 1}` }),
     clientOptions: { auth: [{ scheme: "digest", auth: `operator:${operatorPassword}` }] },
-    timeoutMs: 40_000,
   });
   onTestFinished(() => pods.dispose());
   return { pods, configMap: new ConfigMap(pods) };

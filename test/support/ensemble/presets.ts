@@ -18,8 +18,8 @@ export function layOutSteady(
 ): Promise<TestEnsemble> {
   return TestEnsemble.layOut(
     count,
-    { syncLimit: 20, preAllocSize: 1024, ...config },
-    { timeoutMs: 90_000, jvmFlags: [...SMALL_JVM, ...jvmFlags], ...options },
+    { initLimit: 10, preAllocSize: 1024, ...config },
+    { jvmFlags: [...SMALL_JVM, ...jvmFlags], ...options },
   );
 }
 
@@ -30,7 +30,7 @@ export async function startStock(
   config: ZooCfg = {},
   { hasAdmin = false, ...options }: EnsembleOptions & { readonly hasAdmin?: boolean } = {},
 ): Promise<TestEnsemble> {
-  const stock = { defaults: {}, timeoutMs: 60_000, ...options };
+  const stock = { defaults: {}, ...options };
   const ensemble = await TestEnsemble.layOut(count, config, stock);
   return ensemble.setUp(async () => {
     if (hasAdmin) await enableAdminServers(ensemble);

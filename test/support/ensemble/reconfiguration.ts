@@ -11,8 +11,6 @@ import type { ProgramOptions } from "./programs.ts";
 import { TestEnsemble } from "./test-ensemble.ts";
 
 const RECONFIGURABLE: ZooCfg = {
-  initLimit: 20,
-  syncLimit: 8,
   reconfigEnabled: true,
   standaloneEnabled: false,
   skipACL: "yes",
@@ -31,11 +29,7 @@ export function layOutReconfigurable(
   config: ZooCfg = {},
   programs: ProgramOptions = {},
 ): Promise<TestEnsemble> {
-  return TestEnsemble.layOut(
-    count,
-    { ...RECONFIGURABLE, ...config },
-    { timeoutMs: 40_000, ...programs },
-  );
+  return TestEnsemble.layOut(count, { ...RECONFIGURABLE, ...config }, { ...programs });
 }
 
 /** Starts a server with a new configuration file that lists `ids`, and returns at once. */
@@ -68,6 +62,6 @@ export async function reconfigure(
     }
     return config !== undefined;
   };
-  await eventually("the reconfiguration is possible", isDone, ensemble.timeoutMs);
+  await eventually("the reconfiguration is possible", isDone);
   return config!;
 }

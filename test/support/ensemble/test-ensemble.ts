@@ -11,6 +11,7 @@ import type { ClientOptions, EnsembleClient } from "../../../src/client/index.ts
 import { findConfigKey } from "../../../src/config/keys/index.ts";
 import type { ServerRole } from "../../../src/wire/index.ts";
 import { askServerMode, type ServerMode } from "../clients/four-letter-word.ts";
+import { DEADLINE_MS } from "../deadline.ts";
 import { ENTRY_POINT } from "../entry-point.ts";
 import { eventually } from "../eventually.ts";
 import { freezeProcess } from "../freeze-process.ts";
@@ -21,33 +22,19 @@ import { connect } from "../strict-client.ts";
 import { connectStringOf, findMemberPorts, layOutEnsemble, serverLineOf } from "./member-layout.ts";
 import type { LayoutOptions, MemberLayout, ZooCfg } from "./member-layout.ts";
 import { commandOf, type Program, type ProgramOptions } from "./programs.ts";
+import { STABLE_LEADER, withElectionTimeout } from "./timing.ts";
 
-/** Short ticks, so that failures are noticed and sessions expire within seconds. */
-const SHORT_TICKS: ZooCfg = {
-  tickTime: 500,
-  initLimit: 10,
-  syncLimit: 4,
-  "4lw.commands.whitelist": "*",
-};
-
-/** A test sets a `syncLimit` of this many ticks or more to keep its leader on a busy machine. */
-const STEADY_TICKS = 20;
-
-/** Extends the election timeout to a long `syncLimit`, unless the test sets it. */
-function withElectionTimeout(config: ZooCfg): ZooCfg {
-  const { syncLimit = 0, tickTime = 2000 } = config;
-  if (Number(syncLimit) < STEADY_TICKS) return config;
-  return { "ensemble.election.timeout": Number(syncLimit) * Number(tickTime), ...config };
-}
+/** Short ticks, so that sessions expire within seconds. */
+const SHORT_TICKS: ZooCfg = { tickTime: 500, ...STABLE_LEADER, "4lw.commands.whitelist": "*" };
 
 /** The layout decides on network and disk. */
 export interface EnsembleOptions
   extends ProgramOptions, Omit<LayoutOptions, "baseFolder" | "config"> {
-  /** The settings that the test's own override. @default ticks of 500 ms */
+  /** The settings that the test's own override. @default ticks of 500 ms, and a stable leader */
   readonly defaults?: ZooCfg;
   /** A folder that the caller removes. @default a temporary one, which `dispose` removes */
   readonly baseFolder?: string;
-  /** The limit of each wait for servers. @default 30000 */
+  /** The limit of each wait for servers. @default DEADLINE_MS */
   readonly timeoutMs?: number;
   /** Further options of the clients that `client` connects. */
   readonly clientOptions?: ClientOptions;
@@ -79,7 +66,7 @@ export class TestEnsemble {
   ) {
     this.folder = folder;
     this.config = config;
-    this.timeoutMs = options.timeoutMs ?? 30_000;
+    this.timeoutMs = options.timeoutMs ?? DEADLINE_MS;
     this.#members = members;
     this.#options = options;
   }

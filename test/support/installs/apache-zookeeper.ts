@@ -24,11 +24,11 @@ const VERSIONS = {
   "3.5": ["3.5.10"],
   "3.4": ["3.4.14"],
 } as const;
-/** Only ends a client that hangs. A cold JVM can take more than 30 s on a busy machine. */
-const CLI_TIMEOUT_MS = 120_000;
 
 /** A release line: one that is maintained, or an old one whose files are still in use. */
 export type ApacheLine = keyof typeof VERSIONS;
+
+export const APACHE_LINES = Object.keys(VERSIONS) as ApacheLine[];
 
 /** An installed release. */
 export interface ApacheZooKeeper {
@@ -74,7 +74,7 @@ export async function runZkCli(
   args: readonly string[],
 ): Promise<CommandResult> {
   const java = await zkCliArguments(connectString);
-  return runCommand("java", [...java, ...args], { timeoutMs: CLI_TIMEOUT_MS, allowFailure: true });
+  return runCommand("java", [...java, ...args], { allowFailure: true });
 }
 
 /** The output of several commands that ran in one client. */
@@ -92,7 +92,6 @@ export async function runZkCliCommands(
 ): Promise<ZkCliOutput> {
   const java = await zkCliArguments(connectString);
   const { stdout, stderr } = await runCommand("java", [...java, "-waitforconnection"], {
-    timeoutMs: CLI_TIMEOUT_MS,
     allowFailure: true,
     input: [...commands, "quit", ""].join("\n"),
   });
@@ -119,7 +118,6 @@ export async function runZkCliScript(
   const classPath = [path.join(folder, "conf"), ...jars.map((name) => path.join(lib, name))];
   const java = await zkCliArguments(connectString, classPath.join(path.delimiter));
   return runCommand("java", ["-Dfile.encoding=UTF-8", ...java, "-waitforconnection"], {
-    timeoutMs: CLI_TIMEOUT_MS,
     allowFailure: true,
     input: script,
   });

@@ -19,7 +19,7 @@ export async function classArchiveFlags(apache: ApacheZooKeeper): Promise<string
     await listClasses(apache, path.join(into, "trial"), list);
     const files = [`-XX:SharedClassListFile=${list}`, `-XX:SharedArchiveFile=${into}/classes.jsa`];
     const jars = path.join(apache.folder, "lib", "*");
-    await runCommand("java", ["-Xshare:dump", ...files, "-cp", jars], { timeoutMs: 300_000 });
+    await runCommand("java", ["-Xshare:dump", ...files, "-cp", jars]);
   });
   return [`-XX:SharedArchiveFile=${folder}/classes.jsa`, "-Xlog:cds*=off"];
 }

@@ -11,7 +11,7 @@ const MODULES =
 export async function installJavaRuntime(): Promise<string> {
   await installOnce("java-runtime", async (folder) => {
     const args = ["--add-modules", MODULES, "--output", join(folder, "java")];
-    await runCommand("jlink", args, { timeoutMs: 300_000 });
+    await runCommand("jlink", args);
   });
   return join(cachedPath("java-runtime"), "java");
 }

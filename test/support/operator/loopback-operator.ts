@@ -11,7 +11,6 @@ import { configOf } from "../../kube/support/fixture.ts";
 import { eventually } from "../eventually.ts";
 import { LoopbackPods } from "./loopback-pods.ts";
 
-const PATIENCE_MS = 150_000;
 const REQUEST_TIMEOUT_MS = 20_000;
 
 /** The part of an Ensemble's status that tests look at. */
@@ -81,7 +80,7 @@ export class LoopbackOperator {
   /** Waits until `conditionOf(type)` returns `wanted`. */
   async until(type: string, wanted: string): Promise<void> {
     const isSo = (): boolean => this.conditionOf(type) === wanted;
-    await eventually(`${type} is ${wanted}`, isSo, PATIENCE_MS);
+    await eventually(`${type} is ${wanted}`, isSo);
   }
 
   /** Stops the operator and the pods. */

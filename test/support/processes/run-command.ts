@@ -3,6 +3,7 @@
  * pip, a Python script, zkCli); `server-process.ts` starts servers.
  */
 import { execFile } from "node:child_process";
+import { DEADLINE_MS } from "../deadline.ts";
 import { logWatch, runsEnsemble } from "../secrets/log-watch.ts";
 
 /** The output of a finished command, and its exit code. */
@@ -38,7 +39,7 @@ export function runCommand(
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const { cwd, env, timeoutMs = 60_000, allowFailure = false, input = "" } = options;
+  const { cwd, env, timeoutMs = DEADLINE_MS, allowFailure = false, input = "" } = options;
   return new Promise((resolve, reject) => {
     const child = execFile(
       file,

@@ -10,6 +10,7 @@ import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { DEADLINE_MS } from "../deadline.ts";
 import { logWatch, runsEnsemble } from "../secrets/log-watch.ts";
 import { askServerMode, type ServerMode } from "../clients/four-letter-word.ts";
 import { watchCommand, watchServer } from "./exit-watch.ts";
@@ -120,7 +121,7 @@ export async function startServerProcess(command: ServerCommand): Promise<Server
  */
 export async function waitUntilServing(
   servers: readonly ServerProcess[],
-  timeoutMs = 60_000,
+  timeoutMs = DEADLINE_MS,
 ): Promise<ServerMode[]> {
   const deadlineMs = performance.now() + timeoutMs;
   const modes: ServerMode[] = [];

@@ -30,7 +30,11 @@ export class SumReporter implements Reporter {
 
 function reportFile(module: TestModule): FileReport {
   const name = module.relativeModuleId;
-  const tests = [...module.children.allTests()];
+  // Slow tests are no part of `npm test`, so they do not count as skipped there.
+  const omitsSlow = module.project.globalConfig.tagsFilter?.includes("!slow") === true;
+  const tests = [...module.children.allTests()].filter(
+    ({ tags }) => !(omitsSlow && tags.includes("slow")),
+  );
   const having = (...states: string[]) =>
     tests.filter((test) => states.includes(test.result().state));
   // A file that does not load, or a hook that throws, fails no test.

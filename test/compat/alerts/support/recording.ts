@@ -106,7 +106,7 @@ export class Recording {
       );
       return file;
     });
-    await runCommand("promtool", ["test", "rules", ...files], { timeoutMs: 240_000 });
+    await runCommand("promtool", ["test", "rules", ...files]);
   }
 
   get #lastMinute(): number {

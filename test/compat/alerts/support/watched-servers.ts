@@ -9,14 +9,12 @@ import { formatZooCfg, type ZooCfg } from "../../../support/ensemble/member-layo
 import { findFreePorts } from "../../../support/processes/ports.ts";
 import { scrape } from "./prometheus.ts";
 
-export const PATIENCE_MS = 90_000;
-
 /** Long timeouts, so that a busy machine causes no event of its own. */
 const patient: ZooCfg = {
   tickTime: 2000,
   initLimit: 30,
   syncLimit: 30,
-  maxSessionTimeout: PATIENCE_MS,
+  maxSessionTimeout: 90_000,
   preAllocSize: 64,
   "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
   "metricsProvider.httpHost": "127.0.0.1",
@@ -69,7 +67,7 @@ export class WatchedServers {
 
   /** Waits for a leader with so many followers in sync; returns its id. */
   async whenFollowed(count: number): Promise<number> {
-    const leader = await this.ensemble.whenLed(undefined, PATIENCE_MS);
+    const leader = await this.ensemble.whenLed(undefined);
     await this.until(leader, "synced_followers", (followers) => followers === count);
     return leader;
   }
@@ -81,11 +79,11 @@ export class WatchedServers {
 
   async until(id: number, series: string, isReached: (value: number) => boolean): Promise<void> {
     const isSo = async (): Promise<boolean> => isReached(await this.read(id, series));
-    await eventually(`${series} of server ${id}: ${isReached.toString()}`, isSo, PATIENCE_MS);
+    await eventually(`${series} of server ${id}: ${isReached.toString()}`, isSo);
   }
 
   async connect(ids?: readonly number[]): Promise<EnsembleClient> {
-    const options = { sessionTimeoutMs: PATIENCE_MS };
+    const options = { sessionTimeoutMs: 90_000 };
     const client = await connect(this.ensemble.connectString(ids), options);
     onTestFinished(() => client.close());
     return client;

@@ -6,12 +6,10 @@ import { existsSync } from "node:fs";
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, expect, onTestFinished } from "vitest";
+import { DEADLINE_MS } from "../../../support/deadline.ts";
 import { describeUnless } from "../../../support/describe-unless.ts";
 import { CHROMIUM, launchBrowser } from "./chromium.ts";
 import type { ConsoleAddress } from "./console-process.ts";
-
-/** Tests wait for something to happen; they do not measure how soon. */
-const WAIT_MS_MAX = 45_000;
 
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 
@@ -39,7 +37,7 @@ export async function openPage(
 ): Promise<Page> {
   const usual = { viewport: { width: 1280, height: 760 }, locale: "en-GB", timezoneId: "UTC" };
   const context = await (await (browser ??= launchBrowser())).newContext({ ...usual, ...options });
-  context.setDefaultTimeout(WAIT_MS_MAX);
+  context.setDefaultTimeout(DEADLINE_MS);
   const page = await context.newPage();
   const faults: string[] = [];
   page.on("pageerror", (error) => faults.push(error.stack ?? error.message));
@@ -60,7 +58,7 @@ export async function openPage(
 /** Waits until an element has the text. A failure shows the text that it has instead. */
 export async function expectText(element: Locator, text: string | RegExp): Promise<void> {
   const read = async () => (await element.allInnerTexts()).join("\n");
-  await expect.poll(read, { timeout: WAIT_MS_MAX }).toMatch(text);
+  await expect.poll(read).toMatch(text);
 }
 
 /** Checks the page as it is now: WCAG 2.2 AA by axe in both themes, and no sideways scrolling. */
