@@ -15,6 +15,7 @@ import { installZooKeeperTests } from "../compat/support/zookeeper-tests.ts";
 import { SYSTEMS, TESTCONTAINERS } from "../compat/systems/installs.ts";
 import { APACHE_LINES, installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { cachedPath } from "../support/installs/cache.ts";
+import { classArchiveFlags } from "../support/installs/class-archive.ts";
 import { installJavaRuntime } from "../support/installs/java-runtime.ts";
 import { installKrew } from "../support/installs/krew.ts";
 import { installMinio } from "../support/installs/minio.ts";
@@ -38,6 +39,7 @@ const NEEDS: [RegExp, ...Install[]][] = [
     ...APACHE_LINES.map((line) => () => installApacheZooKeeper(line)),
   ],
   [/^compat-|^fresh-contention/u, installKazoo, ...otherClients.map(({ install }) => install)],
+  [/^compat-/u, async () => classArchiveFlags(await installApacheZooKeeper())],
   [/^compat-clients/u, installClickHouse, installClickHouseServer],
   [/^compat-security/u, installKerberosKazoo],
   [/^compat-backups/u, installS3Server],
@@ -50,7 +52,8 @@ const NEEDS: [RegExp, ...Install[]][] = [
   [/^kubernetes-/u, ...minors.map((minor) => controlPlane(minor, { CLUSTER_KUBERNETES: minor }))],
   [/^pods-cert-manager/u, installCertManager],
   [/^pods-release/u, installKrew],
-  [/^systems/u, ...Object.values(SYSTEMS)],
+  [/^systems-kafka/u, SYSTEMS.kafka],
+  [/^systems$/u, ...Object.values(SYSTEMS)],
   [/^workflows/u, () => runCommand(".ci/workflows", ["--install"])],
   [/^zookeeper/u, installZooKeeperTests],
   [/^zookeeper-security/u, installSecurityExtras, installSaslCClient],

@@ -50,7 +50,6 @@ await describeWithPeers("Observers at followers", install, () => {
           ...busyTreeConfig,
           observerMasterPort,
           initLimit: 20,
-          syncLimit: 10,
           snapCount: 1000,
         },
         { observers: [OBSERVER, OTHER_OBSERVER], hasOwnAddresses: true },

@@ -9,8 +9,7 @@ import { findBroken, findLinks, findMentions, findTags } from "./support/links.t
 
 const FOLDERS = "{.ci,.github,bench,bin,charts,crds,docs,manifests,scripts,src,test}";
 /** These hold what earlier releases printed, or wrong names on purpose. */
-const RECORDS =
-  /^test\/(?:fixtures\/releases|promises\/releases|docs)\/|^test\/(?:cli\/docs|ci\/slice-inputs)/u;
+const RECORDS = /^test\/(?:fixtures\/releases|promises\/releases|docs)\/|^test\/cli\/docs/u;
 
 const isFile = (file: string): boolean => statSync(file).isFile();
 const files = globSync(["*.{md,ts,js,cjs}", "Dockerfile", `${FOLDERS}/**`]).filter(

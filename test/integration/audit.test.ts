@@ -1,7 +1,7 @@
 /** The audit log of running servers: refused logins, certificates and members. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { connect as connectTls } from "node:tls";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { OpCode, Xid } from "../../src/wire/index.ts";
 import { askAdminJson } from "../support/clients/admin-client.ts";
 import { TestAuthority, type Credentials } from "../support/certificates.ts";
@@ -12,8 +12,6 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { startInProcess } from "./support/in-process-server.ts";
 import { RawClient, body } from "./support/raw-client.ts";
 import { POLL, TlsMember, authority, whenServing } from "./support/tls-member.ts";
-
-vi.setConfig({ testTimeout: 240_000 });
 
 const foreign = new TestAuthority("Other").issue({ subject: { CN: "stranger" } });
 

@@ -64,7 +64,7 @@ test("a connection whose session lives on elsewhere ends when it is silent", asy
     expect((await moved.request(OpCode.setData, setDataOf("/")))?.err).toBe(0);
     return left.isClosed;
   };
-  await eventually("the former connection is closed", isClosed, DEADLINE_MS, 200);
+  await eventually("the former connection is closed", isClosed, 30_000, 200);
   await moved.close();
 });
 

@@ -23,7 +23,7 @@ echo "$*" >>../ran
 [ ! -e "../fail-$1" ]
 `;
 
-const TABLE = "release one ./task one\nslice two ./task two\nslice three ./task three\n";
+const TABLE = "release one ./task one\nrelease two ./task two\nrelease three ./task three\n";
 
 function makeRepository(table = TABLE) {
   const root = temporaryFolder();

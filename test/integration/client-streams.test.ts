@@ -63,7 +63,7 @@ test("an expired session is followed by a new one, which keeps the watches", asy
     outcomeUnknown: false,
   });
   await admin.sync();
-  await eventually("the session ends", async () => (await admin.exists("/short")) === null);
+  await eventually("the session ends", async () => (await admin.exists("/short")) === null, 15_000);
   expect(sessionSignal.aborted).toBe(true);
   await admin.setData("/kept", "new");
   cable.plugIn();

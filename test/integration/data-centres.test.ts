@@ -6,8 +6,6 @@ import { DEADLINE_MS } from "../support/deadline.ts";
 import { DISTANCE_MS, siteLayouts, withSites } from "./support/sites.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
-vi.setConfig({ testTimeout: 180_000 });
-
 const patience = { timeout: DEADLINE_MS, interval: 100 };
 /** Timers may fire a little early. */
 const ROUND_TRIP_MS_MIN = 2 * DISTANCE_MS - 10;

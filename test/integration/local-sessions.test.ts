@@ -19,7 +19,6 @@ let followers: number[];
 async function start(isUpgrading: boolean): Promise<void> {
   ensemble = await TestEnsemble.start(3, {
     tickTime: TICK_MS,
-    syncLimit: 10,
     localSessionsEnabled: "true",
     localSessionsUpgradingEnabled: String(isUpgrading),
   });

@@ -1,13 +1,11 @@
 /** `ensemble mirror` as users run it: processes, signals, output and exit codes. */
 import { writeFileSync } from "node:fs";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { Site, creatorOnly, soon } from "./support/mirror-site.ts";
 import { DISTANCE_MS } from "./support/sites.ts";
 import { SlowLink } from "./support/slow-link.ts";
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const launch = (...args: string[]): CommandRun => new CommandRun(".", "mirror", ...args);
 

@@ -8,8 +8,6 @@ import { Cable } from "./support/cable.ts";
 import { Site, mirrorOnce, soon, startMirror } from "./support/mirror-site.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 
-vi.setConfig({ testTimeout: 180_000 });
-
 const random = seededRandom(1);
 
 /** Creates, changes and deletes nodes of a small tree. Many of the requests fail by design. */

@@ -7,6 +7,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Json } from "../kube/support/fake-api-server.ts";
 import { dumpTree } from "../support/checks/tree-dump.ts";
+import { STABLE_LEADER, withElectionTimeout } from "../support/ensemble/timing.ts";
 import { eventually } from "../support/eventually.ts";
 import { LoopbackOperator, type StatusSeen } from "../support/operator/loopback-operator.ts";
 import { connect } from "../support/strict-client.ts";
@@ -17,7 +18,7 @@ const SURVIVOR = 2;
 const SPEC = {
   replicas: 3,
   tls: { enabled: false },
-  config: { tickTime: 500, initLimit: 20, syncLimit: 10 },
+  config: withElectionTimeout({ tickTime: 500, ...STABLE_LEADER }),
 };
 
 describe("A permanently lost quorum", () => {

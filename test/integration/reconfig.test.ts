@@ -20,7 +20,8 @@ import { findViolations } from "./support/write-history.ts";
 
 /** Lays out `folderCount` servers, and starts the first `count` of them as an ensemble. */
 async function start(count: number, folderCount: number, config = {}): Promise<TestEnsemble> {
-  const ensemble = await layOutReconfigurable(folderCount, config);
+  // These tests replace leaders, so they keep the default election timeout.
+  const ensemble = await layOutReconfigurable(folderCount, { syncLimit: 8, ...config });
   onTestFinished(() => ensemble.dispose());
   const ids = ensemble.ids.slice(0, count);
   for (const id of ids) await startListing(ensemble, id, ids);

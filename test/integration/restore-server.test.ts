@@ -1,7 +1,7 @@
 /** Restores from the files of a server that wrote them under load. */
 import { readdirSync } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { randomInt, seededRandom, nullLogger } from "../../src/base/index.ts";
 import { verifyFolders } from "../../src/storage/index.ts";
 import { TreeRecovery } from "../../src/tree/index.ts";
@@ -11,8 +11,6 @@ import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { connect } from "../support/strict-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CommandRun } from "./support/command-run.ts";
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const PAIRS = 20;
 let ensemble: TestEnsemble;

@@ -113,6 +113,7 @@ describe("A session", () => {
     await watching.client.call(2, OpCode.exists, body.read(path, true));
     expect(eventOf(await watching.client.next())).toEqual({ type: EventType.nodeDeleted, path });
     expect(performance.now() - lastRequestMs).toBeGreaterThan(MIN_TIMEOUT_MS - 100);
+    expect(performance.now() - lastRequestMs).toBeLessThan(15_000);
     for (const id of ensemble.ids) {
       const late = await RawClient.open(port(id), again(dying.session));
       expect(late.session.sessionId).toBe(0n);

@@ -115,7 +115,7 @@ describe.for(Object.entries(formats))("%s files", ([, format]) => {
   describe.for(swept)("$name", ({ run, cancel, lastZxid, isVital = false }) => {
     test.for(faults)("survives $fault at each call, $how", async ({ fault, calls, how }) => {
       const disk = await fill(settings);
-      for (let nth = 1, count = 1; nth <= count + 1; nth += STRIDE) {
+      for (let nth = 1, count = 1; nth <= count + STRIDE; nth += STRIDE) {
         const files = new TrackedFiles(new MemoryFiles(disk));
         let server = await start({ ...settings, files });
         let closing: Promise<void> | undefined;

@@ -253,7 +253,7 @@ describeInBrowser("clients and settings", () => {
       page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
     await expectText(
       key("syncLimit"),
-      /restart pending.*4 ticks, after a restart 7 ticks\s+Server 1/su,
+      /restart pending.*20 ticks, after a restart 7 ticks\s+Server 1/su,
     );
     await expectText(page.getByRole("row").nth(1), /^forceSync.*Server 2: A power failure loses/su);
     await expectText(key("forceSync"), `Server 2 · zoo.cfg:${lines.indexOf("forceSync=no") + 1}`);

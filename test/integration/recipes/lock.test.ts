@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, type EnsembleClient } from "../../../src/client/index.ts";
 import { Lock, type Hold } from "../../../src/recipes/index.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
+import { FAILOVER } from "../../support/ensemble/timing.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const CONTENDERS = 5;
@@ -15,7 +16,7 @@ let ensemble: TestEnsemble;
 let clients: EnsembleClient[];
 
 beforeAll(async () => {
-  ensemble = await TestEnsemble.start(3);
+  ensemble = await TestEnsemble.start(3, FAILOVER);
   await ensemble.whenLed();
   const options = { sessionTimeoutMs: 10_000 };
   const all = Array.from({ length: CONTENDERS }, () => connect(ensemble.connectString(), options));

@@ -17,7 +17,6 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 export const authority = new TestAuthority();
 
-/** Limits for `expect.poll` that hold on a busy machine. */
 export const POLL = { interval: 25 };
 
 /** Long limits, so that no link ends because the machine is busy. */

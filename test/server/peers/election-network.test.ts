@@ -11,6 +11,7 @@ import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
 import type { ElectionNetworkOptions } from "../../../src/server/peers/election-network.ts";
 import { PeerAnomalies } from "../../../src/server/peers/peer-anomalies.ts";
 import { PeerState } from "../../../src/wire/index.ts";
+import { DEADLINE_MS } from "../../support/deadline.ts";
 
 const open: { close(): void }[] = [];
 
@@ -53,7 +54,7 @@ test("a peer that does not answer votes is dialled again, and the old connection
     connections.push(connection);
     socket.resume().once("close", () => (connection.isOpen = false));
   });
-  const network = makeNetwork(port, {});
+  const network = makeNetwork(port, { connectTimeoutMs: 2 * DEADLINE_MS });
   const vote = { leader: 2n, zxid: 0n, electionEpoch: 1n, peerEpoch: 0n, config: null };
   const again = setInterval(() => network.send(1n, { state: PeerState.looking, ...vote }), 100);
   open.push({ close: () => clearInterval(again) });

@@ -17,8 +17,6 @@ import { NOW_MS, issue, keytabOf, named, newEntry } from "../../auth/kerberos/su
 import { digestJaas, kerberosJaas, saslSteps } from "../../support/quorum-jaas.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
-vi.setConfig({ testTimeout: 60_000 });
-
 const clock = { wallMs: () => NOW_MS, monotonicMs: () => 0 };
 const OWN = newEntry("zkquorum/one");
 const NOTHING = Buffer.alloc(0);

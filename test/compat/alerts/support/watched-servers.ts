@@ -67,7 +67,7 @@ export class WatchedServers {
 
   /** Waits for a leader with so many followers in sync; returns its id. */
   async whenFollowed(count: number): Promise<number> {
-    const leader = await this.ensemble.whenLed(undefined);
+    const leader = await this.ensemble.whenLed();
     await this.until(leader, "synced_followers", (followers) => followers === count);
     return leader;
   }
