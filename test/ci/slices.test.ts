@@ -37,7 +37,7 @@ test("each test file is in the gate or in a slice", () => {
 });
 
 test("the gate runs at full size what npm test shortens", () => {
-  expect(gate).toContain(" .ci/slow-tests ");
+  expect(gate).toContain(" .ci/slow-tests\n");
   const having = (pattern: RegExp): string[] =>
     globSync("test/**/*.ts").filter((file) => pattern.test(readFileSync(file, "utf8")));
   const quick = ["unit", "sim", "smoke"].flatMap(listSuite);
