@@ -132,36 +132,36 @@ measure durations ENSEMBLE_MEASURE=1 "${vitest[@]}" test/integration/{disk-full,
 
 # Usual durations: one run each on 2 cores, perhaps beside other slices. A slice without a row is
 # not measured. `.ci/nightly --write-durations` rewrites these rows.
-usual site 0m43s
-usual workflows 0m06s
+usual site 0m49s
+usual workflows 0m01s
 usual dependencies not measured
-usual package 5m55s
+usual package 4m42s
 usual node-22 5m33s
 usual node-26 6m28s
-usual servers-quorum 12m37s
-usual servers-clients 7m54s
-usual servers-features 2m07s
-usual servers-security 5m30s
-usual servers-backups 8m04s
-usual servers-tools 6m17s
+usual servers-quorum 11m47s
+usual servers-clients 5m40s
+usual servers-features 2m27s
+usual servers-security 3m17s
+usual servers-backups 8m56s
+usual servers-tools 4m28s
 usual servers-operator 7m05s
 usual on-call not measured
 usual console 8m22s
-usual all-options 1m22s
-usual compat-quorum 10m29s
+usual all-options 0m50s
+usual zookeeper 18m01s
+usual compat-quorum 5m11s
 usual compat-procedures 5m23s
-usual compat-migration not measured
-usual compat-clients not measured
+usual compat-migration 15m18s
+usual compat-clients 5m39s
 usual compat-security 12m07s
 usual compat-backups 5m56s
 usual compat-tools not measured
 usual systems-kafka 2m22s
 usual systems 6m48s
-usual compose not measured
+usual compose 14m15s
 usual arm64 not measured
-usual gitops 0m36s
+usual gitops 0m17s
 usual alerts not measured
-usual zookeeper 20m25s
 usual zookeeper-security not measured
 usual sim-other-defects not measured
 usual sim-mistakes-defects not measured
@@ -170,7 +170,7 @@ usual sim-interruptions 8m24s
 usual sim-defects not measured
 usual guards-access not measured
 usual guards-others not measured
-usual power-cuts 5m45s
+usual power-cuts 6m23s
 usual faults not measured
 usual life-cycle 5m44s
 usual year-leak not measured
@@ -184,25 +184,26 @@ usual fresh-contention not measured
 usual kubernetes-api 5m51s
 usual kubernetes-1.30 not measured
 usual kubernetes-1.37 not measured
-usual pods-install 8m55s
+usual pods-install 21m57s
+usual pods-upgrade-0.3 not measured
 usual pods-upgrade-0.2 13m16s
 usual pods-upgrade-0.1 not measured
 usual pods-tools 9m48s
 usual pods-runbooks 7m02s
 usual pods-members 8m51s
 usual pods-lost-nodes 13m20s
-usual pods-healing 12m51s
+usual pods-healing 10m29s
 usual pods-rejected-specs 5m54s
 usual pods-platform 16m33s
 usual pods-ipv6 3m58s
-usual pods-restores not measured
-usual pods-disasters 6m48s
+usual pods-restores 12m29s
+usual pods-disasters 4m55s
 usual pods-copies 8m36s
-usual pods-security not measured
+usual pods-security 12m38s
 usual pods-cert-manager 14m31s
 usual pods-adopt 24m40s
 usual pods-migration 17m48s
-usual pods-release not measured
+usual pods-release 4m16s
 usual pods-soak-1 not measured
 usual pods-soak-2 not measured
 usual pods-pauses not measured
