@@ -78,6 +78,7 @@ test.for([
 });
 
 test.for([
+  ["0034-fast-failover", "No page is named '0034-fast-failover'"],
   ["decisions/9999-none", "No page is named 'decisions/9999-none'"],
   ["docter", "No page is named 'docter': did you mean 'tools/doctor'?"],
   ["../package.json", "No page is named '../package.json': 'ensemble docs' lists them"],

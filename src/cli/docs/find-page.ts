@@ -50,8 +50,10 @@ export function findOtherMatches(given: string, found: string, names: readonly s
 
 /** A decision record keeps its number when it is renamed, so the number identifies it. */
 function findDecision(wanted: string, names: readonly string[]): string | undefined {
-  const number = /^(?:(?:internals\/)?decisions\/)?(\d{4})-[^/]+$/u.exec(wanted)?.[1];
-  if (number === undefined) return undefined;
+  const [, number, title] = /^(?:(?:internals\/)?decisions\/)?(\d{4})(-[^/]+)$/u.exec(wanted) ?? [];
+  // With a current title, a wrong number is a typo.
+  if (title === undefined || names.some((name) => name.split(/\d{4}/u)[1] === title))
+    return undefined;
   return names.find((name) => name.startsWith(`internals/decisions/${number}-`));
 }
 
