@@ -182,11 +182,12 @@ describe("LocalEnsemble", () => {
     const { id, pid, adminAddress } = members.find(({ role }) => role === "follower")!;
     allowExit("SIGKILL");
     process.kill(pid!, "SIGKILL");
-    // The member may restart before its admin port is seen to be taken.
+    const now = () => run.local.report().find((member) => member.id === id)!;
+    // The port is taken during the restart, by a program that never answers. That costs one start.
+    run.events.length = 0;
+    await run.next("memberStarted");
     allowExit("exit code 1");
     await occupy(adminAddress);
-    const now = () => run.local.report().find((member) => member.id === id)!;
-    await expect.poll(() => now().role).toBe("none");
     await expect.poll(() => now().role).toBe("follower");
     expect(now().adminAddress).not.toBe(adminAddress);
     await run.stop();

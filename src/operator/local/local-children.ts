@@ -69,6 +69,25 @@ export function writeChildren(
   }
 }
 
+/**
+ * Moves a stopped member off the admin or metrics port that another program has taken. Its other
+ * settings stay, because only the planner may change them.
+ *
+ * @throws PortError, FileError
+ */
+export async function renewMemberPorts(folder: LocalFolder, sid: number): Promise<void> {
+  await folder.renewPorts(sid);
+  const { adminPort, metricsPort } = folder.portsOf(sid);
+  const { settingsFile } = folder.pathsOf(sid);
+  const old = readTextIfExists(settingsFile) ?? "";
+  const text = old
+    .replace(/(?<=^admin\.serverPort=)\d+$/mu, String(adminPort))
+    .replace(/(?<=^metricsProvider\.httpPort=)\d+$/mu, String(metricsPort));
+  if (text === old) return;
+  folder.record({});
+  writeAtomically(settingsFile, text);
+}
+
 function renderSettingsOf(
   folder: LocalFolder,
   sid: number,

@@ -26,6 +26,7 @@ import { planEnsemble, type EnsembleWanted } from "../plan/index.ts";
 import { Announcer, type EnsembleEvent } from "./announcer.ts";
 import { executeAction } from "./execute-action.ts";
 import { explainMember } from "./explain-member.ts";
+import { renewMemberPorts } from "./local-children.ts";
 import { LocalFolder, type LocalFolderOptions } from "./local-folder.ts";
 import type { MemberEvent, MemberReport } from "./local-member.ts";
 import { LocalProcesses } from "./local-processes.ts";
@@ -88,8 +89,6 @@ export class LocalEnsemble {
   #failure: Error | null = null;
   readonly #failedHandOvers = new FailedHandOvers();
   #quorumSeenMs: number | null = null;
-  /** Members that have failed since the last pass. */
-  readonly #failedSids = new Set<number>();
   /** The error of the last pass if it failed, so that a repetition is not reported. */
   #lastError: string | null = null;
 
@@ -106,9 +105,13 @@ export class LocalEnsemble {
       },
       onEvent: (event) => {
         onEvent(event);
-        if (event.kind === "memberFailed") this.#failedSids.add(event.id);
         if (event.kind === "memberFailed" || event.kind === "memberStopped") this.#delay.wake();
       },
+      // Not part of a pass, which may be waiting for the program that has taken the admin port.
+      beforeRestart: (sid) =>
+        renewMemberPorts(folder, sid).catch((error: unknown) => {
+          if (!this.#isStopping) this.#noteFailure(error);
+        }),
       onFailure: (error) => this.#fail(error),
     });
     this.#members = new NetworkMemberAccess({
@@ -221,7 +224,6 @@ export class LocalEnsemble {
   async #reconcileOnce(signal: AbortSignal): Promise<number> {
     const ensemble = this.#ensemble;
     const wanted = wantedOf(ensemble);
-    await this.#renewPorts();
     let observation = await this.#observe(ensemble, false, signal);
     let step = planEnsemble(wanted, observation.observed);
     if (needsAction(step)) {
@@ -240,15 +242,6 @@ export class LocalEnsemble {
       return POLL_MS;
     }
     return this.#act(ensemble, step, observation, signal);
-  }
-
-  /** Renews the ports of failed members, because another program may have taken their old ones. */
-  async #renewPorts(): Promise<void> {
-    const sids = [...this.#failedSids];
-    this.#failedSids.clear();
-    for (const sid of sids) {
-      if (this.#processes.members.get(sid)?.isRunning === false) await this.#folder.renewPorts(sid);
-    }
   }
 
   /** @param isFresh - whether to read everything again, even if it is known. */

@@ -18,6 +18,8 @@ export interface LocalProcessesOptions {
   /** Returns what a member is created from, except the clock and the listener. */
   readonly describe: (sid: number) => Omit<LocalMemberOptions, "clock" | "onEvent">;
   readonly onEvent: (event: MemberEvent) => void;
+  /** A failed member restarts only after this has settled. A rejection goes to `onFailure`. */
+  readonly beforeRestart: (sid: number) => Promise<void>;
   /** Called when the processes cannot run. The caller must then stop them. */
   readonly onFailure: (error: Error) => void;
 }
@@ -26,6 +28,8 @@ export interface LocalProcessesOptions {
 export class LocalProcesses {
   readonly #options: LocalProcessesOptions;
   readonly #members = new Map<number, LocalMember>();
+  /** The members that wait for `beforeRestart`. */
+  readonly #preparing = new Set<number>();
   /** Resolves when all processes have ended after `stop()`. */
   readonly stopped: Promise<void>;
   #sizes: ObservedChildren["sizes"] = { members: null, observers: null };
@@ -99,7 +103,15 @@ export class LocalProcesses {
 
   #onEvent(event: MemberEvent): void {
     this.#options.onEvent(event);
+    if (event.kind === "memberFailed" && this.#goal === "run") void this.#prepareRestart(event.id);
     if (event.kind === "memberFailed" || event.kind === "memberStopped") this.#settle();
+  }
+
+  async #prepareRestart(sid: number): Promise<void> {
+    this.#preparing.add(sid);
+    await this.#options.beforeRestart(sid).catch((error: unknown) => this.#fail(toError(error)));
+    this.#preparing.delete(sid);
+    this.#settle();
   }
 
   /** Does everything that can be done now, and schedules the next call if there will be more. */
@@ -120,6 +132,7 @@ export class LocalProcesses {
   #plan(): ProcessAction {
     const nowMs = this.#options.clock.monotonicMs();
     const processes = [...this.#members]
+      .filter(([sid]) => !this.#preparing.has(sid))
       .sort(([a], [b]) => a - b)
       .map(([sid, member]) => member.observeProcess(this.isWanted(sid), nowMs));
     return planProcesses({ goal: this.#goal, hasServed: this.#hasServed, processes }, nowMs);
@@ -139,7 +152,7 @@ export class LocalProcesses {
         if (action.untilMs !== null) this.#settleAt(action.untilMs);
         return true;
       case "none":
-        this.#resolveStopped();
+        if (this.#preparing.size === 0) this.#resolveStopped();
         return true;
       case "giveUp":
         this.#fail(new OperatorError("START_FAILED", this.#explain(action.reason)));
