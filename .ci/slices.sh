@@ -144,7 +144,7 @@ usual servers-features 2m27s
 usual servers-security 3m17s
 usual servers-backups 8m56s
 usual servers-tools 4m28s
-usual servers-operator 7m05s
+usual servers-operator 4m06s
 usual on-call not measured
 usual console 8m22s
 usual all-options 0m50s
