@@ -103,7 +103,9 @@ check_records() {
   count_records
   open=$({ open_slices release; open_slices extended; unexplained_slices; } | xargs)
   echo "The release is blocked by: ${open:-nothing}"
-  [[ ! $open ]]
+  [[ $open ]] || return 0
+  echo "See each result with --list. '.ci/nightly extended' and '.ci/nightly' run the missing slices"
+  return 1
 }
 
 format_seconds() { printf '%dm%02ds' $(($1 / 60)) $(($1 % 60)); }
@@ -139,4 +141,5 @@ write_durations() {
     fi
     echo "usual $name ${durations[$name]-not measured}"
   done >>.ci/slices.sh
+  echo "Wrote the durations to .ci/slices.sh. Like any change, that voids the passes of the release suite"
 }
