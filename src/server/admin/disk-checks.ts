@@ -20,11 +20,11 @@ export function quarantineCheck(storage: Storage): ReadinessCheck {
   return () => (storage.isDamaged ? quarantined : null);
 }
 
-/** Returns a cause if the disk is full, or has been stalled for `stallLimitMs`; otherwise null. */
-export function diskCause(condition: DiskCondition, stallLimitMs: number): ReadinessCause | null {
+/** Returns a cause if the disk is full or stalled; otherwise null. */
+export function diskCause(condition: DiskCondition): ReadinessCause | null {
   if (condition.isFull) return full;
-  if (condition.syncingForMs < stallLimitMs) return null;
-  const seconds = Math.round(condition.syncingForMs / 1000);
+  if (condition.stalledForMs === 0) return null;
+  const seconds = Math.round(condition.stalledForMs / 1000);
   return {
     code: "disk-stalled",
     message: `A disk write has been blocked for ${seconds} s`,

@@ -149,8 +149,7 @@ export class Probes {
   }
 
   #checkDisk(): ReadinessCause | null {
-    const { parts, config } = this.#facts;
-    if (parts === undefined) return null;
-    return diskCause(parts.replica.diskCondition, config.diskStallLimitMs);
+    const { parts } = this.#facts;
+    return parts === undefined ? null : diskCause(parts.replica.diskCondition);
   }
 }

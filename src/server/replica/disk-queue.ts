@@ -17,6 +17,12 @@ export interface StateEnd {
   readonly configText: string;
 }
 
+interface DiskQueueOptions {
+  readonly storage: Storage;
+  readonly logger: Logger;
+  readonly diskStallLimitMs: number;
+}
+
 export interface DiskQueueHandlers {
   /** Called when everything up to `seq` is durable. */
   persisted(seq: number): void;
@@ -37,6 +43,7 @@ export class DiskQueue {
   readonly #storage: Storage;
   readonly #handlers: DiskQueueHandlers;
   readonly #space: DiskSpace;
+  readonly #stallLimitMs: number;
   readonly #ops = new Fifo<DiskOp>();
   /** Bytes of the appends that are not durable yet. */
   #waitingBytes = 0;
@@ -45,8 +52,14 @@ export class DiskQueue {
   #idle: Promise<void> = Promise.resolve();
   /** Start of the current fsync. Not set during a state replacement, which may take long. */
   #syncingSinceMs: number | undefined;
+  /** Its age when a tick first found it slow. */
+  #seenSlowAtMs = Infinity;
 
-  constructor(storage: Storage, logger: Logger, handlers: DiskQueueHandlers) {
+  constructor(
+    { storage, logger, diskStallLimitMs }: DiskQueueOptions,
+    handlers: DiskQueueHandlers,
+  ) {
+    this.#stallLimitMs = diskStallLimitMs;
     this.#storage = storage;
     this.#handlers = handlers;
     this.#space = new DiskSpace(logger);
@@ -58,7 +71,7 @@ export class DiskQueue {
       isFull,
       fullForMs,
       waitingBytes: this.#waitingBytes,
-      syncingForMs: this.syncingForMs,
+      stalledForMs: this.isStalled ? this.#syncingForMs() : 0,
     };
   }
 
@@ -72,7 +85,20 @@ export class DiskQueue {
     return this.#waitingBytes > WAITING_BYTES_MAX && this.#space.isFull;
   }
 
-  get syncingForMs(): number {
+  /** An fsync that spans a pause of this process gets a quarter of the limit afterwards. */
+  get isStalled(): boolean {
+    const limitMs = this.#stallLimitMs;
+    return this.#syncingForMs() >= Math.max(limitMs, this.#seenSlowAtMs + limitMs / 4);
+  }
+
+  /** Call in each turn: it shows that the process is running. */
+  tick(): void {
+    const ageMs = this.#syncingForMs();
+    const isSlow = ageMs >= this.#stallLimitMs / 2;
+    this.#seenSlowAtMs = isSlow ? Math.min(this.#seenSlowAtMs, ageMs) : Infinity;
+  }
+
+  #syncingForMs(): number {
     if (this.#syncingSinceMs === undefined || this.#space.isFull) return 0;
     return performance.now() - this.#syncingSinceMs;
   }

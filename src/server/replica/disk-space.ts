@@ -13,8 +13,8 @@ export interface DiskCondition {
   readonly fullForMs: number;
   /** Bytes of transactions that wait for the disk, full or not. */
   readonly waitingBytes: number;
-  /** Milliseconds since the current fsync began; 0 when there is none. */
-  readonly syncingForMs: number;
+  /** Milliseconds since the current fsync began; 0 unless it counts as stalled. */
+  readonly stalledForMs: number;
 }
 
 /**

@@ -54,8 +54,6 @@ export class Replica {
   readonly #repair: TreeRepair;
   readonly #commits: CommitRecord;
   #election: ElectionNetwork | undefined;
-  /** The age of the current fsync when a turn first found it slow. */
-  #slowSyncSeenMs = Infinity;
 
   constructor(first: LoadedState, options: ReplicaOptions, listener: ReplicaListener) {
     this.#options = options;
@@ -70,7 +68,7 @@ export class Replica {
       flush: () => this.#flush(),
     });
     this.#state = new ReplicatedTree(first, options);
-    this.#disk = new DiskQueue(options.storage, options.logger, {
+    this.#disk = new DiskQueue(options, {
       persisted: (seq) => {
         this.schedule();
         this.peer.persisted(seq);
@@ -142,10 +140,8 @@ export class Replica {
     return this.#disk.condition;
   }
 
-  /** An fsync that spans a pause of this process gets a quarter of the limit afterwards. */
   get isDiskStalled(): boolean {
-    const [{ syncingForMs }, limitMs] = [this.#disk, this.#options.diskStallLimitMs];
-    return syncingForMs >= Math.max(limitMs, this.#slowSyncSeenMs + limitMs / 4);
+    return this.#disk.isStalled;
   }
 
   /** The largest request size accepted by all servers that will receive its transaction. */
@@ -236,9 +232,7 @@ export class Replica {
   }
 
   #work(nowMs: number): void {
-    const { syncingForMs } = this.#disk;
-    const isSlow = syncingForMs >= this.#options.diskStallLimitMs / 2;
-    this.#slowSyncSeenMs = isSlow ? Math.min(this.#slowSyncSeenMs, syncingForMs) : Infinity;
+    this.#disk.tick();
     if (this.#disk.isOverfull) this.peer.stepDown("The disk and the write queue are full");
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
