@@ -208,6 +208,15 @@ function testObjectStore({ open, commit }: Service): void {
     }
   });
 
+  test("does not take a gateway's page for an empty listing", async () => {
+    proxy.fault = (_, response) =>
+      Boolean(
+        response.writeHead(200, { "content-type": "text/html" }).end("<html><p>Sign in</p></html>"),
+      );
+    const message = expect.stringContaining("the response is not") as unknown;
+    await expect(store.list("a")).rejects.toMatchObject({ code: "unavailable", message });
+  });
+
   test("times out on a hung connection", async () => {
     proxy.fault = () => true;
     for (const error of await failuresOf(await open(location, {}, IMPATIENT))) {

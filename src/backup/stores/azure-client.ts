@@ -67,9 +67,12 @@ function httpClientOf(transport: BucketTransport): IHttpClient {
       const headers = request.headers.clone();
       for (const name of headers.headerNames()) headers.remove(name);
       for (const [name, value] of Object.entries(reply.headers)) headers.set(name, value);
-      return request.streamResponseStatusCodes?.has(status) === true
-        ? { request, status, headers, readableStreamBody: reply.body }
-        : { request, status, headers, bodyAsText: await readText(reply) };
+      if (request.streamResponseStatusCodes?.has(status) === true)
+        return { request, status, headers, readableStreamBody: reply.body };
+      const bodyAsText = await readText(reply);
+      if (/[?&]comp=list/u.test(request.url) && !bodyAsText.includes("<Blobs"))
+        throw new Error("the response is not a listing of blobs");
+      return { request, status, headers, bodyAsText };
     },
   };
 }

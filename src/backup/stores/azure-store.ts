@@ -19,7 +19,7 @@ import { BucketTransport, type RequestLimits } from "./bucket-transport.ts";
 const PAGE_SIZE = 500;
 
 interface Listed {
-  readonly segment?: BlobHierarchyListSegment;
+  readonly segment: BlobHierarchyListSegment;
   readonly continuationToken?: string;
 }
 
@@ -58,7 +58,6 @@ export class AzureStore extends BucketStore {
       });
       return (await pages.next()).value as Listed;
     });
-    if (segment === undefined) throw new Error("the response is not a listing of blobs");
     const objects = segment.blobItems
       // A hierarchical namespace lists its directories as blobs.
       .filter(({ metadata }) => metadata?.["hdi_isfolder"] !== "true")

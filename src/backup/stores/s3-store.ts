@@ -57,6 +57,9 @@ export class S3Store extends BucketStore {
     const below = { Bucket: this.#location.bucket, Prefix: prefix, Delimiter: delimiter };
     const request = { ...below, StartAfter: after, ContinuationToken: token };
     const page = await this.#client.send(new ListObjectsV2Command(request));
+    // The library reads any XML or HTML document as an empty listing.
+    if ((page.IsTruncated ?? page.Name ?? page.KeyCount ?? page.Contents) === undefined)
+      throw new Error("the response is not an S3 listing");
     const { Contents = [], CommonPrefixes = [], NextContinuationToken: next } = page;
     const objects = Contents.map(({ Key = "", Size = null }) => ({ name: Key, bytes: Size }));
     return { objects, folders: CommonPrefixes.map(({ Prefix = "" }) => Prefix), next };
