@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import {
   existsSync,
+  fsyncSync,
   lstatSync,
   readlinkSync,
   realpathSync,
@@ -31,6 +32,7 @@ export async function writeFile(file: string, lines: Iterable<string>): Promise<
     const target = followLinks(file);
     if (typeof target === "number") {
       for (const block of blocksOf(lines)) writeFileSync(target, block);
+      fsyncSync(target);
       return;
     }
     tempFile = path.join(path.dirname(target), `.${path.basename(target)}.${randomUUID()}`);
