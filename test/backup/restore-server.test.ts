@@ -173,6 +173,7 @@ test("inspect verify tells an interrupted join from corruption", async () => {
   const verify = () => runCommands([registerInspect], ["inspect", "verify", data, log]);
   const { error, remarks } = await verify();
   expect([error, remarks.join()]).toEqual([undefined, expect.stringContaining("No log confirms")]);
+  expect(remarks.join()).toMatch(/Digest mismatch .* which a fuzzy snapshot may explain/u);
   const served = { ...plainVolume, committedZxid: zxid - 1n };
   writeFileSync(volumeFileOf(data), formatVolumeRecord(served));
   expect(String((await verify()).error)).toContain("Digest mismatch");

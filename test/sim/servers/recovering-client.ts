@@ -63,6 +63,7 @@ export class RecoveringClient {
       ...clientDefaults,
       sessionTimeoutMs: world.options.sessionTimeoutMs,
       connectTimeoutMs: 500,
+      handshakeShare: 1 / Math.max(3, world.servers.length),
       readOnly: false,
       renewSession: true,
       recoveryAttemptsMax: 2 * world.servers.length,
