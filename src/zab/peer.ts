@@ -8,7 +8,14 @@
  * acknowledged transaction is never forgotten.
  */
 import { assert } from "../base/index.ts";
-import { PeerState, QuorumConfigError, WireError, plainVolume, runOf } from "../wire/index.ts";
+import {
+  DISPLACED_VOTE,
+  PeerState,
+  QuorumConfigError,
+  WireError,
+  plainVolume,
+  runOf,
+} from "../wire/index.ts";
 import type { MemoryLimit, LinkPacket, Notification, Standing, Run } from "../wire/index.ts";
 import { epochsUpTo, zxidEpoch, type Ancestry } from "../wire/index.ts";
 import { finishAdoption, settleHistory, standingOf } from "./branches/naming.ts";
@@ -299,6 +306,12 @@ export class Peer {
 
   receiveNotification(from: bigint, notification: Notification): void {
     if (this.#isFenced()) return;
+    if (notification.leader === DISPLACED_VOTE) {
+      // It only asks for the membership, and says nothing about the member with its id.
+      if (this.#role === undefined) this.#search.receive(from, notification);
+      else this.#sendVote(from);
+      return;
+    }
     const { electionTimeout, leaseSupport, masters, configs, nowMs } = this.#context;
     electionTimeout.heardFrom(from, nowMs);
     if (configs.isMember(from)) leaseSupport.receiveVote(from, notification, nowMs);

@@ -28,6 +28,8 @@ interface Heard {
   /** The server that it votes for, or follows. */
   readonly leader: bigint;
   readonly isIncomplete: boolean;
+  /** A displaced machine has used this id since. The entry can still veto, but not support. */
+  readonly isDoubtful?: true;
 }
 
 export class OtherVoters {
@@ -57,8 +59,8 @@ export class OtherVoters {
     const isVoting = state === PeerState.looking || leader === sid;
     if (unprovenText !== undefined && mayBeRetired && isVoting) return false;
     if (leader === DISPLACED_VOTE) {
-      // The sender may not be the voter of that id, whose history is thus unknown.
-      this.#heard.delete(from);
+      const earlier = this.#heard.get(from);
+      if (earlier !== undefined) this.#heard.set(from, { ...earlier, isDoubtful: true });
       return false;
     }
     // If the sender reports no standing, only its candidate's history is known.
@@ -163,7 +165,7 @@ export class OtherVoters {
     const { volume, configs, voters, sid, nowMs } = this.#context;
     this.#startedAtMs ??= nowMs;
     if (configs.isChangeable || volume.branch?.origin?.cause !== "recovery") return false;
-    const areAllHeard = voters.sids.every((one) => one === sid || this.#heard.has(one));
+    const areAllHeard = voters.sids.every((one) => one === sid || this.#present(one) !== undefined);
     return !areAllHeard && nowMs - this.#startedAtMs < SURVIVOR_WAIT_MS;
   }
 
@@ -190,7 +192,7 @@ export class OtherVoters {
     const isHeld = voters.sids.some(
       (one) => (this.#heard.get(one)?.standing.lastZxid ?? 0n) >= lostZxid,
     );
-    const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#heard.get(one)));
+    const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#present(one)));
     if (!areAllHere || (isHeld && this.#isQuorum(isWhole, false))) return false;
     if (isHeld) voteForHolder(this.#context, lostZxid);
     else acceptShortLog(this.#context, lostZxid);
@@ -213,6 +215,11 @@ export class OtherVoters {
     return sinceMs < 2 * timing.rebroadcastMinMs || this.#isQuorum(isAble, false);
   }
 
+  #present(sid: bigint): Heard | undefined {
+    const heard = this.#heard.get(sid);
+    return heard?.isDoubtful === true ? undefined : heard;
+  }
+
   #isCompatible({ standing, state }: Heard): boolean {
     const own = standingOf(this.#context);
     return state === PeerState.looking ? mayVoteTogether(own, standing) : mayFollow(own, standing);
@@ -222,7 +229,7 @@ export class OtherVoters {
     const { sid, configs } = this.#context;
     let mask = withOwn ? configs.electors.bit(sid) : 0;
     for (const [voter, heard] of this.#heard)
-      if (counts(heard)) mask |= configs.electors.bit(voter);
+      if (heard.isDoubtful !== true && counts(heard)) mask |= configs.electors.bit(voter);
     return configs.electors.isQuorum(mask, "election");
   }
 }

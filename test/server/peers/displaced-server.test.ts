@@ -10,6 +10,7 @@ import {
   decodeElectionGreeting,
   decodeNotification,
   makeZxid,
+  PeerState,
   plainVolume,
 } from "../../../src/wire/index.ts";
 import { Peer } from "../../../src/zab/index.ts";
@@ -26,15 +27,33 @@ function failLookups(): void {
   });
 }
 
-function voter(sid: bigint, counter: number, more = {}) {
+const short = { isIncomplete: true, isShort: true, committedZxid: makeZxid(1, 9) };
+
+function voter(sid: bigint, counter: number, more = {}, disk = {}) {
   const volume = { ...plainVolume, historyId: "h", branch: { isSettled: true }, ...more };
   const peer = new Peer({
     sid,
     logger,
-    timing: { tickMs: 2000, initLimitTicks: 10, rebroadcastMinMs: 200, electionTimeoutMs: 1000 },
+    newHistoryId: "abcdef0123456789",
+    timing: {
+      tickMs: 2000,
+      syncLimitTicks: 5,
+      finalizeWaitMs: 200,
+      rebroadcastMaxMs: 60_000,
+      initLimitTicks: 10,
+      rebroadcastMinMs: 200,
+      electionTimeoutMs: 1000,
+    },
     membership: { voters: [1n, 2n, 3n], observers: [], version: 0n, text: "" },
     historyLimits: {},
-    disk: { lastZxid: makeZxid(1, counter), currentEpoch: 1, acceptedEpoch: 1, recent: [], volume },
+    disk: {
+      lastZxid: makeZxid(1, counter),
+      currentEpoch: 1,
+      acceptedEpoch: 1,
+      recent: [],
+      volume,
+      ...disk,
+    },
   } as never);
   peer.tick(1);
   return { peer, vote: peer.ready().notifications[0]!.notification };
@@ -75,11 +94,46 @@ test("its vote is ignored, and does not tell short disks that their writes are l
   expect(whole.ready()).toMatchObject({ events: [], notifications: [] });
   expect(vote.zxid).toBe(-1n);
 
-  const short = { isIncomplete: true, isShort: true, committedZxid: makeZxid(1, 9) };
   const { peer } = voter(1n, 5, short);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
   peer.receiveNotification(3n, vote);
   expect(peer.isIncomplete).toBe(true);
   peer.receiveNotification(3n, voter(3n, 2).vote);
   expect(peer.isIncomplete).toBe(false);
+});
+
+test("an earlier vote with its id no longer completes the voters", async () => {
+  const { peer } = voter(1n, 5, short);
+  peer.receiveNotification(3n, voter(3n, 2).vote);
+  peer.receiveNotification(3n, await displacedVote());
+  peer.receiveNotification(2n, voter(2n, 5, short).vote);
+  expect(peer.isIncomplete).toBe(true);
+});
+
+test("empty disks keep waiting for the member that has data", async () => {
+  const empty = { lastZxid: 0n, currentEpoch: 0, acceptedEpoch: 0, volume: plainVolume };
+  const { peer, vote } = voter(1n, 0, {}, empty);
+  peer.receiveNotification(3n, voter(3n, 5, short).vote);
+  peer.receiveNotification(3n, await displacedVote());
+  peer.receiveNotification(2n, { ...vote, leader: 2n, electionEpoch: 9n });
+  peer.tick(300);
+  expect(peer.role).toBe("looking");
+});
+
+test("a server that is joining the leader with its id answers, and goes on", async () => {
+  const [{ peer }, { vote }] = [voter(1n, 9), voter(3n, 9)];
+  peer.receiveNotification(2n, { ...vote, state: PeerState.following });
+  peer.receiveNotification(3n, { ...vote, state: PeerState.leading });
+  peer.ready();
+  peer.receiveNotification(3n, await displacedVote());
+  expect(peer.leaderSid).toBe(3n);
+  expect(peer.ready()).toMatchObject({ events: [], notifications: [{ to: 3n }] });
+});
+
+test("a winner does not take it for a defector", async () => {
+  const { peer, vote } = voter(1n, 9);
+  peer.receiveNotification(2n, vote);
+  for (const nowMs of [300, 2500]) peer.tick(nowMs);
+  peer.receiveNotification(3n, { ...(await displacedVote()), electionEpoch: 50n });
+  expect(peer.leaderSid).toBe(1n);
 });
