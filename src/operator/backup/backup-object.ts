@@ -39,7 +39,7 @@ const READY = ["Listed", "Archiving", "Suspended", "Complete"];
 const STALLED = ["Refused", "Failed", "NotListed"];
 
 /** How a LimitRange rejects a pod. It admits the members, so their resources are within it. */
-const OUT_OF_RANGE = /(minimum \w+|maximum memory) usage per|limit to request ratio per/u;
+const OUT_OF_RANGE = /(minimum \S+|maximum memory) usage per|limit to request ratio per/u;
 
 /** Returns an object with its spec. */
 export function readOwner<Spec>(object: KubeObject): BackupOwner<Spec> {

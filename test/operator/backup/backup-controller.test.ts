@@ -1117,6 +1117,7 @@ test("an archiver keeps its resources until its store or schedule sets others", 
 
 test.each([
   ["minimum memory usage per Container is 1Gi, but request is 256Mi", "2Gi", "2Gi"],
+  ["minimum ephemeral-storage usage per Container is 2Gi", "2Gi", "2Gi"],
   ["memory max limit to request ratio per Container is 1", "2Gi", "2Gi"],
   ["exceeded quota: team", "2Gi", "256Mi"],
   ["exceeded quota: team", "100Mi", "100Mi"],
