@@ -43,6 +43,7 @@ async function sendRareRequests(port: number): Promise<void> {
   await send(OpCode.getEphemerals, "/");
   await send(OpCode.multiRead, OpCode.getData, false, -1, "/a", false, -1, true, -1);
   await send(OpCode.whoAmI);
+  await client.call(-2, OpCode.ping, () => undefined);
   await client.close();
 }
 
@@ -69,6 +70,7 @@ async function countOperations(program: "ensemble" | "apache-3.10") {
   const counts = Object.fromEntries(found.map(([, name, value]) => [name!, Number(value)]));
   // The number of pings depends on the time taken.
   const { op_count_ping: pings, op_count_total: total, ...rest } = counts;
+  expect(pings).toBeGreaterThan(0);
   return { ...rest, withoutPings: total - pings };
 }
 

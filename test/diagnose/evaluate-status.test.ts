@@ -159,6 +159,13 @@ describe("session keys", () => {
     expect(evaluate(three, ...own.with(2, follows(3))).problems).toContain("lacksSessionKey");
   });
 
+  test("defer a pending restart while they differ", () => {
+    const own = having("Session keys: a1 used a1", "Awaiting restart: tickTime");
+    expect(evaluate(three, ...own).next[0]).toMatch(/^restart .* to apply tickTime/u);
+    const { next } = evaluate(three, ...own.with(2, follows(3)));
+    expect(next.join("\n")).toMatch(/^once the ensemble is healthy, restart .* tickTime/mu);
+  });
+
   test("protect nothing while the file lists ZooKeeper's scheme", () => {
     const { next } = evaluate(three, ...having("Session keys: zookeeper used zookeeper"));
     expect(next.join()).toContain("protect nothing");

@@ -35,7 +35,9 @@ export class RetentionChecker {
     step();
     // A client that has dialled this server again replaces its own connection.
     const isReplaced = ({ sessionId }: ClientConnection): boolean =>
-      [...connections].some((one) => one.sessionId === sessionId && !wereOpen.has(one));
+      [...connections].some(
+        (one) => one.sessionId === sessionId && one.isOpen && !wereOpen.has(one),
+      );
     if (hasLeases && !replica.isDiskStalled)
       this.#closed.push(...open.filter((one) => !one.isOpen && !isReplaced(one)));
   }
