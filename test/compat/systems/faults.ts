@@ -4,6 +4,7 @@ import { expect } from "vitest";
 import { registerAdminCommands } from "../../../src/cli/admin/command.ts";
 import type { EnsembleClient } from "../../../src/index.ts";
 import { linesOf } from "../../cli/support/run-commands.ts";
+import { askFourLetterWord } from "../../support/clients/four-letter-word.ts";
 import type { Stage } from "./support.ts";
 
 interface Workload {
@@ -34,6 +35,9 @@ export function keepConnected(stage: Stage, workload: Workload): Promise<void> {
     await makeLeader(stage, id);
     const neighbour = await ensemble.client(id);
     await during(workload, async () => {
+      // Just before a heartbeat, a 10 s session has only 3.3 s left of its read timeout.
+      await nextHeartbeat(ensemble.clientPort(id), before.address);
+      await neighbour.sync();
       await ensemble.pause(id);
       // The deposed leader finds a write waiting, even if the system is idle.
       const others = ensemble.ids.filter((other) => other !== id);
@@ -78,6 +82,16 @@ async function during({ job }: Workload, step: () => Promise<unknown>): Promise<
   };
   const stepping = step().finally(() => (isOver = true));
   await Promise.all([working(), stepping]).finally(() => stepping);
+}
+
+async function nextHeartbeat(port: number, address: string): Promise<void> {
+  const sent = async () => {
+    const lines = (await askFourLetterWord("127.0.0.1", port, "stat")).split("\n");
+    const line = lines.find((one) => one.includes(`/${address}[`));
+    return Number(/sent=(\d+)/u.exec(line ?? "")?.[1]);
+  };
+  const count = await sent();
+  await expect.poll(sent).toBeGreaterThan(count);
 }
 
 async function killLeader({ ensemble }: Stage, workload: Workload): Promise<void> {

@@ -48,6 +48,9 @@ export async function setStage(page: string) {
     onTestFailed(() => console.error(`${log}:\n${tail}`));
   };
 
+  for (const id of ensemble.ids)
+    showOnFailure(join(ensemble.member(id).folder, `ensemble-${id}.log`));
+
   const start = async (name: string, file: string, args: string[], env = {}) => {
     const server = await startServerProcess({ name, file, args, folder, clientPort: 0, env });
     showOnFailure(server.logPath);
