@@ -308,8 +308,8 @@ export class Peer {
     if (this.#isFenced()) return;
     if (notification.leader === DISPLACED_VOTE) {
       // It only asks for the membership, and says nothing about the member with its id.
-      if (this.#role === undefined) this.#search.receive(from, notification);
-      else this.#sendVote(from);
+      this.#search.doubt(from);
+      if (this.#role !== undefined) this.#sendVote(from);
       return;
     }
     const { electionTimeout, leaseSupport, masters, configs, nowMs } = this.#context;

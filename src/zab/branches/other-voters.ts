@@ -10,7 +10,6 @@ import {
   mayFollow,
   mayVoteTogether,
   newOrigin,
-  DISPLACED_VOTE,
   outranks,
   PeerState,
   type Notification,
@@ -50,6 +49,11 @@ export class OtherVoters {
     this.#heard.clear();
   }
 
+  doubt(sid: bigint): void {
+    const heard = this.#heard.get(sid);
+    if (heard !== undefined) this.#heard.set(sid, { ...heard, isDoubtful: true });
+  }
+
   /** Notes the sender of a vote, and returns whether its vote counts. */
   hear(from: bigint, { standing: told, state, leader, zxid, peerEpoch }: Notification): boolean {
     const { configs, sid } = this.#context;
@@ -58,11 +62,6 @@ export class OtherVoters {
     const mayBeRetired = told === undefined || (told.currentEpoch > 0 && told.lastZxid < version);
     const isVoting = state === PeerState.looking || leader === sid;
     if (unprovenText !== undefined && mayBeRetired && isVoting) return false;
-    if (leader === DISPLACED_VOTE) {
-      const earlier = this.#heard.get(from);
-      if (earlier !== undefined) this.#heard.set(from, { ...earlier, isDoubtful: true });
-      return false;
-    }
     // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
     const heard = { standing, state, leader, isIncomplete: zxid === -1n };

@@ -24,6 +24,10 @@ export class EarlyVotes {
     this.#votes.clear();
   }
 
+  forget(from: bigint): void {
+    this.#votes.delete(from);
+  }
+
   /** Returns the votes that arrived at `sinceMs` or later, and drops all. */
   take(sinceMs: number): [from: bigint, notification: Notification][] {
     const taken: [bigint, Notification][] = [];

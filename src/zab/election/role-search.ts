@@ -160,6 +160,12 @@ export class RoleSearch {
     if (this.#others.yieldIfAuthorised()) this.#isElecting = false;
   }
 
+  /** A displaced machine has used this id, so the earlier votes may have been its own. */
+  doubt(sid: bigint): void {
+    this.#others.doubt(sid);
+    this.#early.forget(sid);
+  }
+
   /** Keeps a vote for the next election. */
   keep(from: bigint, notification: Notification): void {
     const { outbox, nowMs } = this.#context;

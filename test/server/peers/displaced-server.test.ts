@@ -137,3 +137,15 @@ test("a winner does not take it for a defector", async () => {
   peer.receiveNotification(3n, { ...(await displacedVote()), electionEpoch: 50n });
   expect(peer.leaderSid).toBe(1n);
 });
+
+test("a vote with its id is not kept for the next election", async () => {
+  const [{ peer }, { vote }] = [voter(1n, 5, short), voter(2n, 9)];
+  peer.receiveNotification(3n, { ...vote, state: PeerState.following });
+  peer.receiveNotification(2n, { ...vote, state: PeerState.leading });
+  peer.receiveNotification(3n, voter(3n, 2).vote);
+  peer.receiveNotification(3n, await displacedVote());
+  peer.stepDown("The leader is gone");
+  peer.tick(50);
+  peer.receiveNotification(2n, voter(2n, 5, short).vote);
+  expect(peer.isIncomplete).toBe(true);
+});
