@@ -208,13 +208,24 @@ function testObjectStore({ open, commit }: Service): void {
     }
   });
 
-  test("does not take a gateway's page for an empty listing", async () => {
-    proxy.fault = (_, response) =>
-      Boolean(
-        response.writeHead(200, { "content-type": "text/html" }).end("<html><p>Sign in</p></html>"),
-      );
+  const servePage = (type: string): void => {
+    proxy.fault = (request, response) => {
+      response.setHeader("content-type", type);
+      request.resume().once("end", () => response.end("<html><p>Sign in</p></html>"));
+      return true;
+    };
+  };
+
+  test.each(["text/html", "text/xml"])("takes no gateway's %s for a listing", async (type) => {
+    servePage(type);
     const message = expect.stringContaining("the response is not") as unknown;
     await expect(store.list("a")).rejects.toMatchObject({ code: "unavailable", message });
+  });
+
+  test("takes no gateway's page for a stored object", async () => {
+    await store.create("a/1", []);
+    servePage("text/html");
+    await expect(store.create("a/2", [])).rejects.toMatchObject({ code: "unavailable" });
   });
 
   test("times out on a hung connection", async () => {

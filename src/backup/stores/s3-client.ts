@@ -4,8 +4,9 @@ import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import { statusOf } from "./bucket-errors.ts";
 import type { Failures, RetryPolicy } from "./bucket-retry-policy.ts";
 import type { S3Settings } from "./s3-settings.ts";
-import type { BucketTransport } from "./bucket-transport.ts";
+import type { BucketTransport, Reply } from "./bucket-transport.ts";
 
+type RawResponse = Pick<Reply, "headers" | "body"> & { readonly statusCode: number };
 type RetryStrategy = Extract<S3ClientConfig["retryStrategy"], { recordSuccess: unknown }>;
 type RetryToken = Parameters<RetryStrategy["recordSuccess"]>[0];
 
@@ -35,7 +36,24 @@ export function createS3Client(
       step: "initialize",
     },
   );
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      const result = await next(args);
+      rejectWebPage(result.response as RawResponse);
+      return result;
+    },
+    { step: "deserialize", priority: "low" },
+  );
   return client;
+}
+
+/** The SDK takes a gateway's login page for a success. Some stores also label replies as HTML. */
+function rejectWebPage({ statusCode, headers, body }: RawResponse): void {
+  if (statusCode !== 200 || headers["content-type"]?.startsWith("text/html") !== true) return;
+  const isFromStore = Object.keys(headers).some((name) => /^x-(amz|goog|guploader)/u.test(name));
+  if (isFromStore || headers["content-length"] === "0") return;
+  body.destroy();
+  throw new Error("the response is not from S3, but a web page");
 }
 
 /** Retries a rejected request if its key was rotated. The SDK refreshes only keys that expire. */
