@@ -145,49 +145,49 @@ usual site 0m49s
 usual workflows 0m01s
 usual dependencies not measured
 usual package 4m42s
-usual node-22 5m33s
-usual node-26 6m28s
+usual node-22 5m23s
+usual node-26 4m53s
 usual servers-quorum 7m41s
 usual servers-clients 3m55s
 usual servers-features 1m16s
 usual servers-security 2m53s
 usual servers-backups 8m56s
-usual servers-tools 4m28s
+usual servers-tools 4m12s
 usual servers-operator 4m06s
-usual on-call not measured
-usual console 8m22s
+usual on-call 7m20s
+usual console 3m31s
 usual all-options 0m50s
 usual zookeeper 18m36s
-usual compat-quorum 5m41s
-usual compat-procedures 5m23s
+usual compat-quorum 6m40s
+usual compat-procedures 1m51s
 usual compat-migration 9m17s
 usual compat-clients 4m13s
 usual compat-security 4m45s
-usual compat-backups 2m30s
-usual cloud-stores 7m39s
+usual compat-backups 3m48s
+usual cloud-stores 7m47s
 usual compat-tools 2m36s
-usual systems-dubbo 1m36s
-usual systems-flink 2m24s
-usual systems-hadoop 1m50s
-usual systems-kafka 2m22s
-usual systems-pulsar 1m47s
-usual systems-spark 3m22s
-usual systems 6m48s
+usual systems-dubbo 1m14s
+usual systems-flink 2m13s
+usual systems-hadoop 1m59s
+usual systems-kafka 1m52s
+usual systems-pulsar 2m16s
+usual systems-spark 3m49s
+usual systems 1m58s
 usual compose 10m41s
 usual arm64 2m26s
 usual gitops 0m17s
 usual alerts 3m22s
-usual zookeeper-security not measured
+usual zookeeper-security 11m38s
 usual sim-other-defects not measured
 usual sim-mistakes-defects 3m13s
 usual sim-rare-faults 16m37s
 usual sim-matrix 8m29s
 usual sim-interruptions 8m19s
-usual sim-joins 7m52s
+usual sim-joins 15m07s
 usual sim-defects not measured
 usual guards-access not measured
 usual guards-others not measured
-usual power-cuts 6m23s
+usual power-cuts 3m39s
 usual faults 10m29s
 usual life-cycle 5m44s
 usual year-leak not measured
@@ -198,30 +198,30 @@ usual fresh-properties 4m40s
 usual fresh-faults-3 8m57s
 usual fresh-faults-5 not measured
 usual fresh-contention not measured
-usual kubernetes-api 5m51s
-usual kubernetes-1.30 not measured
-usual kubernetes-1.37 not measured
+usual kubernetes-api 4m05s
+usual kubernetes-1.30 4m10s
+usual kubernetes-1.37 4m08s
 usual pods-install 7m15s
 usual pods-upgrade-0.3 8m24s
-usual pods-upgrade-0.2 13m16s
-usual pods-upgrade-0.1 not measured
+usual pods-upgrade-0.2 9m32s
+usual pods-upgrade-0.1 9m29s
 usual pods-tools 7m21s
 usual pods-runbooks 3m31s
-usual pods-members 8m51s
-usual pods-lost-nodes 13m20s
+usual pods-members 4m57s
+usual pods-lost-nodes 8m12s
 usual pods-healing 9m36s
-usual pods-clients not measured
-usual pods-failed-move not measured
-usual pods-webhook not measured
-usual pods-rejected-specs 5m54s
-usual pods-platform 16m33s
-usual pods-ipv6 3m58s
-usual pods-restores 12m29s
-usual pods-disasters 4m55s
-usual pods-cloud-stores not measured
-usual pods-copies 8m36s
+usual pods-clients 4m12s
+usual pods-failed-move 4m24s
+usual pods-webhook 5m17s
+usual pods-rejected-specs 3m36s
+usual pods-platform 17m25s
+usual pods-ipv6 3m27s
+usual pods-restores 10m23s
+usual pods-disasters 8m08s
+usual pods-cloud-stores 6m48s
+usual pods-copies 7m29s
 usual pods-security 13m05s
-usual pods-cert-manager 14m31s
+usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
 usual pods-migration 11m14s
 usual pods-release 4m16s
