@@ -180,7 +180,7 @@ usual alerts 3m22s
 usual zookeeper-security 11m38s
 usual sim-other-defects not measured
 usual sim-mistakes-defects 3m13s
-usual sim-rare-faults 16m37s
+usual sim-rare-faults 17m46s
 usual sim-matrix 8m29s
 usual sim-interruptions 8m19s
 usual sim-joins 15m07s
@@ -189,7 +189,7 @@ usual guards-access not measured
 usual guards-others not measured
 usual power-cuts 3m39s
 usual faults 10m29s
-usual life-cycle 5m44s
+usual life-cycle 12m41s
 usual year-leak not measured
 usual year not measured
 usual fresh-sims not measured
