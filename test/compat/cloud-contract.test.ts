@@ -228,6 +228,26 @@ function testObjectStore({ open, commit }: Service): void {
     await expect(store.create("a/2", [])).rejects.toMatchObject({ code: "unavailable" });
   });
 
+  test.each([
+    ["empty response", {}, ""],
+    ["JSON", { "content-type": "application/json", etag: 'W/"2-vyGp6PvFo4Rv"' }, "{}"],
+  ])("takes no gateway's %s for a stored object", async (_, headers, body) => {
+    await store.create("a/0", []);
+    proxy.fault = (request, response) => {
+      if (!commit.test(`${request.method} ${request.url}`)) return false;
+      request.resume().once("end", () => response.writeHead(200, headers).end(body));
+      return true;
+    };
+    for (const content of [Buffer.from("one"), Buffer.alloc(PART_BYTES + 1)]) {
+      await expect(store.create("a/1", [content])).rejects.toMatchObject({ code: "unavailable" });
+    }
+  });
+
+  test("stores an object although a proxy drops the ETag", async () => {
+    proxy.dropped = "etag";
+    expect(await store.create("a/1", [Buffer.from("one")])).toBe(true);
+  });
+
   test("times out on a hung connection", async () => {
     proxy.fault = () => true;
     for (const error of await failuresOf(await open(location, {}, IMPATIENT))) {

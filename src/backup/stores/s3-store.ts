@@ -26,6 +26,8 @@ import { uploadObject } from "./s3-upload.ts";
 /** An object that shows whether the store refuses to overwrite. */
 const PROBE_NAME = ".refuses-overwrites";
 const PROBE_TEXT = "The store refuses to overwrite this object.\n";
+/** How S3 confirms an upload. After any other response, the object is looked up. */
+const S3_ETAG = /^"?[\da-f]{32}(?:-\d+)?"?$/iu;
 
 export class S3Store extends BucketStore {
   readonly #client: S3Client;
@@ -76,8 +78,10 @@ export class S3Store extends BucketStore {
     if (!this.#isConditional && (await this.writerOf(key)) !== null) return false;
     const object = { ...this.#keyOf(key), Metadata: { writer } };
     const condition = this.#isConditional ? ({ IfNoneMatch: "*" } as const) : {};
-    await uploadObject(this.#client, { ...object, ...condition }, source);
-    return true;
+    const etag = await uploadObject(this.#client, { ...object, ...condition }, source);
+    // The SDK takes any status 200 for a success, also that of a gateway which stored nothing.
+    if (S3_ETAG.test(etag ?? "") || (await this.writerOf(key)) === writer) return true;
+    throw new Error("the store did not confirm the upload");
   }
 
   protected mayBeTaken(error: unknown): boolean {

@@ -19,24 +19,26 @@ export interface NewObject {
   readonly IfNoneMatch?: "*";
 }
 
-/** Rejects with the error of `source` or of the SDK; no part stays in the bucket then. */
+/**
+ * Returns the ETag of the response, if it has one.
+ * Rejects with the error of `source` or of the SDK; no part stays in the bucket then.
+ */
 export async function uploadObject(
   client: S3Client,
   object: NewObject,
   source: Readable,
-): Promise<void> {
+): Promise<string | undefined> {
   const parts = partsOf(source);
   const first = (await parts.next()).value as Part;
   if (first.isLast) return put(client, object, first.bytes);
   const params = { ...object, Body: Readable.from(join(first, parts), { highWaterMark: 1 }) };
-  await new Upload({ client, params, queueSize: 2, partSize: PART_BYTES }).done();
+  return (await new Upload({ client, params, queueSize: 2, partSize: PART_BYTES }).done()).ETag;
 }
 
-async function put(client: S3Client, object: NewObject, Body: Buffer): Promise<void> {
+async function put(client: S3Client, object: NewObject, Body: Buffer): Promise<string | undefined> {
   for (let conflicts = 0; ; conflicts++) {
     try {
-      await client.send(new PutObjectCommand({ ...object, Body }));
-      return;
+      return (await client.send(new PutObjectCommand({ ...object, Body }))).ETag;
     } catch (error) {
       if (statusOf(error) !== 409 || conflicts === CONFLICTS_MAX) throw error;
       await sleep(CONFLICT_MS);

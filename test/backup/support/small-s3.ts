@@ -2,7 +2,7 @@
  * A small S3 server on loopback, with one bucket in memory: objects, parts, conditional writes and
  * listings by pages. A test can let requests fail.
  */
-import { randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -126,7 +126,9 @@ export class SmallS3 {
       return;
     }
     this.objects.set(key, { content, writer: String(request.headers["x-amz-meta-writer"]) });
-    response.end(tag("CompleteMultipartUploadResult", tag("Key", key)));
+    const etag = `"${hash("md5", content)}"`;
+    response.setHeader("etag", etag);
+    response.end(tag("CompleteMultipartUploadResult", tag("Key", key) + tag("ETag", etag)));
   }
 
   #listUploads(query: URLSearchParams, response: ServerResponse): void {

@@ -11,6 +11,8 @@ export class StoreProxy {
   fault: Fault = () => false;
   /** Gets the emulator's response; returns true if it is not to be passed on. */
   intercept: (reply: IncomingMessage, response: ServerResponse) => boolean = () => false;
+  /** A header that is removed from the emulator's responses. */
+  dropped = "";
   readonly #server = createServer();
 
   /** @param rewrite changes the path and query of each request. */
@@ -20,7 +22,8 @@ export class StoreProxy {
       this.requests.push(`${method} ${url}`);
       if (this.fault(request, response)) return;
       const onward = send(target, { method, headers, path: rewrite(url) }, (reply) => {
-        response.writeHead(reply.statusCode ?? 502, reply.headers);
+        const kept = Object.entries(reply.headers).filter(([name]) => name !== this.dropped);
+        response.writeHead(reply.statusCode ?? 502, Object.fromEntries(kept));
         response.once("close", () => reply.destroy());
         if (!this.intercept(reply, response)) reply.pipe(response);
       });
