@@ -8,6 +8,7 @@ import type { StagedRestore } from "../admin/index.ts";
 import { formatAddress, messageOf, type Clock, type Logger } from "../base/index.ts";
 import { loadServerConfig, ConfigError, type ServerConfig } from "../config/index.ts";
 import { Storage, readServerKeys, StorageError } from "../storage/index.ts";
+import { DISPLACED_VOTE } from "../wire/index.ts";
 import { quarantineCheck } from "./admin/disk-checks.ts";
 import {
   AdminCommands,
@@ -378,7 +379,8 @@ function createElectionNetwork(
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
-      reach.heard(from, notification.standing !== undefined);
+      const { leader, standing } = notification;
+      if (leader !== DISPLACED_VOTE) reach.heard(from, standing !== undefined);
       replica.receiveNotification(from, notification);
     },
   });

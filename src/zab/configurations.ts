@@ -21,7 +21,7 @@
  */
 import type { Logger } from "../base/index.ts";
 import { QuorumConfigError, formatHex } from "../wire/index.ts";
-import { hasSameMembers, parseMembership, type Membership } from "./membership.ts";
+import { hasSameMembers, parseMembership, quorumAddresses, type Membership } from "./membership.ts";
 import { Voters, VOTERS_MAX, type QuorumRule } from "./quorum.ts";
 import type { Outbox } from "./ready.ts";
 
@@ -166,6 +166,14 @@ export class Configurations {
   learn(text: string | null): boolean {
     const next = this.#readVote(text, this.#active);
     return next !== undefined && this.activate(next);
+  }
+
+  /** Whether a vote has an older configuration, in which its sender has another address. */
+  hasMoved(sender: bigint, text: string | null): boolean {
+    const active = this.#active;
+    const told = active.unprovenText === undefined ? this.#readVote(text, active) : undefined;
+    if (told === undefined || told.version >= active.version) return false;
+    return quorumAddresses(told, sender) !== quorumAddresses(active, sender);
   }
 
   /** Records a proposed configuration from a vote. Returns whether it was new. */

@@ -57,6 +57,9 @@ const GREETING_BYTES_MAX = 4096;
 /** A peer that is silent for so many ms after a vote, while the round lasts, is dialled again. */
 const RESPONSE_TIMEOUT_MS = 500;
 
+/** After these failures to listen, the member's address may be that of another machine. */
+const FOREIGN_ADDRESS_CODES = ["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"];
+
 /** The first vote that a peer has not answered. */
 interface Unanswered {
   readonly round: bigint;
@@ -162,7 +165,7 @@ export class ElectionNetwork {
   #noteAttempt(problem: ListenError | undefined): void {
     if (problem === undefined) [this.#failures, this.#isDisplaced] = [undefined, false];
     if (problem === undefined || this.#failures === undefined) return;
-    if (problem.code === "EADDRNOTAVAIL") this.#isDisplaced = true;
+    if (FOREIGN_ADDRESS_CODES.includes(problem.code)) this.#isDisplaced = true;
     this.#failures += 1;
     if (this.#failures < this.#options.listenTriesMax) return;
     this.#port.release();
@@ -292,8 +295,10 @@ export class ElectionNetwork {
     logger.debug("Election connection is up", { peer });
     const decoder = new FrameDecoder(NOTIFICATION_BYTES_MAX);
     const handle = (buffer: Buffer, offset: number, end: number): void => {
-      this.#unanswered.delete(peer);
-      received(peer, decodeNotification(buffer.subarray(offset, end)));
+      const notification = decodeNotification(buffer.subarray(offset, end));
+      // A displaced machine has taken the connection of the member, which has not answered.
+      if (notification.leader !== DISPLACED_VOTE) this.#unanswered.delete(peer);
+      received(peer, notification);
     };
     const push = (chunk: Buffer): void => {
       try {

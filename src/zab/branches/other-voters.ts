@@ -27,7 +27,7 @@ interface Heard {
   /** The server that it votes for, or follows. */
   readonly leader: bigint;
   readonly isIncomplete: boolean;
-  /** A displaced machine has used this id since. The entry can still veto, but not support. */
+  /** A retired machine may have sent it. The entry can still veto, but not support. */
   readonly isDoubtful?: true;
 }
 
@@ -55,7 +55,8 @@ export class OtherVoters {
   }
 
   /** Notes the sender of a vote, and returns whether its vote counts. */
-  hear(from: bigint, { standing: told, state, leader, zxid, peerEpoch }: Notification): boolean {
+  hear(from: bigint, vote: Notification): boolean {
+    const { standing: told, state, leader, zxid, peerEpoch } = vote;
     const { configs, sid } = this.#context;
     const { unprovenText, version } = configs.active;
     // A retired machine has served, but lacks the reconfiguration that gave its id to another one.
@@ -72,6 +73,8 @@ export class OtherVoters {
       );
     }
     if (configs.isMember(from)) this.#heard.set(from, heard);
+    // The member votes again when it has learnt its address. A retired machine is displaced then.
+    if (state === PeerState.looking && configs.hasMoved(from, vote.config)) this.doubt(from);
     return this.#isCompatible(heard);
   }
 

@@ -14,22 +14,31 @@ import {
   plainVolume,
 } from "../../../src/wire/index.ts";
 import { Peer } from "../../../src/zab/index.ts";
+import { parseMembership } from "../../../src/zab/membership.ts";
 
-/** The first attempt to listen finds no resolver, and the others find a foreign address. */
-function failLookups(): void {
-  const codes = ["EAI_AGAIN"];
-  const error = () => Object.assign(new Error("lookup"), { code: codes.pop() ?? "EADDRNOTAVAIL" });
-  const lookup = vi.spyOn(dns, "lookup").mockImplementation(() => Promise.reject(error()));
+/** Lets all attempts to listen at a name fail, until the result is called. */
+function failLookups(code: string): () => void {
+  const error = Object.assign(new Error("lookup"), { code });
+  const lookup = vi.spyOn(dns, "lookup").mockRejectedValue(error);
   syncBuiltinESMExports();
   onTestFinished(() => {
     lookup.mockRestore();
     syncBuiltinESMExports();
   });
+  return () => lookup.mockResolvedValue([{ address: "127.0.0.1", family: 4 }] as never);
+}
+
+function networkOfThree(peers = new Map()): ElectionNetwork {
+  const own = { sid: 3n, bind: { host: "successor", port: 0 }, address: "successor:1" };
+  const limits = { listenTriesMax: Infinity, connectTimeoutMs: 0 };
+  const network = new ElectionNetwork({ ...own, ...limits, peers, logger } as never);
+  onTestFinished(() => network.close());
+  return network;
 }
 
 const short = { isIncomplete: true, isShort: true, committedZxid: makeZxid(1, 9) };
 
-function voter(sid: bigint, counter: number, more = {}, disk = {}) {
+function voter(sid: bigint, counter: number, more = {}, disk = {}, options = {}) {
   const volume = { ...plainVolume, historyId: "h", branch: { isSettled: true }, ...more };
   const peer = new Peer({
     sid,
@@ -54,6 +63,7 @@ function voter(sid: bigint, counter: number, more = {}, disk = {}) {
       volume,
       ...disk,
     },
+    ...options,
   } as never);
   peer.tick(1);
   return { peer, vote: peer.ready().notifications[0]!.notification };
@@ -66,17 +76,10 @@ async function displacedVote() {
   const peers = new Map([
     [1n, { host: "127.0.0.1", port: (server.address() as AddressInfo).port }],
   ]);
-  const own = { sid: 3n, bind: { host: "successor", port: 1 }, address: "successor:1" };
-  const limits = { listenTriesMax: Infinity, connectTimeoutMs: 0 };
-  const network = new ElectionNetwork({ ...own, ...limits, peers, logger } as never);
-  onTestFinished(() => {
-    network.close();
-    server.close();
-  });
-  failLookups();
+  onTestFinished(() => void server.close());
+  const network = networkOfThree(peers);
+  failLookups("EADDRNOTAVAIL");
   await network.listen();
-  expect(network.isDisplaced).toBe(false);
-  await expect.poll(() => network.isDisplaced).toBe(true);
   network.send(1n, voter(3n, 2).vote);
   const [socket] = (await once(server, "connection")) as [Socket];
   let bytes = Buffer.of();
@@ -85,6 +88,24 @@ async function displacedVote() {
   await expect.poll(() => message().length).toBeGreaterThan(0);
   return decodeNotification(message());
 }
+
+test.each(["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"])(
+  "it is displaced from its first %s until it can listen",
+  async (code) => {
+    const [network, resolve] = [networkOfThree(), failLookups(code)];
+    await network.listen();
+    expect(network.isDisplaced).toBe(true);
+    resolve();
+    await expect.poll(() => network.isDisplaced).toBe(false);
+  },
+);
+
+test("a port that is in use displaces nobody", async () => {
+  const network = networkOfThree();
+  failLookups("EADDRINUSE");
+  await network.listen();
+  expect(network.isDisplaced).toBe(false);
+});
 
 test("its vote is ignored, and does not tell short disks that their writes are lost", async () => {
   const vote = await displacedVote();
@@ -148,4 +169,42 @@ test("a vote with its id is not kept for the next election", async () => {
   peer.tick(50);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
   expect(peer.isIncomplete).toBe(true);
+});
+
+/** The options of a server whose membership has server 3 at `host`. */
+function withThreeAt(host: string, version: string) {
+  const text = `server.1=a:1:2\nserver.2=b:1:2\nserver.3=${host}:1:2\nversion=${version}`;
+  return { membership: parseMembership(text), reconfigEnabled: true };
+}
+
+/** Returns a short disk that waits only for server 3, which a reconfiguration has put at "new". */
+function waitingForThree(): Peer {
+  const now = withThreeAt("new", "100000003");
+  const { peer } = voter(1n, 5, short, {}, now);
+  peer.receiveNotification(2n, voter(2n, 5, short, {}, now).vote);
+  return peer;
+}
+
+test("its first vote, from the old membership, does not complete the voters", () => {
+  const peer = waitingForThree();
+  peer.receiveNotification(3n, voter(3n, 2, {}, {}, withThreeAt("old", "100000000")).vote);
+  expect(peer.isIncomplete).toBe(true);
+});
+
+test("a member that has missed a reconfiguration completes them at once, if it has not moved", () => {
+  const peer = waitingForThree();
+  peer.receiveNotification(3n, voter(3n, 2, {}, {}, withThreeAt("new", "100000000")).vote);
+  expect(peer.isIncomplete).toBe(false);
+});
+
+test("a member whose address was respelt completes them when it has learnt that", () => {
+  const peer = waitingForThree();
+  const { peer: member, vote } = voter(3n, 2, {}, {}, withThreeAt("old", "100000000"));
+  peer.receiveNotification(3n, vote);
+  peer.tick(2000);
+  member.receiveNotification(1n, peer.ready().notifications.at(-1)!.notification);
+  member.persisted(member.ready().disk.at(-1)!.seq);
+  member.tick(2);
+  peer.receiveNotification(3n, member.ready().notifications.at(-1)!.notification);
+  expect(peer.isIncomplete).toBe(false);
 });

@@ -10,7 +10,7 @@ import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { ElectionNetwork } from "../../../src/server/peers/election-network.ts";
 import type { ElectionNetworkOptions } from "../../../src/server/peers/election-network.ts";
 import { PeerAnomalies } from "../../../src/server/peers/peer-anomalies.ts";
-import { PeerState } from "../../../src/wire/index.ts";
+import { DISPLACED_VOTE, PeerState, encodeNotification } from "../../../src/wire/index.ts";
 import { DEADLINE_MS } from "../../support/deadline.ts";
 
 const open: { close(): void }[] = [];
@@ -61,6 +61,27 @@ test("a peer that does not answer votes is dialled again, and the old connection
   await expect.poll(() => connections.length).toBe(2);
   await expect.poll(() => connections[0]?.isOpen).toBe(false);
   expect(connections[1]?.isOpen).toBe(true);
+});
+
+test("a displaced machine's vote is no answer of the peer", async () => {
+  const vote = {
+    state: PeerState.looking,
+    zxid: 0n,
+    electionEpoch: 1n,
+    peerEpoch: 0n,
+    config: null,
+  };
+  const message = encodeNotification({ ...vote, leader: DISPLACED_VOTE });
+  const frame = Buffer.concat([Buffer.of(0, 0, 0, message.length), message]);
+  let dials = 0;
+  const { port } = await listen((socket) => {
+    dials += 1;
+    socket.on("data", () => socket.write(frame)).on("error", () => undefined);
+  });
+  const network = makeNetwork(port, { connectTimeoutMs: 2 * DEADLINE_MS });
+  const again = setInterval(() => network.send(1n, { ...vote, leader: 2n }), 100);
+  open.push({ close: () => clearInterval(again) });
+  await expect.poll(() => dials).toBeGreaterThan(1);
 });
 
 test("a peer with a higher id that reads the greeting and never closes is dialled again", async () => {
