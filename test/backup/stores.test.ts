@@ -123,13 +123,19 @@ describe("S3Store", () => {
     expect((await readWhole(single, "a/1")).toString()).toBe("one");
   });
 
+  test("takes no gateway's response for an object that exists", async () => {
+    const store = await openStore(locationOf("&singleWriter=true"));
+    s3.fault = (_, response) => Boolean(response.setHeader("etag", 'W/"2"').end("{}"));
+    await expect(store.create("a/1", [])).rejects.toThrow("does not describe an S3 object");
+  });
+
   test("gives a large upload more time", async () => {
     const limits = { connectMs: 5000, idleMs: 5000, answerMs: 500 };
     const store = await S3Store.open(locationOf(), {}, limits);
     s3.fault = (request, response) => {
       if (request.url?.includes("large") !== true) return false;
       request.resume();
-      setTimeout(() => response.end(), 600);
+      setTimeout(() => response.setHeader("etag", '"1"').end(), 600);
       return true;
     };
     expect(await store.create("a/large", [Buffer.alloc(4e6)])).toBe(true);

@@ -26,9 +26,6 @@ import { uploadObject } from "./s3-upload.ts";
 /** An object that shows whether the store refuses to overwrite. */
 const PROBE_NAME = ".refuses-overwrites";
 const PROBE_TEXT = "The store refuses to overwrite this object.\n";
-/** How S3 confirms an upload. After any other response, the object is looked up. */
-const S3_ETAG = /^"?[\da-f]{32}(?:-\d+)?"?$/iu;
-
 export class S3Store extends BucketStore {
   readonly #client: S3Client;
   readonly #location: S3Settings;
@@ -79,8 +76,7 @@ export class S3Store extends BucketStore {
     const object = { ...this.#keyOf(key), Metadata: { writer } };
     const condition = this.#isConditional ? ({ IfNoneMatch: "*" } as const) : {};
     const etag = await uploadObject(this.#client, { ...object, ...condition }, source);
-    // The SDK takes any status 200 for a success, also that of a gateway which stored nothing.
-    if (S3_ETAG.test(etag ?? "") || (await this.writerOf(key)) === writer) return true;
+    if (isObjectTag(etag) || (await this.writerOf(key)) === writer) return true;
     throw new Error("the store did not confirm the upload");
   }
 
@@ -90,8 +86,10 @@ export class S3Store extends BucketStore {
 
   protected async writerOf(key: string): Promise<string | null> {
     try {
-      const { Metadata } = await this.#client.send(new HeadObjectCommand(this.#keyOf(key)));
-      return Metadata?.["writer"] ?? "";
+      const { Metadata, ETag } = await this.#client.send(new HeadObjectCommand(this.#keyOf(key)));
+      const writer = Metadata?.["writer"] ?? "";
+      if (writer !== "" || isObjectTag(ETag)) return writer;
+      throw new Error("the response does not describe an S3 object");
     } catch (error) {
       if (statusOf(error) === 404) return null;
       throw error;
@@ -138,6 +136,11 @@ export class S3Store extends BucketStore {
   #keyOf(key: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#location.bucket, Key: key };
   }
+}
+
+/** The SDK takes any status 200 for a success. That of a gateway has no ETag, or a weak one. */
+function isObjectTag(etag: string | undefined): boolean {
+  return etag !== undefined && !etag.startsWith("W/");
 }
 
 function nullIfMissing(error: unknown): null {
