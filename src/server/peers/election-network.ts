@@ -57,8 +57,8 @@ const GREETING_BYTES_MAX = 4096;
 /** A peer that is silent for so many ms after a vote, while the round lasts, is dialled again. */
 const RESPONSE_TIMEOUT_MS = 500;
 
-/** After these failures to listen, the member's address may be that of another machine. */
-const FOREIGN_ADDRESS_CODES = ["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"];
+/** After any other failure to listen, the member's address may be that of another machine. */
+const PORT_ERROR_CODES = ["EADDRINUSE", "EACCES"];
 
 /** The first vote that a peer has not answered. */
 interface Unanswered {
@@ -165,7 +165,7 @@ export class ElectionNetwork {
   #noteAttempt(problem: ListenError | undefined): void {
     if (problem === undefined) [this.#failures, this.#isDisplaced] = [undefined, false];
     if (problem === undefined || this.#failures === undefined) return;
-    if (FOREIGN_ADDRESS_CODES.includes(problem.code)) this.#isDisplaced = true;
+    if (!PORT_ERROR_CODES.includes(problem.code)) this.#isDisplaced = true;
     this.#failures += 1;
     if (this.#failures < this.#options.listenTriesMax) return;
     this.#port.release();

@@ -74,7 +74,8 @@ export class OtherVoters {
     }
     if (configs.isMember(from)) this.#heard.set(from, heard);
     // The member votes again when it has learnt its address. A retired machine is displaced then.
-    if (state === PeerState.looking && configs.hasMoved(from, vote.config)) this.doubt(from);
+    const isBehind = state === PeerState.looking && (told?.lastZxid ?? -1n) < version;
+    if (isBehind && configs.hasMoved(from, vote.config)) this.doubt(from);
     return this.#isCompatible(heard);
   }
 

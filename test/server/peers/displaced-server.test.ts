@@ -89,7 +89,7 @@ async function displacedVote() {
   return decodeNotification(message());
 }
 
-test.each(["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"])(
+test.each(["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN", "EAFNOSUPPORT"])(
   "it is displaced from its first %s until it can listen",
   async (code) => {
     const [network, resolve] = [networkOfThree(), failLookups(code)];
@@ -206,5 +206,12 @@ test("a member whose address was respelt completes them when it has learnt that"
   member.persisted(member.ready().disk.at(-1)!.seq);
   member.tick(2);
   peer.receiveNotification(3n, member.ready().notifications.at(-1)!.notification);
+  expect(peer.isIncomplete).toBe(false);
+});
+
+test("a member that has the reconfiguration completes them, whatever its vote says", () => {
+  const peer = waitingForThree();
+  const options = { ...withThreeAt("0.0.0.0", "0"), reconfigEnabled: false };
+  peer.receiveNotification(3n, voter(3n, 4, {}, {}, options).vote);
   expect(peer.isIncomplete).toBe(false);
 });
