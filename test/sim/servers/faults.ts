@@ -333,7 +333,7 @@ export class Faults {
       victim.crash(true);
       this.#later(this.#options.downMaxMs, () => victim.start());
     }
-    this.#spoilt = { server: victim, file: victim.rot("any") };
+    this.#spoilt = { server: victim, file: victim.rot(this.#options.rotTarget ?? "any") };
   }
 
   #deleteFiles(): void {

@@ -8,6 +8,8 @@ import type { DiskTimes } from "../machine/file-operations.ts";
 import type { NetworkTimes } from "../machine/tcp.ts";
 import type { Cell } from "./matrix/cells.ts";
 
+export type RotTarget = "any" | "newest-log" | "newest-snapshot";
+
 /** Faults of a run. `…EveryMs` is the mean time between two faults of a kind, or 0 for none. */
 export interface FaultOptions {
   /** Chance that a fault of one server hits a leader. */
@@ -53,6 +55,8 @@ export interface FaultOptions {
   readonly wipeEveryMs: number;
   /** A bit of a server's log or snapshot changes, under the same condition. */
   readonly rotEveryMs: number;
+  /** @default "any" */
+  readonly rotTarget?: RotTarget;
   /**
    * If set, all machines lose power up to this long after a leader has proposed a configuration
    * whose quorums need a new voter. The old followers' disks are slow meanwhile. All stay down

@@ -8,7 +8,12 @@ import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
 import type { Leadership } from "../../../src/server/requests/leadership.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
-import { StorageError, isCorruption, parseLogNames } from "../../../src/storage/index.ts";
+import {
+  StorageError,
+  isCorruption,
+  parseLogNames,
+  parseSnapshotNames,
+} from "../../../src/storage/index.ts";
 import { Disk } from "../machine/disk.ts";
 import { FileOperations, attachDisk, type OperationKind } from "../machine/file-operations.ts";
 import { attachNetwork } from "../machine/net.ts";
@@ -17,6 +22,7 @@ import type { SimFile } from "../machine/sim-file.ts";
 import { Violation } from "../violation.ts";
 import { configFiles, dataFolder, firstRoles, hostOf } from "./config-files.ts";
 import { checkPurged, checkReleased } from "./leak-check.ts";
+import type { RotTarget } from "./options.ts";
 import type { MachineWorld, Server } from "./world.ts";
 
 export const configFile = "/conf/zoo.cfg";
@@ -189,9 +195,13 @@ export class ServerMachine implements Server {
     this.disk.wipe(`${dataFolder}ensemble`);
   }
 
-  rot(where: "any" | "newest-log"): SimFile | undefined {
+  rot(target: RotTarget): SimFile | undefined {
     const { random } = this.#world;
-    const files = where === "any" ? [...this.#historyFiles()] : this.#logs().slice(-1);
+    const files = {
+      any: () => [...this.#historyFiles()],
+      "newest-log": () => this.#logs().slice(-1),
+      "newest-snapshot": () => this.#sortedFiles(parseSnapshotNames).slice(-1),
+    }[target]();
     const chosen = files[randomInt(random, 0, Math.max(1, files.length))];
     if (chosen === undefined) return undefined;
     const [path, file] = chosen;
@@ -245,10 +255,14 @@ export class ServerMachine implements Server {
 
   /** Returns the log files, oldest first. */
   #logs(): (readonly [path: string, file: SimFile])[] {
+    return this.#sortedFiles(parseLogNames);
+  }
+
+  #sortedFiles(parse: typeof parseLogNames): (readonly [path: string, file: SimFile])[] {
     const folder = `${dataFolder}version-2/`;
     const files = new Map(this.disk.filesUnder(folder));
-    const logs = parseLogNames([...files.keys()].map((path) => path.slice(folder.length)));
-    return logs.map(({ name }) => [folder + name, files.get(folder + name)!]);
+    const sorted = parse([...files.keys()].map((path) => path.slice(folder.length)));
+    return sorted.map(({ name }) => [folder + name, files.get(folder + name)!]);
   }
 
   /** Yields the logs and snapshots that a server may read at its start. */

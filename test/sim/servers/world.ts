@@ -9,7 +9,7 @@ import type { SimFile } from "../machine/sim-file.ts";
 import type { Tcp } from "../machine/tcp.ts";
 import type { History } from "./history.ts";
 import type { LossCounter } from "./losses.ts";
-import type { SimOptions } from "./options.ts";
+import type { RotTarget, SimOptions } from "./options.ts";
 
 /** A machine with a server on it, as seen by the code that observes and disturbs it. */
 export interface Server {
@@ -42,7 +42,7 @@ export interface Server {
   /** Removes the server's data, as if it had got a new disk. */
   wipe(): void;
   /** Flips a bit of a log or snapshot, and returns the file. */
-  rot(where: "any" | "newest-log"): SimFile | undefined;
+  rot(target: RotTarget): SimFile | undefined;
   /** Changes the digest of the tree, as other data would. Returns false if that cannot be now. */
   skew(): boolean;
   /** Whether the tree in force has a changed digest. */

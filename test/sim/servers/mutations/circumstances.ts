@@ -155,6 +155,12 @@ export const rottenDisks: Partial<SimOptions> = {
   },
 };
 
+/** Bits change only in the snapshot that a start would load. */
+export const rottenSnapshots: Partial<SimOptions> = {
+  ...rottenDisks,
+  faults: { ...noFaults, rotEveryMs: 200, rotTarget: "newest-snapshot" },
+};
+
 /** Connections break and servers crash often, with few transactions kept in memory. */
 export const restless: Partial<SimOptions> = {
   ...busy,

@@ -6,6 +6,7 @@ import {
   restless,
   rottenDisks,
   rottenLogInLag,
+  rottenSnapshots,
 } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
@@ -159,7 +160,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "snapshot-unchecked",
     defect: "checksums of snapshots are not looked at",
     seenIn: "own rule: what is read is checked",
-    override: rottenDisks,
+    override: rottenSnapshots,
     edits: [
       {
         file: "src/storage/snapshots/snapshot-format.ts",
