@@ -405,6 +405,14 @@ describe("beside a leader that has left its voters", () => {
     },
   );
 
+  test("a member with a whole disk gets the leader's lines only if it has no other quorum", () => {
+    const waiting = answers(2, null, ["Cause: looking-for-leader: It looks", ...told(three)]);
+    const problemBeside = (third: Probe) =>
+      evaluate(alone, leader("alone"), waiting, third).problems[1];
+    expect(problemBeside(answers(3, "observer", told(alone)))).toBe("formerVoters");
+    expect(problemBeside(fails(3, "connectionRefused"))).toBe("lookingForLeader");
+  });
+
   test("the choice of a history comes before the lines of an empty member", () => {
     const other = answers(3, null, [branchOf("a"), ...told(three)]);
     const { next } = evaluate(alone, leader("alone"), empty(2, three), other);

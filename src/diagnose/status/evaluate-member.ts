@@ -1,5 +1,6 @@
 /** Decides what is wrong with one member, and whether a quorum can count on it. No I/O. */
 import { numberOf, type ServerReport } from "../../admin/index.ts";
+import type { QuorumConfig } from "../../wire/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
   isAlone,
@@ -115,7 +116,7 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   const isDiverged = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
   if (isDiverged || cause?.problem === "otherBranch")
     return outOfSync("otherBranch", describeHistory(probe));
-  if (hasFormerVoters(probe, reportOf(leader))) return outOfSync("formerVoters");
+  if (hasFormerVoters(probe, probes)) return outOfSync("formerVoters");
   if (report.mode === "read-only") return outOfSync("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return outOfSync("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -165,23 +166,32 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
 
 /**
  * Tells whether a member waits for former voters, while its leader is the only voter. Without a
- * recovery, the leader may be the one that is wrong, so a member with a whole disk does not count.
+ * recovery, the leader may be the one that is wrong, so a member with a whole disk counts only if
+ * the leader and its observers leave it no quorum.
  */
-function hasFormerVoters(probe: Probe, leader: ServerReport | undefined): boolean {
-  const { mode, config } = reportOf(probe) ?? {};
+function hasFormerVoters(probe: Probe, probes: readonly Probe[]): boolean {
+  const { mode, config = null } = reportOf(probe) ?? {};
+  const leader = reportOf(leaderOf(probes));
   const branch = leader?.standing?.branch;
   if (mode !== null || branch?.isAlone !== true || branch.origin === undefined) return false;
-  if (branch.origin.cause !== "recovery" && !isIncomplete(probe)) return false;
-  return votersOf(config).some((id) => id !== leader?.id);
+  if (config === null || votersOf(config).every((id) => id === leader?.id)) return false;
+  if (branch.origin.cause === "recovery" || isIncomplete(probe)) return true;
+  const hasLeft = (one: Probe) => reportOf(one) === leader || reportOf(one)?.mode === "observer";
+  return hasNoQuorumWithout(config, probes.filter(hasLeft));
+}
+
+/** Whether no quorum can form without these members. */
+function hasNoQuorumWithout(config: QuorumConfig, absent: readonly Probe[]): boolean {
+  const isUp = (id: number): boolean => absent.every(({ member }) => member.id !== id);
+  const votes = votersOf(config).map((id) => ({ id, isUp: isUp(id) }));
+  return failuresToStop(votes, config) === 0;
 }
 
 /** A member detects this only if it hears the others. Ignores another ensemble's disk. */
 function lacksIntactDisks({ config }: ServerReport, probes: readonly Probe[]): boolean {
   if (config === null || leaderOf(probes) !== undefined) return false;
   const lost = probes.filter((probe) => isIncomplete(probe) && probe.member.isForeign !== true);
-  const isUp = (id: number): boolean => lost.every(({ member }) => member.id !== id);
-  const votes = votersOf(config).map((id) => ({ id, isUp: isUp(id) }));
-  return failuresToStop(votes, config) === 0;
+  return hasNoQuorumWithout(config, lost);
 }
 
 /** Whether a follower takes this disk for a foreign one. Its leader may have no identity. */
