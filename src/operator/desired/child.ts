@@ -47,6 +47,9 @@ export const CLIENT_PORT = 2181;
 /** Label of pods that shows people whether the member votes. The operator keeps it up to date. */
 export const ROLE_LABEL = "ensemble.dev/role";
 
+/** The label that a member's pod gets once it has a node. */
+export const SCHEDULED_LABEL = "ensemble.dev/scheduled";
+
 /** Returns the labels that exactly the pods of an ensemble have. */
 export function memberLabels({ metadata }: Ensemble): Labels {
   return { "app.kubernetes.io/name": "ensemble", "app.kubernetes.io/instance": metadata.name };

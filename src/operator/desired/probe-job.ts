@@ -1,6 +1,6 @@
 /** The Job whose pod finds out whether a node can run a member. It prints its version, and ends. */
 import type { PodAdditions } from "../api/pod-additions.ts";
-import { MANAGED_BY, buildChild, type Owner, type SpecObject } from "./child.ts";
+import { MANAGED_BY, SCHEDULED_LABEL, buildChild, type Owner, type SpecObject } from "./child.ts";
 import { serviceAccountName } from "./identity.ts";
 import { ZONE_LABEL } from "./placement.ts";
 import { HOST, MEMBER_CONTAINER, placement, resourcesOf, type PodOptions } from "./pod-template.ts";
@@ -22,6 +22,8 @@ export interface ProbeOptions extends Pick<PodOptions, "component" | "image"> {
   readonly apartFrom: readonly string[];
   readonly zones: readonly string[];
   readonly requiredZone?: string;
+  /** The members' pods that have `SCHEDULED_LABEL`. */
+  readonly scheduled: readonly string[];
   readonly additions?: PodAdditions;
 }
 
@@ -89,9 +91,10 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
 /**
  * Adds the places to avoid. The member's present pod does not count, because it will be gone.
  * Karpenter adds no node for a pod whose node affinity has `matchFields` or the host name.
+ * Anti-affinity is mutual, so it selects a member only with a label that its next pod lacks.
  */
 function narrow(given: Placement, options: ProbeOptions): Placement {
-  const { pod, apartFrom, zones, requiredZone } = options;
+  const { pod, apartFrom, zones, requiredZone, scheduled } = options;
   const { affinity = {}, topologySpreadConstraints: spread } = given;
   const { nodeAffinity, podAntiAffinity } = affinity;
   const match = (key: string, operator: string, values: readonly string[]): object[] =>
@@ -99,9 +102,13 @@ function narrow(given: Placement, options: ProbeOptions): Placement {
   const extend = (selector: Selector, added: readonly object[]): Selector => {
     return { ...selector, matchExpressions: [...(selector.matchExpressions ?? []), ...added] };
   };
-  const others = match(POD_NAME, "NotIn", [pod]);
-  const withoutOwn = (term: Term): Term =>
-    term.labelSelector ? { ...term, labelSelector: extend(term.labelSelector, others) } : term;
+  const only = (term: Term, added: readonly object[]): Term =>
+    term.labelSelector ? { ...term, labelSelector: extend(term.labelSelector, added) } : term;
+  const withoutOwn = (term: Term): Term => only(term, match(POD_NAME, "NotIn", [pod]));
+  const oneWay = (term: Term): Term[] => [
+    only(term, match(POD_NAME, "NotIn", scheduled)),
+    only(term, [{ key: SCHEDULED_LABEL, operator: "Exists" }]),
+  ];
   const within = match(ZONE_LABEL, "In", requiredZone ? [requiredZone] : []);
   const zonal = [...match(ZONE_LABEL, "NotIn", zones), ...within];
   const terms = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms ?? [{}];
@@ -115,7 +122,7 @@ function narrow(given: Placement, options: ProbeOptions): Placement {
       ...affinity,
       // An empty term would match no node.
       ...(zonal.length > 0 && { nodeAffinity: { ...nodeAffinity, [REQUIRED]: required } }),
-      podAntiAffinity: { ...podAntiAffinity, [REQUIRED]: apart },
+      podAntiAffinity: { ...podAntiAffinity, [REQUIRED]: apart.flatMap(oneWay) },
     },
     ...(spread && { topologySpreadConstraints: spread.map(withoutOwn) }),
   };

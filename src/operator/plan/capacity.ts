@@ -73,8 +73,7 @@ export function probingFor(
   // the place of a member, between two of its pods.
   const taken = view.observed.members.map((one) => one.node?.podUid);
   const question = JSON.stringify([nodes, zones, taken]);
-  // Anti-affinity is mutual, so it names no member that may need the probe's node next. A lost
-  // node is excluded by its taint.
+  // A lost node is excluded by its taint.
   const apartFrom = others
     .filter((one) => one.node && one.node.state !== "lost" && nodes.includes(one.node.name))
     .map((one) => one.sid);

@@ -119,6 +119,15 @@ test("a volume stays while no node has room, and then until the new one has all 
   expect(JSON.stringify(world.server.all("persistentvolumes"))).not.toContain("ensemble.dev/kept");
 });
 
+test("a probe tells the pods that have a node from their successors", async () => {
+  const { world } = await formed({ spec: { placement: { replaceAfterSeconds: 10 } } });
+  world.cluster.hasRoom = false;
+  await loseNode(world);
+  await pass(world, 60);
+  const labelled = '"operator":"NotIn","values":["zk-0","zk-1","zk-2"]';
+  expect(JSON.stringify(world.server.all("jobs"))).toContain(labelled);
+});
+
 test("without the right to volumes, a member is still replaced when a node has room", async () => {
   const forbidden = { code: 403, reason: "Forbidden", message: "forbidden" };
   const { world, deleted } = await formed({

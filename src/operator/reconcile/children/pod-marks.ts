@@ -1,12 +1,12 @@
 /**
- * Keeps the operator's marks on pods up to date: a label with the member's role, for selectors, and
- * an annotation that stands for the settings and certificates. A kubelet updates a pod's mounted
+ * Keeps the operator's marks on pods up to date: labels for selectors and probes, and an
+ * annotation that stands for the settings and certificates. A kubelet updates a pod's mounted
  * files when the pod changes, and otherwise only about every minute. So the annotation makes
  * members get new settings at once. Without a quorum, the roles stay as they are.
  */
 import { hashText } from "../../../base/index.ts";
-import { POD, type KubeClient, type Manifest } from "../../../kube/index.ts";
-import { ROLE_LABEL } from "../../desired/child.ts";
+import { POD, nodeNameOf, type KubeClient, type Manifest } from "../../../kube/index.ts";
+import { ROLE_LABEL, SCHEDULED_LABEL } from "../../desired/child.ts";
 import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
 import type { Membership, Recorded } from "../../plan/ensemble-observed.ts";
@@ -21,15 +21,20 @@ export function buildPodMarks(observation: Observation, wallMs: number): Manifes
   return [...observation.pods].flatMap(([sid, pod]) => {
     const role = committed === null ? labelsOf(pod.metadata)[ROLE_LABEL] : roleOf(committed, sid);
     const settings = mountedSettings(observation, refreshNonceOf(observation, sid, wallMs));
+    const labels = {
+      ...(typeof role === "string" && { [ROLE_LABEL]: role }),
+      ...(nodeNameOf(pod) !== null && { [SCHEDULED_LABEL]: "true" }),
+    };
     const isTrue =
-      labelsOf(pod.metadata)[ROLE_LABEL] === role && annotationsOf(pod)[SETTINGS] === settings;
+      Object.entries(labels).every(([key, value]) => labelsOf(pod.metadata)[key] === value) &&
+      annotationsOf(pod)[SETTINGS] === settings;
     if (isBeingDeleted(pod) || isTrue) return [];
     const { name, namespace, uid } = pod.metadata;
     const metadata = {
       name,
       ...(namespace === undefined ? {} : { namespace }),
       uid,
-      ...(typeof role === "string" ? { labels: { [ROLE_LABEL]: role } } : {}),
+      ...(Object.keys(labels).length === 0 ? {} : { labels }),
       ...(settings === undefined ? {} : { annotations: { [SETTINGS]: settings } }),
     };
     return { apiVersion: "v1", kind: POD.kind, metadata };

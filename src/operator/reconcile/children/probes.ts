@@ -2,18 +2,21 @@
 import { JOB, POD, containerOf, statusOf, unscheduledOf } from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import type { PodAdditions } from "../../api/pod-additions.ts";
+import { SCHEDULED_LABEL } from "../../desired/child.ts";
 import { podName } from "../../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { QUESTION, buildProbeJob, probeName } from "../../desired/probe-job.ts";
 import { deleteChild, isOurs, isOwnedBy, putChild } from "../../objects/child-writer.ts";
 import type { WriterTools } from "../../objects/child-writer.ts";
-import { INSTANCE_LABEL, annotationsOf } from "../../objects/cluster-reader.ts";
+import { INSTANCE_LABEL, annotationsOf, labelsOf } from "../../objects/cluster-reader.ts";
 import { readEvents } from "../../objects/pod-failures.ts";
 import type { ObservedProbe } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import type { Probing } from "../../plan/capacity.ts";
 import { imageOf } from "./desired-children.ts";
 import type { Subject } from "./live-children.ts";
+
+type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
 
 /** Returns undefined if a member has no probe. */
 export async function readProbe(
@@ -39,13 +42,13 @@ export async function readProbe(
 }
 
 /** Creates a probe in place of an earlier one. */
-export async function placeProbe(subject: Subject, probing: Probing, tools: WriterTools) {
+export async function placeProbe(subject: WithPods, probing: Probing, tools: WriterTools) {
   await deleteProbe(subject, probing.sid, tools);
   await putChild(buildProbe(subject, probing), undefined, tools);
 }
 
 export function buildProbe(
-  subject: Subject,
+  subject: WithPods,
   probing: Omit<Probing, "kind">,
   additions: PodAdditions = {},
 ): Manifest {
@@ -58,6 +61,9 @@ export function buildProbe(
       additions,
       question: generationOf(subject) + question,
       pod: podName(ensemble, sid),
+      scheduled: [...subject.pods.values()].flatMap(({ metadata }) =>
+        SCHEDULED_LABEL in labelsOf(metadata) ? metadata.name : [],
+      ),
       apartFrom: probing.apartFrom.map((other) => podName(ensemble, other)),
       component: componentOf(sid) === "members" ? "member" : "observer",
       image: imageOf(ensemble, defaultImage),
