@@ -406,11 +406,16 @@ describe("beside a leader that has left its voters", () => {
   );
 
   test("a member with a whole disk gets the leader's lines only if it has no other quorum", () => {
-    const waiting = answers(2, null, ["Cause: looking-for-leader: It looks", ...told(three)]);
-    const problemBeside = (third: Probe) =>
-      evaluate(alone, leader("alone"), waiting, third).problems[1];
-    expect(problemBeside(answers(3, "observer", told(alone)))).toBe("formerVoters");
-    expect(problemBeside(fails(3, "connectionRefused"))).toBe("lookingForLeader");
+    const observer = answers(3, "observer", told(alone));
+    const problemOf = (third: Probe, ...lines: string[]) =>
+      evaluate(alone, leader("alone"), answers(2, null, [...lines, ...told(three)]), third)
+        .problems[1];
+    const [looks, history] = ["Cause: looking-for-leader: It looks", branchOf("b")];
+    expect(problemOf(observer, looks, history)).toBe("formerVoters");
+    expect(problemOf(fails(3, "connectionRefused"), looks, history)).toBe("lookingForLeader");
+    // Without a history, it may have the only copy of writes.
+    expect(problemOf(observer, looks)).toBe("lookingForLeader");
+    expect(problemOf(observer, "Cause: wrong-ensemble: No", history)).toBe("wrongEnsemble");
   });
 
   test("the choice of a history comes before the lines of an empty member", () => {

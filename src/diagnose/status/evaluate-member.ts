@@ -116,7 +116,8 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   const isDiverged = cause?.problem !== "wrongEnsemble" && isOnOtherBranch(probe, observation);
   if (isDiverged || cause?.problem === "otherBranch")
     return outOfSync("otherBranch", describeHistory(probe));
-  if (hasFormerVoters(probe, probes)) return outOfSync("formerVoters");
+  const hasWorseCause = cause !== undefined && rankOf(cause.problem) < rankOf("formerVoters");
+  if (!hasWorseCause && hasFormerVoters(probe, probes)) return outOfSync("formerVoters");
   if (report.mode === "read-only") return outOfSync("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return outOfSync("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -170,12 +171,14 @@ function isForeign(probe: Probe, { probes, config }: Observation): boolean {
  * the leader and its observers leave it no quorum.
  */
 function hasFormerVoters(probe: Probe, probes: readonly Probe[]): boolean {
-  const { mode, config = null } = reportOf(probe) ?? {};
+  const { mode, standing = null, config = null } = reportOf(probe) ?? {};
   const leader = reportOf(leaderOf(probes));
   const branch = leader?.standing?.branch;
   if (mode !== null || branch?.isAlone !== true || branch.origin === undefined) return false;
   if (config === null || votersOf(config).every((id) => id === leader?.id)) return false;
   if (branch.origin.cause === "recovery" || isIncomplete(probe)) return true;
+  // Only its standing shows that it has no writes of its own.
+  if (standing === null) return false;
   const hasLeft = (one: Probe) => reportOf(one) === leader || reportOf(one)?.mode === "observer";
   return hasNoQuorumWithout(config, probes.filter(hasLeft));
 }
