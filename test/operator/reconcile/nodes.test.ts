@@ -126,6 +126,16 @@ test("a probe tells the pods that have a node from their successors", async () =
   await pass(world, 60);
   const labelled = '"operator":"NotIn","values":["zk-0","zk-1","zk-2"]';
   expect(JSON.stringify(world.server.all("jobs"))).toContain(labelled);
+
+  // The probe no longer avoids a pod that has lost its label, so another one is needed.
+  const forbidden = { code: 403, reason: "Forbidden", message: "forbidden" };
+  world.server.refuses = ({ path }) => (path.includes("/pods/") ? forbidden : null);
+  const pod = world.server.get("pods", "zk-1")!;
+  const labels = { ...(pod.metadata["labels"] as Json) };
+  delete labels["ensemble.dev/scheduled"];
+  world.server.patch("pods", pod, { metadata: { ...pod.metadata, labels } });
+  await pass(world, 1);
+  expect(JSON.stringify(world.server.all("jobs"))).toContain(labelled.replace('"zk-1",', ""));
 });
 
 test("without the right to volumes, a member is still replaced when a node has room", async () => {

@@ -21,7 +21,7 @@ type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
 /** Returns undefined if a member has no probe. */
 export async function readProbe(
   client: KubeClient,
-  subject: Subject,
+  subject: WithPods,
   sid: number,
 ): Promise<ObservedProbe | undefined> {
   const job = await findJob(client, subject, sid);
@@ -33,7 +33,7 @@ export async function readProbe(
   const fields = `reason=FailedCreate,involvedObject.uid=${uid}`;
   const refusal = pod ? undefined : (await readEvents(client, namespace, fields))[0];
   const asked = annotationsOf(job)[QUESTION] ?? "";
-  const prefix = generationOf(subject);
+  const prefix = premisesOf(subject);
   return {
     question: asked.startsWith(prefix) ? asked.slice(prefix.length) : "",
     hasRun: terminated?.exitCode === 0,
@@ -59,11 +59,9 @@ export function buildProbe(
     {
       ...probing,
       additions,
-      question: generationOf(subject) + question,
+      question: premisesOf(subject) + question,
       pod: podName(ensemble, sid),
-      scheduled: [...subject.pods.values()].flatMap(({ metadata }) =>
-        SCHEDULED_LABEL in labelsOf(metadata) ? metadata.name : [],
-      ),
+      scheduled: scheduledOf(subject),
       apartFrom: probing.apartFrom.map((other) => podName(ensemble, other)),
       component: componentOf(sid) === "members" ? "member" : "observer",
       image: imageOf(ensemble, defaultImage),
@@ -88,6 +86,12 @@ async function findJob(
   return objects.find((job) => isOurs(job, { ensemble, uid: object.metadata.uid }));
 }
 
-function generationOf({ object }: Subject): string {
-  return `${String(object.metadata["generation"])} `;
+function scheduledOf({ pods }: WithPods): string[] {
+  const labelled = [...pods.values()].filter((pod) => SCHEDULED_LABEL in labelsOf(pod.metadata));
+  return labelled.map(({ metadata }) => metadata.name).sort();
+}
+
+/** An answer holds only for the spec and the labels that its probe was built from. */
+function premisesOf(subject: WithPods): string {
+  return `${String(subject.object.metadata["generation"])} ${scheduledOf(subject).join()} `;
 }
