@@ -38,7 +38,12 @@ function networkOfThree(peers = new Map()): ElectionNetwork {
 
 const short = { isIncomplete: true, isShort: true, committedZxid: makeZxid(1, 9) };
 
-function voter(sid: bigint, counter: number, more = {}, disk = {}, options = {}) {
+function voter(
+  sid: bigint,
+  counter: number,
+  more = {},
+  { disk = {}, ...options }: Record<string, unknown> = {},
+) {
   const volume = { ...plainVolume, historyId: "h", branch: { isSettled: true }, ...more };
   const peer = new Peer({
     sid,
@@ -61,7 +66,7 @@ function voter(sid: bigint, counter: number, more = {}, disk = {}, options = {})
       acceptedEpoch: 1,
       recent: [],
       volume,
-      ...disk,
+      ...(disk as object),
     },
     ...options,
   } as never);
@@ -133,7 +138,7 @@ test("an earlier vote with its id no longer completes the voters", async () => {
 
 test("empty disks keep waiting for the member that has data", async () => {
   const empty = { lastZxid: 0n, currentEpoch: 0, acceptedEpoch: 0, volume: plainVolume };
-  const { peer, vote } = voter(1n, 0, {}, empty);
+  const { peer, vote } = voter(1n, 0, {}, { disk: empty });
   peer.receiveNotification(3n, voter(3n, 5, short).vote);
   peer.receiveNotification(3n, await displacedVote());
   peer.receiveNotification(2n, { ...vote, leader: 2n, electionEpoch: 9n });
@@ -180,26 +185,26 @@ function withThreeAt(host: string, version: string) {
 /** Returns a short disk that waits only for server 3, which a reconfiguration has put at "new". */
 function waitingForThree(): Peer {
   const now = withThreeAt("new", "100000003");
-  const { peer } = voter(1n, 5, short, {}, now);
-  peer.receiveNotification(2n, voter(2n, 5, short, {}, now).vote);
+  const { peer } = voter(1n, 5, short, now);
+  peer.receiveNotification(2n, voter(2n, 5, short, now).vote);
   return peer;
 }
 
 test("its first vote, from the old membership, does not complete the voters", () => {
   const peer = waitingForThree();
-  peer.receiveNotification(3n, voter(3n, 2, {}, {}, withThreeAt("old", "100000000")).vote);
+  peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("old", "100000000")).vote);
   expect(peer.isIncomplete).toBe(true);
 });
 
 test("a member that has missed a reconfiguration completes them at once, if it has not moved", () => {
   const peer = waitingForThree();
-  peer.receiveNotification(3n, voter(3n, 2, {}, {}, withThreeAt("new", "100000000")).vote);
+  peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("new", "100000000")).vote);
   expect(peer.isIncomplete).toBe(false);
 });
 
 test("a member whose address was respelt completes them when it has learnt that", () => {
   const peer = waitingForThree();
-  const { peer: member, vote } = voter(3n, 2, {}, {}, withThreeAt("old", "100000000"));
+  const { peer: member, vote } = voter(3n, 2, {}, withThreeAt("old", "100000000"));
   peer.receiveNotification(3n, vote);
   peer.tick(2000);
   member.receiveNotification(1n, peer.ready().notifications.at(-1)!.notification);
@@ -212,6 +217,6 @@ test("a member whose address was respelt completes them when it has learnt that"
 test("a member that has the reconfiguration completes them, whatever its vote says", () => {
   const peer = waitingForThree();
   const options = { ...withThreeAt("0.0.0.0", "0"), reconfigEnabled: false };
-  peer.receiveNotification(3n, voter(3n, 4, {}, {}, options).vote);
+  peer.receiveNotification(3n, voter(3n, 4, {}, options).vote);
   expect(peer.isIncomplete).toBe(false);
 });
