@@ -147,24 +147,24 @@ usual dependencies not measured
 usual package 4m42s
 usual node-22 5m23s
 usual node-26 4m53s
-usual servers-quorum 7m41s
+usual servers-quorum 20m31s
 usual servers-clients 3m55s
 usual servers-features 1m16s
 usual servers-security 2m53s
-usual servers-backups 8m56s
+usual servers-backups 7m39s
 usual servers-tools 4m12s
 usual servers-operator 4m06s
 usual on-call 7m20s
 usual console 3m31s
 usual all-options 0m50s
 usual zookeeper 18m36s
-usual compat-quorum 6m40s
-usual compat-procedures 1m51s
+usual compat-quorum 9m01s
+usual compat-procedures 2m46s
 usual compat-migration 9m17s
 usual compat-clients 4m13s
 usual compat-security 4m45s
-usual compat-backups 3m48s
-usual cloud-stores 7m47s
+usual compat-backups 3m41s
+usual cloud-stores 6m40s
 usual compat-tools 2m36s
 usual systems-dubbo 1m14s
 usual systems-flink 2m13s
@@ -178,26 +178,26 @@ usual arm64 2m26s
 usual gitops 0m17s
 usual alerts 3m22s
 usual zookeeper-security 11m38s
-usual sim-other-defects not measured
-usual sim-mistakes-defects 3m13s
+usual sim-other-defects 3m23s
+usual sim-mistakes-defects 4m43s
 usual sim-rare-faults 17m46s
 usual sim-matrix 8m29s
 usual sim-interruptions 8m19s
-usual sim-joins 15m07s
-usual sim-defects not measured
-usual guards-access not measured
-usual guards-others not measured
+usual sim-joins 12m56s
+usual sim-defects 5m37s
+usual guards-access 11m51s
+usual guards-others 10m31s
 usual power-cuts 3m39s
 usual faults 10m29s
 usual life-cycle 12m41s
-usual year-leak not measured
+usual year-leak 9m42s
 usual year not measured
 usual fresh-sims not measured
-usual fresh-power-cuts 2m49s
-usual fresh-properties 4m40s
-usual fresh-faults-3 8m57s
-usual fresh-faults-5 not measured
-usual fresh-contention not measured
+usual fresh-power-cuts 2m40s
+usual fresh-properties 2m54s
+usual fresh-faults-3 8m34s
+usual fresh-faults-5 5m18s
+usual fresh-contention 11m11s
 usual kubernetes-api 4m05s
 usual kubernetes-1.30 4m10s
 usual kubernetes-1.37 4m08s
@@ -209,17 +209,17 @@ usual pods-tools 7m21s
 usual pods-runbooks 3m31s
 usual pods-members 4m57s
 usual pods-lost-nodes 8m12s
-usual pods-healing 9m36s
+usual pods-healing 11m42s
 usual pods-clients 4m12s
 usual pods-failed-move 4m24s
 usual pods-webhook 5m17s
 usual pods-rejected-specs 3m36s
-usual pods-platform 17m25s
+usual pods-platform 18m29s
 usual pods-ipv6 3m27s
-usual pods-restores 10m23s
+usual pods-restores 12m25s
 usual pods-disasters 8m08s
-usual pods-cloud-stores 6m48s
-usual pods-copies 7m29s
+usual pods-cloud-stores 6m25s
+usual pods-copies 7m35s
 usual pods-security 13m05s
 usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
