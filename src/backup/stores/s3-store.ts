@@ -26,6 +26,7 @@ import { uploadObject } from "./s3-upload.ts";
 /** An object that shows whether the store refuses to overwrite. */
 const PROBE_NAME = ".refuses-overwrites";
 const PROBE_TEXT = "The store refuses to overwrite this object.\n";
+
 export class S3Store extends BucketStore {
   readonly #client: S3Client;
   readonly #location: S3Settings;
