@@ -14,6 +14,7 @@ const BUILD_MS_MAX = 300_000;
 
 /** The built command. */
 export interface BuiltPackage {
+  readonly version: string;
   readonly entryPoint: string;
   /** The Node flags in the first line of the command. */
   readonly nodeFlags: readonly string[];
@@ -28,12 +29,12 @@ export async function buildPackage(checkout = root): Promise<BuiltPackage> {
 /** Returns the command of a checkout as it was last built. @throws Error if it never was. */
 export function findBuiltPackage(checkout = root): BuiltPackage {
   const manifest = readFileSync(path.join(checkout, "package.json"), "utf8");
-  const { bin } = JSON.parse(manifest) as { bin: { ensemble: string } };
+  const { bin, version } = JSON.parse(manifest) as { bin: { ensemble: string }; version: string };
   const entryPoint = path.resolve(checkout, bin.ensemble);
   if (!existsSync(entryPoint)) {
     throw new Error(`Cannot find ${entryPoint}: run "npm run build" in ${checkout}`);
   }
   const [firstLine = ""] = readFileSync(entryPoint, "utf8").split("\n", 1);
   const nodeFlags = firstLine.split(" ").filter((word) => word.startsWith("--"));
-  return { entryPoint, nodeFlags };
+  return { version, entryPoint, nodeFlags };
 }
