@@ -144,7 +144,8 @@ export class ElectionNetwork {
   send(to: bigint, notification: Notification): void {
     if (this.#isDisplaced && notification.state !== PeerState.looking) return;
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
-    const question = { leader: DISPLACED_VOTE, zxid: -1n, standing: undefined };
+    // It keeps the standing: without one, 0.4.0 takes a member with data for an empty disk.
+    const question = { leader: DISPLACED_VOTE, zxid: -1n };
     const message = encodeNotification({ ...notification, ...(this.#isDisplaced && question) });
     const frame = Buffer.allocUnsafe(4 + message.length);
     frame.writeInt32BE(message.length, 0);
