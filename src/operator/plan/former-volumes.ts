@@ -6,7 +6,7 @@
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
 import { isCaughtUp, isStaying, isVolumeTerminating, nameMembers } from "./ensemble-view.ts";
-import type { EnsembleView } from "./ensemble-view.ts";
+import { memberOf, sidsOf, type EnsembleView } from "./ensemble-view.ts";
 
 export function hasKeptVolumes({ claims, former }: ObservedMember): boolean {
   return former !== undefined || claims.some(({ isKept }) => isKept === true);
@@ -71,9 +71,27 @@ export function planRecall(view: EnsembleView, member: ObservedMember): Ensemble
   if (former === undefined || former.isOutdated || pod === null) return null;
   const { progressDeadlineMs = Infinity } = view.wanted;
   const isStuck = view.leader === null || (pod.unplacedForMs ?? -1) >= progressDeadlineMs;
-  const action = former.isRecalled || (isStuck && former.isNodeReady) ? recall(member) : null;
+  const helps = isStuck && (former.isNodeReady || displacesVoter(view, member));
+  const action = former.isRecalled || helps ? recall(member) : null;
   const reason = `${nameMembers(view, [sid])} needs its former volume, as the new one has no data`;
   return action && { action, reason, progress: "Healing" };
+}
+
+/** Whether its pod has the place of a voter that is unschedulable, although its node is ready. */
+function displacesVoter({ observed }: EnsembleView, { sid, node }: ObservedMember): boolean {
+  if (node === undefined) return false;
+  // Without a quorum, the committed membership is unknown.
+  const { sizes, firstSid } = observed.recorded;
+  const others = sidsOf({ ...sizes, observers: 0 }, firstSid)
+    .filter((other) => other !== sid)
+    .map((other) => memberOf(observed, other));
+  const isWaiting = ({ pod }: ObservedMember): boolean => pod?.trouble === "unschedulable";
+  const inZone = others.filter((one) => node.zone !== null && one.node?.zone === node.zone);
+  // If another voter runs in this zone too, no anti-affinity keeps voters out of it.
+  const near = inZone.every(isWaiting) ? inZone : [];
+  return [...near, ...others.filter((one) => one.node?.name === node.name)].some(
+    (one) => isWaiting(one) && one.node?.state === "ready",
+  );
 }
 
 function recall(member: ObservedMember): EnsembleAction | null {

@@ -115,6 +115,35 @@ test("a member goes back to its volume only if the new one is known to have no d
 });
 
 test.each([
+  ["the node of an unschedulable voter", "aaa", "node-1", "ready", "fencePod"],
+  ["the zone of an unschedulable voter", "aba", "node-3", "ready", "fencePod"],
+  ["another zone than an unschedulable voter", "abc", "node-3", "ready", "wait"],
+  ["a zone that voters share", "aaa", "node-3", "ready", "wait"],
+  ["a node without a zone", "", "node-3", "ready", "wait"],
+  ["the zone of a voter on a lost node", "aba", "node-3", "lost", "wait"],
+] as const)("without a quorum, an empty replacement has %s", (_, zones, name, state, kind) => {
+  const unschedulable: Change = ({ pod, node, ...member }) => ({
+    ...member,
+    pod: { ...pod!, uid: "next", state: "pending", isReady: false, trouble: "unschedulable" },
+    node: { ...node!, state },
+    report: null,
+  });
+  const looking: Change = (one) => ({
+    ...one,
+    report: { ...one.report!, role: "none", isSynced: false },
+  });
+  const load = { clients: 0, uptimeMs: 0, shedAgoMs: null };
+  const replaced: Change = (member) => ({
+    ...member,
+    node: { ...member.node!, name },
+    former: { isNodeReady: false, isRecalled: false, isOutdated: false },
+    report: { ...looking(member).report!, load, diskProblem: "incomplete" },
+  });
+  const observed = observedWith(3, { 1: unschedulable, 2: looking, 3: replaced }, zones);
+  expect(planEnsemble(wanted({}), { ...observed, committed: null }).action.kind).toBe(kind);
+});
+
+test.each([
   ["nothing", {}, {}, "releaseVolumes"],
   ["a pause", { isPaused: true }, {}, "outdateVolumes"],
   ["a missing Secret", {}, { fileProblems: ["Secret a is missing"] }, "outdateVolumes"],

@@ -30,6 +30,8 @@ describe("healing keeps each quorum of waiting", () => {
   test.each([
     [626, "a probe ran in the place of another member"],
     [955, "excused: a member was replaced twice in a row"],
+    [718036415, "a replacement took the zone of a member between two of its pods"],
+    [718036156, "excused: the twin followed its volume to a node that stayed"],
   ])("with seed %i (%s)", SLOW, (seed) => {
     expect(() => compareWithWaiting({ seed })).not.toThrow();
   });

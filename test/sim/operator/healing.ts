@@ -3,8 +3,8 @@
  * and only one has its lost members replaced. The faults are aimed at the steps of a replacement.
  * Whenever they pause, the healed one must serve if the other does.
  *
- * One case is excused: the node of a member's new volume has failed too. It is still away, or it
- * failed before that volume had the data, and the member is being replaced in turn.
+ * One case is excused: a member is on another node than its twin, and that node has failed too. It
+ * is still away, or it failed before a new volume had the data, and the member is replaced in turn.
  */
 import { randomInt, seededRandom } from "../../../src/base/index.ts";
 import { planEnsemble } from "../../../src/operator/plan/index.ts";
@@ -77,10 +77,12 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
     // A move that begins now gets no faults either.
     for (let left = PAUSE_TICKS; left > 0 || last !== undefined; left -= 1) last = step([]);
     const [serves, would] = [healed, waiting].map(({ ensemble }) => ensemble.leaderSid !== null);
-    const isExcused = voters.some((sid, index) => {
+    const isExcused = voters.some((sid) => {
       if (nodes.kept.get(sid)?.disk.isWhole === false) return true;
       const home = nodes.homeOf(sid);
-      return home !== undefined && home !== homes[index] && (home.failure !== null || home.isFull);
+      // A volume that is not local also lets the twin leave its first node.
+      const isApart = home !== undefined && home.name !== waiting.kube.nodes.homeOf(sid)?.name;
+      return isApart && (home.failure !== null || home.isFull);
     });
     if (would && !serves && !isExcused) throw new Violation(NO_WORSE, `in round ${round}`);
     count(serves === would ? "equal" : serves ? "better" : "excused");
