@@ -1,4 +1,5 @@
 /** The parts of a member's pod that let it spread over zones, and be fenced on a lost node. */
+import type { EnsembleSpec } from "../api/spec-schema.ts";
 import type { Labels } from "./child.ts";
 
 /** The label with the zone of a node. */
@@ -22,6 +23,19 @@ export function zoneSpread(matchLabels: Labels): Readonly<Record<string, unknown
     whenUnsatisfiable: "ScheduleAnyway",
     labelSelector,
   };
+}
+
+interface AntiAffinity {
+  readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly Record<string, unknown>[];
+}
+
+/** Whether the user's anti-affinity or spread constraints make separate zones mandatory. */
+export function requiresZoneSpread(pod: EnsembleSpec["podTemplate"]): boolean {
+  const antiAffinity = pod.affinity?.["podAntiAffinity"] as AntiAffinity | undefined;
+  return [
+    ...(antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...pod.topologySpreadConstraints.filter((one) => one["whenUnsatisfiable"] === "DoNotSchedule"),
+  ].some((term) => term["topologyKey"] === ZONE_LABEL);
 }
 
 /** Whether a container has `POD_UID_VARIABLE`. */

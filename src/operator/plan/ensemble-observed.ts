@@ -315,6 +315,8 @@ export interface ObservedNode {
 /** The volumes that a member had before its claims were deleted. */
 export interface FormerVolumes {
   readonly isNodeReady: boolean;
+  /** True if they are bound to a node or a zone, unlike those of a shared file system. */
+  readonly isPinned?: boolean;
   /** True if the member's next claims get them. */
   readonly isRecalled: boolean;
   /** True if the member may have acknowledged writes on later volumes. */

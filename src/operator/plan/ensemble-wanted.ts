@@ -75,6 +75,8 @@ export interface EnsembleWanted {
   readonly progressDeadlineMs?: number;
   /** Whether the user accepts that the quorum depends on one zone. @default false */
   readonly ignoresZones?: boolean;
+  /** Whether a member's pod can keep another one out of its zone. @default false */
+  readonly requiresZoneSpread?: boolean;
   /** Absent where the adapter offers no TLS. */
   readonly tls?: WantedTls;
   /** The step of SASL between the members, 0 to 3. @default 0 */

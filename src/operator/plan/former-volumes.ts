@@ -71,27 +71,33 @@ export function planRecall(view: EnsembleView, member: ObservedMember): Ensemble
   if (former === undefined || former.isOutdated || pod === null) return null;
   const { progressDeadlineMs = Infinity } = view.wanted;
   const isStuck = view.leader === null || (pod.unplacedForMs ?? -1) >= progressDeadlineMs;
-  const helps = isStuck && (former.isNodeReady || displacesVoter(view, member));
+  // The old process may still run on a lost node, so no other node must get its volumes.
+  const displaced = former.isPinned === true ? findDisplaced(view, member) : undefined;
+  const helps = isStuck && (former.isNodeReady || displaced !== undefined);
   const action = former.isRecalled || helps ? recall(member) : null;
-  const reason = `${nameMembers(view, [sid])} needs its former volume, as the new one has no data`;
+  const why =
+    displaced === undefined
+      ? "as the new one has no data"
+      : `as its new pod has no data, and keeps ${nameMembers(view, [displaced.sid])} from starting`;
+  const reason = `${nameMembers(view, [sid])} returns to its former volume, ${why}`;
   return action && { action, reason, progress: "Healing" };
 }
 
-/** Whether its pod has the place of a voter that is unschedulable, although its node is ready. */
-function displacesVoter({ observed }: EnsembleView, { sid, node }: ObservedMember): boolean {
-  if (node === undefined) return false;
+/** Returns an unschedulable voter whose place this member has, while no quorum serves. */
+function findDisplaced(
+  { wanted, observed }: EnsembleView,
+  { sid, node }: ObservedMember,
+): ObservedMember | undefined {
+  if (node === undefined || observed.members.some(({ report }) => report?.isSynced))
+    return undefined;
   // Without a quorum, the committed membership is unknown.
   const { sizes, firstSid } = observed.recorded;
-  const others = sidsOf({ ...sizes, observers: 0 }, firstSid)
-    .filter((other) => other !== sid)
-    .map((other) => memberOf(observed, other));
-  const isWaiting = ({ pod }: ObservedMember): boolean => pod?.trouble === "unschedulable";
-  const inZone = others.filter((one) => node.zone !== null && one.node?.zone === node.zone);
-  // If another voter runs in this zone too, no anti-affinity keeps voters out of it.
-  const near = inZone.every(isWaiting) ? inZone : [];
-  return [...near, ...others.filter((one) => one.node?.name === node.name)].some(
-    (one) => isWaiting(one) && one.node?.state === "ready",
-  );
+  const zone = wanted.requiresZoneSpread === true ? node.zone : null;
+  return sidsOf({ ...sizes, observers: 0 }, firstSid)
+    .map((other) => memberOf(observed, other))
+    .filter((one) => one.sid !== sid && one.pod?.trouble === "unschedulable")
+    .filter((one) => one.node?.state === "ready")
+    .find((one) => one.node?.name === node.name || (zone !== null && one.node?.zone === zone));
 }
 
 function recall(member: ObservedMember): EnsembleAction | null {

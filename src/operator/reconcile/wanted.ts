@@ -4,6 +4,7 @@ import { replaceAfterSecondsOf } from "../api/placement.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
 import { TLS_DEFAULTS } from "../api/tls-schema.ts";
 import { podName } from "../desired/member-names.ts";
+import { requiresZoneSpread } from "../desired/placement.ts";
 import { askedTls, findTlsKeys } from "../desired/tls.ts";
 import { saslStepOf } from "../login-settings.ts";
 import { isLeaderServing } from "../member-settings.ts";
@@ -33,6 +34,7 @@ export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): 
     allowsMajorityInOnePlace: spec.placement?.allowMajorityInOnePlace === true,
     progressDeadlineMs: spec.progressDeadlineSeconds * 1000,
     ignoresZones: spec.placement?.spreadOverZones === false,
+    requiresZoneSpread: requiresZoneSpread(spec.podTemplate),
     tls: wantedTls(ensemble, imageOf(ensemble, defaultImage) === defaultImage),
     saslStep: saslStepOf(spec.config),
     retention: spec.storage.retention,

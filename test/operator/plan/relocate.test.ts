@@ -1,5 +1,10 @@
 /** The decisions about lost nodes that the simulation of the operator rarely meets. */
 import { expect, test } from "vitest";
+import {
+  ZONE_LABEL,
+  requiresZoneSpread,
+  zoneSpread,
+} from "../../../src/operator/desired/placement.ts";
 import { planEnsemble } from "../../../src/operator/plan/index.ts";
 import type { EnsembleWanted, ObservedEnsembleMember } from "../../../src/operator/plan/index.ts";
 import { atRest, wanted } from "./support/observations.ts";
@@ -115,32 +120,51 @@ test("a member goes back to its volume only if the new one is known to have no d
 });
 
 test.each([
-  ["the node of an unschedulable voter", "aaa", "node-1", "ready", "fencePod"],
-  ["the zone of an unschedulable voter", "aba", "node-3", "ready", "fencePod"],
-  ["another zone than an unschedulable voter", "abc", "node-3", "ready", "wait"],
-  ["a zone that voters share", "aaa", "node-3", "ready", "wait"],
-  ["a node without a zone", "", "node-3", "ready", "wait"],
-  ["the zone of a voter on a lost node", "aba", "node-3", "lost", "wait"],
-] as const)("without a quorum, an empty replacement has %s", (_, zones, name, state, kind) => {
+  ["the node of an unschedulable voter", { name: "node-1", isHard: false }, "fencePod"],
+  ["the zone of an unschedulable voter", {}, "fencePod"],
+  ["that zone, which voters may share", { isHard: false }, "wait"],
+  ["another zone", { zones: "abc" }, "wait"],
+  ["no zone", { zones: "" }, "wait"],
+  ["the zone of a voter on a lost node", { state: "lost" }, "wait"],
+  ["a former volume that its old process may share", { isPinned: false }, "wait"],
+  ["a quorum that only the operator misses", { isSynced: true }, "wait"],
+])("with its old node lost, an empty replacement has %s", (_, changes, kind) => {
+  const usual = { zones: "aba", name: "node-3", state: "ready", isHard: true, isPinned: true };
+  const { zones, name, state, isHard, isPinned, isSynced = false } = { ...usual, ...changes };
   const unschedulable: Change = ({ pod, node, ...member }) => ({
     ...member,
     pod: { ...pod!, uid: "next", state: "pending", isReady: false, trouble: "unschedulable" },
     node: { ...node!, state },
     report: null,
   });
-  const looking: Change = (one) => ({
+  const other: Change = (one) => ({
     ...one,
-    report: { ...one.report!, role: "none", isSynced: false },
+    report: { ...one.report!, role: isSynced ? "follower" : "none", isSynced },
   });
   const load = { clients: 0, uptimeMs: 0, shedAgoMs: null };
-  const replaced: Change = (member) => ({
+  const replaced: Change = ({ node, report, ...member }) => ({
     ...member,
-    node: { ...member.node!, name },
-    former: { isNodeReady: false, isRecalled: false, isOutdated: false },
-    report: { ...looking(member).report!, load, diskProblem: "incomplete" },
+    node: { ...node!, name },
+    former: { isNodeReady: false, isPinned, isRecalled: false, isOutdated: false },
+    report: { ...report!, role: "none", isSynced: false, load, diskProblem: "incomplete" },
   });
-  const observed = observedWith(3, { 1: unschedulable, 2: looking, 3: replaced }, zones);
-  expect(planEnsemble(wanted({}), { ...observed, committed: null }).action.kind).toBe(kind);
+  const observed = observedWith(3, { 1: unschedulable, 2: other, 3: replaced }, zones);
+  const goal = wanted({ requiresZoneSpread: isHard });
+  expect(planEnsemble(goal, { ...observed, committed: null }).action.kind).toBe(kind);
+});
+
+const required = (topologyKey: string) => ({
+  podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey }] },
+});
+
+test.each([
+  [undefined, [], false],
+  [required(ZONE_LABEL), [], true],
+  [required("kubernetes.io/hostname"), [], false],
+  [{}, [{ topologyKey: ZONE_LABEL, whenUnsatisfiable: "DoNotSchedule" }], true],
+  [{}, [zoneSpread({})], false],
+])("%j and %j require separate zones: %s", (affinity, topologySpreadConstraints, isRequired) => {
+  expect(requiresZoneSpread({ affinity, topologySpreadConstraints } as never)).toBe(isRequired);
 });
 
 test.each([

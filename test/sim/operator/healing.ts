@@ -77,9 +77,10 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
     // A move that begins now gets no faults either.
     for (let left = PAUSE_TICKS; left > 0 || last !== undefined; left -= 1) last = step([]);
     const [serves, would] = [healed, waiting].map(({ ensemble }) => ensemble.leaderSid !== null);
-    const isExcused = voters.some((sid) => {
+    const isExcused = voters.some((sid, index) => {
       if (nodes.kept.get(sid)?.disk.isWhole === false) return true;
       const home = nodes.homeOf(sid);
+      if (home === homes[index] && nodes.kept.get(sid)?.isRolledBack === true) return false;
       // A volume that is not local also lets the twin leave its first node.
       const isApart = home !== undefined && home.name !== waiting.kube.nodes.homeOf(sid)?.name;
       return isApart && (home.failure !== null || home.isFull);

@@ -145,7 +145,13 @@ export class NodeModel {
     const kept = this.kept.get(sid);
     if (kept === undefined || this.isKept(sid)) return undefined;
     const isNodeReady = kept.node !== undefined && !this.#isLost(kept.node);
-    return { isNodeReady, isRecalled: kept.isRecalled, isOutdated: kept.isOutdated === true };
+    const isPinned = this.options.areVolumesLocal;
+    return {
+      isNodeReady,
+      isPinned,
+      isRecalled: kept.isRecalled,
+      isOutdated: kept.isOutdated === true,
+    };
   }
 
   /** Returns the age of a pod without a node, unless an earlier one has had its new volume. */

@@ -353,6 +353,7 @@ function firstSpec({ replicas, observers, oldServers, nodes, tls }: SimOptions):
       ...(oldServers === 0 && { tls: wantedTls }),
       replaceAfterMs: nodes.replaceAfterTicks,
       allowsMajorityInOnePlace: nodes.allowsMajorityInOnePlace,
+      requiresZoneSpread: nodes.apart === "zone",
       progressDeadlineMs: 40,
       retention: { whenScaled: "Retain", whenDeleted: "Retain" },
     },

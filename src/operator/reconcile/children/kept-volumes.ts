@@ -59,7 +59,7 @@ export class KeptVolumes {
   /** Returns the kinds of domain that these claims' volumes can leave. Unreadable ones may. */
   async mobilityOf(client: KubeClient, claims: readonly KubeObject[]) {
     const specs = await Promise.all(claims.map((claim) => this.volumeOf(client, claim)));
-    const keys = specs.flatMap(topologyKeysOf).filter((key) => !key.endsWith("region"));
+    const keys = specs.flatMap(topologyKeysOf);
     if (keys.length === 0) return ["node", "zone"] as const;
     return keys.every((key) => key.endsWith("zone")) ? (["node"] as const) : [];
   }
@@ -107,7 +107,8 @@ export class KeptVolumes {
 function topologyKeysOf({ nodeAffinity, hostPath }: Partial<VolumeSpec>): string[] {
   if (hostPath !== undefined) return ["name"];
   const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  return terms.flatMap((term) => term.matchExpressions?.map(({ key }) => key) ?? "name");
+  const keys = terms.flatMap((term) => term.matchExpressions?.map(({ key }) => key) ?? "name");
+  return keys.filter((key) => !key.endsWith("region"));
 }
 
 async function readSpec(client: KubeClient, name: string): Promise<Partial<VolumeSpec>> {
@@ -158,6 +159,11 @@ function undoRecall(client: KubeClient, volume: KeptVolume, steps: readonly Patc
 
 export function volumeNameOf(claim: KubeObject): string {
   return (claim["spec"] as { readonly volumeName?: string } | undefined)?.volumeName ?? "";
+}
+
+/** Whether a volume is bound to a node or a zone. */
+export function isPinned({ object }: KeptVolume): boolean {
+  return topologyKeysOf(specOf(object)).length > 0;
 }
 
 function specOf(volume: KubeObject): VolumeSpec {

@@ -4,7 +4,8 @@ import { exposesPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
 import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
 import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
-import { volumeNameOf, type KeptVolume, type KeptVolumes } from "../children/kept-volumes.ts";
+import { isPinned, volumeNameOf } from "../children/kept-volumes.ts";
+import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
 import type { Subject } from "../children/live-children.ts";
 import { readProbe } from "../children/probes.ts";
 import { NODE_AGE_MS_MAX, type NodeCache } from "./node-cache.ts";
@@ -92,7 +93,8 @@ async function withKept(member: ObservedMember, context: NodeContext): Promise<O
   const { state } = await context.nodes.read(left[0].node, suspectAgeMsOf(context));
   const isRecalled = left.every((one) => one.isRecalled);
   const isOutdated = left.some((one) => one.isOutdated === true);
-  return { ...member, claims, former: { isNodeReady: state === "ready", isRecalled, isOutdated } };
+  const place = { isNodeReady: state === "ready", isPinned: left.every(isPinned) };
+  return { ...member, claims, former: { ...place, isRecalled, isOutdated } };
 }
 
 function unplacedMsOf({ sid, claims }: ObservedMember, context: NodeContext): number | undefined {
