@@ -147,12 +147,12 @@ usual dependencies not measured
 usual package 4m42s
 usual node-22 5m23s
 usual node-26 4m53s
-usual servers-quorum 20m31s
+usual servers-quorum 9m18s
 usual servers-clients 3m55s
 usual servers-features 1m16s
 usual servers-security 2m53s
 usual servers-backups 7m39s
-usual servers-tools 4m12s
+usual servers-tools 5m13s
 usual servers-operator 4m06s
 usual on-call 7m20s
 usual console 3m31s
@@ -191,7 +191,7 @@ usual power-cuts 3m39s
 usual faults 10m29s
 usual life-cycle 12m41s
 usual year-leak 9m42s
-usual year not measured
+usual year 23m37s
 usual fresh-sims not measured
 usual fresh-power-cuts 2m40s
 usual fresh-properties 2m54s
@@ -208,13 +208,13 @@ usual pods-upgrade-0.1 9m29s
 usual pods-tools 7m21s
 usual pods-runbooks 3m31s
 usual pods-members 4m57s
-usual pods-lost-nodes 8m12s
+usual pods-lost-nodes 11m24s
 usual pods-healing 11m42s
 usual pods-clients 4m12s
 usual pods-failed-move 4m24s
-usual pods-webhook 5m17s
+usual pods-webhook 3m28s
 usual pods-rejected-specs 3m36s
-usual pods-platform 18m29s
+usual pods-platform 18m51s
 usual pods-ipv6 3m27s
 usual pods-restores 12m25s
 usual pods-disasters 8m08s
@@ -225,8 +225,8 @@ usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
 usual pods-migration 11m14s
 usual pods-release 4m16s
-usual pods-soak-1 not measured
-usual pods-soak-2 not measured
+usual pods-soak-1 18m57s
+usual pods-soak-2 18m34s
 usual pods-pauses not measured
 usual costs not measured
 usual counts not measured
