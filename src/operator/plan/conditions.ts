@@ -21,6 +21,7 @@ import {
   isToHibernate,
   expectedMembers,
   nameMembers,
+  recordedVoters,
   sidsOf,
   unhealthyVoters,
   viewEnsemble,
@@ -215,8 +216,7 @@ function describeQuorum(view: EnsembleView): ConditionFact<"QuorumAvailable"> {
     return { reason: "QuorumServes", message: "A leader and a majority of the voters are serving" };
   }
   const { committed, members, recorded } = view.observed;
-  const voters =
-    committed?.voters ?? sidsOf({ ...recorded.sizes, observers: 0 }, recorded.firstSid);
+  const voters = committed?.voters ?? recordedVoters(recorded);
   const running = members.filter(({ sid, pod }) => voters.includes(sid) && pod?.isReady === true);
   if (isMajority(running.length, voters.length)) {
     return { reason: "NoLeader", message: "Enough voters are running, but there is no leader" };

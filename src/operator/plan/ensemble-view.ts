@@ -9,6 +9,7 @@ import type {
   EnsembleObserved,
   Membership,
   ObservedMember,
+  Recorded,
   Sizes,
 } from "./ensemble-observed.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
@@ -185,6 +186,11 @@ export function sidsOf({ members, observers }: Sizes, firstSid = 1): number[] {
     ...Array.from({ length: members }, (_, index) => firstSid + index),
     ...Array.from({ length: observers }, (_, index) => OBSERVER_SID_MIN + index),
   ];
+}
+
+/** Returns the voters by the recorded sizes, for when no quorum reports the membership. */
+export function recordedVoters({ sizes, firstSid }: Recorded): number[] {
+  return sidsOf({ ...sizes, observers: 0 }, firstSid);
 }
 
 /** Returns how many pods each set needs so that every member has one. */

@@ -6,7 +6,7 @@
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
 import { isCaughtUp, isStaying, isVolumeTerminating, nameMembers } from "./ensemble-view.ts";
-import { memberOf, sidsOf, type EnsembleView } from "./ensemble-view.ts";
+import { memberOf, recordedVoters, type EnsembleView } from "./ensemble-view.ts";
 
 export function hasKeptVolumes({ claims, former }: ObservedMember): boolean {
   return former !== undefined || claims.some(({ isKept }) => isKept === true);
@@ -90,10 +90,8 @@ function findDisplaced(
 ): ObservedMember | undefined {
   if (node === undefined || observed.members.some(({ report }) => report?.isSynced))
     return undefined;
-  // Without a quorum, the committed membership is unknown.
-  const { sizes, firstSid } = observed.recorded;
   const zone = wanted.requiresZoneSpread === true ? node.zone : null;
-  return sidsOf({ ...sizes, observers: 0 }, firstSid)
+  return recordedVoters(observed.recorded)
     .map((other) => memberOf(observed, other))
     .filter((one) => one.sid !== sid && one.pod?.trouble === "unschedulable")
     .filter((one) => one.node?.state === "ready")

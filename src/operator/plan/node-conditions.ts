@@ -1,7 +1,7 @@
 /** Describes failure domains: lost nodes, and nodes or zones that the quorum depends on. */
 import type { ConditionFact } from "../api/conditions.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
-import { memberOf, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
+import { memberOf, nameMembers, recordedVoters, type EnsembleView } from "./ensemble-view.ts";
 import { findBlocker, isStranded, type Blocker } from "./relocate.ts";
 import { VOTERS_MIN, findCriticalDomain } from "./capacity.ts";
 
@@ -54,8 +54,7 @@ function describeOutlook(
 /** Returns the fact for the condition FaultTolerant. */
 export function describeTolerance(view: EnsembleView): ConditionFact<"FaultTolerant"> {
   const { observed, wanted } = view;
-  const { sizes, firstSid } = observed.recorded;
-  const sids = observed.committed?.voters ?? sidsOf({ ...sizes, observers: 0 }, firstSid);
+  const sids = observed.committed?.voters ?? recordedVoters(observed.recorded);
   const voters = sids.map((sid) => memberOf(observed, sid));
   if (voters.length < VOTERS_MIN) {
     return { reason: "TooFewVoters", message: "Fewer than three voters tolerate no failure" };

@@ -14,12 +14,19 @@ import { planMarking } from "./adopt.ts";
 import { describeCopy } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
-import { hasQuorum, isToHibernate, memberOf, nameIds, sidsOf } from "./ensemble-view.ts";
+import {
+  hasQuorum,
+  isToHibernate,
+  memberOf,
+  nameIds,
+  recordedVoters,
+  sidsOf,
+} from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { RecoveryConsent } from "./ensemble-wanted.ts";
 import { isKnown, lastZxidOf } from "./last-zxid.ts";
 import { isCopy, isCopying } from "./record.ts";
-import { describeRestore, recordedVoters } from "./restore.ts";
+import { describeRestore } from "./restore.ts";
 
 /** The reason and message of the condition Recovered. */
 export interface RecoveryFact {

@@ -18,6 +18,7 @@ import {
   isVolumeTerminating,
   memberOf,
   nameMembers,
+  recordedVoters,
   sidsOf,
   type EnsembleView,
 } from "./ensemble-view.ts";
@@ -86,10 +87,6 @@ function votersOf({ observed }: EnsembleView): ObservedMember[] {
     .sort((a, b) => Number(b.configVersion - a.configVersion));
   const sids = committed?.voters ?? newest?.voters ?? recordedVoters(recorded);
   return sids.map((sid) => memberOf(observed, sid));
-}
-
-export function recordedVoters({ sizes, firstSid }: Recorded): number[] {
-  return sidsOf({ ...sizes, observers: 0 }, firstSid);
 }
 
 /** False if the members' version cannot stage, or too few have run for a long time. */
