@@ -14,7 +14,8 @@ const BUILD_MS_MAX = 300_000;
 
 /** The built command. */
 export interface BuiltPackage {
-  readonly version: string;
+  /** The major and minor version. The manual quotes it, and may not repeat the full one. */
+  readonly series: string;
   readonly entryPoint: string;
   /** The Node flags in the first line of the command. */
   readonly nodeFlags: readonly string[];
@@ -36,5 +37,5 @@ export function findBuiltPackage(checkout = root): BuiltPackage {
   }
   const [firstLine = ""] = readFileSync(entryPoint, "utf8").split("\n", 1);
   const nodeFlags = firstLine.split(" ").filter((word) => word.startsWith("--"));
-  return { version, entryPoint, nodeFlags };
+  return { series: version.split(".", 2).join("."), entryPoint, nodeFlags };
 }

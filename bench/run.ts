@@ -122,12 +122,12 @@ async function prepare(
             : ["--cpu-prof", `--cpu-prof-dir=${profiles}/${setup.serverCount}-${id}`];
         return startContender(name, { ...setup, ...ours, nodeFlagsOf });
       };
-      return { title: `Ensemble ${ours.built.version}`, start };
+      return { title: `Ensemble ${ours.built.series}`, start };
     }
     case "other": {
       const built = await build(options.against);
       return {
-        title: `Ensemble ${built.version} of ${built.entryPoint}`,
+        title: `Ensemble ${built.series} of ${built.entryPoint}`,
         start: (setup) => startContender(name, { ...setup, built }),
       };
     }
