@@ -161,9 +161,10 @@ export function volumeNameOf(claim: KubeObject): string {
   return (claim["spec"] as { readonly volumeName?: string } | undefined)?.volumeName ?? "";
 }
 
-/** Whether a volume is bound to a node or a zone. */
+/** Whether a volume is bound to a node or a zone. A bare `hostPath` can be mounted on any node. */
 export function isPinned({ object }: KeptVolume): boolean {
-  return topologyKeysOf(specOf(object)).length > 0;
+  const keys = topologyKeysOf({ nodeAffinity: specOf(object).nodeAffinity ?? {} });
+  return keys.some((key) => /(?:name|node|zone)$/u.test(key));
 }
 
 function specOf(volume: KubeObject): VolumeSpec {
