@@ -22,6 +22,32 @@ test("Java flags that would stop a member are refused before any pod gets them",
   );
 });
 
+const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
+
+test.each([
+  [[{ topologyKey: "zone" }], true],
+  [null, true],
+  [{ topologyKey: "zone" }, false],
+  [[null], false],
+  ["zone", false],
+])("the affinity terms %j are accepted: %s", (terms, isAccepted) => {
+  const affinity = {
+    podAntiAffinity: { [REQUIRED]: terms },
+    nodeAffinity: { [REQUIRED]: { nodeSelectorTerms: terms } },
+  };
+  const object = {
+    apiVersion: "ensemble.dev/v1",
+    kind: "Ensemble",
+    metadata: { name: "zk" },
+    spec: { podTemplate: { affinity } },
+  };
+  const problems = [
+    `spec.podTemplate.affinity.podAntiAffinity.${REQUIRED}: must be a list of objects`,
+    `spec.podTemplate.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms: must be a list of objects`,
+  ];
+  expect(findUnsupported(readEnsemble(object, "test"), null)).toEqual(isAccepted ? [] : problems);
+});
+
 test.each([
   ["Importing", 1],
   ["Recovering", 0],
