@@ -46,7 +46,8 @@ extended console "${vitest[@]}" test/integration/console/*.test.ts
 release all-options "${vitest[@]}" test/integration/all-options.test.ts
 
 # Apache ZooKeeper and other programs
-release zookeeper "${vitest[@]}" test/compat/zookeeper-tests.test.ts
+# ZooKeeper's tests restart a server within a 6 s session. Beside the cluster, a start can take longer.
+release zookeeper ALONE "${vitest[@]}" test/compat/zookeeper-tests.test.ts
 release compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),observer-master,reconfig}.test.ts \
   test/compat/{branches,leader-latch,range-ends,zookeeper-3-10}.test.ts
 extended compat-procedures "${vitest[@]}" test/compat/procedures.test.ts

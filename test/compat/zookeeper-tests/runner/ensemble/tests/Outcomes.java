@@ -40,11 +40,15 @@ final class Outcomes implements TestExecutionListener {
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        long startMs = ServerProcess.takeSlowestStartMs();
         boolean passed = result.getStatus() == TestExecutionResult.Status.SUCCESSFUL;
         if (passed && !test.isTest()) {
             return;
         }
         String message = result.getThrowable().map(Outcomes::describe).orElse("");
+        if (!passed && startMs > 0) {
+            message += "The slowest server start took " + startMs + " ms";
+        }
         boolean aborted = result.getStatus() == TestExecutionResult.Status.ABORTED;
         String status = passed ? "passed" : aborted ? "skipped" : "failed";
         write(nameOf(test), status, millisSince(test.getUniqueId()), message);

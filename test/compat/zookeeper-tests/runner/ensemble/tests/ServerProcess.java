@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One of our servers as a child process, its output in a file of the folder that the system
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class ServerProcess {
     private static final Set<ServerProcess> RUNNING = ConcurrentHashMap.newKeySet();
     private static final AtomicInteger STARTED = new AtomicInteger();
+    private static final AtomicLong SLOWEST_START_MS = new AtomicLong();
     private static final int START_LIMIT_MS = 90_000;
     private static final int STOP_LIMIT_MS = 15_000;
     private static final int POLL_MS = 20;
@@ -28,6 +30,7 @@ public final class ServerProcess {
 
     private final Process process;
     private final File log;
+    private final long startedAt = System.nanoTime();
 
     private ServerProcess(Process process, File log) {
         this.process = process;
@@ -71,6 +74,12 @@ public final class ServerProcess {
             }
             Thread.sleep(POLL_MS);
         }
+        SLOWEST_START_MS.accumulateAndGet((System.nanoTime() - startedAt) / 1_000_000, Math::max);
+    }
+
+    /** Returns the longest time that a server took to listen since the last call, or 0. */
+    static long takeSlowestStartMs() {
+        return SLOWEST_START_MS.getAndSet(0);
     }
 
     /** Whether the process is there. */
