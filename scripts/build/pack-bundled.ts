@@ -3,7 +3,7 @@
  * but has all its dependencies inside. So it installs what was tested, and needs no registry.
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import main from "../../package.json" with { type: "json" };
@@ -21,6 +21,16 @@ const UNUSED = [
   /\/node-forge\/(?:dist|flash|lib\/(?:form|http|index\.all|socket|tlssocket|xhr)\.js)$/u,
   /\/tests\.js$|\.map$|\/(?:README|CHANGELOG|Porting-Buffer)\.md$/iu,
 ];
+
+const DOC_COMMENT = /^[ \t]*\/\*\*.*?\*\/\n?/gmsu;
+
+/** Removes the manual of Node.js, 2 MB, from its declarations. The index has their licence. */
+function removeDocComments(folder: string): void {
+  for (const name of globSync("**/*.d.ts", { cwd: folder, exclude: ["**/index.d.ts"] })) {
+    const file = join(folder, name);
+    writeFileSync(file, readFileSync(file, "utf8").replaceAll(DOC_COMMENT, ""));
+  }
+}
 
 const readInstalled = (name: string): Installed =>
   JSON.parse(readFileSync(`node_modules/${name}/package.json`, "utf8")) as Installed;
@@ -47,6 +57,7 @@ try {
     });
     for (const needed of Object.keys(readInstalled(one).dependencies ?? {})) all.add(needed);
   }
+  removeDocComments(join(staged, "node_modules/@types/node"));
   // Some of them have their licence only in the README.
   const notices = formatNotices([
     ...sources,
