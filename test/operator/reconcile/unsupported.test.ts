@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { readEnsemble } from "../../../src/operator/index.ts";
+import { SpecGate } from "../../../src/operator/reconcile/spec-gate.ts";
 import { findUnsupported } from "../../../src/operator/reconcile/unsupported.ts";
+import { wantedOf } from "../../../src/operator/reconcile/wanted.ts";
 
 function problemsOf(value: string): string[] {
   const spec = { podTemplate: { env: [{ name: "JVMFLAGS", value }] } };
@@ -47,6 +49,25 @@ test.each([
   ];
   expect(findUnsupported(readEnsemble(object, "test"), null)).toEqual(isAccepted ? [] : problems);
 });
+
+test.each([[{ topologyKey: "zone" }], [[null]], ["zone"], [1]])(
+  "the affinity terms %j stop neither deletion nor repairs if no spec was ever accepted",
+  (terms) => {
+    const wantedWith = (metadata: object) => {
+      const object = {
+        apiVersion: "ensemble.dev/v1",
+        kind: "Ensemble",
+        metadata: { name: "zk", ...metadata },
+        spec: { podTemplate: { affinity: { podAntiAffinity: { [REQUIRED]: terms } } } },
+        status: { phase: "Running" },
+      };
+      const chosen = new SpecGate().choose(object, null);
+      return wantedOf({ object, ...chosen, restore: null, defaultImage: "ensemble" } as never);
+    };
+    expect(wantedWith({ deletionTimestamp: "2027-01-01T00:00:00Z" }).isDeleted).toBe(true);
+    expect(wantedWith({})).toMatchObject({ isDeleted: false, requiresZoneSpread: false });
+  },
+);
 
 test.each([
   ["Importing", 1],
