@@ -3153,7 +3153,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -3170,7 +3170,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # For users of any console, including the plugin's. Not aggregated into view, edit or admin.
@@ -3181,7 +3181,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3199,7 +3199,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3214,7 +3214,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3231,7 +3231,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 # Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
@@ -3353,7 +3353,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3375,7 +3375,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -3395,7 +3395,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ensemble-operator}
 subjects:
@@ -3414,7 +3414,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -3433,7 +3433,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: ensemble-operator-leader-election}
 subjects:
@@ -3449,7 +3449,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -3466,7 +3466,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -3479,7 +3479,7 @@ spec:
       labels:
         app.kubernetes.io/name: ensemble-operator
         app.kubernetes.io/instance: ensemble-operator
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: ensemble-operator
@@ -3503,7 +3503,7 @@ spec:
                   app.kubernetes.io/instance: ensemble-operator
       containers:
       - name: operator
-        image: "ensemble:0.5.0"
+        image: "ensemble:0.6.0"
         imagePullPolicy: IfNotPresent
         # The operator's state is small and changes rarely. With the servers' heap settings,
         # garbage would take most of its memory.
@@ -3514,7 +3514,7 @@ spec:
         - /opt/ensemble/dist/main/ensemble.js
         args:
         - operator
-        - --image=ensemble:0.5.0
+        - --image=ensemble:0.6.0
         - --log-level=info
         env:
         - name: POD_NAME
@@ -3556,7 +3556,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3579,7 +3579,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
@@ -3623,7 +3623,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -3645,7 +3645,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:
@@ -3691,7 +3691,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: ensemble-operator.ensemble-system.ensemble.dev
@@ -3704,7 +3704,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: data.ensemble-operator.ensemble-system.ensemble.dev
@@ -3718,7 +3718,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: definition.ensemble-operator.ensemble-system.ensemble.dev
@@ -3731,7 +3731,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:
