@@ -32,6 +32,9 @@ export interface Address {
   readonly port: number;
 }
 
+/** How a firewall or a resolver makes a dial fail. */
+export type DialFailure = "refused" | "dropped" | "unresolvable";
+
 /** Delays of messages, in ms. */
 export interface NetworkTimes {
   readonly delayMinMs: number;
@@ -277,6 +280,8 @@ export class Tcp {
   whenDelivered: ((from: Address, to: Address) => void) | undefined;
   /** Returns the bandwidth of a stream. */
   bytesPerMs: (from: Address, to: Address) => number = () => Infinity;
+  /** Returns how a dial fails, if it does. Open streams are not affected. */
+  failureOf: (from: string, to: Address) => DialFailure | undefined = () => undefined;
   readonly random: Random;
   readonly #scheduler: Scheduler;
   readonly #times: NetworkTimes;
@@ -376,6 +381,11 @@ export class Tcp {
     open[randomInt(this.random, 0, open.length)]?.reset();
   }
 
+  /** Breaks the open streams whose dials would fail now. */
+  resetFailing(): void {
+    for (const port of this.#ports) if (this.failureOf(port.local.host, port.remote)) port.reset();
+  }
+
   /** Lets a machine give up all its streams to another machine, which it cannot reach. */
   giveUp(from: string, to: string): void {
     for (const port of this.#ports) {
@@ -410,7 +420,9 @@ export class Tcp {
   #knock(port: Port, end: StreamEnd, untilMs: number): void {
     if (!port.isOpen) return;
     const { local, remote } = port;
+    const failure = this.failureOf(local.host, remote);
     const isSilent =
+      failure === "dropped" ||
       this.isBlocked(local.host, remote.host) ||
       this.isBlocked(remote.host, local.host) ||
       !this.isUp(remote.host);
@@ -418,9 +430,10 @@ export class Tcp {
       this.after(dialAgainMs, () => this.#knock(port, end, untilMs));
       return;
     }
-    const acceptor = isSilent ? undefined : this.#acceptors.get(`${remote.host}:${remote.port}`);
-    if (acceptor === undefined) {
-      const code = isSilent ? "ETIMEDOUT" : "ECONNREFUSED";
+    const acceptor = this.#acceptors.get(`${remote.host}:${remote.port}`);
+    if (acceptor === undefined || isSilent || failure !== undefined) {
+      const refusal = failure === "unresolvable" ? "ENOTFOUND" : "ECONNREFUSED";
+      const code = isSilent ? "ETIMEDOUT" : refusal;
       this.after(this.delayMs(), () => {
         if (!port.isOpen) return;
         port.destroy();

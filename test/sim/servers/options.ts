@@ -7,6 +7,7 @@ import { randomInt, seededRandom, type Random } from "../../../src/base/index.ts
 import type { DiskTimes } from "../machine/file-operations.ts";
 import type { NetworkTimes } from "../machine/tcp.ts";
 import type { Cell } from "./matrix/cells.ts";
+import type { StaticFault } from "./static-faults/cells.ts";
 
 export type RotTarget = "any" | "newest-log" | "newest-snapshot";
 
@@ -130,6 +131,7 @@ export interface SimOptions {
   readonly incident?: string;
   /** A cell of the fault matrix. */
   readonly cell?: Cell;
+  readonly staticFault?: StaticFault;
   /** Transactions between two snapshots of a server. */
   readonly snapCount: number;
   /** Transactions kept in memory for learners that lag. */

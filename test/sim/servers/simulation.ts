@@ -23,6 +23,7 @@ import { observeFor } from "./observer.ts";
 import { optionsOf, type SimOptions } from "./options.ts";
 import { ServerMachine } from "./server-machine.ts";
 import { SessionChecker } from "./session-checker.ts";
+import { StaticFaultStage } from "./static-faults/stage-fault.ts";
 import { Workload } from "./workload.ts";
 import type { World } from "./world.ts";
 
@@ -52,6 +53,8 @@ export interface RunResult {
   readonly actions: number;
   /** Virtual time from healing to the end. */
   readonly healedAfterMs: number;
+  /** Under a static fault: the time to the next leader, and the elections that a victim won. */
+  readonly outage?: { readonly ms: number; readonly victimWins: number } | undefined;
   /** The reason of a failure; undefined if the run succeeded. */
   readonly failure?: { readonly rule: string; readonly message: string; readonly stack: string };
 }
@@ -77,6 +80,7 @@ class Simulation {
   readonly #print: ((line: string) => void) | undefined;
   #hash = 0x811c9dc5;
   #failure: Error | undefined;
+  #staticFault: StaticFaultStage | undefined;
 
   constructor({ seed, override, print }: RunRequest) {
     this.#seed = seed;
@@ -134,12 +138,13 @@ class Simulation {
       catchUpCalls: this.#faults.catchUpCalls,
       actions: this.#scheduler.actionCount,
       healedAfterMs: this.#scheduler.nowMs - this.#options.faultyMs,
+      outage: this.#staticFault?.outage,
       ...(failure === undefined ? {} : { failure: describe(failure) }),
     };
   }
 
   #runAll(): void {
-    const { faultyMs, incident, cell } = this.#options;
+    const { faultyMs, incident, cell, staticFault } = this.#options;
     for (const server of this.#servers) server.start();
     this.#workload.start();
     this.#faults.start();
@@ -148,7 +153,8 @@ class Simulation {
       stageIncident(incident as IncidentName, this.#world, this.#workload.clients);
     }
     if (cell !== undefined) stageCell(cell, this.#seed, this.#world, this.#workload);
-    this.#go(faultyMs, () => false);
+    this.#staticFault = staticFault && new StaticFaultStage(this.#world, this.#workload);
+    this.#go(faultyMs, () => this.#staticFault?.isOver === true);
     this.#faults.heal();
     this.#members.stop();
     this.#workload.stop();
