@@ -76,6 +76,8 @@ search sim-other-defects "${vitest[@]}" test/sim/{,archives/,operator/}mutations
 search sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
 extended sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts test/sim/servers/incidents.test.ts
 extended sim-matrix npm run --silent sim:matrix
+extended sim-static-faults npm run --silent sim:static-faults
+extended sim-starts "${vitest[@]}" test/sim/starts/sweep.test.ts
 extended sim-interruptions "${vitest[@]}" test/sim/interruptions/sweep.test.ts
 extended sim-joins "${vitest[@]}" test/sim/interruptions/joins.test.ts
 search sim-defects "${vitest[@]}" test/sim/servers/mutations.test.ts
@@ -183,6 +185,8 @@ usual sim-other-defects 3m23s
 usual sim-mistakes-defects 4m43s
 usual sim-rare-faults 17m46s
 usual sim-matrix 8m29s
+usual sim-static-faults not measured
+usual sim-starts not measured
 usual sim-interruptions 8m19s
 usual sim-joins 12m56s
 usual sim-defects 5m37s

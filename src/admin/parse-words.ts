@@ -2,8 +2,8 @@
 import { isLoopback } from "../base/index.ts";
 import type { ActiveAlert } from "../health/index.ts";
 import { QuorumConfigError, parseEvidence, parseQuorumConfig } from "../wire/index.ts";
-import type { QuorumConfig, Standing } from "../wire/index.ts";
-import { noSessionKeys, type SessionKeyIds } from "../wire/index.ts";
+import type { QuorumConfig, Standing, VolumeState } from "../wire/index.ts";
+import { VOLUME_STATES, noSessionKeys, type SessionKeyIds } from "../wire/index.ts";
 
 const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
 
@@ -68,6 +68,9 @@ export interface ServerReport {
   readonly unprovenCount: number | null;
   /** The range of commits that its log lacked when it voted. */
   readonly shortLog: string | null;
+  readonly volumeState: VolumeState | null;
+  /** The rule that keeps it from voting, standing or following. */
+  readonly restraint: { readonly rule: string; readonly reason: string } | null;
   readonly adminPort: number | null;
   /** Its `admin.commandURL`, unless that is the default. */
   readonly adminPath: string | null;
@@ -124,6 +127,7 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
   const [accepted, used] = all("Session keys", "(\\S+) used (\\S+)")
     .flat()
     .map((ids) => ids.split(","));
+  const [rule, reason = ""] = all("Restraint", "([a-z-]+): (.*)")[0] ?? [];
   const [loaded] = all("Loaded", "(\\d+) (\\d+)");
   const learners = all("Learner", "(\\d+) (0x[0-9a-f]{1,16})");
   const concerns = all("Alert", "(\\w+) (fault|warning): (.*)").map(
@@ -143,6 +147,8 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     voterCount: count("Voters"),
     sessionKeys: accepted && used ? { accepted, used } : noSessionKeys,
     shortLog: one("Short log"),
+    volumeState: VOLUME_STATES.find((state) => state === one("Volume")) ?? null,
+    restraint: rule === undefined ? null : { rule, reason },
     unprovenCount: count("Unproven"),
     adminPort: Number(adminPort) < 2 ** 16 ? Number(adminPort) : null,
     adminPath: one("Admin path", "(/[\\w.~/-]+)"),

@@ -96,6 +96,7 @@ export function createReplica(
       configChanged: (next, proposed, heard) => {
         view.update(next.config ?? active, proposed?.config, heard?.config);
       },
+      served: () => view.confirmOwn(),
       frameLimits,
       packetBytesMax: 2 * config.juteMaxBufferBytes + PACKET_SPARE_BYTES,
       unsyncedBytesMax: Math.min(32 * 1024 * 1024, budget.queueBytes),

@@ -11,13 +11,13 @@ import type { EnsembleView } from "./reconfig/index.ts";
 import { hasOtherVoters, historyBytesMax } from "./replica/create-peer.ts";
 import { loadState, loadStateOrQuarantine, writeConfigNode } from "./replica/load-state.ts";
 import type { LoadOptions } from "./replica/load-state.ts";
-import { settleVolume } from "./replica/volume.ts";
+import { settleVolume, type FoundDisk } from "./replica/volume.ts";
 import { warnOfKeptTtlNodes } from "./requests/ttl-node-warnings.ts";
 
 interface LoadContext {
   readonly config: ServerConfig;
   readonly view: EnsembleView;
-  readonly memberLines?: string | undefined;
+  readonly memberRecord?: FoundDisk["memberRecord"];
   readonly budget: MemoryBudget;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -43,12 +43,12 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   if (!config.extendedTypesEnabled) warnOfKeptTtlNodes(loaded.tree, logger);
   metrics.loadMs.add(clock.monotonicMs() - metrics.startedAtMs);
   if (!loaded.isEmpty) metrics.loadedTxns.add(loaded.replayedCount);
-  // The file is valid for one start only: if the disk is lost later, the server must not start
-  // another ensemble. The removal is durable, because a power failure could bring the file back.
-  if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   const mayBeginEmpty = load.mayBeginEmpty && !storage.isQuarantined;
-  const found = { loaded, mayBeginEmpty, isInitial, memberLines: context.memberLines };
+  const found = { loaded, mayBeginEmpty, isInitial, memberRecord: context.memberRecord };
   const { volume, isTruncated } = await settleVolume(storage, config, found, logger);
+  // The file is valid for one start only: if the disk is lost later, the server must not start
+  // another ensemble. So it is removed durably, as soon as the record has its effect.
+  if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
   if (isTruncated) {
     const shownEpoch = loaded.recovered.acceptedEpoch;
     loaded = { ...(await loadState(storage, load)), shownEpoch };

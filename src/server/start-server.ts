@@ -8,7 +8,7 @@ import type { StagedRestore } from "../admin/index.ts";
 import { formatAddress, messageOf, type Clock, type Logger } from "../base/index.ts";
 import { loadServerConfig, ConfigError, type ServerConfig } from "../config/index.ts";
 import { Storage, readServerKeys, StorageError } from "../storage/index.ts";
-import { DISPLACED_VOTE } from "../wire/index.ts";
+import { DISPLACED_VOTE, capabilitiesOf } from "../wire/index.ts";
 import { quarantineCheck } from "./admin/disk-checks.ts";
 import {
   AdminCommands,
@@ -252,7 +252,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   // Avoids an unhandled rejection while the ports open. The caller gets a derived promise.
   done.catch(() => undefined);
   await openPorts(metricsService, replica, election, clients);
-  files?.record(view.active, view.lastSeen);
+  recordMembers(context);
   replica.start(election);
   if (context.triesPeers !== false) reach.start();
   reaper.start();
@@ -379,8 +379,8 @@ function createElectionNetwork(
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
-      const { leader, standing } = notification;
-      if (leader !== DISPLACED_VOTE) reach.heard(from, standing !== undefined);
+      if (notification.leader !== DISPLACED_VOTE)
+        reach.heard(from, capabilitiesOf(notification).toleratesProbes);
       replica.receiveNotification(from, notification);
     },
   });
@@ -424,10 +424,11 @@ function createMemoryGuard(
  * force anyway.
  */
 function followEnsemble(
-  { view, config, sid, files, logger }: MemberContext,
+  context: MemberContext,
   election: ElectionNetwork | undefined,
   clients: ClientPorts,
 ): void {
+  const { view, config, sid, logger } = context;
   let moves = Promise.resolve();
   let before = view.own;
   const move = async (): Promise<void> => {
@@ -452,9 +453,14 @@ function followEnsemble(
     logger.error("Cannot listen on this server's reconfigured address", { reason });
   };
   view.onChange(() => {
-    files?.record(view.active, view.lastSeen);
+    recordMembers(context);
     moves = moves.then(move).catch(failed);
   });
+}
+
+/** With a predecessor's line in its files, this server could not listen after a restart. */
+function recordMembers({ files, view }: MemberContext): void {
+  if (!view.isOwnHearsay) files?.record(view.active, view.lastSeen);
 }
 
 /** All calls share one `close`, so that none resolves while another still writes to the disk. */

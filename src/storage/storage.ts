@@ -15,8 +15,7 @@
  * `cancelled`, and must not overlap with `append`.
  */
 import { assert } from "../base/index.ts";
-import { formatHex, plainVolume, zxidEpoch, type Run, type VolumeRecord } from "../wire/index.ts";
-import { changeVolume, type VolumeChanges } from "../wire/index.ts";
+import { formatHex, zxidEpoch, type Run, type VolumeRecord } from "../wire/index.ts";
 import { readActiveConfig, saveActiveConfig } from "./config-file.ts";
 import type { DiskKeys } from "./encryption/disk-keys.ts";
 import { recoverEpochs, saveAcceptedEpoch, saveCurrentEpoch } from "./epoch-files.ts";
@@ -365,15 +364,6 @@ export class Storage {
   /** Durably replaces the disk's volume record. */
   saveVolume(record: VolumeRecord): Promise<void> {
     return this.#saveEpoch(() => saveVolumeRecord(this.#protector.texts, record));
-  }
-
-  /** Durably changes some fields of the volume record, as the earlier calls have left it. */
-  amendVolume(changes: VolumeChanges): Promise<void> {
-    return this.#saveEpoch(async () => {
-      const { texts } = this.#protector;
-      const record = (await readVolumeRecord(texts)) ?? plainVolume;
-      await saveVolumeRecord(texts, changeVolume(record, changes));
-    });
   }
 
   /** Returns the configuration that `saveActiveConfig` saved last, or null if it never did. */

@@ -154,6 +154,7 @@ export {
   type SetDataRequest,
 } from "./requests.ts";
 export type { LearnerHistory, MemoryLimit, ServerExtensions } from "./server-extensions.ts";
+export { capabilitiesOf, type Capabilities } from "./capabilities.ts";
 export { parseNumberedKey, parseRole, parseServerLine } from "./server-line.ts";
 export type { ClientAddress, PeerAddress, ServerRole, ServerSpec } from "./server-line.ts";
 export { MANY_WATCHES, SESSION_ORDERS, SessionPage, matchesFilter } from "./session-list.ts";
@@ -212,8 +213,13 @@ export {
   hasNotServed,
   parseVolumeRecord,
   plainVolume,
+  VOLUME_STATES,
+  volumeStateOf,
+  withState,
   type VolumeChanges,
+  type VolumeFacts,
   type VolumeRecord,
+  type VolumeState,
 } from "./volume-record.ts";
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";

@@ -3,18 +3,35 @@
  * notification, which carries a vote, and the greeting, which opens a connection. Notifications are
  * sent in frames with an int32 length prefix.
  */
-import type { Standing } from "./branch.ts";
 import { JuteReader } from "./jute-reader.ts";
 import { JuteWriter } from "./jute-writer.ts";
-import { readExtensions, writeExtensions } from "./server-extensions.ts";
+import { readExtensions, writeExtensions, type ServerExtensions } from "./server-extensions.ts";
 import { WireError } from "./wire-error.ts";
 
 /** State of the sender of a notification. */
 export const PeerState = { looking: 0, following: 1, leading: 2, observing: 3 } as const;
 export type PeerState = (typeof PeerState)[keyof typeof PeerState];
 
-/** One vote, sent to one peer. */
-export interface Notification {
+const EXTENSIONS = [
+  // Only a settled identity.
+  "ensembleId",
+  "proposedConfig",
+  "standing",
+  "suspectsLeader",
+  "hasLeases",
+  "isMutual",
+  "isJoining",
+] as const;
+
+type VoteExtensions = Pick<ServerExtensions, (typeof EXTENSIONS)[number]>;
+
+function voteExtensions(all: ServerExtensions): VoteExtensions {
+  const names = EXTENSIONS.filter((name) => all[name] !== undefined);
+  return Object.fromEntries(names.map((name) => [name, all[name]]));
+}
+
+/** One vote, sent to one peer. Only Ensemble servers send the extensions. */
+export interface Notification extends VoteExtensions {
   readonly state: PeerState;
   /** The server that the sender votes for. */
   readonly leader: bigint;
@@ -26,18 +43,6 @@ export interface Notification {
   readonly peerEpoch: bigint;
   /** Text of the sender's quorum configuration; null in messages of old servers. */
   readonly config: string | null;
-  /** The settled identity of the sender's ensemble. Only Ensemble servers send it. */
-  readonly ensembleId?: string | undefined;
-  /** Text of a later configuration in the sender's log. Only Ensemble servers send it. */
-  readonly proposedConfig?: string | undefined;
-  /** The sender's own history. ZooKeeper and 0.2.0 send none. */
-  readonly standing?: Standing | undefined;
-  /** Marks a pre-vote: the sender still follows `leader`, but misses it. */
-  readonly suspectsLeader?: boolean | undefined;
-  /** See `ServerExtensions.hasLeases`. */
-  readonly hasLeases?: boolean | undefined;
-  /** See `ServerExtensions.isMutual`. */
-  readonly isMutual?: boolean | undefined;
 }
 
 /** Largest notification accepted, in bytes. */
@@ -59,16 +64,7 @@ export function encodeNotification(notification: Notification): Buffer {
   writer.writeLong(notification.peerEpoch);
   writer.writeInt(2);
   writer.writeString(notification.config ?? "");
-  const { ensembleId, proposedConfig, standing, suspectsLeader, hasLeases, isMutual } =
-    notification;
-  writeExtensions(writer, {
-    ensembleId,
-    proposedConfig,
-    standing,
-    suspectsLeader,
-    hasLeases,
-    isMutual,
-  });
+  writeExtensions(writer, voteExtensions(notification));
   return writer.takeCopy();
 }
 
@@ -86,17 +82,7 @@ export function decodeNotification(frame: Buffer): Notification {
   const version = reader.remaining >= 4 ? reader.readInt() : 0;
   const config = version >= 2 && reader.remaining >= 4 ? reader.readString() : null;
   const vote = { state: state as PeerState, leader, zxid, electionEpoch, peerEpoch, config };
-  const { ensembleId, proposedConfig, standing, suspectsLeader, hasLeases, isMutual } =
-    readExtensions(reader);
-  return {
-    ...vote,
-    ...(ensembleId === undefined ? {} : { ensembleId }),
-    ...(proposedConfig === undefined ? {} : { proposedConfig }),
-    ...(standing === undefined ? {} : { standing }),
-    ...(suspectsLeader === undefined ? {} : { suspectsLeader }),
-    ...(hasLeases === undefined ? {} : { hasLeases }),
-    ...(isMutual === undefined ? {} : { isMutual }),
-  };
+  return { ...vote, ...voteExtensions(readExtensions(reader)) };
 }
 
 /** The server that opened a connection to the election port. */

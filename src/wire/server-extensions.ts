@@ -5,7 +5,7 @@
  * bytes from it.
  *
  *     int  0x454e534d "ENSM"
- *     int  mask of the fields that follow and of the sender's features, see the bits below
+ *     int  mask of the fields that follow and of the sender's features, see `FIELDS`
  *     …    the fields of the bits that have one, in the order of the bits
  */
 import { formatStanding, isEnsembleId, parseStanding, type Standing } from "./branch.ts";
@@ -85,199 +85,144 @@ export interface ServerExtensions {
   readonly hasLeases?: boolean | undefined;
   /** Sent with a pre-vote: the sender has a recent one from the receiver. @default false */
   readonly isMutual?: boolean | undefined;
+  /** Sent with a heartbeat: the leader's newest commit, which may still be in a backlog. */
+  readonly committedZxid?: bigint | undefined;
+  /** Sent with a vote: the sender has a role, but does not serve in it yet. @default false */
+  readonly isJoining?: boolean | undefined;
 }
 
 const MAGIC = 0x454e534d;
-const KNOWS_HAND_OVER_BIT = 1;
-/** A string follows: the identity of the ensemble. */
-const ENSEMBLE_ID_BIT = 2;
-const TAKES_PROGRESS_BIT = 4;
-/** An int and a long follow: current epoch and last zxid. */
-const HISTORY_BIT = 8;
-/** An int follows: the longest request, in bytes. */
-const FRAME_BYTES_MAX_BIT = 16;
-const WANTS_LOG_BIT = 32;
-/** A string follows: the identity of the history. */
-const HISTORY_ID_BIT = 64;
-/** An int follows, and so many pairs of a long and an int: server id, and limit in MiB. */
-const MEMORY_LIMITS_BIT = 128;
-/** A string follows: the learner's incarnation. */
-const INCARNATION_BIT = 256;
-/** An int follows, and as many strings: the fenced incarnations. */
-const FENCED_BIT = 512;
-const COMPARES_TREES_BIT = 1024;
-const TAKES_RUNS_BIT = 2048;
-/** A string follows: the proposed configuration. */
-const PROPOSED_CONFIG_BIT = 4096;
-/** A string follows: the standing, as JSON. */
-const STANDING_BIT = 8192;
-const KEEPER_OPS_BIT = 16_384;
-const TTL_NODES_BIT = 32_768;
-/** An int follows: the longest request that all learners accept, in bytes. */
-const LEAST_FRAME_BYTES_BIT = 65_536;
-/** An int follows, and so many pairs of a long and an int: server id, and checksum. */
-const INHERITANCE_BIT = 131_072;
-/** An int follows: an epoch. */
-const MOVES_LOGGED_BIT = 1_048_576;
-const RETAINS_CLIENTS_BIT = 2_097_152;
-/** An int follows: the number of PINGs. */
-const UNCONFIRMED_PINGS_BIT = 2 ** 24;
-const ISOLATED_BIT = 2 ** 25;
-const SUSPECTS_LEADER_BIT = 2 ** 26;
-const HAS_LEASES_BIT = 2 ** 27;
-const MUTUAL_BIT = 2 ** 28;
+
+interface Codec<T> {
+  write(writer: JuteWriter, value: T): void;
+  read(reader: JuteReader): T | undefined;
+}
+
+type Name = keyof ServerExtensions;
+type Fields = { readonly [N in Name]-?: readonly [number, Codec<ServerExtensions[N] & {}>] };
+
+const flag: Codec<boolean> = { write: () => undefined, read: () => true };
+const int: Codec<number> = { write: (to, it) => to.writeInt(it), read: (from) => from.readInt() };
+const long: Codec<bigint> = { write: (to, it) => to.writeLong(it), read: (it) => it.readLong() };
+const text: Codec<string> = {
+  write: (writer, value) => writer.writeString(value),
+  read: (reader) => reader.readString() ?? undefined,
+};
+const id: Codec<string> = {
+  ...text,
+  read: (reader) => checked(reader.readString() ?? "", isEnsembleId, "ensemble id"),
+};
+const limit: Codec<number> = {
+  ...int,
+  read: (reader) => checked(reader.readInt(), (bytes) => bytes > 0, "request limit"),
+};
+const history: Codec<LearnerHistory> = {
+  write(writer, { currentEpoch, lastZxid }) {
+    writer.writeInt(currentEpoch);
+    writer.writeLong(lastZxid);
+  },
+  read: (reader) => ({ currentEpoch: reader.readInt(), lastZxid: reader.readLong() }),
+};
+const ids: Codec<readonly string[]> = {
+  write: (writer, all) => writer.writeVector(all, (one) => writer.writeString(one)),
+  read(reader) {
+    const length = checked(reader.readInt(), (n) => n >= 0 && n <= FENCED_MAX, "number of fences");
+    return Array.from({ length }, () => id.read(reader) ?? "");
+  },
+};
+const standing: Codec<Standing> = {
+  write: (writer, value) => writer.writeString(formatStanding(value)),
+  read(reader) {
+    const json = reader.readString();
+    return json === null ? undefined : parseStanding(json);
+  },
+};
+const pairs = {
+  write(writer: JuteWriter, all: readonly (readonly [bigint, number])[]): void {
+    writer.writeVector(all, ([sid, value]) => {
+      writer.writeLong(sid);
+      writer.writeInt(value);
+    });
+  },
+  read(reader: JuteReader): [bigint, number][] {
+    const all: [bigint, number][] = [];
+    for (let left = reader.readInt(); left > 0; left--)
+      all.push([reader.readLong(), reader.readInt()]);
+    return all;
+  },
+};
+const memory: Codec<readonly MemoryLimit[]> = {
+  write: (writer, all) =>
+    pairs.write(
+      writer,
+      all.map(({ sid, mib }) => [sid, mib]),
+    ),
+  read: (reader) =>
+    pairs
+      .read(reader)
+      .map(([sid, mib]) => ({ sid, mib: checked(mib, (n) => n > 0, "memory limit", " MiB") })),
+};
+
+/** The number of each field's bit, and its codec. A new field goes last: old servers stop there. */
+const FIELDS: Fields = {
+  knowsHandOver: [0, flag],
+  ensembleId: [1, id],
+  takesProgress: [2, flag],
+  history: [3, history],
+  frameBytesMax: [4, limit],
+  wantsLog: [5, flag],
+  historyId: [6, id],
+  memoryLimits: [7, memory],
+  incarnation: [8, id],
+  fenced: [9, ids],
+  comparesTrees: [10, flag],
+  takesRuns: [11, flag],
+  proposedConfig: [12, text],
+  standing: [13, standing],
+  hasKeeperOps: [14, flag],
+  hasTtlNodes: [15, flag],
+  leastFrameBytes: [16, limit],
+  inheritance: [17, pairs],
+  movesLoggedSince: [20, int],
+  retainsClients: [21, flag],
+  unconfirmedPings: [24, int],
+  isIsolated: [25, flag],
+  suspectsLeader: [26, flag],
+  hasLeases: [27, flag],
+  isMutual: [28, flag],
+  committedZxid: [29, long],
+  isJoining: [30, flag],
+};
+const ROWS = Object.entries(FIELDS) as [Name, readonly [number, Codec<unknown>]][];
 
 /** Appends the extensions; writes nothing if there are none. */
 export function writeExtensions(writer: JuteWriter, extensions: ServerExtensions): void {
-  const { knowsHandOver, takesProgress, ensembleId, history, frameBytesMax, wantsLog } = extensions;
-  const { historyId, memoryLimits, incarnation, fenced, comparesTrees, takesRuns } = extensions;
-  const { proposedConfig, standing, hasKeeperOps, hasTtlNodes, leastFrameBytes } = extensions;
-  const { inheritance, unconfirmedPings, isIsolated, suspectsLeader } = extensions;
-  const { movesLoggedSince, retainsClients, hasLeases, isMutual } = extensions;
-  const mask =
-    (knowsHandOver === true ? KNOWS_HAND_OVER_BIT : 0) |
-    (takesProgress === true ? TAKES_PROGRESS_BIT : 0) |
-    (ensembleId === undefined ? 0 : ENSEMBLE_ID_BIT) |
-    (history === undefined ? 0 : HISTORY_BIT) |
-    (frameBytesMax === undefined ? 0 : FRAME_BYTES_MAX_BIT) |
-    (wantsLog === true ? WANTS_LOG_BIT : 0) |
-    (historyId === undefined ? 0 : HISTORY_ID_BIT) |
-    (memoryLimits === undefined ? 0 : MEMORY_LIMITS_BIT) |
-    (incarnation === undefined ? 0 : INCARNATION_BIT) |
-    (fenced === undefined ? 0 : FENCED_BIT) |
-    (comparesTrees === true ? COMPARES_TREES_BIT : 0) |
-    (takesRuns === true ? TAKES_RUNS_BIT : 0) |
-    (proposedConfig === undefined ? 0 : PROPOSED_CONFIG_BIT) |
-    (standing === undefined ? 0 : STANDING_BIT) |
-    (hasKeeperOps === true ? KEEPER_OPS_BIT : 0) |
-    (hasTtlNodes === true ? TTL_NODES_BIT : 0) |
-    (leastFrameBytes === undefined ? 0 : LEAST_FRAME_BYTES_BIT) |
-    (inheritance === undefined ? 0 : INHERITANCE_BIT) |
-    (movesLoggedSince === undefined ? 0 : MOVES_LOGGED_BIT) |
-    (retainsClients === true ? RETAINS_CLIENTS_BIT : 0) |
-    (unconfirmedPings === undefined ? 0 : UNCONFIRMED_PINGS_BIT) |
-    (isIsolated === true ? ISOLATED_BIT : 0) |
-    (suspectsLeader === true ? SUSPECTS_LEADER_BIT : 0) |
-    (hasLeases === true ? HAS_LEASES_BIT : 0) |
-    (isMutual === true ? MUTUAL_BIT : 0);
-  if (mask === 0) return;
+  const present = ROWS.filter(([name]) => (extensions[name] ?? false) !== false);
+  if (present.length === 0) return;
   writer.writeInt(MAGIC);
-  writer.writeInt(mask);
-  if (ensembleId !== undefined) writer.writeString(ensembleId);
-  if (history !== undefined) {
-    writer.writeInt(history.currentEpoch);
-    writer.writeLong(history.lastZxid);
-  }
-  if (frameBytesMax !== undefined) writer.writeInt(frameBytesMax);
-  if (historyId !== undefined) writer.writeString(historyId);
-  if (memoryLimits !== undefined)
-    writePairs(
-      writer,
-      memoryLimits.map(({ sid, mib }) => [sid, mib]),
-    );
-  if (incarnation !== undefined) writer.writeString(incarnation);
-  if (fenced !== undefined) {
-    writer.writeInt(fenced.length);
-    for (const one of fenced) writer.writeString(one);
-  }
-  if (proposedConfig !== undefined) writer.writeString(proposedConfig);
-  if (standing !== undefined) writer.writeString(formatStanding(standing));
-  if (leastFrameBytes !== undefined) writer.writeInt(leastFrameBytes);
-  if (inheritance !== undefined) writePairs(writer, inheritance);
-  if (movesLoggedSince !== undefined) writer.writeInt(movesLoggedSince);
-  if (unconfirmedPings !== undefined) writer.writeInt(unconfirmedPings);
+  writer.writeInt(present.reduce((mask, [, [bit]]) => mask | (1 << bit), 0));
+  for (const [name, [, codec]] of present) codec.write(writer, extensions[name]);
 }
 
 /**
- * Reads the extensions after a body, if there are any.
+ * Reads the extensions after a body. If there are any, they have `knowsHandOver` and
+ * `takesProgress`.
  *
  * @throws WireError if bytes that begin like Ensemble extensions are malformed.
  */
 export function readExtensions(reader: JuteReader): ServerExtensions {
   if (reader.remaining < 8 || reader.readInt() !== MAGIC) return {};
   const mask = reader.readInt();
-  const ensembleId = (mask & ENSEMBLE_ID_BIT) === 0 ? undefined : readEnsembleId(reader);
-  const history = (mask & HISTORY_BIT) === 0 ? undefined : readHistory(reader);
-  const frameBytesMax = (mask & FRAME_BYTES_MAX_BIT) === 0 ? undefined : readFrameLimit(reader);
-  const historyId = (mask & HISTORY_ID_BIT) === 0 ? undefined : readEnsembleId(reader);
-  const memoryLimits = (mask & MEMORY_LIMITS_BIT) === 0 ? undefined : readMemoryLimits(reader);
-  const incarnation = (mask & INCARNATION_BIT) === 0 ? undefined : readEnsembleId(reader);
-  const fenced = (mask & FENCED_BIT) === 0 ? undefined : readFenced(reader);
-  const proposedConfig = (mask & PROPOSED_CONFIG_BIT) === 0 ? null : reader.readString();
-  const standing = (mask & STANDING_BIT) === 0 ? null : reader.readString();
-  return {
-    knowsHandOver: (mask & KNOWS_HAND_OVER_BIT) !== 0,
-    takesProgress: (mask & TAKES_PROGRESS_BIT) !== 0,
-    ...(ensembleId === undefined ? {} : { ensembleId }),
-    ...(history === undefined ? {} : { history }),
-    ...(frameBytesMax === undefined ? {} : { frameBytesMax }),
-    ...((mask & WANTS_LOG_BIT) === 0 ? {} : { wantsLog: true }),
-    ...(historyId === undefined ? {} : { historyId }),
-    ...(memoryLimits === undefined ? {} : { memoryLimits }),
-    ...(incarnation === undefined ? {} : { incarnation }),
-    ...(fenced === undefined ? {} : { fenced }),
-    ...((mask & COMPARES_TREES_BIT) === 0 ? {} : { comparesTrees: true }),
-    ...((mask & TAKES_RUNS_BIT) === 0 ? {} : { takesRuns: true }),
-    ...(proposedConfig === null ? {} : { proposedConfig }),
-    ...(standing === null ? {} : { standing: parseStanding(standing) }),
-    ...((mask & KEEPER_OPS_BIT) === 0 ? {} : { hasKeeperOps: true }),
-    ...((mask & TTL_NODES_BIT) === 0 ? {} : { hasTtlNodes: true }),
-    ...((mask & LEAST_FRAME_BYTES_BIT) === 0 ? {} : { leastFrameBytes: readFrameLimit(reader) }),
-    ...((mask & INHERITANCE_BIT) === 0 ? {} : { inheritance: readPairs(reader) }),
-    ...((mask & MOVES_LOGGED_BIT) === 0 ? {} : { movesLoggedSince: reader.readInt() }),
-    ...((mask & RETAINS_CLIENTS_BIT) === 0 ? {} : { retainsClients: true }),
-    ...((mask & UNCONFIRMED_PINGS_BIT) === 0 ? {} : { unconfirmedPings: reader.readInt() }),
-    ...((mask & ISOLATED_BIT) === 0 ? {} : { isIsolated: true }),
-    ...((mask & SUSPECTS_LEADER_BIT) === 0 ? {} : { suspectsLeader: true }),
-    ...((mask & HAS_LEASES_BIT) === 0 ? {} : { hasLeases: true }),
-    ...((mask & MUTUAL_BIT) === 0 ? {} : { isMutual: true }),
-  };
-}
-
-function readEnsembleId(reader: JuteReader): string {
-  const ensembleId = reader.readString();
-  if (ensembleId === null || !isEnsembleId(ensembleId)) {
-    throw new WireError("bad-value", "Cannot decode extensions: invalid ensemble id");
+  const fields: Record<string, unknown> = { knowsHandOver: false, takesProgress: false };
+  for (const [name, [bit, codec]] of ROWS) {
+    const value = (mask & (1 << bit)) === 0 ? undefined : codec.read(reader);
+    if (value !== undefined) fields[name] = value;
   }
-  return ensembleId;
+  return fields;
 }
 
-function readFenced(reader: JuteReader): string[] {
-  const count = reader.readInt();
-  if (count < 0 || count > FENCED_MAX) {
-    throw new WireError("bad-value", `Cannot decode extensions: ${count} fenced incarnations`);
-  }
-  return Array.from({ length: count }, () => readEnsembleId(reader));
-}
-
-function readFrameLimit(reader: JuteReader): number {
-  const bytes = reader.readInt();
-  if (bytes > 0) return bytes;
-  throw new WireError("bad-value", `Cannot decode extensions: invalid request limit ${bytes}`);
-}
-
-function writePairs(writer: JuteWriter, pairs: readonly (readonly [bigint, number])[]): void {
-  writer.writeVector(pairs, ([sid, value]) => {
-    writer.writeLong(sid);
-    writer.writeInt(value);
-  });
-}
-
-function readPairs(reader: JuteReader): [bigint, number][] {
-  const pairs: [bigint, number][] = [];
-  for (let left = reader.readInt(); left > 0; left--) {
-    pairs.push([reader.readLong(), reader.readInt()]);
-  }
-  return pairs;
-}
-
-function readMemoryLimits(reader: JuteReader): MemoryLimit[] {
-  return readPairs(reader).map(([sid, mib]) => {
-    if (mib > 0) return { sid, mib };
-    throw new WireError("bad-value", `Cannot decode extensions: invalid memory limit ${mib} MiB`);
-  });
-}
-
-function readHistory(reader: JuteReader): LearnerHistory {
-  return { currentEpoch: reader.readInt(), lastZxid: reader.readLong() };
+function checked<T>(value: T, isValid: (value: T) => boolean, what: string, unit = ""): T {
+  if (isValid(value)) return value;
+  const shown = typeof value === "number" ? ` ${value}${unit}` : "";
+  throw new WireError("bad-value", `Cannot decode extensions: invalid ${what}${shown}`);
 }

@@ -14,28 +14,52 @@ import {
 } from "./branch.ts";
 import { WireError } from "./wire-error.ts";
 
-/** The record of one disk. Each of its facts can occur in each state. */
-export type VolumeRecord = VolumeState & VolumeFacts;
+/**
+ * In every state but `complete`, a server no longer knows what it promised and acknowledged. It
+ * counts for no quorum until a leader has restored its data.
+ * - `empty`: the disk had no data at a start, and must not begin an ensemble.
+ * - `short`: its log ends before `committedZxid`, in that epoch, as in a hot copy.
+ * - `lost`: its log is gone, or has a gap.
+ * - `discarded`: its data was set aside, as corrupt or diverged.
+ * - `late`: it was restored, but the others have begun the new branch without it.
+ */
+export const VOLUME_STATES = ["complete", "empty", "short", "lost", "discarded", "late"] as const;
+export type VolumeState = (typeof VOLUME_STATES)[number];
 
-type VolumeState =
-  /**
-   * Complete, or incomplete: it was empty or lost data, and no leader has restored it since. Its
-   * server no longer knows what it promised and acknowledged, and counts for no quorum.
-   */
-  | { readonly isIncomplete: boolean; readonly isShort?: undefined }
-  /** Short: incomplete only because its log ends before `committedZxid`, in that epoch. */
-  | { readonly isIncomplete: true; readonly isShort: true };
+/** The record of one disk. Each of its facts can occur in each state. */
+export type VolumeRecord = StateFields & VolumeFacts;
+
+/** The state as it is stored. Use `volumeStateOf` and `withState`. */
+interface StateFields {
+  readonly isIncomplete: boolean;
+  readonly isShort?: true | undefined;
+  /** Releases up to 0.5.0 ignore and drop it. */
+  readonly cause?: VolumeState | undefined;
+}
 
 /** A change sets the whole state, or leaves it. */
 export type VolumeChanges = Partial<VolumeFacts> &
-  (VolumeState | { readonly isIncomplete?: never });
+  (StateFields | { readonly isIncomplete?: never });
 
 export function changeVolume(record: VolumeRecord, changes: VolumeChanges): VolumeRecord {
-  const cleared = changes.isIncomplete === undefined ? {} : { isShort: undefined };
-  return { ...record, ...cleared, ...changes } as VolumeRecord;
+  const cleared =
+    changes.isIncomplete === undefined ? {} : { isShort: undefined, cause: undefined };
+  return { ...record, ...cleared, ...changes };
 }
 
-interface VolumeFacts {
+export function volumeStateOf(record: VolumeRecord): VolumeState {
+  if (!record.isIncomplete) return "complete";
+  if (record.isShort === true) return "short";
+  return record.cause ?? (record.committedZxid === undefined ? "empty" : "lost");
+}
+
+export function withState(record: VolumeRecord, state: VolumeState): VolumeRecord {
+  if (state === "complete") return changeVolume(record, { isIncomplete: false });
+  const why = state === "short" ? ({ isShort: true } as const) : { cause: state };
+  return changeVolume(record, { isIncomplete: true, ...why });
+}
+
+export interface VolumeFacts {
   /** Identity of the ensemble that the data belongs to; null if it has none. */
   readonly ensembleId: string | null;
   /**
@@ -55,7 +79,7 @@ interface VolumeFacts {
    * The history whose snapshot is being installed. It replaces the three above at its `lastZxid`.
    */
   readonly adopting?: Standing | undefined;
-  /** A committed transaction on the disk, as are all before it. Saved periodically. */
+  /** A committed transaction that has been on the disk, as have all before it. */
   readonly committedZxid?: bigint | undefined;
   /**
    * From this transaction on, the digests in the log were wrong already when they were applied. So
@@ -66,6 +90,8 @@ interface VolumeFacts {
   readonly givesWay?: boolean | undefined;
   /** The file's members at the last start, with the stored version that they replaced, or 0. */
   readonly memberLines?: string | undefined;
+  /** Whether `memberLines` may be outdated, and name retired machines (decision 0037). */
+  readonly isUnproven?: boolean | undefined;
   /** 0.4.0's record: its server's id and address, or `copy`, which is still written for it. */
   readonly owner?: string | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
@@ -95,8 +121,10 @@ export function formatVolumeRecord(record: VolumeRecord): string {
   const { committedZxid, givesWay, wrongDigestZxid, isShort, owner } = record;
   const all = { ...fields, branch, committedZxid, givesWay, wrongDigestZxid, isShort, owner };
   const adopting = record.adopting && formatStanding(record.adopting);
-  const members = record.memberLines && { version: 1, lines: record.memberLines };
-  return `${formatFields({ ...all, adopting, members, ...ancestryToJson(record.ancestry) })}\n`;
+  const { memberLines: lines, isUnproven } = record;
+  const members = lines && { version: 1, lines, isUnproven };
+  const later = { cause: isIncomplete ? record.cause : undefined, adopting, members };
+  return `${formatFields({ ...all, ...later, ...ancestryToJson(record.ancestry) })}\n`;
 }
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
@@ -104,7 +132,9 @@ export function parseVolumeRecord(text: string): VolumeRecord {
   const fields = parseFields(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
   const { committedZxid, givesWay, wrongDigestZxid, isShort, adopting, owner } = fields;
-  const members = fields["members"] as { version?: unknown; lines?: unknown } | null | undefined;
+  const members = fields["members"] as Record<string, unknown> | null | undefined;
+  const lines = members?.["version"] === 1 ? members["lines"] : undefined;
+  const cause = VOLUME_STATES.slice(1).find((state) => state === fields["cause"]);
   const isId = ensembleId === null || isEnsembleId(ensembleId);
   const areFlags = typeof isIdSettled === "boolean" && typeof isIncomplete === "boolean";
   const isHistoryId = historyId === undefined || isEnsembleId(historyId);
@@ -116,14 +146,15 @@ export function parseVolumeRecord(text: string): VolumeRecord {
     ensembleId,
     isIdSettled,
     ...(isIncomplete && isShort === true ? { isIncomplete, isShort } : { isIncomplete }),
+    ...(isIncomplete && cause !== undefined && { cause }),
     ...(historyId !== undefined && { historyId }),
     ...(fenced !== undefined && { fenced }),
     ...(branch !== undefined && { branch: branchFromJson(branch) }),
     ...(committedZxid !== undefined && { committedZxid: zxidFromJson(committedZxid) }),
     ...(wrongDigestZxid !== undefined && { wrongDigestZxid: zxidFromJson(wrongDigestZxid) }),
     ...(givesWay === true && { givesWay }),
-    ...(members?.version === 1 &&
-      typeof members.lines === "string" && { memberLines: members.lines }),
+    ...(typeof lines === "string" && { memberLines: lines }),
+    ...(typeof lines === "string" && members?.["isUnproven"] === true && { isUnproven: true }),
     ...(typeof owner === "string" && { owner }),
     ...(typeof adopting === "string" && { adopting: parseStanding(adopting) }),
     ...ancestryFromJson(fields),

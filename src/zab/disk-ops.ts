@@ -47,6 +47,10 @@ export class DiskOps {
     this.#recorded = 0;
   }
 
+  has(kind: DiskOp["kind"]): boolean {
+    return this.#started.slice().some(({ op }) => op.kind === kind);
+  }
+
   find(seq: number): DiskOp | undefined {
     return this.#started.slice().find(({ op }) => op.seq === seq)?.op;
   }

@@ -9,14 +9,14 @@
  * then on the identity is final. Until then, a disk replaces an identity that never reached a
  * quorum with that of its leader.
  */
-import { saveVolume, type PeerContext } from "./peer-context.ts";
+import type { PeerContext } from "./peer-context.ts";
 
 /** Returns why a server with identity `theirs` does not belong here; undefined if it does. */
 export function identityConflict(
   { volume }: PeerContext,
   theirs: string | undefined,
 ): string | undefined {
-  const { ensembleId, isIdSettled } = volume;
+  const { ensembleId, isIdSettled } = volume.record;
   if (ensembleId === null || theirs === undefined || theirs === ensembleId) return undefined;
   return isIdSettled
     ? `It belongs to ensemble '${theirs}', but this server's disk belongs to '${ensembleId}'`
@@ -27,18 +27,18 @@ export function identityConflict(
 export function nameNewEnsemble(context: PeerContext): void {
   const { volume, newEnsembleId, history, currentEpoch } = context;
   const isFirst = history.last === 0n && currentEpoch === 0;
-  if (newEnsembleId === undefined || volume.ensembleId !== null || !isFirst) return;
-  saveVolume(context, { ensembleId: newEnsembleId, isIdSettled: false });
+  if (newEnsembleId === undefined || volume.record.ensembleId !== null || !isFirst) return;
+  context.volume.save({ ensembleId: newEnsembleId, isIdSettled: false });
 }
 
 /** Adopts a leader's identity as a part of its history. */
 export function adoptIdentity(context: PeerContext, theirs: string | undefined): void {
-  if (theirs === undefined || theirs === context.volume.ensembleId) return;
-  saveVolume(context, { ensembleId: theirs, isIdSettled: false });
+  if (theirs === undefined || theirs === context.volume.record.ensembleId) return;
+  context.volume.save({ ensembleId: theirs, isIdSettled: false });
 }
 
 /** Makes the identity final, because a quorum has acknowledged the history that it came with. */
 export function settleIdentity(context: PeerContext): void {
-  const { ensembleId, isIdSettled } = context.volume;
-  if (ensembleId !== null && !isIdSettled) saveVolume(context, { isIdSettled: true });
+  const { ensembleId, isIdSettled } = context.volume.record;
+  if (ensembleId !== null && !isIdSettled) context.volume.save({ isIdSettled: true });
 }

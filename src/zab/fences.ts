@@ -10,11 +10,11 @@
  * 3. A server that finds itself in a list takes no role any more.
  */
 import { FENCED_MAX } from "../wire/index.ts";
-import { saveVolume, type PeerContext } from "./peer-context.ts";
+import type { PeerContext } from "./peer-context.ts";
 
 /** Whether an incarnation is fenced. A server that reports none cannot be fenced. */
 export function isFenced({ volume }: PeerContext, incarnation: string | undefined): boolean {
-  return incarnation !== undefined && volume.fenced?.includes(incarnation) === true;
+  return incarnation !== undefined && volume.record.fenced?.includes(incarnation) === true;
 }
 
 /** Adds incarnations to the list on this server's disk. */
@@ -22,5 +22,7 @@ export function addFences(context: PeerContext, incarnations: readonly string[] 
   const added = new Set(incarnations.filter((one) => !isFenced(context, one)));
   if (added.size === 0) return;
   context.logger.warn("Fencing replaced servers", { incarnations: [...added] });
-  saveVolume(context, { fenced: [...(context.volume.fenced ?? []), ...added].slice(-FENCED_MAX) });
+  context.volume.save({
+    fenced: [...(context.volume.record.fenced ?? []), ...added].slice(-FENCED_MAX),
+  });
 }

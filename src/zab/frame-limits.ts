@@ -9,7 +9,7 @@
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */
-import type { ServerExtensions } from "../wire/index.ts";
+import { capabilitiesOf, type ServerExtensions } from "../wire/index.ts";
 
 export class FrameLimits {
   /** This server's own limit, in bytes. */
@@ -84,10 +84,8 @@ export class FrameLimits {
     this.#least = Math.min(this.own, ...this.#ofLearners.values());
   }
 
-  #limitOf({ frameBytesMax, knowsHandOver }: ServerExtensions): number {
-    if (frameBytesMax !== undefined) return frameBytesMax;
+  #limitOf(told: ServerExtensions): number {
     // The first build of 0.1.0 reports no limit; it has the same settings as this server.
-    const isOurs = knowsHandOver !== undefined;
-    return isOurs ? this.own : this.#zookeepers;
+    return told.frameBytesMax ?? (capabilitiesOf(told).isEnsemble ? this.own : this.#zookeepers);
   }
 }

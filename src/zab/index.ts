@@ -1,5 +1,6 @@
 /** Public API of `zab/`: the replication core and the contract with its driver. */
-export { recoveredVolume, resolveAdoption } from "./branches/naming.ts";
+export { recoveredVolume } from "./branches/naming.ts";
+export { REASONS } from "./election/restraints.ts";
 export { FrameLimits } from "./frame-limits.ts";
 export type { HandOverFailure, HandOverProblem } from "./leading/hand-over.ts";
 export type { ReconfigProblem } from "./leading/leader-reconfig.ts";
@@ -25,4 +26,5 @@ export {
   type Send,
 } from "./ready.ts";
 export { COMPARISONS_MAX, DigestRequest } from "./tree-comparison.ts";
+export { resolveAdoption } from "./volume.ts";
 export type { History } from "./history.ts";

@@ -3,17 +3,8 @@
  * The peer owns it; the current role (election, leader, learner) works on it.
  */
 import { assert, type Logger } from "../base/index.ts";
-import { decodeLeaderInfo, encodeLeaderInfo, zxidCounter } from "../wire/index.ts";
-import { changeVolume, epochsUpTo, hasClientWrite } from "../wire/index.ts";
-import type {
-  Ancestry,
-  Ineligibility,
-  LinkPacket,
-  Run,
-  ServerExtensions,
-  VolumeChanges,
-  VolumeRecord,
-} from "../wire/index.ts";
+import { decodeLeaderInfo, encodeLeaderInfo, hasClientWrite } from "../wire/index.ts";
+import type { Ineligibility, LinkPacket, Run, ServerExtensions } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { ElectionTimeout } from "./election/election-timeout.ts";
 import type { LeaseSupport } from "./election/lease-support.ts";
@@ -28,6 +19,7 @@ import type { ObserverOptions } from "./observer-options.ts";
 import type { LearnerLimits, PeerTiming } from "./peer-options.ts";
 import type { Voters } from "./quorum.ts";
 import type { DiskOp, LinkId, Outbox, Role } from "./ready.ts";
+import type { Volume } from "./volume.ts";
 
 export interface PeerContext {
   readonly sid: bigint;
@@ -64,17 +56,7 @@ export interface PeerContext {
   movesLoggedSince: number;
   /** See `PeerDisk.shownEpoch`; 0 once a leader has answered. */
   shownEpoch: number;
-  /** The volume metadata, even if it is not durable yet. */
-  volume: VolumeRecord;
-  /** The newest transaction that is known to be committed, as of the end of the last service. */
-  committedZxid: bigint | undefined;
-  /** See `Ancestry`. The newest epoch may still lack its quorum. */
-  epochs: Ancestry["epochs"];
-  writeZxid: bigint;
-  /** A committed transaction that an incomplete disk has lost, and that its leader must have. */
-  lostZxid: bigint | undefined;
-  /** The range of commits that the log lacked when this process accepted it. */
-  shortLog?: string;
+  readonly volume: Volume;
   /** Whether this server is or was in service in its present role. */
   hasServed: boolean;
   /** A leader that lacked committed transactions, and is no candidate for a while. */
@@ -85,6 +67,8 @@ export interface PeerContext {
   rejection: Rejection | undefined;
   /** Whether learners can connect to this server. */
   isReachable: boolean;
+  /** Returns whether the driver holds back the votes, because this id may be another machine's. */
+  isDisplaced: () => boolean;
   /** Whether clients wait for the next leader, and would not survive a snapshot transfer. */
   retainsClients: boolean;
   /** Returns why its disk or its tree makes this server ineligible for leadership. */
@@ -97,6 +81,8 @@ export interface PeerContext {
   readonly renewals: RenewalLimiter;
   /** The voters' settings, as the leader's PINGs report them. The core only relays them. */
   readonly advertised: { inheritance: ServerExtensions["inheritance"] };
+  /** On a learner: the leader's newest commit, as its last heartbeat reported it. */
+  leaderZxid: bigint | undefined;
   /** Time of the current input. */
   nowMs: number;
 }
@@ -111,6 +97,8 @@ export interface QuorumContact {
   servingSinceMs: number;
   /** Whether a leader hears no quorum, or a learner misses its leader. */
   isIsolated: boolean;
+  /** Whether a learner in service still lacks a commit that is older than `syncLimit`. */
+  isStale: boolean;
   /** Whether a new leader lacks members that may still serve clients; see `LeaseSupport`. */
   awaitsLearners: boolean;
   /** Set if a quorum has deposed a learner's leader, or if the link to it was closed. */
@@ -186,45 +174,22 @@ export function enterEpoch(context: PeerContext, epoch: number): DiskOp {
   return startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "current-epoch", epoch });
 }
 
-/** Updates the volume metadata. */
-export function saveVolume(context: PeerContext, changes: VolumeChanges): DiskOp {
-  context.volume = changeVolume(context.volume, changes);
-  const record = { ...context.volume, ancestry: storedAncestry(context) };
-  return startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "volume", record });
-}
-
-/** Returns the ancestry for the disk, which gets only epochs that have had a quorum. */
-export function storedAncestry(context: PeerContext): Ancestry | undefined {
-  const { writeZxid, history, hasServed } = context;
-  const epochs = hasServed ? context.epochs : epochsUpTo(context, history.last);
-  return epochs.length === 0 ? undefined : { epochs, writeZxid, asOf: history.last };
-}
-
 /**
- * Discards the whole history, as if the disk were lost. The disk is marked incomplete first, so
- * that a crash leaves no voter without its history. The accepted epoch stays.
+ * Discards the whole history, as if the disk were lost. The accepted epoch stays.
  *
  * @param reason why an intact history is discarded.
  */
 export function discardHistory(context: PeerContext, reason?: string): void {
-  context.epochs = [];
-  saveVolume(context, { isIncomplete: true });
+  context.volume.discard();
   const why = reason === undefined ? {} : { reason };
   startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "discard", zxid: -1n, ...why });
-  context.committedZxid = undefined;
-  context.lostZxid = undefined;
   context.history.reset(-1n);
   context.currentEpoch = 0;
 }
 
 /** Whether this server counts for quorums: it is a voter with a complete disk. */
 export function hasVote({ voters, sid, volume }: PeerContext): boolean {
-  return voters.has(sid) && !volume.isIncomplete;
-}
-
-/** Whether this server can lead: it has a vote, and learners can reach it unless it needs none. */
-export function canLead(context: PeerContext): boolean {
-  return hasVote(context) && (context.isReachable || isSoleVoter(context));
+  return voters.has(sid) && volume.isComplete;
 }
 
 /** Whether this server is a quorum by itself. */
@@ -232,19 +197,9 @@ export function isSoleVoter({ voters, sid }: PeerContext): boolean {
   return voters.isQuorum(voters.bit(sid), "election");
 }
 
-/** Returns the newest transaction that this server knows to be committed. */
-export function knownCommitted({
-  hasServed,
-  history,
-  committedZxid,
-}: PeerContext): bigint | undefined {
-  // A zxid with counter 0 stands for no transaction.
-  return hasServed && zxidCounter(history.last) !== 0 ? history.last : committedZxid;
-}
-
 /** Whether this server gets only committed transactions, and acknowledges none. */
 export function isObserver({ configs, sid, volume }: PeerContext): boolean {
-  return volume.isIncomplete || configs.isObserver(sid);
+  return !volume.isComplete || configs.isObserver(sid);
 }
 
 /**
@@ -257,12 +212,15 @@ export function observerPauseMs({ observers, configs, sid }: PeerContext, maxMs:
 }
 
 /** Returns the body of a PING. It repeats what may change while a learner is connected. */
-export function pingBody(context: PeerContext, unconfirmedPings?: number): Buffer | null {
+export function pingBody(
+  context: PeerContext,
+  heartbeat?: Pick<ServerExtensions, "unconfirmedPings" | "committedZxid">,
+): Buffer | null {
   const leastFrameBytes = context.frameLimits.advertisedMin;
   const { inheritance } = context.advertised;
-  if ((leastFrameBytes ?? inheritance ?? unconfirmedPings) === undefined) return null;
+  if ((leastFrameBytes ?? inheritance ?? heartbeat) === undefined) return null;
   const { isIsolated } = context.contact;
-  return encodeLeaderInfo({ leastFrameBytes, inheritance, unconfirmedPings, isIsolated });
+  return encodeLeaderInfo({ leastFrameBytes, inheritance, isIsolated, ...heartbeat });
 }
 
 /** @throws WireError if the body of the leader's PING is malformed. */
@@ -285,7 +243,7 @@ export function beginContact({ contact, timing, nowMs }: PeerContext, isConfirme
 /** Makes a run part of the state. */
 export function deliver(context: PeerContext, run: Run): void {
   context.history.push(run);
-  if (hasClientWrite(run)) context.writeZxid = run.last;
+  if (hasClientWrite(run)) context.volume.writeZxid = run.last;
   context.outbox.pending.deliver.push(run);
 }
 
@@ -297,7 +255,7 @@ export function announceService(
   leader: bigint,
 ): void {
   context.rejection = undefined;
-  context.lostZxid = undefined;
+  context.volume.beginService();
   context.hasServed = true;
   context.configs.forgetHeard();
   const { events } = context.outbox.pending;

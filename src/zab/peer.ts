@@ -8,41 +8,29 @@
  * acknowledged transaction is never forgotten.
  */
 import { assert } from "../base/index.ts";
-import {
-  DISPLACED_VOTE,
-  PeerState,
-  QuorumConfigError,
-  WireError,
-  plainVolume,
-  runOf,
-} from "../wire/index.ts";
-import type { MemoryLimit, LinkPacket, Notification, Standing, Run } from "../wire/index.ts";
-import { epochsUpTo, zxidEpoch, type Ancestry } from "../wire/index.ts";
-import { finishAdoption, settleHistory, standingOf } from "./branches/naming.ts";
-import { Configurations } from "./configurations.ts";
+import { DISPLACED_VOTE, PeerState, QuorumConfigError, WireError } from "../wire/index.ts";
+import type { MemoryLimit, LinkPacket, Notification, Standing } from "../wire/index.ts";
+import type { VolumeRecord, VolumeState } from "../wire/index.ts";
+import { settleHistory, standingOf } from "./branches/naming.ts";
+import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
-import { ElectionTimeout } from "./election/election-timeout.ts";
-import { LeaseSupport } from "./election/lease-support.ts";
+import { findOwnRule, restraintOf, type Restraint } from "./election/restraints.ts";
 import { RoleSearch, type FailedJoins } from "./election/role-search.ts";
 import type { Candidate, Vote } from "./election/vote.ts";
-import { Features, type FeatureSet } from "./features.ts";
+import type { FeatureSet } from "./features.ts";
 import { addFences, isFenced } from "./fences.ts";
 import { Follower } from "./following/follower.ts";
-import { MasterRotation } from "./following/master-rotation.ts";
-import { FrameLimits } from "./frame-limits.ts";
-import { History } from "./history.ts";
+import type { History } from "./history.ts";
 import { Leader } from "./leading/leader.ts";
 import type { Learner } from "./leading/learner-table.ts";
 import type { ObserverMaster } from "./leading/observer-master.ts";
-import { RenewalLimiter } from "./leading/renewal-limiter.ts";
 import type { SyncOrigin } from "./leading/sync-queue.ts";
 import { parseMembership, type Membership } from "./membership.ts";
-import { MemoryLimits } from "./memory-limits.ts";
-import { noMasters } from "./observer-options.ts";
-import { deliver, discardHistory, knownCommitted, storedAncestry } from "./peer-context.ts";
+import { deliver, discardHistory } from "./peer-context.ts";
 import type { PeerContext, QuorumContact, Rejection, Successor } from "./peer-context.ts";
-import { defaultLearnerLimits, pingIntervalMs, type PeerOptions } from "./peer-options.ts";
+import { pingIntervalMs, type PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
+import type { Checkpoint } from "./volume.ts";
 
 /** Links dialled by the peer have odd ids; a driver gives even ids to inbound links. */
 const FIRST_DIALLED_LINK = 1;
@@ -63,13 +51,15 @@ export class Peer {
   /** The fences at the start, and those that were enforced last. */
   readonly #firstFences: readonly string[] | undefined;
   #enforced: readonly string[] | undefined;
+  /** The restraints that were logged since this server was last free of them, and served. */
+  readonly #logged = new Set<string>();
 
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
     this.advertised = this.#context.advertised;
     this.contact = this.#context.contact;
     this.#search = new RoleSearch(this.#context);
-    this.#firstFences = this.#context.volume.fenced;
+    this.#firstFences = this.#context.volume.record.fenced;
   }
 
   get role(): Role {
@@ -78,9 +68,16 @@ export class Peer {
     return this.#role.isObserver ? "observing" : "following";
   }
 
-  /** Whether this server's disk is incomplete: a leader must restore it before its vote counts. */
-  get isIncomplete(): boolean {
-    return this.#context.volume.isIncomplete;
+  /** Unless its disk is complete, a leader must restore it before this server's vote counts. */
+  get volumeState(): VolumeState {
+    return this.#context.volume.state;
+  }
+
+  /** The rule that keeps this server from voting, standing or following, if there is one. */
+  get restraint(): Restraint | undefined {
+    const { rejection } = this;
+    if (rejection !== undefined) return { rule: rejection.code, reason: rejection.reason };
+    return restraintOf(findOwnRule(this.#context) ?? this.#search.rule);
   }
 
   /** Why the last leader found cannot be followed, if somebody has to intervene. */
@@ -100,15 +97,11 @@ export class Peer {
 
   /** This server's history, with its branch. */
   get standing(): Standing {
-    return { ...standingOf(this.#context), committedZxid: knownCommitted(this.#context) };
+    return { ...standingOf(this.#context), committedZxid: this.#context.volume.newestCommit };
   }
 
   get shortLog(): string | undefined {
-    return this.#context.shortLog;
-  }
-
-  get storedAncestry(): Ancestry | undefined {
-    return storedAncestry(this.#context);
+    return this.#context.volume.shortLog;
   }
 
   /** The incarnations that this server keeps out, as far as that is durable. */
@@ -118,12 +111,12 @@ export class Peer {
 
   /** Identity of the ensemble that this server's disk belongs to; null if it has none. */
   get ensembleId(): string | null {
-    return this.#context.volume.ensembleId;
+    return this.#context.volume.record.ensembleId;
   }
 
   /** Identity of the history on this server's disk; null if no leader has named it. */
   get historyId(): string | null {
-    return this.#context.volume.historyId ?? null;
+    return this.#context.volume.record.historyId ?? null;
   }
 
   /**
@@ -208,7 +201,7 @@ export class Peer {
    */
   get isResumable(): boolean {
     const isDirect = this.#role instanceof Follower && !this.#role.isRelayed;
-    return isDirect && this.#context.leaseSupport.has(this.leaderSid ?? -1n);
+    return isDirect && this.#context.leaseSupport.of(this.leaderSid ?? -1n).resumesLinks;
   }
 
   /** The link to the leader, on a learner that has one. */
@@ -249,6 +242,10 @@ export class Peer {
     this.#context.isReachable = isReachable;
   }
 
+  set isDisplaced(isDisplaced: PeerContext["isDisplaced"]) {
+    this.#context.isDisplaced = isDisplaced;
+  }
+
   set retainsClients(retainsClients: boolean) {
     this.#context.retainsClients = retainsClients;
   }
@@ -278,6 +275,15 @@ export class Peer {
         this.#sendVote(voter, { suspectsLeader: true, isMutual: detector.hasPreVoteOf(voter) });
     } else this.#stepsDownIfAbandoned();
     this.#settle();
+    this.#logRestraint();
+  }
+
+  /**
+   * Returns the volume record with the newest commit, for a save that nothing waits for. It would
+   * overtake `Ready.disk`, so there is none while a change of the record is under way.
+   */
+  checkpoint(known: Checkpoint): VolumeRecord | undefined {
+    return this.#diskOps.has("volume") ? undefined : this.#context.volume.checkpoint(known);
   }
 
   /**
@@ -415,13 +421,13 @@ export class Peer {
    *   configurations change.
    */
   replaced(seq: number, lastZxid: bigint, configText?: string): void {
-    const { history, configs } = this.#context;
+    const { history, configs, volume } = this.#context;
     const op = this.#diskOps.find(seq);
     const isInstalled = op?.kind === "install-snapshot" && lastZxid !== history.last;
     if (op?.kind === "truncate") history.truncate(lastZxid);
     else history.reset(lastZxid);
-    if (isInstalled || lastZxid < this.#context.writeZxid) this.#context.writeZxid = lastZxid;
-    finishAdoption(this.#context);
+    if (isInstalled || lastZxid < volume.writeZxid) volume.writeZxid = lastZxid;
+    volume.finishAdoption();
     if (configs.isChangeable) {
       assert(configText !== undefined, "a state tells its configuration");
       configs.historyReplaced(parseMembership(configText));
@@ -443,9 +449,9 @@ export class Peer {
 
   #settle(): void {
     this.#diskOps.record(this.#role);
-    if (this.#enforced !== this.#context.volume.fenced) this.#enforceFences();
+    if (this.#enforced !== this.#context.volume.record.fenced) this.#enforceFences();
     // A reconfiguration may have added voters to a sole voter.
-    if (this.#context.volume.branch?.isAlone === true && this.isServing)
+    if (this.#context.volume.record.branch?.isAlone === true && this.isServing)
       settleHistory(this.#context);
     const { endReason, successor } = this.#role ?? {};
     if (endReason !== undefined) {
@@ -462,6 +468,16 @@ export class Peer {
     this.#diskOps.record(this.#role);
   }
 
+  #logRestraint(): void {
+    const { restraint } = this;
+    if (restraint === undefined) {
+      if (this.#logged.size > 0 && this.isServing) this.#logged.clear();
+    } else if (!this.#logged.has(restraint.rule)) {
+      this.#logged.add(restraint.rule);
+      this.#context.logger.warn("A rule holds this server back in elections", { ...restraint });
+    }
+  }
+
   #stepsDownIfAbandoned(): boolean {
     if (!(this.#role instanceof Leader) || this.#context.hasServed) return false;
     if (!this.#search.isAbandoned(this.#role.presentVoters())) return false;
@@ -475,7 +491,7 @@ export class Peer {
 
   #enforceFences(): void {
     const context = this.#context;
-    this.#enforced = context.volume.fenced;
+    this.#enforced = context.volume.record.fenced;
     if (isFenced(context, context.incarnation)) {
       const reason = "This server was replaced while it was unreachable, and is now fenced";
       context.rejection = { code: "fenced", reason };
@@ -510,9 +526,10 @@ export class Peer {
     this.#outbox.dropSnapshots();
     const undecided = role.undecided();
     if (successor === undefined) this.#context.masters.distrust(this.leaderSid);
-    this.#context.committedZxid = knownCommitted(this.#context);
+    this.#context.volume.endService();
     this.#search.prepare(reason, role.designated, successor);
     this.#context.hasServed = false;
+    this.#context.contact.isStale = false;
     this.#role = undefined;
     this.#vote = undefined;
     this.#reportRole(successor !== undefined, reason);
@@ -548,83 +565,7 @@ export class Peer {
    */
   #currentVote(vote: Candidate): Omit<Vote, "state"> {
     const electionEpoch = this.#search.round;
-    if (!this.isServing) return { ...vote, electionEpoch };
+    if (!this.isServing) return { ...vote, electionEpoch, isJoining: true };
     return { ...vote, electionEpoch, peerEpoch: BigInt(this.#role?.epoch ?? 0) };
   }
-}
-
-function createContext(options: PeerOptions, outbox: Outbox): PeerContext {
-  const { sid, timing, disk, logger } = options;
-  const { committedZxid, ancestry, ...volume } = disk.volume ?? plainVolume;
-  assert(disk.lastZxid >= 0n || volume.isIncomplete, "only an incomplete disk may hold nothing");
-  assert(disk.currentEpoch <= disk.acceptedEpoch, "an epoch is accepted before it is entered");
-  assert(zxidEpoch(disk.lastZxid) <= disk.currentEpoch, "history does not run ahead of its epoch");
-  const configs = new Configurations({
-    active: options.membership,
-    lastSeen: options.lastSeen,
-    isChangeable: options.reconfigEnabled ?? false,
-    rule: options.quorumRule,
-    outbox,
-    logger,
-  });
-  const recent = disk.recent.map(({ payload }) => runOf(payload));
-  const observers = options.observers ?? noMasters;
-  return {
-    sid,
-    incarnation: options.incarnation,
-    configs,
-    get voters() {
-      return configs.voters;
-    },
-    timing,
-    electionTimeout: new ElectionTimeout(timing.electionTimeoutMs),
-    contact: {
-      confirmedAtMs: Infinity,
-      servingSinceMs: 0,
-      isIsolated: false,
-      awaitsLearners: false,
-    },
-    leaseSupport: new LeaseSupport(timing),
-    learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
-    frameLimits: options.frameLimits ?? new FrameLimits(),
-    advertised: { inheritance: undefined },
-    features: new Features(options.features),
-    memoryLimits: new MemoryLimits(sid, options.memoryLimitMiB),
-    comparesTrees: options.comparesTrees ?? false,
-    leavesGracefully: options.leavesGracefully ?? false,
-    observers,
-    masters: new MasterRotation(observers.random),
-    counterMax: options.counterMax ?? 0xffffffff,
-    epochFloor: options.epochFloor ?? (() => 0),
-    logger,
-    outbox,
-    history: new History(options.historyLimits, disk.lastZxid, recent),
-    acceptedEpoch: disk.acceptedEpoch,
-    currentEpoch: disk.currentEpoch,
-    movesLoggedSince: disk.currentEpoch + 1,
-    shownEpoch: disk.shownEpoch ?? 0,
-    volume,
-    committedZxid: volume.isIncomplete ? undefined : findCommitted(recent, committedZxid),
-    lostZxid: volume.isIncomplete && disk.lastZxid > 0n ? committedZxid : undefined,
-    epochs: epochsUpTo(ancestry, disk.lastZxid),
-    writeZxid: disk.writeZxid ?? disk.lastZxid,
-    hasServed: false,
-    refused: undefined,
-    newEnsembleId: options.newEnsembleId,
-    newHistoryId: options.newHistoryId,
-    rejection: undefined,
-    isReachable: true,
-    retainsClients: false,
-    findIneligibility: () => undefined,
-    probeDisk: () => true,
-    renewals: new RenewalLimiter(),
-    nowMs: 0,
-  };
-}
-
-/** A leader proposes only after everything from earlier epochs is committed. */
-function findCommitted(recent: readonly Run[], saved: bigint | undefined): bigint | undefined {
-  const epoch = zxidEpoch(recent.at(-1)?.last ?? 0n);
-  const earlier = recent.findLast(({ last }) => zxidEpoch(last) < epoch)?.last;
-  return earlier !== undefined && earlier > (saved ?? 0n) ? earlier : saved;
 }

@@ -19,6 +19,7 @@
  * - `peer.linkProgress(link)` when the other end of a link has read bytes that waited for it, or
  *   when a snapshot that arrives on the link has made progress.
  * - `peer.linkOverfull(link, bytes)` when much waits for a link.
+ * - `peer.checkpoint()` from time to time. It saves that record before any later `ready.disk`.
  *
  * The lists contain nothing that depends on an operation before the core knows that it is durable.
  * So the order of steps 1 to 4 affects speed, not safety.

@@ -44,8 +44,8 @@ export class TreeComparison {
   }
 
   /** Makes a comparison due at once, because a learner goes into service. */
-  joined({ sid, comparesTrees }: Learner): void {
-    if (comparesTrees) this.#unable.delete(sid);
+  joined({ sid, supports }: Learner): void {
+    if (supports.comparesTrees) this.#unable.delete(sid);
     else if (this.#context.configs.isMember(sid)) this.#unable.add(sid);
     this.#dueAtMs = 0;
   }
@@ -122,7 +122,7 @@ function askDriver({ outbox, history }: PeerContext, answer: (digest: bigint) =>
 }
 
 function comparingLinks(learners: Iterable<Learner>): LinkId[] {
-  const able = [...learners].filter((one) => one.stage === "synced" && one.comparesTrees);
+  const able = [...learners].filter((one) => one.stage === "synced" && one.supports.comparesTrees);
   return able.map(({ link }) => link);
 }
 

@@ -49,7 +49,7 @@ describe.each(Object.entries(mistakes))("%s", (_, mistake) => {
   test.each(["a check", "the stop"])("and %s mends that", async (when) => {
     const { folder, storage, logger, at } = await running();
     mistake(at);
-    await storage.amendVolume({ committedZxid: 9n });
+    await storage.saveVolume({ ...plainVolume, ensembleId: "e1", committedZxid: 9n });
     await appendAll(storage, [10n]);
     if (when === "a check") {
       await Promise.all([storage.checkFiles(thorough), appendAll(storage, [11n])]);

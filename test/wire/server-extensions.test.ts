@@ -62,3 +62,33 @@ describe("readExtensions()", () => {
     expect(() => readLearnerInfo(new JuteReader(none))).toThrow(WireError);
   });
 });
+
+describe("all fields of 0.5.0", () => {
+  const fields = {
+    ...{ knowsHandOver: true, takesProgress: true, ensembleId: "e", history, frameBytesMax: 4096 },
+    ...{ wantsLog: true, historyId: "h", memoryLimits: [{ sid: 1n, mib: 512 }], incarnation: "i" },
+    ...{ fenced: ["a", "b"], comparesTrees: true, takesRuns: true, proposedConfig: "c" },
+    ...{ standing: { currentEpoch: 1, lastZxid: 2n }, hasKeeperOps: true, hasTtlNodes: true },
+    ...{ leastFrameBytes: 1024, inheritance: [[2n, -5]], movesLoggedSince: 0, isMutual: true },
+    ...{ retainsClients: true, unconfirmedPings: 0, isIsolated: true, suspectsLeader: true },
+    hasLeases: true,
+  } as ServerExtensions;
+  /** As `encodeLeaderInfo` of that release wrote them. */
+  const bytes = Buffer.from(
+    "AAEAAEVOU00fM///AAAAAWUAAAAHAAAABwAAAAMAABAAAAAAAWgAAAABAAAAAAAAAAEAAAIAAAAAAWkAAAACAAAA" +
+      "AWEAAAABYgAAAAFjAAAAI3siY3VycmVudEVwb2NoIjoxLCJsYXN0WnhpZCI6IjB4MiJ9AAAEAAAAAAEAAAAAAAAA" +
+      "Av////sAAAAAAAAAAA==",
+    "base64",
+  );
+
+  test("have the same bytes", () => {
+    expect([encodeLeaderInfo(fields), decodeLeaderInfo(bytes)]).toEqual([bytes, fields]);
+  });
+
+  test("come before the later ones, which that release does not read", () => {
+    const all = { ...fields, committedZxid: 9n, isJoining: true };
+    const later = encodeLeaderInfo(all);
+    expect(later.subarray(12, bytes.length)).toEqual(bytes.subarray(12));
+    expect(decodeLeaderInfo(later)).toEqual(all);
+  });
+});

@@ -89,7 +89,7 @@ test("a short disk votes only when all voters are present, and no leader is", ()
   const volume = { isIncomplete: true, isShort: true, committedZxid: z(1, 9) };
   const peer = new ScriptedPeer({ volume, currentEpoch: 1, log: [z(1, 1)] });
   const hear = (sid: number, state: PeerState) =>
-    peer.vote(sid, { leader: sid, zxid: 0n, epoch: 0, state }).peer.isIncomplete;
+    peer.vote(sid, { leader: sid, zxid: 0n, epoch: 0, state }).peer.volumeState !== "complete";
   const { looking, leading } = PeerState;
   expect([hear(2, looking), hear(3, leading), hear(3, looking)]).toEqual([true, true, false]);
   expect(peer.peer.shortLog).toBe("after 0x100000001 up to 0x100000009");

@@ -43,7 +43,8 @@ test("the winner of an earlier round does not help to depose its successor", () 
 test("a winner steps down when its quorum has begun a later round", () => {
   const leader = electedLeader(options);
   expect(leader.vote(1, { leader: 3 }).vote(2, deserter).peer.role).toBe("leading");
-  expect(leader.vote(1, deserter).peer.role).toBe("looking");
+  expect(leader.vote(1, deserter).events).toContain("looking not serving");
+  expect(leader.peer.leaderSid).toBe(2n);
 });
 
 test("a winner by stale votes steps down when its quorum has another leader", () => {

@@ -85,7 +85,9 @@ describe("an election with a proposed configuration", () => {
 
     // If the old voter fails too, the new ones have their turn again.
     while (peer.peer.role === "leading" && peer.nowMs < 60_000) peer.wait(100);
-    peer.vote(5, { ...another, round: 3 }).vote(2, { ...another, round: 3 });
+    // Server 5 has given way for 1.3 of its 2 s.
+    peer.wait(800);
+    peer.vote(5, { ...another, round: 9 }).vote(2, { ...another, round: 9 });
     expect(peer.wait(300).peer.role).toBe("following");
   });
 

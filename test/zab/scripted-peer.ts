@@ -73,6 +73,9 @@ export interface ScriptedOptions {
   readonly config?: string;
   /** The text of a configuration that is in the log, but perhaps not committed. */
   readonly lastSeen?: string;
+  readonly unprovenText?: string;
+  readonly writeZxid?: bigint;
+  readonly logger?: PeerOptions["logger"];
 }
 
 export interface ScriptedVote {
@@ -367,6 +370,7 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       recent: log.map(entryOf),
       acceptedEpoch,
       currentEpoch,
+      writeZxid: options.writeZxid,
       volume: { ...plainVolume, ...options.volume },
     },
     newEnsembleId: options.newEnsembleId,
@@ -378,15 +382,19 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       electionDelayMs: options.electionDelayMs ?? 0,
       random: { next: options.chance ?? ((): number => 0) },
     },
-    logger: nullLogger,
+    logger: options.logger ?? nullLogger,
     ...(counterMax === undefined ? {} : { counterMax }),
     ...(options.learnerLimits === undefined ? {} : { learnerLimits: options.learnerLimits }),
   };
 }
 
-function changeable({ config, lastSeen }: ScriptedOptions): Partial<PeerOptions> {
+function changeable({ config, lastSeen, unprovenText }: ScriptedOptions): Partial<PeerOptions> {
   if (config === undefined) return {};
-  const membership = { ...membershipOf(parseQuorumConfig(config)), takesJoiners: true };
+  const membership = {
+    ...membershipOf(parseQuorumConfig(config)),
+    takesJoiners: true,
+    unprovenText,
+  };
   const seen =
     lastSeen === undefined ? {} : { lastSeen: membershipOf(parseQuorumConfig(lastSeen)) };
   return { membership, reconfigEnabled: true, ...seen };

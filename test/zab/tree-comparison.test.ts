@@ -75,6 +75,6 @@ describe("A follower", () => {
     expect(peer.disk.join()).toMatch(/^volume incomplete, .*,discard \S+$/u);
     expect(peer.persist(1).wait(500).votes).toEqual([]);
     expect(peer.replaced(-1n).votes).not.toEqual([]);
-    expect(peer.peer).toMatchObject({ isIncomplete: true, lastZxid: -1n, acceptedEpoch: 2 });
+    expect(peer.peer).toMatchObject({ volumeState: "discarded", lastZxid: -1n, acceptedEpoch: 2 });
   });
 });

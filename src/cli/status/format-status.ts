@@ -49,7 +49,7 @@ function formatRow(member: MemberStatus, paint: Paint): string[] {
     orDash(id, String),
     role ?? "-",
     escapeLine(name),
-    problem === null ? fine : paint("bad", describeProblem(problem)),
+    problem === null ? fine : paint("bad", describeProblem(problem, member.volumeState)),
     orDash(zxid, formatHex),
     orDash(lag, formatCount),
     orDash(writeP99Ms, formatDuration),

@@ -33,7 +33,9 @@ export const overviewHandlers: Handlers<typeof overviewCalls> = {
 function describeMember(member: MemberStatus): MemberView {
   const { id, name, role, problem, detail, lag, syncMeanMs, clients, version } = member;
   const health =
-    problem === null ? { problem, detail: null } : { problem: describeProblem(problem), detail };
+    problem === null
+      ? { problem, detail: null }
+      : { problem: describeProblem(problem, member.volumeState), detail };
   const metrics = { lag, syncMs: syncMeanMs, clients, version };
   return { id, name, title: titleOf(member), role, ...health, ...metrics };
 }

@@ -84,7 +84,9 @@ function describeMember(probe: Probe, observation: Observation): MemberStatus {
     votes: isVoter(probe, observation),
     inSync: isInSync,
     problem,
-    detail,
+    detail: withRestraint(detail, report?.restraint ?? null),
+    volumeState: report?.volumeState ?? null,
+    restraint: report?.restraint ?? null,
     zxid: report?.zxid ?? null,
     lag: problem === "otherEnsemble" ? null : lagOf(probe, observation),
     writeP99Ms: p99Of(monitor, "updatelatency"),
@@ -95,6 +97,13 @@ function describeMember(probe: Probe, observation: Observation): MemberStatus {
     ignoredSettings: report?.ignoredSettings ?? [],
     awaitingRestart: report?.awaitingRestart ?? [],
   };
+}
+
+function withRestraint(detail: string | null, restraint: MemberStatus["restraint"]): string | null {
+  if (restraint === null) return detail;
+  const { rule, reason } = restraint;
+  const parts = detail?.includes(reason) === true ? [detail] : [detail ?? [], reason].flat();
+  return `${parts.join(". ")} (rule ${rule})`;
 }
 
 function lagOf(probe: Probe, { probes }: Observation): number | null {

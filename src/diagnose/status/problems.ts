@@ -1,5 +1,6 @@
 /** Member problems: the state label for the table, and the remedy. */
 import { describeFix, type AlertName } from "../../health/index.ts";
+import type { VolumeState } from "../../wire/index.ts";
 
 /** The words for a problem. `who` is the member, such as "server 2 (zk2:2181)". */
 type Wording = readonly [state: string, step: (who: string) => string];
@@ -217,8 +218,16 @@ export function isRefusal(problem: Problem | null): boolean {
   return problem === "closed" || problem === "tlsFailed";
 }
 
-export function describeProblem(problem: Problem): string {
-  return wordings[problem][0];
+const DISK_STATES: Partial<Record<VolumeState, string>> = {
+  short: "short log",
+  lost: "lost log",
+  discarded: "data discarded",
+  late: "late restore",
+};
+
+export function describeProblem(problem: Problem, state?: VolumeState | null): string {
+  const ofDisk = problem === "incompleteDisk" && state ? DISK_STATES[state] : undefined;
+  return ofDisk ?? wordings[problem][0];
 }
 
 export function stepFor(problem: Problem, who: string): string {

@@ -1,5 +1,5 @@
 /** The result of `status`, as `--json` prints it. Null stands for unknown. */
-import type { DataRoom, Mode } from "../../admin/index.ts";
+import type { DataRoom, Mode, ServerReport } from "../../admin/index.ts";
 import type { ActiveAlert } from "../../health/index.ts";
 import type { Problem } from "./problems.ts";
 
@@ -39,6 +39,8 @@ export interface MemberStatus {
   readonly inSync: boolean | null;
   readonly problem: Problem | null;
   readonly detail: string | null;
+  readonly volumeState: ServerReport["volumeState"];
+  readonly restraint: ServerReport["restraint"];
   readonly zxid: bigint | null;
   /** Txns of the leader that the member lacks. */
   readonly lag: number | null;

@@ -148,7 +148,7 @@ const TABLE = {
       VolumeLost: { status: "True", meaning: "A member's volume is gone or empty." },
       VolumeForeign: {
         status: "True",
-        meaning: "A member's volume has the data of another ensemble; it is left alone.",
+        meaning: "A volume has another ensemble's data, or writes that the leader lacks.",
       },
       PodUnschedulable: { status: "True", meaning: "A pod cannot be scheduled." },
       ImageUnavailable: { status: "True", meaning: "A pod's image cannot be pulled." },

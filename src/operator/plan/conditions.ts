@@ -170,7 +170,7 @@ function findBroken(view: EnsembleView): ConditionFact<"Degraded"> | null {
   const table: readonly [ReasonOf<"Degraded">, string, (member: ObservedMember) => boolean][] = [
     [
       "VolumeForeign",
-      "A volume has the data of another ensemble and is left alone",
+      "A volume has another ensemble's data, or writes that the leader lacks, and is left alone",
       ({ pod, report }) => pod?.trouble === "foreignVolume" || report?.diskProblem === "foreign",
     ],
     [

@@ -9,6 +9,7 @@
  * A probe that fails answers 503, with causes that programs can tell apart.
  */
 import { describeStreak, formatAddress, formatDuration } from "../../base/index.ts";
+import { REASONS } from "../../zab/index.ts";
 import { findTlsWarnings } from "./commands/tls-commands.ts";
 import { diskCause } from "./disk-checks.ts";
 import type { Readiness, ReadinessCause } from "./readiness.ts";
@@ -21,6 +22,11 @@ export type ProbeAnswer =
 const recovering: ReadinessCause = {
   code: "recovering",
   message: "The server is reading its snapshot and its log",
+};
+
+const stale: ReadinessCause = {
+  code: "behind",
+  message: "The server lags behind the leader by more than syncLimit, and disconnects its clients",
 };
 
 /** A join that has not advanced for so long is not worth waiting for. */
@@ -77,6 +83,7 @@ export class Probes {
     if (parts === undefined) return recovering;
     const { peer, isServing } = parts.replica;
     if (isServing) {
+      if (peer.contact.isStale) return stale;
       if (peer.role !== "leading" || !config.replicated || config.leaderServes) return null;
       return {
         code: "not-accepting-clients",
@@ -122,13 +129,9 @@ export class Probes {
   }
 
   #checkVolume(): ReadinessCause | null {
-    if (this.#facts.parts?.replica.peer.isIncomplete !== true) return null;
-    return {
-      code: "incomplete-disk",
-      message:
-        "The disk was empty at startup, or had lost data. The server cannot vote until it has " +
-        "resynced from a leader",
-    };
+    const state = this.#facts.parts?.replica.peer.volumeState ?? "complete";
+    if (state === "complete") return null;
+    return { code: "incomplete-disk", message: REASONS[`${state}-disk`] };
   }
 
   #checkQuorumOfDisks(): ReadinessCause | null {

@@ -16,7 +16,7 @@ import {
 } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { ReadinessCause } from "./readiness.ts";
-import type { ServerFacts } from "./server-facts.ts";
+import type { ServerFacts, ServerParts } from "./server-facts.ts";
 
 /** Whether the bytes after `srvr` or `cons` ask for the details. */
 export function asksForDetails(rest: Buffer): boolean {
@@ -44,10 +44,7 @@ export function formatDetails(
     `Feeds: ${parts?.clients.feeds.count ?? 0}`,
     ...(ensembleId === null ? [] : [`Ensemble id: ${ensembleId}`]),
     ...(historyId === null ? [] : [`History id: ${historyId}`]),
-    ...(parts === undefined ? [] : [`Branch: ${formatStanding(parts.replica.peer.standing)}`]),
-    ...(parts === undefined ? [] : [`Stored nodes: ${parts.replica.tree.nodeCount}`]),
-    ...(parts?.storage.unprovenCount ? [`Unproven: ${parts.storage.unprovenCount}`] : []),
-    ...(parts?.replica.peer.shortLog ? [`Short log: ${parts.replica.peer.shortLog}`] : []),
+    ...(parts === undefined ? [] : formatData(parts)),
     ...(adminPort === null ? [] : [`Admin port: ${adminPort} ${scheme}`]),
     ...(config.admin.commandUrl === "/commands" ? [] : [`Admin path: ${config.admin.commandUrl}`]),
     ...(isLoopback(config.admin.address) ? [`Admin address: ${config.admin.address}`] : []),
@@ -71,6 +68,18 @@ export function formatDetails(
     ...members.map((line) => `Member: ${line}`),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+function formatData({ replica: { peer, tree }, storage }: ServerParts): string[] {
+  const { restraint, shortLog } = peer;
+  return [
+    `Branch: ${formatStanding(peer.standing)}`,
+    `Stored nodes: ${tree.nodeCount}`,
+    `Volume: ${peer.volumeState}`,
+    ...(restraint ? [`Restraint: ${restraint.rule}: ${restraint.reason}`] : []),
+    ...(storage.unprovenCount ? [`Unproven: ${storage.unprovenCount}`] : []),
+    ...(shortLog ? [`Short log: ${shortLog}`] : []),
+  ];
 }
 
 /** Returns failures and ignored settings. A reload error may quote values, so it needs `conf`. */

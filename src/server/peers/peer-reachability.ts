@@ -87,9 +87,8 @@ export class PeerReachability {
     return this.failures.flatMap(({ id, kind }) => (kind === "quorum" ? BigInt(id) : []));
   }
 
-  /** @param isCurrent is false for the vote of ZooKeeper, or of Ensemble up to 0.2.0. */
-  heard(sid: bigint, isCurrent: boolean): void {
-    if (isCurrent) {
+  heard(sid: bigint, toleratesProbes: boolean): void {
+    if (toleratesProbes) {
       this.#unprobed.delete(sid);
       this.#reprobe(sid);
       return;

@@ -22,12 +22,15 @@ import { findConfigKey } from "../../config/keys/index.ts";
 import { Folder, nodeFiles } from "../../storage/index.ts";
 import { readUserBytes } from "../../system/files/index.ts";
 import { formatQuorumConfig, type QuorumConfig } from "../../wire/index.ts";
+import { linesOf } from "./starting-configs.ts";
 
 export interface ConfigFilesOptions {
   /** The configuration file, as the user named it. */
   readonly file: string;
   /** Version of the members in this file, or in the dynamic file that it names. */
   readonly statedVersion: bigint;
+  /** Members that may be outdated. Under a version, they would pass for committed ones. */
+  readonly unprovenLines?: string | undefined;
   readonly sid: bigint;
   readonly logger: Logger;
 }
@@ -82,7 +85,8 @@ export class ConfigFiles {
     if (!this.#isBackedUp) await backUp(folder, name);
     this.#isBackedUp = true;
     const isMember = active.servers.has(this.#options.sid);
-    if (isMember && active.version > (this.#written.active ?? 0n)) {
+    const isProven = linesOf(active) !== this.#options.unprovenLines;
+    if (isMember && isProven && active.version > (this.#written.active ?? 0n)) {
       await this.#writeActive(folder, name, active);
       this.#written.active = active.version;
     }

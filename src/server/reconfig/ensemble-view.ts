@@ -23,8 +23,8 @@ export class EnsembleView {
   /** A proposal that only other servers have in their logs. */
   #heard: QuorumConfig | undefined;
   #own: ServerSpec | undefined;
-  /** The newest own line from the start or from the log. A vote may have a predecessor's. */
-  #ownOnDisk: ServerSpec | undefined;
+  /** The own line in the files, or under which it has served. Others may be a predecessor's. */
+  #confirmed: ServerSpec | undefined;
 
   /** @param stated this server's line in its own files; used while the server is not a member. */
   constructor(sid: bigint, active: QuorumConfig, stated: ServerSpec | undefined) {
@@ -32,7 +32,7 @@ export class EnsembleView {
     this.electionEndpoints = this.#endpoints.electionPort;
     this.#sid = sid;
     this.#active = active;
-    this.#ownOnDisk = active.servers.get(sid) ?? stated;
+    this.#confirmed = stated ?? active.servers.get(sid);
     this.update(active, undefined);
   }
 
@@ -53,28 +53,33 @@ export class EnsembleView {
   }
 
   /**
-   * This server's line in the newest configuration that had it as a member, so that it can be
-   * reached after its removal. Undefined on a standalone server.
+   * This server's line in the configuration in force. If it is no member, its last own line, so
+   * that it can be reached. Undefined on a standalone server.
    */
   get own(): ServerSpec | undefined {
     return this.#own;
   }
 
-  /** Whether `own` is only known from another server, and so may be another machine's. */
+  /** Whether `own` comes only from a vote or a log, and so may be another machine's. */
   get isOwnHearsay(): boolean {
-    return this.#own !== this.#ownOnDisk;
+    return addressesOf(this.#own) !== addressesOf(this.#confirmed);
+  }
+
+  /** Call while this server serves. A server that has caught up is the member with its id. */
+  confirmOwn(): void {
+    const wasHearsay = this.isOwnHearsay;
+    this.#confirmed = this.#own;
+    if (wasHearsay) for (const listener of this.#listeners) listener();
   }
 
   /**
    * Applies the configurations from the core. Proposed members get endpoints like those in force.
    */
   update(active: QuorumConfig, lastSeen: QuorumConfig | undefined, heard?: QuorumConfig): void {
-    const own = active.servers.get(this.#sid);
-    if (active.version === this.#lastSeen?.version) this.#ownOnDisk = own ?? this.#ownOnDisk;
     this.#active = active;
     this.#lastSeen = lastSeen;
     this.#heard = heard;
-    this.#own = own ?? this.#ownOnDisk;
+    this.#own = active.servers.get(this.#sid) ?? this.#confirmed;
     const proposed = [...(heard?.servers ?? []), ...(lastSeen?.servers ?? [])];
     const members = new Map([...proposed, ...active.servers]);
     if (this.#own !== undefined) members.set(this.#sid, this.#own);
@@ -94,4 +99,8 @@ export class EnsembleView {
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
+}
+
+function addressesOf(line: ServerSpec | undefined): string {
+  return JSON.stringify([line?.addresses, line?.clientAddress, line?.secureClientAddress]);
 }

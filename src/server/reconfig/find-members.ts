@@ -33,8 +33,8 @@ export interface Members {
   readonly config: ServerConfig;
   /** Undefined on a standalone server, and when reconfiguration is disabled. */
   readonly files: ConfigFiles | undefined;
-  /** See `VolumeRecord.memberLines`. */
-  readonly memberLines?: string | undefined;
+  /** What the next start must know of this one. */
+  readonly memberRecord?: Pick<VolumeRecord, "memberLines" | "isUnproven"> | undefined;
   /** See `Membership.unprovenText`. */
   readonly unprovenText?: string | undefined;
 }
@@ -70,14 +70,20 @@ export async function findMembers(
     logger,
   );
   const isAdopted = isDisjoint && linesOf(active) !== linesOf(saved);
-  const filesOptions = { file, statedVersion: stated.version, sid, logger };
+  // The doubt lasts until the next reconfiguration, even if the file gets the stored version.
+  const wasUnproven = isCopy && volume?.isUnproven === true && stated.version <= last.version;
+  const isUnproven = isAdopted && (wasUnproven || mayBeOutdated(stated, saved));
+  const version = isAdopted ? saved.version : 0n;
+  const unprovenLines = isUnproven ? linesOf(stated) : undefined;
+  const claimed = stated.version < version ? formatQuorumConfig(stated) : linesOf(stated);
+  const filesOptions = { file, statedVersion: stated.version, unprovenLines, sid, logger };
   return {
     view: new EnsembleView(sid, active, own),
-    memberLines: isAdopted
-      ? formatQuorumConfig({ ...stated, version: saved.version })
-      : linesOf(stated),
-    unprovenText:
-      isAdopted && mayBeOutdated(stated, saved) ? formatQuorumConfig(stated) : undefined,
+    memberRecord: {
+      memberLines: formatQuorumConfig({ ...stated, version }),
+      isUnproven: isUnproven || undefined,
+    },
+    unprovenText: isUnproven ? claimed : undefined,
     config: withMembers(config, active, sid),
     files: reconfigEnabled ? new ConfigFiles(filesOptions) : undefined,
   };

@@ -6,7 +6,6 @@
  */
 import { Fifo, type Logger } from "../../base/index.ts";
 import { isOutOfSpace, type Storage } from "../../storage/index.ts";
-import type { VolumeRecord } from "../../wire/index.ts";
 import type { DiskOp, Replacement } from "../../zab/index.ts";
 import { DiskSpace, type DiskCondition } from "./disk-space.ts";
 
@@ -26,8 +25,6 @@ interface DiskQueueOptions {
 export interface DiskQueueHandlers {
   /** Called when everything up to `seq` is durable. */
   persisted(seq: number): void;
-  /** Returns the whole record of the disk, given the peer's part of it. */
-  volumeOf(record: VolumeRecord): VolumeRecord;
   /** Carries out an operation that replaces the state; resolves to the end of the new state. */
   replace(op: Replacement): Promise<StateEnd>;
   replaced(seq: number, end: StateEnd): void;
@@ -180,9 +177,7 @@ export class DiskQueue {
         this.#handlers.persisted(op.seq);
         break;
       case "volume":
-        await this.#space.untilDone(() =>
-          this.#storage.saveVolume(this.#handlers.volumeOf(op.record)),
-        );
+        await this.#space.untilDone(() => this.#storage.saveVolume(op.record));
         this.#handlers.persisted(op.seq);
         break;
       case "active-config":

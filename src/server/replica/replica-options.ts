@@ -41,6 +41,8 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   readonly peerEndpoints: ReadonlyMap<bigint, Endpoint>;
   /** Called when the core learns of another configuration, in force or proposed. */
   readonly configChanged: (active: Membership, lastSeen?: Membership, heard?: Membership) => void;
+  /** Called when this server begins to serve, or serves under another configuration. */
+  readonly served: () => void;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup: LookupFunction | undefined;
   readonly transport: PeerTransport;

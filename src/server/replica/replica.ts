@@ -14,9 +14,8 @@ import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
 import type { Lookup, Peer, PeerEvent, Ready, Replacement, Send, LinkId } from "../../zab/index.ts";
 import { QuorumLinks } from "../peers/quorum-links.ts";
-import { CommitRecord } from "./commit-record.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import type { DigestHistory } from "./digest-history.ts";
-import { DiskProbe } from "./disk-probe.ts";
 import { DiskQueue, type StateEnd } from "./disk-queue.ts";
 import type { DiskCondition } from "./disk-space.ts";
 import { FileChecks } from "./file-checks.ts";
@@ -52,7 +51,7 @@ export class Replica {
   readonly #state: ReplicatedTree;
   readonly #replacement: StateReplacement;
   readonly #repair: TreeRepair;
-  readonly #commits: CommitRecord;
+  readonly #checkpoints: Checkpoints;
   #election: ElectionNetwork | undefined;
 
   constructor(first: LoadedState, options: ReplicaOptions, listener: ReplicaListener) {
@@ -60,8 +59,10 @@ export class Replica {
     this.#listener = listener;
     this.peer = options.peer;
     this.peer.findIneligibility = () => this.#findIneligibility();
-    const probe = new DiskProbe(options.storage);
-    this.peer.probeDisk = () => probe.isWritable() && this.#disk.waitingBytes === 0;
+    this.peer.probeDisk = () => this.#checkpoints.isWritable() && this.#disk.waitingBytes === 0;
+    // A server that moves to another address is displaced only for a moment.
+    this.peer.isDisplaced = () =>
+      this.#election?.isDisplaced === true && this.#election.problem !== undefined;
     this.turns = new Turns(options.clock, {
       begin: (nowMs) => this.peer.setTime(nowMs),
       work: (nowMs) => this.#work(nowMs),
@@ -73,7 +74,6 @@ export class Replica {
         this.schedule();
         this.peer.persisted(seq);
       },
-      volumeOf: (record) => this.#commits.merge(record),
       replace: (op) => this.#replaceState(op),
       replaced: (seq, { lastZxid, configText }) => {
         this.schedule();
@@ -100,7 +100,7 @@ export class Replica {
     this.#replacement = this.#createReplacement();
     this.#repair = new TreeRepair(options);
     this.#disk.durableZxid = this.peer.lastZxid;
-    this.#commits = new CommitRecord(this.peer, this.#disk, options.storage);
+    this.#checkpoints = new Checkpoints({ ...options, disk: this.#disk, state: this.#state });
     this.logSync = new LogSync(options, this.peer.linkBytesMax);
     this.links = this.#createLinks();
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
@@ -215,7 +215,7 @@ export class Replica {
     this.ports.close();
     this.links.closeAll();
     await this.#disk.drain();
-    await this.#commits.save();
+    await this.#checkpoints.finish();
     await this.#snapshots.drain();
     await this.#fileChecks.finish();
     await this.#options.storage.close();
@@ -236,8 +236,7 @@ export class Replica {
     if (this.#disk.isOverfull) this.peer.stepDown("The disk and the write queue are full");
     if (this.#isStalledLeader()) this.peer.stepDown("The disk is stalled: an fsync is hanging");
     this.peer.tick(nowMs);
-    this.#commits.tick(nowMs, this.#snapshots.writtenCount);
-    this.#commits.noteDigests(this.#state.mismatchSince);
+    this.#checkpoints.tick(nowMs, this.#snapshots.writtenCount);
     for (let ready = this.peer.ready(); !isEmptyReady(ready); ready = this.peer.ready()) {
       this.#processReady(ready);
     }
@@ -323,6 +322,8 @@ export class Replica {
         { server: event.from, port: "election" },
       );
     }
+    if ((event.kind === "role" || event.kind === "config") && this.peer.isServing)
+      this.#options.served();
     this.#listener.event(event);
   }
 

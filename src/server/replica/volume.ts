@@ -8,7 +8,7 @@ import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
 import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
-import { zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
+import { volumeStateOf, withState, zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
 import { resolveAdoption } from "../../zab/index.ts";
 import { readState } from "../reconfig/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
@@ -23,7 +23,7 @@ export interface FoundDisk {
   readonly mayBeginEmpty: boolean;
   /** Whether a person has accepted the files as they are, by the file `initialize`. */
   readonly isInitial: boolean;
-  readonly memberLines?: string | undefined;
+  readonly memberRecord?: Pick<VolumeRecord, "memberLines" | "isUnproven"> | undefined;
 }
 
 /**
@@ -56,15 +56,14 @@ export async function settleVolume(
     volume = { ...volume, historyId, branch, committedZxid, ancestry };
   }
   const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
-  if (isEmpty && !mayBeginEmpty) volume = { ...volume, isIncomplete: true };
+  if (isEmpty && !mayBeginEmpty && volume.cause === undefined)
+    volume = withState(volume, storage.isQuarantined ? "discarded" : "empty");
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
-  const { memberLines } = found;
-  const owner = readState(memberLines ?? "")?.version ? "copy" : undefined;
-  if (memberLines !== undefined) volume = { ...volume, memberLines, owner };
-  if (volume.isIncomplete) {
-    logger.warn("This server has no vote until a leader has sent it all data");
-  } else if (isEmpty && config.replicated && config.bootstrap === "automatic") {
+  const { memberRecord } = found;
+  const owner = readState(memberRecord?.memberLines ?? "")?.version ? "copy" : undefined;
+  if (memberRecord !== undefined) volume = { ...volume, ...memberRecord, owner };
+  if (!volume.isIncomplete && isEmpty && config.replicated && config.bootstrap === "automatic") {
     logger.warn(
       "The disk is empty, but this server votes, as ZooKeeper servers do. If the disk was " +
         "lost, acknowledged writes may be lost too. With ensemble.bootstrap=explicit it " +
@@ -79,7 +78,9 @@ export async function settleVolume(
 /** Takes the vote from a disk that has lost committed transactions, as when logs were deleted. */
 function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Start): VolumeRecord {
   const { config, storage, logger, loaded } = start;
-  const { isShort: wasShort = false, ...volume } = saved;
+  const state = volumeStateOf(saved);
+  // A disk stays short only while its log is. After that, it needs a leader like any other.
+  const volume = withState(saved, state === "short" ? "lost" : state);
   const { committedZxid = -1n, wrongDigestZxid } = volume;
   const hasGap = loaded.gapBeforeZxid !== undefined && loaded.gapBeforeZxid !== wrongDigestZxid;
   if (!hasGap && committedZxid <= end) {
@@ -88,7 +89,7 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
     return wasAlone && hasOtherVoters(config) ? { ...volume, committedZxid: end } : volume;
   }
   if (storage.isQuarantined) return volume;
-  if (found.isInitial) return { ...volume, committedZxid: undefined, isIncomplete: false };
+  if (found.isInitial) return { ...withState(volume, "complete"), committedZxid: undefined };
   // Without fsync, a power failure may truncate the logs of all servers.
   if (!hasOtherVoters(config) || !config.forceSync) return { ...volume, committedZxid: undefined };
   logger.error("Committed transactions are missing from the log: were files deleted?", {
@@ -97,9 +98,8 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
       "If most members have lost them, see 'ensemble docs operate/recovery#a-lost-datalogdir'",
   });
   const isShort = !hasGap && zxidEpoch(committedZxid) === zxidEpoch(end);
-  if (isShort && (wasShort || !volume.isIncomplete))
-    return { ...volume, isIncomplete: true, isShort };
-  return { ...volume, isIncomplete: true };
+  if (state !== "complete" && state !== "short") return volume;
+  return withState(volume, isShort ? "short" : "lost");
 }
 
 /**

@@ -142,14 +142,14 @@ export class ObserverRelay {
   }
 
   #receiveRequest(observer: Learner, request: ForwardedRequest, authInfo: readonly Id[]): void {
-    const { link, knowsHandOver } = observer;
+    const { link, supports } = observer;
     const { replica, forward } = this.#options;
     const { sessionId, cxid, type } = request;
     // A server may end any session, as `end_session` does. Such a request has no number.
     const isServersOwn = type === OpCode.closeSession && cxid === 0;
     if (type === OpCode.sync) replica.peer.syncSent({ link });
     else if (type === OpCode.createSession) this.#owners.set(sessionId, link);
-    else if (knowsHandOver && !isServersOwn && !this.#isOwner(link, sessionId)) {
+    else if (supports.knowsHandOver && !isServersOwn && !this.#isOwner(link, sessionId)) {
       // The session has moved, but the leader cannot see that and would carry out the request.
       // ZooKeeper's observers are exempt, because they would wait for the answer permanently.
       this.#notifyMoved(link, sessionId);
@@ -175,7 +175,7 @@ export class ObserverRelay {
 
   #notifyMoved(link: LinkId, sessionId: bigint): void {
     const { replica } = this.#options;
-    if (replica.peer.observerMaster?.learnerOf(link)?.knowsHandOver !== true) return;
+    if (replica.peer.observerMaster?.learnerOf(link)?.supports.knowsHandOver !== true) return;
     const data = new JuteWriter(8);
     data.writeLong(sessionId);
     const type = PacketType.sessionMoved;

@@ -159,9 +159,9 @@ export class RequestRouter {
   sessionMoved(sessionId: bigint, owner: SessionOwner, before: SessionOwner | undefined): void {
     const { leader } = this.#options.replica.peer;
     const links: LinkId[] = [];
-    for (const { link, stage, knowsHandOver } of leader?.learners() ?? []) {
+    for (const { link, stage, supports } of leader?.learners() ?? []) {
       const isConcerned = before === undefined ? link !== owner : link === before;
-      if (isConcerned && knowsHandOver && stage === "synced") links.push(link);
+      if (isConcerned && supports.knowsHandOver && stage === "synced") links.push(link);
     }
     this.#notifyMoved(links, sessionId);
   }

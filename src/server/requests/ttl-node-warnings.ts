@@ -37,8 +37,8 @@ export class TtlNodeWarnings {
   /** Handles a transaction that the leader has made and applied. */
   applied(txn: TxnView, leader: { learners(): Iterable<Learner> }): void {
     if (!makesTtlNode(txn)) return;
-    for (const { sid, knowsHandOver } of leader.learners()) {
-      if (knowsHandOver || this.#warned.has(sid)) continue;
+    for (const { sid, supports } of leader.learners()) {
+      if (supports.isEnsemble || this.#warned.has(sid)) continue;
       this.#warned.add(sid);
       const message = "TTL node created: a ZooKeeper member needs extendedTypesEnabled to keep it";
       this.#logger.warn(message, { member: sid });

@@ -174,9 +174,9 @@ export class SessionService {
    * them, so that they give up in time even if the close never arrives. Call before each output.
    */
   enforceLeases(nowMs: number): void {
-    const { confirmedAtMs } = this.#host.contact;
+    const { confirmedAtMs, isStale } = this.#host.contact;
     const isDue = nowMs - this.#leasesCheckedAtMs >= LEASE_CHECK_EVERY_MS;
-    const isAtRisk = isContactLost(nowMs - confirmedAtMs);
+    const isAtRisk = isStale || isContactLost(nowMs - confirmedAtMs);
     if (!isDue || !(isAtRisk || this.#wasAtRisk)) return;
     this.#leasesCheckedAtMs = nowMs;
     this.#wasAtRisk = isAtRisk;
@@ -184,7 +184,8 @@ export class SessionService {
       const { isLocal, lease, sessionId, frames } = connection;
       const grantedMs = this.#host.globalSessions().get(sessionId) ?? Infinity;
       const timeoutMs = Math.min(connection.timeoutMs, grantedMs);
-      if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)) this.#evict(connection);
+      if (isStale || (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)))
+        this.#evict(connection);
       else if (!isLocal && isContactLost(nowMs - confirmedAtMs, timeoutMs))
         frames.hold(PauseReason.lease);
       else frames.release(PauseReason.lease);
@@ -490,7 +491,8 @@ export class SessionService {
 
   /** Whether a connecting client should try another server. */
   #lacksContact({ timeoutMs }: ClientConnection): boolean {
-    if (this.#host.contact.isIsolated && this.#mayHaveStaleLeader()) return true;
+    const { isIsolated, isStale } = this.#host.contact;
+    if (isStale || (isIsolated && this.#mayHaveStaleLeader())) return true;
     return isContactLost(this.#unconfirmedMs(), timeoutMs);
   }
 
@@ -500,9 +502,10 @@ export class SessionService {
   }
 
   #evict(connection: ClientConnection): void {
-    this.#options.limitedLog.warn("Closing client connection: no contact with a quorum", {
-      session: formatHex(connection.sessionId),
-    });
+    const message = this.#host.contact.isStale
+      ? "Closing client connection: this server lags behind the leader by more than syncLimit"
+      : "Closing client connection: no contact with a quorum";
+    this.#options.limitedLog.warn(message, { session: formatHex(connection.sessionId) });
     connection.destroy();
   }
 

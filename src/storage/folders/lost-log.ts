@@ -11,7 +11,7 @@
  */
 import { randomUUID } from "node:crypto";
 import path from "node:path";
-import { formatHex, plainVolume, zxidEpoch } from "../../wire/index.ts";
+import { formatHex, plainVolume, withState, zxidEpoch } from "../../wire/index.ts";
 import { readEpochs } from "../epoch-files.ts";
 import { MARK_NAME } from "../recovery/quarantine.ts";
 import { StorageError } from "../storage-error.ts";
@@ -91,9 +91,9 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
     return nothing;
   }
   const names = await snapshots.names();
-  const mark = async (isIncomplete: boolean): Promise<void> => {
+  const mark = async (state: "complete" | "lost"): Promise<void> => {
     const volume = (await readVolumeRecord(snapshots)) ?? plainVolume;
-    await saveVolumeRecord(snapshots, { ...volume, isIncomplete, isShort: undefined });
+    await saveVolumeRecord(snapshots, withState(volume, state));
   };
   // The log of a history that was set aside is not lost.
   if (
@@ -104,7 +104,7 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
   }
   if (options.lostLog === "accept") {
     if (!names.includes(LOG_FOLDER_ID_NAME)) return nothing;
-    await mark(false);
+    await mark("complete");
     await snapshots.removeInOrder([LOG_FOLDER_ID_NAME]);
     return nothing;
   }
@@ -126,7 +126,7 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
     advice: "If most members have lost it, see 'ensemble docs operate/recovery#a-lost-datalogdir'",
   });
   const id = randomUUID();
-  await mark(true);
+  await mark("lost");
   await snapshots.replaceText(LOG_FOLDER_ID_NAME, id);
   if (deleted !== null) await snapshots.removeInOrder([NEWEST_LOG_NAME]);
   return () => logs.replaceText(LOG_FOLDER_ID_NAME, id);

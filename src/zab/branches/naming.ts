@@ -6,24 +6,22 @@
  * Invariant: a server has settled the name before it logs a proposal that it may acknowledge. So
  * every quorum has a server with the settled name, if anything was committed under it.
  */
-import { EPOCHS_MAX, epochsUpTo, formatHex, joinReplaces, newOrigin } from "../../wire/index.ts";
-import { changeVolume, type Branch, type Standing, type VolumeRecord } from "../../wire/index.ts";
+import { EPOCHS_MAX, epochsUpTo, joinReplaces, newOrigin, withState } from "../../wire/index.ts";
+import type { Branch, Standing, VolumeRecord } from "../../wire/index.ts";
 import type { Learner } from "../leading/learner-table.ts";
-import {
-  acceptEpoch,
-  discardHistory,
-  isSoleVoter,
-  saveVolume,
-  type PeerContext,
-} from "../peer-context.ts";
+import { acceptEpoch, discardHistory, isSoleVoter, type PeerContext } from "../peer-context.ts";
+import { resolveAdoption } from "../volume.ts";
 
 /** Returns this server's history, as others see it. */
 export function standingOf(context: PeerContext): Standing {
-  const { volume, currentEpoch, history, committedZxid } = context;
-  const branch = volume.branch && { ...volume.branch, before: undefined };
-  const { historyId, isIncomplete, givesWay = false } = volume;
-  const writeZxid = isIncomplete || givesWay ? undefined : context.writeZxid;
-  const ancestry = { epochs: context.epochs, writeZxid };
+  const { volume, currentEpoch, history } = context;
+  const { record, epochs, committedZxid } = volume;
+  const { historyId, givesWay = false } = record;
+  const branch = record.branch && { ...record.branch, before: undefined };
+  const ancestry = {
+    epochs,
+    writeZxid: volume.isComplete && !givesWay ? volume.writeZxid : undefined,
+  };
   return { historyId, branch, currentEpoch, lastZxid: history.last, committedZxid, ancestry };
 }
 
@@ -31,7 +29,8 @@ export function standingOf(context: PeerContext): Standing {
 export function tagEpoch(context: PeerContext, epoch: number): void {
   const [tag, after] = [context.newHistoryId?.slice(0, 8), context.history.last];
   if (tag === undefined) return;
-  context.epochs = [...epochsUpTo(context, after), { epoch, tag, after }].slice(-EPOCHS_MAX);
+  const { volume } = context;
+  volume.epochs = [...epochsUpTo(volume, after), { epoch, tag, after }].slice(-EPOCHS_MAX);
 }
 
 /** Returns the field for a vote or a handshake. A peer that cannot name a history sends none. */
@@ -50,7 +49,8 @@ export function nameHistory(
   quorum: number,
   voters: ReadonlyMap<bigint, Standing>,
 ): void {
-  const { volume, newHistoryId, sid } = context;
+  const { newHistoryId, sid } = context;
+  const volume = context.volume.record;
   const reported = [...voters.values()];
   if (reported.some((one) => hasEndedConsent(volume, one))) endConsent(context);
   if (newHistoryId === undefined || volume.branch?.isSettled === true) return;
@@ -66,17 +66,17 @@ export function nameHistory(
     const replaces = isConsent ? joinReplaces(...others, ...origin.replaces) : [];
     const joined = { ...origin, replaces };
     const branch = { ...volume.branch, isSettled: false, origin: joined };
-    saveVolume(context, { historyId, branch });
+    context.volume.save({ historyId, branch });
   } else if (named?.branch !== undefined) {
     // This server got the history from a leader that sends no branch record.
-    saveVolume(context, { historyId: named.historyId, branch: shared(named.branch) });
+    context.volume.save({ historyId: named.historyId, branch: shared(named.branch) });
   } else {
     const mask = [sid, ...voters.keys()].reduce((all, one) => all | context.voters.bit(one), 0);
     // Servers that store no branch could later elect a leader that gives another name.
     const isBinding = context.voters.isQuorum(mask, "epoch");
     const branch = volume.branch ?? (isBinding ? { isSettled: false } : undefined);
     if (historyId === volume.historyId && branch === volume.branch) return;
-    saveVolume(context, { historyId, branch });
+    context.volume.save({ historyId, branch });
   }
 }
 
@@ -85,33 +85,15 @@ export function adoptHistory(
   context: PeerContext,
   { historyId: theirs, branch: theirBranch }: Pick<Standing, "historyId" | "branch">,
 ): void {
-  if (hasEndedConsent(context.volume, { historyId: theirs, branch: theirBranch }))
+  if (hasEndedConsent(context.volume.record, { historyId: theirs, branch: theirBranch }))
     endConsent(context);
-  const { historyId: own, branch: ownBranch } = context.volume;
+  const { historyId: own, branch: ownBranch } = context.volume.record;
   const historyId = theirs ?? own;
   const isKept = historyId === own && ownBranch?.isSettled === true;
   if (isKept && ownBranch.isAlone !== true) return;
   const taken = isKept ? ownBranch : theirBranch;
   if (historyId === own && taken === undefined && ownBranch === undefined) return;
-  saveVolume(context, { historyId, branch: taken && shared(taken) });
-}
-
-/** Returns the record of a disk that ends at `lastZxid`, with or without the awaited snapshot. */
-export function resolveAdoption(record: VolumeRecord, lastZxid: bigint): VolumeRecord {
-  const { adopting, ...volume } = record;
-  if (adopting?.lastZxid !== lastZxid) return volume;
-  const [historyId, branch] = [adopting.historyId, adopting.branch && shared(adopting.branch)];
-  const ancestry = { epochs: epochsUpTo(adopting.ancestry, lastZxid) };
-  return { ...volume, historyId, branch, ancestry, committedZxid: undefined };
-}
-
-/** Adopts a history as soon as its snapshot is installed, even if the leader is gone. */
-export function finishAdoption(context: PeerContext): void {
-  if (context.volume.adopting === undefined) return;
-  const { ancestry, ...volume } = resolveAdoption(context.volume, context.history.last);
-  if (ancestry !== undefined)
-    [context.epochs, context.committedZxid] = [ancestry.epochs, undefined];
-  saveVolume(context, { ...volume, adopting: undefined });
+  context.volume.save({ historyId, branch: taken && shared(taken) });
 }
 
 /**
@@ -119,7 +101,7 @@ export function finishAdoption(context: PeerContext): void {
  * that shows up later with one of them may hold writes whose loss nobody accepted.
  */
 export function noteJoined(context: PeerContext, learners: Iterable<Learner>): void {
-  if (!context.volume.branch?.origin?.replaces.length) return;
+  if (!context.volume.record.branch?.origin?.replaces.length) return;
   const joined = [...learners].flatMap(({ stage, sid }) => (stage === "synced" ? sid : []));
   const { voters, observers } = context.configs.active;
   const isThere = (sid: bigint): boolean => sid === context.sid || joined.includes(sid);
@@ -127,9 +109,9 @@ export function noteJoined(context: PeerContext, learners: Iterable<Learner>): v
 }
 
 function endConsent(context: PeerContext): void {
-  const { branch } = context.volume;
+  const { branch } = context.volume.record;
   if (branch?.isSettled !== true || !branch.origin?.replaces.length) return;
-  saveVolume(context, { branch: { ...branch, origin: { ...branch.origin, replaces: [] } } });
+  context.volume.save({ branch: { ...branch, origin: { ...branch.origin, replaces: [] } } });
 }
 
 function hasEndedConsent(
@@ -141,42 +123,25 @@ function hasEndedConsent(
 
 /** Drops the name of a disk without transactions, before it gets those of another history. */
 export function forgetOtherName(context: PeerContext, theirs: string | undefined): void {
-  const { volume, history } = context;
-  if (history.last > 0n || volume.branch === undefined || volume.historyId === theirs) return;
-  saveVolume(context, { historyId: undefined, branch: undefined });
+  const { branch, historyId } = context.volume.record;
+  if (context.history.last > 0n || branch === undefined || historyId === theirs) return;
+  context.volume.save({ historyId: undefined, branch: undefined });
 }
 
 /** Settles the name, because a quorum has stored it. Cheap if there is nothing to do. */
 export function settleHistory(context: PeerContext): void {
-  const { branch, givesWay } = context.volume;
+  const { branch, givesWay } = context.volume.record;
   const isShared = branch?.isAlone === true && !isSoleVoter(context);
   if (branch?.isSettled !== false && !isShared && givesWay !== true) return;
   const settled = branch && { ...(isShared ? shared(branch) : branch), isSettled: true };
-  saveVolume(context, { branch: settled, givesWay: undefined });
+  context.volume.save({ branch: settled, givesWay: undefined });
 }
 
 /**
  * Joins a branch whose first quorum has formed without this server, which has no vote till then.
  */
 export function joinLate(context: PeerContext, { historyId, branch }: Standing): void {
-  saveVolume(context, { isIncomplete: true, historyId, branch: branch && shared(branch) });
-}
-
-/** Gives a short disk its vote back, as after the restore of a running server's files. */
-export function acceptShortLog(context: PeerContext, lostZxid: bigint): void {
-  context.shortLog = `after ${formatHex(context.history.last)} up to ${formatHex(lostZxid)}`;
-  context.logger.warn("Too few voters have a complete log: voting with the transactions on disk", {
-    missing: context.shortLog,
-  });
-  context.committedZxid = context.history.last;
-  context.lostZxid = undefined;
-  saveVolume(context, { isIncomplete: false });
-}
-
-/** Lets a short disk vote, but only for a server that has `lostZxid`, also after a restart. */
-export function voteForHolder(context: PeerContext, lostZxid: bigint): void {
-  saveVolume(context, { isIncomplete: false, committedZxid: lostZxid });
-  context.volume = { ...context.volume, committedZxid: undefined };
+  context.volume.joinLate({ historyId, branch: branch && shared(branch) });
 }
 
 /** Sets the history aside to resynchronise from a leader. An administrator accepted the loss. */
@@ -187,7 +152,7 @@ export function yieldHistory(context: PeerContext, reason = "'ensemble rejoin' w
   context.shownEpoch = Math.max(context.shownEpoch, context.acceptedEpoch);
   context.acceptedEpoch = 0;
   acceptEpoch(context, 0);
-  saveVolume(context, { historyId: undefined, branch: undefined, givesWay: undefined });
+  context.volume.save({ historyId: undefined, branch: undefined, givesWay: undefined });
   context.rejection = undefined;
 }
 
@@ -204,8 +169,8 @@ export function recoveredVolume(
   const replaces = joinReplaces(...(former?.replaces ?? []), before?.historyId, history);
   const origin = { cause: "recovery", history, zxid, epoch, key: name, replaces } as const;
   const branch = { isSettled: true, isAlone: true, origin };
-  const whole = { isIncomplete: false, committedZxid: undefined, adopting: undefined } as const;
-  return changeVolume(volume, { historyId: name, branch, givesWay: undefined, ...whole });
+  const whole = { ...withState(volume, "complete"), committedZxid: undefined };
+  return { ...whole, historyId: name, branch, givesWay: undefined };
 }
 
 function shared({ isSettled, origin }: Branch): Branch {

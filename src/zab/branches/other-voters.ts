@@ -15,8 +15,10 @@ import {
   type Notification,
   type Standing,
 } from "../../wire/index.ts";
-import type { PeerContext } from "../peer-context.ts";
-import { acceptShortLog, yieldHistory, joinLate, standingOf, voteForHolder } from "./naming.ts";
+import { FailedWinners } from "../election/failed-winners.ts";
+import type { Rule } from "../election/restraints.ts";
+import { hasVote, type PeerContext } from "../peer-context.ts";
+import { yieldHistory, joinLate, standingOf } from "./naming.ts";
 
 /** How long after startup a recovered sole voter may take to answer. */
 const SURVIVOR_WAIT_MS = 3000;
@@ -32,20 +34,17 @@ interface Heard {
 }
 
 export class OtherVoters {
+  readonly failedWinners = new FailedWinners();
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
-  /** When this server last stepped down because no quorum joined it in time. */
-  #failedToLeadAtMs = -Infinity;
   #startedAtMs: number | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
   }
 
-  /** Begins again after a role. Call it while `hasServed` is still the role's. */
-  clear(hasFailedToLead: boolean): void {
-    if (hasFailedToLead) this.#failedToLeadAtMs = this.#context.nowMs;
-    else if (this.#context.hasServed) this.#failedToLeadAtMs = -Infinity;
+  /** Begins again after a role. */
+  clear(): void {
     this.#heard.clear();
   }
 
@@ -66,12 +65,6 @@ export class OtherVoters {
     // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
     const heard = { standing, state, leader, isIncomplete: zxid === -1n };
-    if (this.#isSurvivor(heard) && this.#heard.get(from)?.state !== state) {
-      this.#context.logger.warn(
-        `Not voting: server ${from} still leads as the only voter after its recovery. ` +
-          "Stop it, and start it with the full voter list",
-      );
-    }
     if (configs.isMember(from)) this.#heard.set(from, heard);
     // The member votes again when it has learnt its address. A retired machine is displaced then.
     const isBehind = state === PeerState.looking && (told?.lastZxid ?? -1n) < version;
@@ -97,39 +90,63 @@ export class OtherVoters {
   }
 
   /**
-   * Whether this server may be a candidate. If no quorum has seen its history, it waits for a
-   * quorum of compatible voters, because ZooKeeper servers would vote for any higher epoch.
+   * The rule that keeps this server from standing. If no quorum has seen its history, it waits for
+   * a quorum of compatible voters, because ZooKeeper servers would vote for any higher epoch.
    */
-  get mayStand(): boolean {
-    const { volume } = this.#context;
-    if (this.#awaitsSurvivor()) return false;
-    if (this.#isWithdrawn() || this.#mustWait(this.#context.history.last)) return false;
-    if (volume.branch?.isAlone !== true && newOrigin(volume) === undefined) return true;
-    const isSupporter = (heard: Heard): boolean =>
+  get ruleAgainstStanding(): Rule | undefined {
+    const { volume, sid } = this.#context;
+    if (this.#awaitsSurvivor()) return "recovered-survivor";
+    const own = standingOf(this.#context);
+    const rule = this.#ruleAgainst(sid, own);
+    if (rule !== undefined) return rule;
+    const isNew = newOrigin(volume.record) !== undefined;
+    if (isNew && this.isOutranked) return "outranked";
+    if (!isNew && volume.record.branch?.isAlone !== true) return undefined;
+    const supports = (heard: Heard): boolean =>
       heard.standing.lastZxid >= 0n && this.#isCompatible(heard);
-    if (newOrigin(volume) !== undefined && this.isOutranked) return false;
-    return this.#isQuorum(isSupporter, true);
+    return this.#isQuorum(supports, true) ? undefined : "new-branch";
   }
 
   /** Whether a vote for another server counts. An empty disk may pass on one from any branch. */
   mayElect(sid: bigint): boolean {
-    const { refused, electionTimeout, nowMs } = this.#context;
-    if (electionTimeout.isDeposed(sid, nowMs)) return false;
+    const { refused, nowMs } = this.#context;
     if (refused?.leader === sid && nowMs < refused.untilMs) return false;
     const heard = this.#heard.get(sid);
-    if (heard === undefined) return true;
+    if (heard === undefined) return !this.givesWay(sid);
     const own = standingOf(this.#context);
-    if (this.#mustWait(heard.standing.lastZxid) || losesWrites(own, heard.standing)) return false;
+    if (this.#ruleAgainst(sid, heard.standing) !== undefined) return false;
+    if (losesWrites(own, heard.standing)) return false;
     return this.#isCompatible(heard) && !outranks(own, heard.standing);
+  }
+
+  /**
+   * A failed winner gives way only if the other voters can do without it: they are a quorum, and
+   * one of them has all its commits. They get a moment to speak.
+   */
+  givesWay(sid: bigint): boolean {
+    if (!this.failedWinners.has(sid)) return false;
+    const context = this.#context;
+    const isAble = (heard: Heard): boolean =>
+      heard !== this.#heard.get(sid) && !heard.isIncomplete && this.#isCompatible(heard);
+    const withOwn = sid !== context.sid && hasVote(context);
+    if (!this.#isQuorum(isAble, withOwn))
+      return this.failedWinners.electionMs < 2 * context.timing.rebroadcastMinMs;
+    const others = [...this.#heard.values()].filter(isAble).map(({ standing }) => standing);
+    if (withOwn) others.push(standingOf(context));
+    const winner = sid === context.sid ? standingOf(context) : this.#heard.get(sid)?.standing;
+    const hasCommits = (one: Standing): boolean =>
+      winner === undefined ||
+      (one.lastZxid >= (winner.committedZxid ?? 0n) && !outranks(winner, one));
+    return others.some(hasCommits);
   }
 
   /** Yields to another branch if that is authorised, or accepts a short log. True if it did. */
   yieldIfAuthorised(): boolean {
     const context = this.#context;
     if (this.#regainVote()) return true;
-    const isAccepted = context.volume.givesWay === true;
+    const isAccepted = context.volume.record.givesWay === true;
     // A restore that has not served has nothing to lose, and could otherwise form a quorum.
-    if (isAccepted && newOrigin(context.volume) !== undefined) {
+    if (isAccepted && newOrigin(context.volume.record) !== undefined) {
       yieldHistory(context);
       return true;
     }
@@ -153,21 +170,22 @@ export class OtherVoters {
     return true;
   }
 
-  /** Whether a candidate would be a second leader, or lacks data that an incomplete disk knows. */
-  #mustWait(candidateZxid: bigint): boolean {
-    const { volume, lostZxid } = this.#context;
-    if (!volume.isIncomplete && lostZxid !== undefined && candidateZxid < lostZxid) return true;
-    const hasData = (heard: Heard): boolean => heard.isIncomplete && heard.standing.lastZxid > 0n;
-    return [...this.#heard.values()].some(
-      (heard) => this.#isSurvivor(heard) || (candidateZxid === 0n && hasData(heard)),
-    );
+  /** The rules that hold for this server and for other candidates alike. */
+  #ruleAgainst(sid: bigint, candidate: Standing): Rule | undefined {
+    const { isComplete, lostZxid = -1n } = this.#context.volume;
+    const heard = [...this.#heard.values()];
+    if (heard.some((one) => this.#isSurvivor(one))) return "recovered-survivor";
+    const hasData = (one: Heard): boolean => one.isIncomplete && one.standing.lastZxid > 0n;
+    if (isComplete && candidate.lastZxid < lostZxid) return "lacks-data";
+    if (candidate.lastZxid === 0n && heard.some(hasData)) return "lacks-data";
+    return this.givesWay(sid) ? "failed-winner" : undefined;
   }
 
   /** Whether a voter that has not answered yet may still lead alone after its recovery. */
   #awaitsSurvivor(): boolean {
     const { volume, configs, voters, sid, nowMs } = this.#context;
     this.#startedAtMs ??= nowMs;
-    if (configs.isChangeable || volume.branch?.origin?.cause !== "recovery") return false;
+    if (configs.isChangeable || volume.record.branch?.origin?.cause !== "recovery") return false;
     const areAllHeard = voters.sids.every((one) => one === sid || this.#present(one) !== undefined);
     return !areAllHeard && nowMs - this.#startedAtMs < SURVIVOR_WAIT_MS;
   }
@@ -177,7 +195,7 @@ export class OtherVoters {
     const { volume, configs, sid } = this.#context;
     if (configs.isChangeable || configs.isObserver(sid)) return false;
     const isRecovered = branch?.isAlone === true && branch.origin?.cause === "recovery";
-    return isRecovered && state === PeerState.leading && historyId === volume.historyId;
+    return isRecovered && state === PeerState.leading && historyId === volume.record.historyId;
   }
 
   /**
@@ -185,8 +203,9 @@ export class OtherVoters {
    * complete ones cannot restore it. The longest short log goes first.
    */
   #regainVote(): boolean {
-    const { volume, history, voters, sid, lostZxid } = this.#context;
-    if (volume.isShort !== true || lostZxid === undefined) return false;
+    const { volume, history, voters, sid, logger } = this.#context;
+    const { state, lostZxid } = volume;
+    if (state !== "short" || lostZxid === undefined) return false;
     const isWaiting = (heard: Heard | undefined): boolean =>
       heard?.state === PeerState.looking &&
       this.#isCompatible(heard) &&
@@ -197,25 +216,13 @@ export class OtherVoters {
     );
     const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#present(one)));
     if (!areAllHere || (isHeld && this.#isQuorum(isWhole, false))) return false;
-    if (isHeld) voteForHolder(this.#context, lostZxid);
-    else acceptShortLog(this.#context, lostZxid);
+    if (isHeld) volume.voteForHolder();
+    else {
+      volume.acceptShortLog();
+      const message = "Too few voters have a complete log: voting with the transactions on disk";
+      logger.warn(message, { missing: volume.shortLog });
+    }
     return true;
-  }
-
-  /**
-   * A leader that nobody could join would be re-elected. So it first waits for votes, then
-   * withdraws for `initLimit` if the others form a quorum that has all its known commits.
-   */
-  #isWithdrawn(): boolean {
-    const { nowMs, timing, committedZxid = 0n } = this.#context;
-    const sinceMs = nowMs - this.#failedToLeadAtMs;
-    if (sinceMs >= timing.initLimitTicks * timing.tickMs) return false;
-    const own = standingOf(this.#context);
-    const isAble = (heard: Heard): boolean =>
-      heard.standing.lastZxid >= committedZxid &&
-      this.#isCompatible(heard) &&
-      !outranks(own, heard.standing);
-    return sinceMs < 2 * timing.rebroadcastMinMs || this.#isQuorum(isAble, false);
   }
 
   #present(sid: bigint): Heard | undefined {

@@ -21,7 +21,7 @@ export class ElectionTimeout {
     return hasServed || nowMs >= untilMs ? ms : Math.max(ms, timeoutMs);
   }
 
-  /** Whether `sid` has just timed out. It may still send votes, but must not win with them. */
+  /** Whether `sid` has just timed out. An election does not wait for its vote. */
   isDeposed(sid: bigint, nowMs: number): boolean {
     return this.#deposed?.sid === sid && nowMs - this.#deposed.atMs < this.#baseMs;
   }

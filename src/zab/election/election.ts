@@ -11,8 +11,9 @@ import { PeerState, formatHex, NO_VOTE, type Notification } from "../../wire/ind
 import { reportedStanding } from "../branches/naming.ts";
 import type { OtherVoters } from "../branches/other-voters.ts";
 import { EPOCH_MAX } from "../leading/discovery.ts";
-import { canLead, type PeerContext, type Successor } from "../peer-context.ts";
+import type { PeerContext, Successor } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
+import { canLead } from "./restraints.ts";
 import { isAhead, isBetter, isSameProposal, voteOf, type Candidate, type Vote } from "./vote.ts";
 
 /** The zxid in votes of a server with an incomplete disk: its vote does not count. */
@@ -156,8 +157,10 @@ export class Election {
       this.#context.outbox.pending.events.push({ kind: "odd-vote", from });
       return;
     }
+    // Servers that fail to join one winner would otherwise keep sending each other back to it.
+    const isFutile = notification.isJoining === true && this.#others.givesWay(vote.leader);
     if (vote.state === PeerState.looking) this.#receiveLooking(from, vote);
-    else if (vote.state !== PeerState.observing) this.#receiveSettled(from, vote);
+    else if (vote.state !== PeerState.observing && !isFutile) this.#receiveSettled(from, vote);
   }
 
   tick(nowMs: number): void {
@@ -171,6 +174,7 @@ export class Election {
     const isChanging = configs.lastSeen !== undefined || configs.heardVoters !== undefined;
     if (isChanging && nowMs >= this.#turnAtMs) this.#turn();
     else if (this.#mayStand() !== this.#stands || this.#isCandidateOut()) this.#beginRound();
+    else this.#reconsider();
     if (nowMs < this.#rebroadcastAtMs) return;
     // Keep resending: only a vote redials a peer, and nobody announces a missed decision.
     const maxMs = Math.min(timing.rebroadcastMaxMs, timing.rebroadcastMinMs * PAUSE_GROWTH_MAX);
@@ -181,7 +185,7 @@ export class Election {
   /** Sends `to` this server's view of who leads. */
   reply(to: bigint, state: PeerState, vote: Omit<Vote, "state">): void {
     const { outbox, configs, volume, timing } = this.#context;
-    const { ensembleId, isIdSettled } = volume;
+    const { ensembleId, isIdSettled } = volume.record;
     outbox.pending.notifications.push({
       to,
       notification: {
@@ -195,6 +199,7 @@ export class Election {
         ...(configs.lastSeen === undefined ? {} : { proposedConfig: configs.lastSeen.text }),
         ...(vote.suspectsLeader === true ? { suspectsLeader: true } : {}),
         ...(vote.isMutual === true ? { isMutual: true } : {}),
+        ...(vote.isJoining === true ? { isJoining: true } : {}),
         ...(timing.electionTimeoutMs > 0 ? { hasLeases: true } : {}),
         ...reportedStanding(this.#context),
       },
@@ -322,13 +327,23 @@ export class Election {
   }
 
   #mayStand(): boolean {
-    return canLead(this.#context) && this.#others.mayStand;
+    return canLead(this.#context) && this.#others.ruleAgainstStanding === undefined;
   }
 
   /** Whether this server's candidate has turned out to be on another branch. */
   #isCandidateOut(): boolean {
     const { leader } = this.#proposal;
     return leader !== this.#initial.leader && !this.#others.mayElect(leader);
+  }
+
+  /** Changes to a candidate that could not be elected when its vote arrived. */
+  #reconsider(): void {
+    const better = [...this.#votes.values()].find(
+      (vote) => vote.state === PeerState.looking && this.#isBetter(vote, this.#proposal),
+    );
+    if (better === undefined) return;
+    this.#propose(better);
+    this.#checkQuorum();
   }
 
   #mayLead(sid: bigint): boolean {

@@ -2,26 +2,28 @@
  * Which members have connection leases and fast failure detection (decision 0035). The others, such
  * as ZooKeeper servers, answer their clients for `syncLimit` after their leader has fallen silent.
  */
-import type { Notification } from "../../wire/index.ts";
+import { capabilitiesOf, type Capabilities, type Notification } from "../../wire/index.ts";
 import type { PeerTiming } from "../peer-options.ts";
+
+const UNKNOWN = capabilitiesOf({});
 
 export class LeaseSupport {
   readonly #syncLimitMs: number;
-  readonly #supporters = new Set<bigint>();
+  readonly #members = new Map<bigint, Capabilities>();
   #silentSinceMs = -Infinity;
 
   constructor({ syncLimitTicks, tickMs }: PeerTiming) {
     this.#syncLimitMs = syncLimitTicks * tickMs;
   }
 
-  has(sid: bigint): boolean {
-    return this.#supporters.has(sid);
+  /** Returns what the last vote of a member has shown. */
+  of(sid: bigint): Capabilities {
+    return this.#members.get(sid) ?? UNKNOWN;
   }
 
-  receiveVote(from: bigint, { hasLeases, suspectsLeader }: Notification, nowMs: number): void {
-    if (hasLeases === true) this.#supporters.add(from);
-    else this.#supporters.delete(from);
-    if (suspectsLeader === true) this.noteSilence(nowMs);
+  receiveVote(from: bigint, vote: Notification, nowMs: number): void {
+    this.#members.set(from, capabilitiesOf(vote));
+    if (vote.suspectsLeader === true) this.noteSilence(nowMs);
   }
 
   /** Notes that a leader may be deposed before all its learners miss it. */

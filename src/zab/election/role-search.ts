@@ -3,13 +3,14 @@
  * a reconfiguration has named the next leader.
  */
 import { extendStreak, type Streak } from "../../base/index.ts";
-import { PeerState, type Notification } from "../../wire/index.ts";
+import { PeerState, capabilitiesOf, type Notification } from "../../wire/index.ts";
 import { OtherVoters } from "../branches/other-voters.ts";
 import { identityConflict } from "../ensemble-identity.ts";
-import { canLead, hasVote, observerPauseMs } from "../peer-context.ts";
+import { hasVote, observerPauseMs } from "../peer-context.ts";
 import type { PeerContext, Rejection, Successor } from "../peer-context.ts";
 import { EarlyVotes } from "./early-votes.ts";
 import { Election, UNINITIALISED_ZXID } from "./election.ts";
+import { canLead, type Rule } from "./restraints.ts";
 import type { Candidate, Vote } from "./vote.ts";
 
 /**
@@ -39,6 +40,7 @@ export class RoleSearch {
   #designated: bigint | undefined;
   /** The earliest time of the next election. */
   #beginAtMs = 0;
+  #tickedAtMs = 0;
   #failedJoinCount = 0;
   /** The result of the last search. */
   #found = { leader: 0n, atMs: 0, hasClaimed: false };
@@ -56,6 +58,15 @@ export class RoleSearch {
     if (leader === undefined) return undefined;
     const reason = `Server ${leader} leads a diverged history. Run 'ensemble status' for options`;
     return { code: "other-branch", reason };
+  }
+
+  /** The rule that holds this voter back in the present election. */
+  get rule(): Rule | undefined {
+    if (!this.#isElecting || !hasVote(this.#context)) return undefined;
+    const { ruleAgainstStanding, isOutranked } = this.#others;
+    if (ruleAgainstStanding !== undefined) return ruleAgainstStanding;
+    if (isOutranked) return "outranked";
+    return this.#context.configs.active.unprovenText === undefined ? undefined : "unproven-members";
   }
 
   /** See `Peer.votersMissed`. */
@@ -100,28 +111,31 @@ export class RoleSearch {
 
   /** Prepares the search after a role has ended. Call it while `hasServed` is still the role's. */
   prepare(reason: string, designated: bigint | undefined, successor: Successor | undefined): void {
-    const { sid, nowMs, observers, rejection, timing, hasServed } = this.#context;
+    const { nowMs, observers, rejection, timing, hasServed, electionTimeout } = this.#context;
     const { leader, atMs, hasClaimed } = this.#found;
     const isRepeated = !hasServed && hasClaimed && this.#failedJoins?.error === reason;
     this.#failedJoins = hasServed
       ? undefined
       : { ...extendStreak(this.#failedJoins, reason, nowMs, atMs), leader };
-    const timeoutMs = Math.min(
-      timing.initLimitTicks * timing.tickMs,
-      timing.epochWaitMs ?? Infinity,
-    );
     const isLost = successor === undefined && designated === undefined;
     const pauseMsMax = isLost ? observers.electionDelayMs : 0;
     this.#failedJoinCount = rejection !== undefined || isRepeated ? this.#failedJoinCount + 1 : 0;
     const backoffMs = this.#failedJoinCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + backoffMs + observerPauseMs(this.#context, pauseMsMax);
-    this.#others.clear(!hasServed && leader === sid && nowMs - atMs >= timeoutMs);
+    const isUnjoined = !hasServed && hasVote(this.#context);
+    const hasFailed = isUnjoined || electionTimeout.isDeposed(leader, nowMs);
+    this.#others.failedWinners.roleEnded(hasServed, hasFailed ? leader : undefined);
+    this.#others.clear();
     this.#designated = designated;
     this.#successor = successor;
   }
 
   tick(): void {
-    if (this.#isElecting) this.#election.tick(this.#context.nowMs);
+    if (!this.#isElecting) return;
+    const { nowMs } = this.#context;
+    this.#others.failedWinners.elapse(nowMs - this.#tickedAtMs);
+    this.#tickedAtMs = nowMs;
+    this.#election.tick(nowMs);
   }
 
   /**
@@ -132,7 +146,8 @@ export class RoleSearch {
     const { configs } = this.#context;
     const conflict = identityConflict(this.#context, notification.ensembleId);
     if (conflict !== undefined) {
-      if (notification.state === PeerState.leading) this.#refuseLeader(from, conflict);
+      if (notification.state === PeerState.leading)
+        this.#context.rejection = { code: "wrong-ensemble", reason: conflict };
       return;
     }
     if (!this.#hear(from, notification)) return;
@@ -214,28 +229,16 @@ export class RoleSearch {
 
   #count(from: bigint, vote: Notification): void {
     const { configs, nowMs } = this.#context;
-    if (vote.hasLeases === true && configs.isObserver(from)) this.#askers.add(from);
+    if (capabilitiesOf(vote).takesResults && configs.isObserver(from)) this.#askers.add(from);
     this.#election.receive(from, vote, nowMs);
   }
 
   /** Notes the history of a vote's sender, and returns whether the vote counts. */
   #hear(from: bigint, notification: Notification): boolean {
-    const { rejection: before } = this;
     const { isOutranked } = this.#others;
     const counts = this.#others.hear(from, notification);
     if (this.#others.isOutranked !== isOutranked) this.#isElecting = false;
-    if (counts) return true;
-    const { reason } = this.rejection ?? {};
-    if (reason !== undefined && reason !== before?.reason) {
-      this.#context.logger.warn("Rejected the leader", { leader: from, reason });
-    }
-    return false;
-  }
-
-  #refuseLeader(leader: bigint, reason: string): void {
-    const { rejection, logger } = this.#context;
-    if (rejection?.reason !== reason) logger.warn("Rejected the leader", { leader, reason });
-    this.#context.rejection = { code: "wrong-ensemble", reason };
+    return counts;
   }
 
   /** Returns the leader that a reconfiguration has named, if this server can accept it. */
@@ -259,13 +262,14 @@ export class RoleSearch {
       return successor;
     }
     this.#isElecting = true;
+    this.#tickedAtMs = nowMs;
     // Senders of older votes have repeated them since, if they are still looking.
     const early = this.#early.take(nowMs - timing.rebroadcastMinMs);
     const counted = early.filter(([from, vote]) => this.#others.hear(from, vote));
     // An incomplete disk may hold part of a history, which is no reason to elect its server.
-    const zxid = volume.isIncomplete ? UNINITIALISED_ZXID : history.last;
+    const zxid = volume.isComplete ? history.last : UNINITIALISED_ZXID;
     const own = { leader: sid, zxid, peerEpoch: BigInt(currentEpoch) };
-    const isOutranked = this.#others.isOutranked && !volume.isIncomplete;
+    const isOutranked = this.#others.isOutranked && volume.isComplete;
     this.#election.start(isOutranked ? { ...own, zxid: 0n, peerEpoch: 0n } : own, nowMs, successor);
     for (const [from, vote] of counted) this.#count(from, vote);
     return undefined;

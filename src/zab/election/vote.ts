@@ -19,6 +19,7 @@ export interface Vote extends Candidate {
   readonly state: PeerState;
   readonly suspectsLeader?: boolean;
   readonly isMutual?: boolean;
+  readonly isJoining?: boolean;
 }
 
 /** Whether `a` makes a better leader than `b`. */

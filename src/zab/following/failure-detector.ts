@@ -4,7 +4,8 @@
  * Raft's pre-vote. A wrong verdict costs an election, but never affects safety.
  */
 import { Fifo } from "../../base/index.ts";
-import { PeerState, type Notification, type ServerExtensions } from "../../wire/index.ts";
+import { PeerState, capabilitiesOf } from "../../wire/index.ts";
+import type { Notification, ServerExtensions } from "../../wire/index.ts";
 import { hasVote, type PeerContext } from "../peer-context.ts";
 import { HEARTBEAT_MS } from "../peer-options.ts";
 
@@ -43,7 +44,7 @@ export class FailureDetector {
   get hasLeaderFailed(): boolean {
     if (!this.suspectsLeader) return false;
     const { sid, configs, volume } = this.#context;
-    let mask = volume.isIncomplete || !this.#canElect ? 0 : configs.electors.bit(sid);
+    let mask = volume.isComplete && this.#canElect ? configs.electors.bit(sid) : 0;
     for (const [voter, { counts }] of this.#preVotes) {
       if (counts && this.hasPreVoteOf(voter)) mask |= configs.electors.bit(voter);
     }
@@ -109,7 +110,7 @@ export class FailureDetector {
     if (canVote && (hasLeft || suspectsLeader === true)) {
       if (!this.hasPreVoteOf(from)) this.#askedAtMs = -Infinity;
       // An election needs both directions of the link. 0.4.0 does not report on them.
-      const counts = hasLeft || vote.isMutual === true || vote.hasLeases !== true;
+      const counts = hasLeft || vote.isMutual === true || !capabilitiesOf(vote).answersPreVotes;
       this.#preVotes.set(from, { atMs: this.#context.nowMs, counts });
     } else this.#preVotes.delete(from);
   }

@@ -24,7 +24,7 @@ import { adoptIdentity, settleIdentity } from "../ensemble-identity.ts";
 import { ObserverMaster } from "../leading/observer-master.ts";
 import { answerSync, type SyncOrigin } from "../leading/sync-queue.ts";
 import { reconfiguration } from "../membership.ts";
-import { announceService, deliver, enterEpoch, saveVolume } from "../peer-context.ts";
+import { announceService, deliver, enterEpoch } from "../peer-context.ts";
 import type { PeerContext, RoleMachine, Successor } from "../peer-context.ts";
 import { beginContact, receivePingBody } from "../peer-context.ts";
 import type { DiskOp, LinkId } from "../ready.ts";
@@ -33,6 +33,7 @@ import { FailureDetector } from "./failure-detector.ts";
 import { HistoryReplacement } from "./history-replacement.ts";
 import { JoinHandshake } from "./join-handshake.ts";
 import { JoinProgress } from "./join-progress.ts";
+import { LagWatch } from "./lag-watch.ts";
 import { LeaderDialler } from "./leader-dialler.ts";
 import { LearnerReconfig, splitActivation } from "./learner-reconfig.ts";
 import { PendingProposals } from "./pending-proposals.ts";
@@ -48,6 +49,7 @@ export class Follower implements RoleMachine {
   readonly #dialler: LeaderDialler;
   readonly #handshake: JoinHandshake;
   readonly #progress: JoinProgress;
+  readonly #lag: LagWatch;
   readonly #pending: PendingProposals;
   #phase: Phase = "dialing";
   #endReason: string | undefined;
@@ -68,6 +70,7 @@ export class Follower implements RoleMachine {
     this.#reconfig = new LearnerReconfig(context, leader);
     this.#handshake = new JoinHandshake(context, leader);
     this.#progress = new JoinProgress(context);
+    this.#lag = new LagWatch(context);
     this.#replacement = new HistoryReplacement(context);
     this.#pending = new PendingProposals(context);
     this.#heardAtMs = context.nowMs;
@@ -95,9 +98,8 @@ export class Follower implements RoleMachine {
     return this.#phase === "active" && this.#endReason === undefined;
   }
 
-  /** Whether the server that it learns from has sent none of Ensemble's extensions. */
   get followsZooKeeper(): boolean {
-    return !this.#handshake.takesProgress;
+    return !this.#handshake.leader.isEnsemble;
   }
 
   get isRelayed(): boolean {
@@ -145,6 +147,7 @@ export class Follower implements RoleMachine {
     this.#dialler.tick();
     this.#detectFailure();
     if (this.#phase === "active") {
+      this.#lag.tick();
       const silentMs = nowMs - this.#heardAtMs;
       if (silentMs > timing.syncLimitTicks * timing.tickMs) this.#end("The leader timed out");
       else this.#master?.tick();
@@ -152,7 +155,11 @@ export class Follower implements RoleMachine {
     }
     if (this.#progress.hasStalled) {
       this.#end(`Timed out joining the leader during ${this.#phase}`);
-    } else if (this.link !== undefined && this.#getsHistory() && this.#handshake.takesProgress) {
+    } else if (
+      this.link !== undefined &&
+      this.#getsHistory() &&
+      this.#handshake.leader.takesProgress
+    ) {
       this.#progress.report(this.link);
     }
   }
@@ -178,7 +185,7 @@ export class Follower implements RoleMachine {
   linkProgress(link: LinkId): void {
     if (link === this.link) this.detector.heard();
     if (link !== this.link) this.#master?.linkProgress(link);
-    else if (this.isServing && this.#handshake.hasHeartbeats) {
+    else if (this.isServing && this.#handshake.leader.sendsHeartbeats) {
       // Heartbeats are queued behind other data, so neither end may count this time as silence.
       this.#progress.note();
       this.#progress.report(link);
@@ -222,8 +229,8 @@ export class Follower implements RoleMachine {
   #detectFailure(): void {
     const { electionTimeout, leaseSupport, nowMs, hasServed } = this.#context;
     // A leader that a reconfiguration has replaced sends no more heartbeats.
-    const getsHeartbeats = this.#handshake.hasHeartbeats && this.designated === undefined;
-    const answersProbes = !hasServed && leaseSupport.has(this.#leader);
+    const getsHeartbeats = this.#handshake.leader.sendsHeartbeats && this.designated === undefined;
+    const answersProbes = !hasServed && leaseSupport.of(this.#leader).answersPreVotes;
     this.detector.tick(getsHeartbeats || answersProbes || this.#phase === "dialing");
     if (!this.detector.hasLeaderFailed) return;
     this.#end(`A quorum lost contact with the leader for ${this.detector.timeoutMs} ms`);
@@ -404,10 +411,9 @@ export class Follower implements RoleMachine {
       return;
     }
     settleHistory(this.#context);
-    if (volume.isIncomplete) {
+    if (!volume.isComplete) {
       this.#phase = "made-whole";
-      this.#context.lostZxid = undefined;
-      saveVolume(this.#context, { isIncomplete: false, isIdSettled: volume.ensembleId !== null });
+      volume.complete();
       return;
     }
     settleIdentity(this.#context);
@@ -415,7 +421,7 @@ export class Follower implements RoleMachine {
     this.#end(this.#reconfig.receiveUpToDate());
     if (this.#endReason !== undefined) return;
     this.#phase = "active";
-    beginContact(this.#context, this.#handshake.hasHeartbeats);
+    beginContact(this.#context, this.#handshake.leader.sendsHeartbeats);
     const role = this.isObserver ? "observing" : "following";
     const isMaster = this.#context.observers.hasMasters && !this.isObserver;
     if (isMaster) this.#master = new ObserverMaster(this.#context, this.epoch);
@@ -432,6 +438,8 @@ export class Follower implements RoleMachine {
     } else if (packet.type === PacketType.ping) {
       const extensions = receivePingBody(this.#context, packet.data);
       if (this.isServing) this.detector.receivePing(extensions);
+      if (this.isServing && extensions.committedZxid !== undefined)
+        this.#lag.receiveHeartbeat(extensions.committedZxid);
       this.#context.outbox.pending.events.push({ kind: "ping", zxid: packet.zxid });
     } else if (packet.type === PacketType.revalidate) {
       this.#context.outbox.pending.events.push({ kind: "revalidated", packet });

@@ -11,6 +11,7 @@ import { isLater, losesWrites, mayFollow, newOrigin } from "../../wire/index.ts"
 import {
   JuteWriter,
   PacketType,
+  capabilitiesOf,
   decodeLeaderInfo,
   formatHex,
   makeZxid,
@@ -26,7 +27,7 @@ import { identityConflict } from "../ensemble-identity.ts";
 import { addFences, isFenced } from "../fences.ts";
 import { incompleteSid } from "../leading/admit-learner.ts";
 import { EPOCH_JUMP_MAX, EPOCH_MAX } from "../leading/discovery.ts";
-import { acceptEpoch, saveVolume, type PeerContext, type Rejection } from "../peer-context.ts";
+import { acceptEpoch, type PeerContext, type Rejection } from "../peer-context.ts";
 import type { LinkId } from "../ready.ts";
 
 /** Returns why this server cannot follow even a renewed epoch (decision 0010). */
@@ -40,8 +41,8 @@ function laterHistory(currentEpoch: number, leaderEpoch: number): Rejection {
 export class JoinHandshake {
   /** As reported by the leader. */
   movesLoggedSince: number | undefined;
-  /** Whether the leader sends frequent heartbeats with confirmations. */
-  hasHeartbeats = false;
+  /** What LEADERINFO has shown. */
+  leader = capabilitiesOf({});
   readonly #context: PeerContext;
   readonly #leader: bigint;
   #epoch = 0;
@@ -50,7 +51,6 @@ export class JoinHandshake {
   #standing: Standing | undefined;
   /** Whether the leader's history has diverged from this server's, but has all its writes. */
   #isAbsorbed = false;
-  #takesProgress = false;
   #ackEpochBody: Buffer | undefined;
   /** Whether a snapshot is required, because the log could not be truncated as requested. */
   #wantsSnapshot = false;
@@ -70,11 +70,6 @@ export class JoinHandshake {
     return this.#ensembleId;
   }
 
-  /** Whether the leader understands PROGRESS. */
-  get takesProgress(): boolean {
-    return this.#takesProgress;
-  }
-
   /**
    * Restarts the handshake with the same leader. Its epoch is already accepted, so the history that
    * this server reports this time counts for synchronisation only.
@@ -88,19 +83,20 @@ export class JoinHandshake {
   introduce(link: LinkId, isObserver: boolean): void {
     const { sid, configs, acceptedEpoch, currentEpoch, history } = this.#context;
     const { outbox, volume, frameLimits, incarnation } = this.#context;
+    const { isIdSettled, ensembleId, fenced } = volume.record;
     const writer = new JuteWriter(32);
     writeLearnerInfo(writer, {
-      sid: volume.isIncomplete ? incompleteSid(sid) : sid,
+      sid: volume.isComplete ? sid : incompleteSid(sid),
       protocolVersion: ZAB_PROTOCOL_VERSION,
       configVersion: configs.active.version,
-      ensembleId: volume.isIdSettled ? (volume.ensembleId ?? undefined) : undefined,
+      ensembleId: isIdSettled ? (ensembleId ?? undefined) : undefined,
       knowsHandOver: true,
       retainsClients: this.#context.retainsClients,
-      history: volume.isIncomplete ? undefined : { currentEpoch, lastZxid: history.last },
+      history: volume.isComplete ? { currentEpoch, lastZxid: history.last } : undefined,
       frameBytesMax: frameLimits.own === Infinity ? undefined : frameLimits.own,
       hasKeeperOps: this.#context.features.own.hasKeeperOps === true,
       incarnation,
-      fenced: volume.fenced,
+      fenced,
       comparesTrees: this.#context.comparesTrees,
       memoryLimits: this.#context.memoryLimits.advertised(configs.voters),
       ...reportedStanding(this.#context),
@@ -120,8 +116,7 @@ export class JoinHandshake {
     const { acceptedEpoch } = this.#context;
     const info = decodeLeaderInfo(packet.data);
     this.#context.shownEpoch = 0;
-    this.#takesProgress = info.takesProgress === true;
-    this.hasHeartbeats = info.unconfirmedPings !== undefined;
+    this.leader = capabilitiesOf(info);
     this.#ensembleId = info.ensembleId;
     this.movesLoggedSince = info.movesLoggedSince;
     const { standing } = info;
@@ -157,9 +152,9 @@ export class JoinHandshake {
       if (currentEpoch > this.#epoch) this.#refuse(laterHistory(currentEpoch, this.#epoch));
       return `The leader's epoch ${this.#epoch} is below the accepted ${acceptedEpoch}`;
     }
-    if (standing && !volume.isIncomplete && losesWrites(own, standing))
+    if (standing && volume.isComplete && losesWrites(own, standing))
       return this.#refuseLoss(`Its history diverged after ${formatHex(forkPoint(standing, own))}`);
-    this.#context.epochs = epochsUpTo(own.ancestry, own.lastZxid);
+    volume.epochs = epochsUpTo(own.ancestry, own.lastZxid);
     const body = Buffer.alloc(4);
     // In a new epoch the leader relies on the reported history, so it must be the true one.
     if (this.#epoch > acceptedEpoch) this.#wantsSnapshot = false;
@@ -175,30 +170,27 @@ export class JoinHandshake {
     return undefined;
   }
 
-  /** Records whose data is about to arrive, so that an interrupted join is harmless. */
+  /** Records whose data is about to arrive. */
   beginAdoption({ type, zxid: lastZxid }: QuorumPacket): void {
     const { history, volume } = this.#context;
     const standing = this.#standing;
     // With an equal zxid, the disk could not tell whether it has the snapshot.
     if (standing === undefined || lastZxid === history.last) return;
-    if (!this.#isAbsorbed && standing.historyId === volume.historyId) return;
-    if (type === PacketType.snap)
-      saveVolume(this.#context, { adopting: { ...standing, lastZxid } });
+    if (!this.#isAbsorbed && standing.historyId === volume.record.historyId) return;
+    if (type === PacketType.snap) volume.beginAdoption({ ...standing, lastZxid });
     else if (history.last <= 0n) adoptHistory(this.#context, standing);
   }
 
   /** Adopts the leader's name and ancestry, once this server has its history. */
   adoptHistory(): void {
-    const context = this.#context;
-    const { ancestry, lastZxid } = this.#standing ?? {};
-    context.epochs = ancestry?.epochs ?? context.epochs;
+    const { volume, history } = this.#context;
+    const { ancestry, lastZxid, branch } = this.#standing ?? {};
+    volume.epochs = ancestry?.epochs ?? volume.epochs;
     // A snapshot does not show its last client write.
-    if (lastZxid === context.history.last) context.writeZxid = ancestry?.writeZxid ?? lastZxid;
-    else if (this.#isAbsorbed) context.writeZxid = context.history.last;
-    adoptHistory(context, { historyId: this.#historyId, branch: this.#standing?.branch });
-    if (!this.#isAbsorbed) return;
-    context.committedZxid = undefined;
-    saveVolume(context, {});
+    if (lastZxid === history.last) volume.writeZxid = ancestry?.writeZxid ?? lastZxid;
+    else if (this.#isAbsorbed) volume.writeZxid = history.last;
+    adoptHistory(this.#context, { historyId: this.#historyId, branch });
+    if (this.#isAbsorbed) volume.absorb();
   }
 
   /** Whether nothing shows that the leader's snapshot at `lastZxid` has this server's commits. */
@@ -207,7 +199,7 @@ export class JoinHandshake {
     if (this.#isAbsorbed && this.#standing !== undefined) {
       const fork = forkPoint(own, this.#standing);
       const isProven = isTagged(own, fork) && isTagged(this.#standing, fork);
-      return this.#context.writeZxid > 0n && !isProven;
+      return this.#context.volume.writeZxid > 0n && !isProven;
     }
     if (own.lastZxid <= 0n || newOrigin(own) !== undefined) return false;
     // Restored files that never served are no loss, and a rolling upgrade must leave no copies.
@@ -223,7 +215,8 @@ export class JoinHandshake {
       return "A snapshot is required, but the leader did not send one";
     }
     if (type === PacketType.diff || this.#isAbsorbed) return undefined;
-    const { committedZxid, lostZxid, history } = this.#context;
+    const { history, volume } = this.#context;
+    const { committedZxid, lostZxid } = volume;
     // What an incomplete disk has left of an earlier epoch may never have been committed.
     const isLostToo =
       type === PacketType.snap || zxidEpoch(history.last) === zxidEpoch(lostZxid ?? -1n);
@@ -235,7 +228,7 @@ export class JoinHandshake {
    * transaction that this disk has lost. Most disks may have lost it, and only this one may know.
    */
   refuseGap(zxid: bigint, next: bigint): string | undefined {
-    const { lostZxid } = this.#context;
+    const { lostZxid } = this.#context.volume;
     if (lostZxid === undefined || zxidEpoch(next) <= zxidEpoch(lostZxid)) return undefined;
     return this.#refuseTruncation(zxid, lostZxid);
   }
@@ -261,7 +254,7 @@ export class JoinHandshake {
 
   /** Rejects the leader, unless an administrator accepted the loss of this server's history. */
   #refuse(rejection: Rejection): void {
-    if (this.#context.volume.givesWay === true) yieldHistory(this.#context);
+    if (this.#context.volume.record.givesWay === true) yieldHistory(this.#context);
     else if (this.#isAbsorbed) yieldHistory(this.#context, "The leader has all its writes");
     else this.#context.rejection = rejection;
   }
@@ -280,7 +273,7 @@ export class JoinHandshake {
    */
   #isPlausible(epoch: number): boolean {
     const { acceptedEpoch, volume, epochFloor } = this.#context;
-    const isNew = acceptedEpoch === 0 || volume.isIncomplete;
+    const isNew = acceptedEpoch === 0 || !volume.isComplete;
     const known = Math.max(acceptedEpoch, epochFloor());
     return epoch <= (isNew ? EPOCH_MAX : Math.min(known + EPOCH_JUMP_MAX, EPOCH_MAX));
   }

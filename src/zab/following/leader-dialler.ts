@@ -91,7 +91,7 @@ export class LeaderDialler {
  * that.
  */
 function mayLearnFromFollowers({ observers, configs, volume, sid }: PeerContext): boolean {
-  return observers.hasMasters && configs.isObserver(sid) && !volume.isIncomplete;
+  return observers.hasMasters && configs.isObserver(sid) && volume.isComplete;
 }
 
 function pauseMs(context: PeerContext): number {

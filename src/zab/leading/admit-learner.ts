@@ -8,6 +8,7 @@ import {
   JuteReader,
   PacketType,
   WireError,
+  capabilitiesOf,
   encodeLeaderInfo,
   formatHex,
   readLearnerInfo,
@@ -61,8 +62,7 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   learner.incarnation = info.incarnation;
   learner.isFollower = isFollower;
   learner.isIncomplete = isIncomplete;
-  learner.knowsHandOver = info.knowsHandOver === true;
-  learner.comparesTrees = info.comparesTrees === true;
+  learner.supports = capabilitiesOf(info);
   learner.history = info.history;
   learner.standing = info.standing;
   learner.isArchiver = isArchiver;
@@ -114,8 +114,8 @@ function showReason({ link, sid }: Learner, oddity: LearnerAnomaly, context: Pee
   report(context, link, sid, oddity);
   const { outbox, volume } = context;
   const body = encodeLeaderInfo({
-    ensembleId: volume.ensembleId ?? undefined,
-    fenced: volume.fenced,
+    ensembleId: volume.record.ensembleId ?? undefined,
+    fenced: volume.record.fenced,
     ...reportedStanding(context),
   });
   outbox.send(link, PacketType.leaderInfo, 0n, body);

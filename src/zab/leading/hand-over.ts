@@ -68,8 +68,8 @@ function isCandidate(learner: Learner, configs: Configurations): boolean {
 }
 
 /** Whether a learner is responsive. One that does not support HOLD must answer its PINGs. */
-function isResponsive({ knowsHandOver, hold, pingsDue }: Learner, timing: PeerTiming): boolean {
-  return knowsHandOver
+function isResponsive({ supports, hold, pingsDue }: Learner, timing: PeerTiming): boolean {
+  return supports.knowsHandOver
     ? hold === "holding"
     : pingsDue <= timing.tickMs / 2 / pingIntervalMs(timing);
 }
@@ -130,7 +130,7 @@ export class HandOver {
     this.#failure = "not-ready";
     this.#startedAtMs = nowMs;
     const asked = [...this.#learners.all()].filter(
-      ({ stage, knowsHandOver }) => stage === "synced" && knowsHandOver,
+      ({ stage, supports }) => stage === "synced" && supports.knowsHandOver,
     );
     for (const learner of asked) learner.hold = "asked";
     const links = asked.map(({ link }) => link);
@@ -222,7 +222,7 @@ export class HandOver {
       sid,
       ...synced.filter((learner) => takesPart(learner, configs)).map((learner) => learner.sid),
     ];
-    const links = synced.filter(({ knowsHandOver }) => knowsHandOver).map(({ link }) => link);
+    const links = synced.filter((one) => one.supports.knowsHandOver).map(({ link }) => link);
     const notice = encodeHandOver({ target: target.sid, voters });
     outbox.broadcast(links, PacketType.handOver, history.last, notice);
     const candidate = { leader: target.sid, zxid: history.last, peerEpoch: BigInt(currentEpoch) };

@@ -32,7 +32,7 @@ export class Heartbeats {
   }
 
   tick(zxid: bigint): void {
-    const { nowMs, timing, outbox, contact } = this.#context;
+    const { nowMs, timing, outbox, contact, volume, leaderZxid } = this.#context;
     if (nowMs - this.#sentAtMs < pingIntervalMs(timing)) return;
     // Archivers measure time in PINGs, and expect ZooKeeper's rate.
     const skipsArchivers = nowMs - this.#archiversAtMs < timing.tickMs / 2;
@@ -42,10 +42,12 @@ export class Heartbeats {
     this.#sentAtMs = nowMs;
     // Answers to the confirming round count too. The lease's margin covers that interval.
     const untilMs = contact.confirmedAtMs + (this.#isLeader ? HEARTBEAT_MS : 0);
+    const committedZxid = this.#isLeader ? volume.newestCommit : leaderZxid;
     for (const { link, answerTimes, pingsDue } of pinged) {
       while ((answerTimes.peek() ?? Infinity) < untilMs) answerTimes.shift();
       const unconfirmedPings = untilMs === Infinity ? undefined : answerTimes.length + pingsDue;
-      outbox.send(link, PacketType.ping, zxid, pingBody(this.#context, unconfirmedPings));
+      const body = pingBody(this.#context, { unconfirmedPings, committedZxid });
+      outbox.send(link, PacketType.ping, zxid, body);
     }
   }
 

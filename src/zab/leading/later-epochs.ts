@@ -67,7 +67,7 @@ function isCovered(
  * link itself.
  */
 export function showEpoch(context: PeerContext, { link }: Learner, epoch: number): void {
-  const ensembleId = context.volume.ensembleId ?? undefined;
+  const ensembleId = context.volume.record.ensembleId ?? undefined;
   const body = encodeLeaderInfo({ ensembleId, ...reportedStanding(context) });
   context.outbox.send(link, PacketType.leaderInfo, makeZxid(epoch, 0), body);
 }

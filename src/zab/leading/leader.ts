@@ -217,7 +217,8 @@ export class Leader implements RoleMachine, LearnerHost {
   tick(): void {
     const { sids, untilMs } = this.#absent;
     const { contact, leaseSupport, nowMs } = this.#context;
-    contact.awaitsLearners = nowMs < untilMs && [...sids].some((sid) => !leaseSupport.has(sid));
+    contact.awaitsLearners =
+      nowMs < untilMs && [...sids].some((sid) => !leaseSupport.of(sid).hasLeases);
     this.#learners.dropSilent(this.isServing);
     if (this.#retirement.hasBegun) {
       this.#checkRetired();

@@ -4,8 +4,15 @@
  * when.
  */
 import { Fifo } from "../../base/index.ts";
-import { JuteReader, PacketType, zxidCounter, zxidEpoch } from "../../wire/index.ts";
-import type { Ineligibility, LearnerHistory, QuorumPacket, Standing } from "../../wire/index.ts";
+import {
+  JuteReader,
+  PacketType,
+  capabilitiesOf,
+  zxidCounter,
+  zxidEpoch,
+} from "../../wire/index.ts";
+import type { Capabilities, Ineligibility, LearnerHistory } from "../../wire/index.ts";
+import type { QuorumPacket, Standing } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
 import type { DropCause, LinkId, LogPlace } from "../ready.ts";
@@ -57,10 +64,7 @@ export interface Learner {
   readonly answerTimes: Fifo<number>;
   /** The newest round whose PING it has answered; 0 for none. */
   roundAnswered: number;
-  /** Whether it understands the packets of a leadership transfer. */
-  knowsHandOver: boolean;
-  /** Whether it understands the packets that compare trees. */
-  comparesTrees: boolean;
+  supports: Capabilities;
   /** Where its history ended when it connected; undefined if it did not report that. */
   history: LearnerHistory | undefined;
   /** Its branch, and what it knows to be committed; undefined if it did not report that. */
@@ -140,8 +144,7 @@ export class LearnerTable {
       pingsDue: 0,
       answerTimes: new Fifo(),
       roundAnswered: 0,
-      knowsHandOver: false,
-      comparesTrees: false,
+      supports: capabilitiesOf({}),
       history: undefined,
       standing: undefined,
       wantsLog: false,
@@ -177,11 +180,11 @@ export class LearnerTable {
 
   /** Sends UPTODATE, which puts a learner that has everything into service. */
   activate(learner: Learner): void {
-    const { link, sid, knowsHandOver, history } = learner;
+    const { link, sid, supports, history } = learner;
     const { outbox } = this.#context;
     learner.stage = "synced";
     outbox.send(link, PacketType.upToDate, -1n);
-    if (!knowsHandOver || history === undefined) return;
+    if (!supports.knowsHandOver || history === undefined) return;
     const { currentEpoch: fromEpoch } = history;
     outbox.pending.events.push({ kind: "client-holder-synced", link, sid, fromEpoch });
   }

@@ -123,9 +123,9 @@ test("its vote is ignored, and does not tell short disks that their writes are l
   const { peer } = voter(1n, 5, short);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
   peer.receiveNotification(3n, vote);
-  expect(peer.isIncomplete).toBe(true);
+  expect(peer.volumeState).toBe("short");
   peer.receiveNotification(3n, voter(3n, 2).vote);
-  expect(peer.isIncomplete).toBe(false);
+  expect(peer.volumeState).toBe("complete");
 });
 
 test("its vote reports its log, without which a short disk on 0.4.0 gives up its writes", async () => {
@@ -137,7 +137,7 @@ test("an earlier vote with its id no longer completes the voters", async () => {
   peer.receiveNotification(3n, voter(3n, 2).vote);
   peer.receiveNotification(3n, await displacedVote());
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
-  expect(peer.isIncomplete).toBe(true);
+  expect(peer.volumeState).toBe("short");
 });
 
 test("empty disks keep waiting for the member that has data", async () => {
@@ -177,7 +177,7 @@ test("a vote with its id is not kept for the next election", async () => {
   peer.stepDown("The leader is gone");
   peer.tick(50);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
-  expect(peer.isIncomplete).toBe(true);
+  expect(peer.volumeState).toBe("short");
 });
 
 /** The options of a server whose membership has server 3 at `host`. */
@@ -197,13 +197,13 @@ function waitingForThree(): Peer {
 test("its first vote, from the old membership, does not complete the voters", () => {
   const peer = waitingForThree();
   peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("old", "100000000")).vote);
-  expect(peer.isIncomplete).toBe(true);
+  expect(peer.volumeState).toBe("short");
 });
 
 test("a member that has missed a reconfiguration completes them at once, if it has not moved", () => {
   const peer = waitingForThree();
   peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("new", "100000000")).vote);
-  expect(peer.isIncomplete).toBe(false);
+  expect(peer.volumeState).toBe("complete");
 });
 
 test("a member whose address was respelt completes them when it has learnt that", () => {
@@ -215,12 +215,12 @@ test("a member whose address was respelt completes them when it has learnt that"
   member.persisted(member.ready().disk.at(-1)!.seq);
   member.tick(2);
   peer.receiveNotification(3n, member.ready().notifications.at(-1)!.notification);
-  expect(peer.isIncomplete).toBe(false);
+  expect(peer.volumeState).toBe("complete");
 });
 
 test("a member that has the reconfiguration completes them, whatever its vote says", () => {
   const peer = waitingForThree();
   const options = { ...withThreeAt("0.0.0.0", "0"), reconfigEnabled: false };
   peer.receiveNotification(3n, voter(3n, 4, {}, options).vote);
-  expect(peer.isIncomplete).toBe(false);
+  expect(peer.volumeState).toBe("complete");
 });

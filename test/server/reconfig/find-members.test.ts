@@ -28,9 +28,9 @@ describe.each(["reconfigEnabled=true", "reconfigEnabled=false"])("with %s", (set
     ["a disk of 0.3.0", "one", {}],
     ["a file that it once adopted", "one", { memberLines: "server.1=one:1:2\nversion=4" }],
   ])("a removed server with %s uses the saved members", async (_, host, volume) => {
-    const { config, memberLines } = await start(settings, 1n, host, volume);
+    const { config, memberRecord } = await start(settings, 1n, host, volume);
     expect([...config.servers.keys()]).toEqual([4n]);
-    const again = await start(settings, 1n, host, { memberLines });
+    const again = await start(settings, 1n, host, memberRecord!);
     expect([...again.config.servers.keys()]).toEqual([4n]);
   });
 
@@ -58,9 +58,9 @@ describe.each(["reconfigEnabled=true", "reconfigEnabled=false"])("with %s", (set
   ])("a copy's new observer restarts, from %j", async (disk) => {
     let volume: Volume = disk;
     for (let count = 0; count < 3; count++) {
-      const { config, memberLines } = await start(settings, 5n, "staging", volume);
+      const { config, memberRecord } = await start(settings, 5n, "staging", volume);
       expect(config.servers.get(2n)?.addresses[0]?.host).toBe("two");
-      volume = { memberLines };
+      volume = memberRecord!;
     }
   });
 });
@@ -85,7 +85,7 @@ describe("a copy", () => {
         logger: nullLogger,
       });
       expect(found.config.servers).toEqual(servers);
-      ({ memberLines } = found);
+      ({ memberLines } = found.memberRecord!);
     }
   }
 
@@ -100,4 +100,39 @@ describe("a copy", () => {
       await expect(startWith(2n, BOTH, edited)).rejects.toThrow("the voters of the membership");
     },
   );
+});
+
+describe("the doubt about a file that shares no address", () => {
+  const BOTH = "server.2=two:1:2\nserver.3=three:1:2";
+
+  /** Starts server 2 with each file in turn. Returns whether the last one is unproven. */
+  async function isUnprovenAfter(...starts: [file: string, stored?: string][]) {
+    const { config: base } = await start("", 5n, "staging", null);
+    let found: Awaited<ReturnType<typeof findMembers>> | undefined;
+    for (const [file, stored = SAME_VOTERS] of starts) {
+      const { servers, version } = parseQuorumConfig(file);
+      const disk = { readActiveConfig: async () => stored, readVolume: async () => record };
+      const record = { ...found?.memberRecord };
+      const config = { ...base, servers, configVersion: version };
+      found = await findMembers(disk as never, { config, sid: 2n, logger: nullLogger });
+    }
+    expect(found?.unprovenText ?? "").not.toContain("version=5");
+    return found?.unprovenText !== undefined;
+  }
+
+  test("is stored, so it outlasts a copy of the stored version into the file", async () => {
+    expect(await isUnprovenAfter([BOTH], [`${BOTH}\nversion=5`], [`${BOTH}\nversion=5`])).toBe(
+      true,
+    );
+  });
+
+  test("does not arise for a file that had the stored version from the start", async () => {
+    expect(await isUnprovenAfter([`${BOTH}\nversion=5`], [`${BOTH}\nversion=5`])).toBe(false);
+  });
+
+  test("ends with the next reconfiguration, a recovery, or the true members", async () => {
+    expect(await isUnprovenAfter([BOTH], [BOTH, `${BOTH}\nversion=6`])).toBe(false);
+    expect(await isUnprovenAfter([BOTH], [`${BOTH}\nversion=3e800000000`])).toBe(false);
+    expect(await isUnprovenAfter([BOTH], [SAME_VOTERS])).toBe(false);
+  });
 });

@@ -140,4 +140,18 @@ describe("EnsembleView", () => {
     expect(view.own?.addresses).toEqual([{ host: "b", quorumPort: 1, electionPort: 2 }]);
     expect(view.electionEndpoints.get(2n)).toEqual({ host: "b", port: 2 });
   });
+
+  test.each([
+    ["a predecessor's line in the log that it catches up on", false, "new"],
+    ["a line under which it has served", true, "b"],
+  ])("a removed server falls back to %s: %s", (_, hasServed, host) => {
+    const own = of("server.1=a:1:2\nserver.2=new:1:2");
+    const view = new EnsembleView(2n, own, own.servers.get(2n));
+    view.update(own, first);
+    view.update(first, undefined);
+    expect(view.isOwnHearsay).toBe(true);
+    if (hasServed) view.confirmOwn();
+    view.update(of("server.1=a:1:2"), undefined);
+    expect([view.electionEndpoints.get(2n)?.host, view.isOwnHearsay]).toEqual([host, false]);
+  });
 });

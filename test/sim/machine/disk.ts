@@ -130,6 +130,21 @@ export class Disk {
     this.#pending = this.#pending.filter(({ path }) => !path.startsWith(prefix));
   }
 
+  /** Returns an independent disk, with the same changes still unsynced. */
+  copy(): Disk {
+    const files = new Map<Node, Node>([["folder", "folder"]]);
+    const copyOf = (node: Node): Node =>
+      files.get(node) ?? files.set(node, (node as SimFile).copy()).get(node)!;
+    const copyAll = (names: Map<string, Node>) =>
+      new Map([...names].map(([path, node]) => [path, copyOf(node)]));
+    const copy = new Disk();
+    [copy.#live, copy.#durable] = [copyAll(this.#live), copyAll(this.#durable)];
+    copy.#pending = this.#pending.map((one) =>
+      one.kind === "link" ? { ...one, node: copyOf(one.node) } : one,
+    );
+    return copy;
+  }
+
   /** Simulates a loss of power. */
   crash(random: Random): void {
     this.isLosingPower = false;

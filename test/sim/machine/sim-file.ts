@@ -60,6 +60,15 @@ export class SimFile {
   readonly #durable = new Bytes();
   #pending: Change[] = [];
 
+  /** Returns an independent file, with the same changes still unsynced. */
+  copy(): SimFile {
+    const copy = new SimFile();
+    copy.writeDurably(Buffer.from(this.#durable.view), 0);
+    copy.#pending = [...this.#pending];
+    for (const change of this.#pending) copy.#live.apply(change);
+    return copy;
+  }
+
   get size(): number {
     return this.#live.length;
   }

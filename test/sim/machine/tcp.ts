@@ -325,6 +325,10 @@ export class Tcp {
     return true;
   }
 
+  isListening({ host, port }: Address): boolean {
+    return this.#acceptors.has(`${host}:${port}`);
+  }
+
   stopListening({ host, port }: Address, acceptor: Acceptor): void {
     const key = `${host}:${port}`;
     if (this.#acceptors.get(key) === acceptor) this.#acceptors.delete(key);
@@ -421,11 +425,11 @@ export class Tcp {
     if (!port.isOpen) return;
     const { local, remote } = port;
     const failure = this.failureOf(local.host, remote);
-    const isSilent =
-      failure === "dropped" ||
+    const isCut =
       this.isBlocked(local.host, remote.host) ||
       this.isBlocked(remote.host, local.host) ||
       !this.isUp(remote.host);
+    const isSilent = failure === undefined ? isCut : failure === "dropped";
     if (isSilent && this.nowMs < untilMs) {
       this.after(dialAgainMs, () => this.#knock(port, end, untilMs));
       return;

@@ -24,6 +24,7 @@ function only(...mistakes: MistakeName[]): Partial<MistakeOptions> {
     absenceChance: 0,
     calmChance: 0,
     retires: false,
+    replaces: false,
   };
 }
 
@@ -45,6 +46,9 @@ const laterEpoch = { ...rolledBack, restarts: 3, rounds: 2, commitLogCount: 500 
 
 const retirement = { ...only("wipe"), rounds: 0, retires: true };
 const findMembers = "src/server/reconfig/find-members.ts";
+
+export const writesDoubt = edit("src/server/reconfig/config-files.ts", " && isProven", "");
+export const forgetsDoubt = [...writesDoubt, ...edit(findMembers, "wasUnproven || ", "")];
 
 export const defects: readonly Defect[] = [
   {
@@ -72,8 +76,34 @@ export const defects: readonly Defect[] = [
   {
     name: "copy-recorded",
     defect: "a copy returns to its source's addresses at its second start",
-    edits: edit(findMembers, "memberLines: isAdopted", "memberLines: false"),
+    edits: edit(findMembers, "isAdopted ? saved.version : 0n", "0n"),
     override: retirement,
+  },
+  {
+    name: "doubt-written",
+    defect: "a second start takes an unproven file for the stored membership",
+    edits: forgetsDoubt,
+    override: retirement,
+  },
+  {
+    name: "predecessor-line",
+    defect: "a replacement takes its predecessor's line in the log for its own",
+    edits: edit(
+      "src/server/replica/replica.ts",
+      '=== "config") && this.peer.isServing)',
+      '=== "config"))',
+    ),
+    override: { ...only("wipe"), rounds: 0, replaces: true, bootstrap: "automatic" },
+  },
+  {
+    name: "commit-erased",
+    defect: "a save of other facts erases the known commit",
+    edits: edit(
+      "src/zab/volume.ts",
+      "{ ...this.#record, ...names }",
+      "{ ...this.#record, ...names, committedZxid: undefined }",
+    ),
+    override: only("alone", "restore"),
   },
   {
     name: "any-history",
@@ -127,7 +157,7 @@ export const defects: readonly Defect[] = [
     name: "recovery-unmarked",
     defect: "a recovery keeps the name of the history",
     override: only("recover"),
-    edits: withoutAncestry(naming, "{ historyId: name,", "{"),
+    edits: withoutAncestry(naming, " historyId: name,", ""),
   },
   {
     name: "alone-writes-cut",
@@ -179,7 +209,7 @@ export const defects: readonly Defect[] = [
     name: "commits-unsaved",
     defect: "a server does not save at its stop how far its log is committed",
     override: rolledBack,
-    edits: edit("src/server/replica/replica.ts", "await this.#commits.save();", ""),
+    edits: edit("src/server/replica/replica.ts", "await this.#checkpoints.finish();", ""),
   },
   {
     name: "snapshot-hides-cut",

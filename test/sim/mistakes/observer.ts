@@ -4,7 +4,9 @@ import { runningProcess } from "../machine/process.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Member } from "./member.ts";
 
-let run: { readonly members: readonly Member[]; readonly ledger: Ledger } | undefined;
+let run:
+  | { readonly members: readonly Member[]; readonly ledger: Pick<Ledger, "noteShortLog"> }
+  | undefined;
 
 export function observe(site: typeof run): void {
   run = site;

@@ -43,6 +43,8 @@ export interface MistakeOptions {
   readonly restarts: number;
   /** Whether the run ends with `retirePeers`. */
   readonly retires: boolean;
+  /** Whether it ends with `replaceInPlace` instead. */
+  readonly replaces: boolean;
   readonly snapCount: number;
   readonly commitLogCount: number;
   readonly delayMaxMs: number;
@@ -71,6 +73,7 @@ export function optionsOf(seed: number): MistakeOptions {
     absenceChance: 0.35,
     restarts: 0,
     retires: seed % 2 === 0,
+    replaces: seed % 4 === 3,
     snapCount: pick(random, [6, 30, 100_000]),
     commitLogCount: pick(random, [1, 10, 500]),
     delayMaxMs: pick(random, [1, 4, 15]),

@@ -54,7 +54,7 @@ export function retirePeers(site: Site): void {
     [first, ...returning].some((one) => serves(one) && one.machine.isLeading) &&
     fresh.some((one) => serves(one) && one.machine.isLeading);
   if (stage.until(isSplit, 4_000)) throw new Violation("there is one quorum", "two servers lead");
-  for (const member of returning) {
+  for (const member of stage.some([first, ...returning], stage.between(1, 2))) {
     member.crash(false);
     member.start();
   }
@@ -83,22 +83,10 @@ function replace(
   first: Member,
   retired: readonly Member[],
 ): { fresh: Member[]; lines: string[] } {
-  const { stage, members, ledger, writers } = site;
+  const { stage, members, ledger } = site;
   const keepsIds = stage.chance(0.7);
   const fresh = retired.map(({ sid }) => new Member(sid + 10n, stage));
   const lines = linesOf(members);
-  const reconfig = (change: { leaving: bigint[]; line?: string }): void => {
-    const version = (): bigint => first.machine.replica!.peer.membership.version;
-    const fromVersion = version();
-    for (let tries = 0; tries < 20 && version() === fromVersion; tries++) {
-      writers.visit(first, [
-        { kind: "reconfig", joining: new Map(), all: undefined, fromVersion, ...change },
-      ]);
-      stage.wait(400);
-    }
-    if (version() === fromVersion)
-      throw new Violation("a reconfiguration takes effect", "it has not");
-  };
   observe({ members: [...members, ...fresh], ledger });
   for (const [index, next] of fresh.entries()) {
     const gone = retired[index]!;
@@ -106,19 +94,38 @@ function replace(
     const line = memberLine(next.sid, "participant").replace(/\d+/u, String(sid));
     lines[index + 1] = line;
     gone.hold();
-    reconfig({ leaving: [gone.sid] });
+    reconfigure(site, first, { leaving: [gone.sid] });
     next.putImage();
     next.machine.disk.install(`${DATA}/myid`, `${sid}\n`);
     next.isChangeable = true;
     next.configure([...lines]);
     next.release();
     expectServing(site, [next], "a new machine joins");
-    reconfig({ leaving: [], line });
+    reconfigure(site, first, { leaving: [], line });
   }
   return { fresh, lines };
 }
 
-function expectServing({ stage }: Site, members: readonly Member[], rule: string): void {
+/** @param thenMs how long to wait after the change. */
+export function reconfigure(
+  { stage, writers }: Site,
+  at: Member,
+  change: { leaving: bigint[]; line?: string },
+  thenMs = 400,
+): void {
+  const version = (): bigint => at.machine.replica!.peer.membership.version;
+  const fromVersion = version();
+  const isDone = (): boolean => version() !== fromVersion;
+  for (let tries = 0; tries < 20 && !isDone(); tries++) {
+    const request = { joining: new Map(), all: undefined, fromVersion, ...change };
+    writers.visit(at, [{ kind: "reconfig", ...request }]);
+    stage.until(isDone, 400);
+  }
+  if (!isDone()) throw new Violation("a reconfiguration takes effect", "it has not");
+  stage.wait(thenMs);
+}
+
+export function expectServing({ stage }: Site, members: readonly Member[], rule: string): void {
   if (stage.until(() => members.every(serves), 8_000)) return;
   throw new Violation(rule, `server ${members.find((one) => !serves(one))?.sid} does not serve`);
 }

@@ -9,6 +9,7 @@ import { followAdvice } from "./advice.ts";
 import { mistakes } from "./mistakes.ts";
 import { optionsOf, type MistakeOptions } from "./options.ts";
 import { expectCompleteHistory } from "./procedures.ts";
+import { replaceInPlace } from "./replacement.ts";
 import { retirePeers } from "./retirement.ts";
 import { Site } from "./site.ts";
 import { Stage } from "./stage.ts";
@@ -35,6 +36,7 @@ export function runSimulation({ seed, override, print }: MistakeRequest): Mistak
     begin(site);
     for (let round = 0; round < stage.settings.rounds; round++) playRound(site);
     if (stage.settings.retires) retirePeers(site);
+    else if (stage.settings.replaces) replaceInPlace(site);
     return result();
   } catch (error) {
     if (!(error instanceof Error)) throw error;

@@ -29,6 +29,7 @@ const idle = { requestEveryMs: 60_000, clients: 12, syncLimitTicks: 50, election
 
 const busy = { clients: 12, sessionTimeoutMs: 10_000, outstandingMax: 8, burstMax: 4 };
 const long = { ...busy, faultyMs: 22_000 };
+const bulk = { ...busy, requestEveryMs: 1e7, preAllocKb: 4_096, txnLogLimitKb: 0 };
 
 function stepDown(server: Server): void {
   server.process?.enter(() => {
@@ -45,6 +46,18 @@ function expectBy({ world }: Stage, delayMs: number, rule: string, holds: () => 
 
 function clientsAt({ clients }: Stage, { host }: Server): SimClient[] {
   return clients.filter(({ serverHost }) => serverHost === host);
+}
+
+/** Gives `slow` a backlog of 20 s. The servers `behind` must keep their clients for `syncLimit`. */
+function outrun(stage: Stage, slow: Server, behind: readonly Server[]): void {
+  const have = (): boolean[] =>
+    behind.map((server) => clientsAt(stage, server).some((one) => one.isConnected));
+  const before = have().join();
+  saturate(stage, [slow], clientsAt(stage, stage.leader)[0]!, { forMs: 20_000, bytesPerMs: 100 });
+  const isLagging = (): boolean => behind.every(({ isServing }) => isServing);
+  expectBy(stage, 9_500, "a false alarm costs nothing", () => have().join() === before);
+  // The first commits arrive in time, so the lag exceeds the limit a little later.
+  expectBy(stage, 12_000, "lag is bounded", () => isLagging() && !have().includes(true));
 }
 
 /** Calls `then` as soon as a server has won the next election. */
@@ -264,14 +277,21 @@ const table = {
     },
   },
   "a bulk writer saturates all links": {
-    options: {
-      ...busy,
-      requestEveryMs: 1e7,
-      preAllocKb: 4_096,
-      txnLogLimitKb: 0,
-      faultyMs: 16_000,
+    options: { ...bulk, faultyMs: 16_000 },
+    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 10_000 }),
+  },
+  "a follower's link is too slow for a bulk write": {
+    costs: "connections",
+    options: { ...bulk, faultyMs: 30_000, sessionTimeoutMs: 30_000 },
+    begin: (stage) => outrun(stage, stage.others[0]!, [stage.others[0]!]),
+  },
+  "an observer's master has such a link": {
+    costs: "connections",
+    options: { ...bulk, faultyMs: 30_000, sessionTimeoutMs: 30_000, observerMasters: true },
+    begin: (stage) => {
+      const master = stage.others.find(({ replica }) => [...replica!.peer.learners()].length > 0)!;
+      outrun(stage, master, [master, stage.others.at(-1)!]);
     },
-    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, 10_000),
   },
   "the leader loses power beside an observer without leases": {
     elections: 1,

@@ -156,7 +156,7 @@ export class MemberChanges {
   }
 
   #hasData({ replica, isServing }: Server): boolean {
-    return isServing && replica?.peer.isIncomplete === false;
+    return isServing && replica?.peer.volumeState === "complete";
   }
 
   /** Returns the version of the newest configuration. Only servers know that of the first one. */

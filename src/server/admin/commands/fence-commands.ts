@@ -24,8 +24,8 @@ function fence({ facts, parameters, isSuper }: CommandContext): CommandResult {
   if (!isEnsembleId(target)) return refuseParameter("target", "the uid of a pod", target);
   const { replica } = facts;
   const isSelf = target === facts.config.incarnation;
-  // An incomplete server has never counted towards a quorum. Fencing itself keeps it that way.
-  const isWithdrawal = isSelf && replica.peer.isIncomplete;
+  // A server whose disk is still empty has never counted for a quorum. A fence keeps it that way.
+  const isWithdrawal = isSelf && replica.peer.volumeState === "empty";
   if (facts.mode === null && !isWithdrawal) {
     return { statusCode: 503, data: { error: NOT_SERVING } };
   }

@@ -37,6 +37,8 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       ensemble_id: peer.ensembleId,
       history_id: peer.historyId,
       disk_problem: diskProblem(parts),
+      volume_state: peer.volumeState,
+      restraint: peer.restraint?.rule ?? null,
       fenced: peer.fenced,
       settings,
       tls: summariseTls(facts),
@@ -122,5 +124,5 @@ function diskProblem({ replica, storage }: ServerParts) {
   if (code === "wrong-ensemble" || code === "other-branch" || code === "lost-writes")
     return "foreign";
   if (storage.isDamaged) return "quarantined";
-  return peer.isIncomplete ? "incomplete" : null;
+  return peer.volumeState === "complete" ? null : "incomplete";
 }

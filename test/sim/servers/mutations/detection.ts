@@ -1,6 +1,10 @@
 /** Defects in failure detection and connection leases. */
 import { withIncident } from "../incidents.ts";
+import { cellNamed } from "../static-faults/cells.ts";
+import { withStaticFault } from "../static-faults/stage-fault.ts";
 import type { Mutation } from "./mutation.ts";
+
+const search = "src/zab/election/role-search.ts";
 
 export const detectionMutations: readonly Mutation[] = [
   {
@@ -123,6 +127,51 @@ export const detectionMutations: readonly Mutation[] = [
     override: withIncident("all followers stall for longer than a session"),
     edits: [
       { file: "src/server/sessions/session-clock.ts", find: " || lacksReports", replace: "" },
+    ],
+  },
+  {
+    name: "unjoined-winner-stands",
+    defect: "a winner whose quorum port is closed is elected again",
+    seenIn: "this server, up to 0.5.0",
+    override: withStaticFault(cellNamed("quorum/inbound/refused/highest-id/3")),
+    edits: [{ file: search, find: "isUnjoined || ", replace: "" }],
+  },
+  {
+    name: "unaware-winner-stands",
+    defect: "voters keep electing a server that never hears of it",
+    seenIn: "this server, up to 0.5.0",
+    override: withStaticFault(cellNamed("election/inbound/refused/longest-log/5")),
+    edits: [
+      {
+        file: search,
+        find: "!hasServed && hasVote(this.#context)",
+        replace: "!hasServed && leader === this.#context.sid",
+      },
+    ],
+  },
+  {
+    name: "winners-take-turns",
+    defect: "a failed winner is forgotten when the next one fails",
+    seenIn: "this server, up to 0.5.0",
+    override: withStaticFault(cellNamed("quorum/inbound/dropped/two-highest-ids/5")),
+    edits: [
+      { file: "src/zab/election/failed-winners.ts", find: "(hasServed || ", replace: "(true || " },
+    ],
+  },
+  {
+    name: "joiners-vouch",
+    defect: "voters send each other back to a winner that neither can join",
+    seenIn: "this server, up to 0.5.0",
+    override: withStaticFault(cellNamed("quorum/inbound/refused/longest-log/5"), 0),
+    edits: [{ file: "src/zab/election/election.ts", find: " && !isFutile", replace: "" }],
+  },
+  {
+    name: "lag-unbounded",
+    defect: "a learner serves old data for as long as its backlog lasts",
+    seenIn: "this server, in 0.5.0",
+    override: withIncident("a follower's link is too slow for a bulk write"),
+    edits: [
+      { file: "src/zab/following/lag-watch.ts", find: "= lagMs > ", replace: "= lagMs > 9 * " },
     ],
   },
 ];

@@ -125,7 +125,7 @@ export const falseAlarmMutations: readonly Mutation[] = [
     defect: "expiry waits for absent members that have leases",
     seenIn,
     override: withIncident("the leader and a client lose power"),
-    edits: edit("zab/leading/leader.ts", "!leaseSupport.has(sid)", "true"),
+    edits: edit("zab/leading/leader.ts", "!leaseSupport.of(sid).hasLeases", "true"),
   },
   {
     name: "replies-without-contact",

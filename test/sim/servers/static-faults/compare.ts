@@ -25,6 +25,7 @@ export async function compare(cells: readonly StaticFault[], seed: number): Prom
     const problems = [
       on.failure?.message,
       off.failure && `with the timeout off: ${off.failure.message}`,
+      cell.port === "quorum" && on.outage?.victimWins === 0 && "the victim has not won",
       onMs > offMs + SLACK_MS && `${onMs} ms against ${offMs} ms`,
     ].flatMap((text) => (text ? `${name}, seed ${seed}: ${text}` : []));
     return { name, onMs, offMs, victimWins: on.outage?.victimWins ?? 0, problems };

@@ -64,12 +64,17 @@ export class StaticFaultStage {
     scheduler.after(50, () => {
       // What the cut has held back must not arrive.
       for (const { host } of behind) network.giveUp(host, leader.host);
-      network.failureOf = (from, to) => (this.#isHit(from, to) ? failure : undefined);
+      const failureOf: typeof network.failureOf = (from, to) =>
+        this.#isHit(from, to) ? failure : undefined;
+      // A dial into the cut would wait, and server 1 would miss the election.
+      network.failureOf = (from, to) =>
+        failureOf(from, to) ?? (to.host === leader.host ? "refused" : undefined);
       network.resetFailing();
       if (victim === "highest-id-beside-a-dead-voter") servers[1]!.crash(true);
       const epoch = leader.replica!.peer.currentEpoch;
       leader.crash(false);
       scheduler.after(10, () => {
+        network.failureOf = failureOf;
         endCut();
         leader.start();
       });

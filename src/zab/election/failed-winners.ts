@@ -1,0 +1,39 @@
+/**
+ * The servers that won an election, and then went silent or were not joined. They would win the
+ * next one too, so they give way for a while; that includes this server.
+ *
+ * Only the time in elections counts. An attempt to join another unreachable winner can take
+ * `initLimit`, and two of them would otherwise take turns forever.
+ */
+
+/** Far longer than an election of the others takes. It is lost if they cannot elect after all. */
+const GIVES_WAY_MS = 2000;
+
+export class FailedWinners {
+  /** The time that each has left. */
+  readonly #leftMs = new Map<bigint, number>();
+  #electionMs = 0;
+
+  /** How long this server has been electing since its last role. */
+  get electionMs(): number {
+    return this.#electionMs;
+  }
+
+  has(sid: bigint): boolean {
+    return (this.#leftMs.get(sid) ?? 0) > this.#electionMs;
+  }
+
+  elapse(ms: number): void {
+    this.#electionMs += ms;
+  }
+
+  /** Call when a role ends. @param failed its leader, if that should give way. */
+  roleEnded(hasServed: boolean, failed: bigint | undefined): void {
+    for (const [sid, ms] of this.#leftMs) {
+      if (hasServed || !this.has(sid)) this.#leftMs.delete(sid);
+      else this.#leftMs.set(sid, ms - this.#electionMs);
+    }
+    if (failed !== undefined) this.#leftMs.set(failed, GIVES_WAY_MS);
+    this.#electionMs = 0;
+  }
+}

@@ -1,0 +1,84 @@
+/** A winner that no quorum joins gives way. `test/sim/servers/static-faults/` has whole servers. */
+import { expect, test } from "vitest";
+import { PeerState } from "../../src/wire/index.ts";
+import { ScriptedPeer, electedLeader, join, z, type ScriptedOptions } from "./scripted-peer.ts";
+
+const timing = { tickMs: 2000, electionTimeoutMs: 1000 };
+const longest = { timing, log: [z(1, 5), z(1, 6)], currentEpoch: 1 };
+
+/** The vote of a server for itself, with a log up to `counter`. */
+function own(sid: number, counter: number, round = 2) {
+  const standing = { currentEpoch: 1, lastZxid: z(1, counter) };
+  return { leader: sid, zxid: z(1, counter), epoch: 1, round, standing };
+}
+
+/** Returns server 3, whose attempt to lead has just ended. */
+function failed(options: ScriptedOptions = {}): ScriptedPeer {
+  return electedLeader({ ...longest, ...options }).step((peer) => peer.stepDown("Any reason"));
+}
+
+const standsWithin = (peer: ScriptedPeer, ms: number): boolean =>
+  peer.wait(ms).votes.some((vote) => vote.includes(": 3 ("));
+
+test("it gives way however short its attempt was, and stands again if the others elect nobody", () => {
+  const peer = failed().vote(1, own(1, 5)).vote(2, own(2, 5));
+  expect([standsWithin(peer, 1900), peer.peer.restraint?.rule]).toEqual([false, "failed-winner"]);
+  expect([standsWithin(peer, 200), peer.peer.restraint]).toEqual([true, undefined]);
+});
+
+test.each([
+  ["are no quorum", (peer: ScriptedPeer) => peer.vote(1, own(1, 5))],
+  [
+    "need an incomplete disk",
+    (peer: ScriptedPeer) => peer.vote(1, own(1, 5)).vote(2, { ...own(2, 5), zxid: -1n }),
+  ],
+])("it stands after a moment if the others %s", (_, hear) => {
+  const peer = hear(failed());
+  expect([standsWithin(peer, 350), standsWithin(peer, 100)]).toEqual([false, true]);
+});
+
+test.each([
+  [6, false],
+  [5, true],
+])("one other voter must have its commits; with a log up to %i it stands: %s", (end, stands) => {
+  const peer = failed({ volume: { committedZxid: z(1, 6) } });
+  expect(standsWithin(peer.vote(1, own(1, end)).vote(2, own(2, 5)), 20)).toBe(stands);
+});
+
+test("a winner that was only slow stands again once it has served", () => {
+  const peer = failed().wait(500);
+  const vote = { ...own(3, 6), round: 3, standing: undefined };
+  peer.vote(1, vote).vote(2, vote).wait(2000);
+  join(peer, 2, 1, { currentEpoch: 1 }).persist().receive(2, "ack", z(2, 0));
+  expect(peer.peer.isServing).toBe(true);
+  expect(peer.step((core) => core.stepDown("Later")).votes[0]).toContain(": 3 (");
+});
+
+/** Returns server 1, which has failed to join server 3. */
+function disappointed(): ScriptedPeer {
+  const peer = new ScriptedPeer(longest).vote(3, own(3, 6, 1));
+  return peer
+    .vote(2, { ...own(3, 6, 1), standing: own(2, 6).standing })
+    .opened(1)
+    .closed(1);
+}
+
+test("a voter passes over a winner that it could not join, unless it needs that one", () => {
+  const three = disappointed().vote(3, own(3, 6)).vote(2, own(2, 6));
+  expect(three.wait(300).peer.leaderSid).toBe(2n);
+  const two = disappointed().vote(3, own(3, 6));
+  expect([two.wait(390).peer.leaderSid, two.wait(230).peer.leaderSid]).toEqual([undefined, 3n]);
+});
+
+test.each([
+  [true, undefined],
+  [false, 3n],
+])("it returns only to a winner that serves; still joining: %s", (isJoining, leader) => {
+  const peer = disappointed();
+  const vote = { leader: 3n, zxid: z(1, 6), peerEpoch: 1n, electionEpoch: 1n, config: null };
+  peer.step((core) => {
+    core.receiveNotification(3n, { ...vote, isJoining, state: PeerState.leading });
+    core.receiveNotification(2n, { ...vote, isJoining, state: PeerState.following });
+  });
+  expect(peer.peer.leaderSid).toBe(leader);
+});
