@@ -107,6 +107,7 @@ for minor in 1.30 1.37; do
     ENSEMBLE_CLUSTER=api "${vitest[@]}" test/cluster/{charts*,crd,operator-api}.test.ts
 done
 release pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
+extended pods-upgrade-0.4 ENSEMBLE_UPGRADE_FROM=0.4.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-upgrade-0.3 ENSEMBLE_UPGRADE_FROM=0.3.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
@@ -207,6 +208,7 @@ usual kubernetes-api 4m05s
 usual kubernetes-1.30 4m10s
 usual kubernetes-1.37 4m08s
 usual pods-install 15m46s
+usual pods-upgrade-0.4 not measured
 usual pods-upgrade-0.3 8m24s
 usual pods-upgrade-0.2 9m32s
 usual pods-upgrade-0.1 9m29s

@@ -17,12 +17,13 @@ import { apply, kubectl, must } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { VERSION } from "./support/versions.ts";
 
-const [OLD, NEW] = [process.env["ENSEMBLE_UPGRADE_FROM"] ?? "0.4.0", VERSION];
+const [OLD, NEW] = [process.env["ENSEMBLE_UPGRADE_FROM"] ?? "0.5.0", VERSION];
 const COMMIT = {
   "0.1.0": "daf11d0",
   "0.2.0": "6ecf53d9",
   "0.3.0": "334c3856",
   "0.4.0": "485918ba",
+  "0.5.0": "1cb8a689",
 }[OLD]!;
 /** Whether the old CRD lacks `spec.commonMetadata`. */
 const DROPS_FIELD = OLD === "0.1.0" || OLD === "0.2.0";

@@ -1,40 +1,13 @@
-/** A rolling upgrade from the last release, 0.4.0. */
-import { expect, onTestFinished, test } from "vitest";
-import { FIFTH, FOURTH } from "../promises/support/recordings.ts";
-import { unpack } from "../promises/support/unpack.ts";
-import { layOutReconfigurable, reconfigure } from "../support/ensemble/reconfiguration.ts";
-import { startListing } from "../support/ensemble/reconfiguration.ts";
-import { ENTRY_POINT } from "../support/entry-point.ts";
-import { temporaryFolder } from "../support/temporary-folder.ts";
+/** A rolling upgrade from the last release, 0.5.0. */
+import { test } from "vitest";
+import { SIXTH } from "../promises/support/recordings.ts";
+import { upgradeRemovedServer } from "./support/removed-server.ts";
 import { rollFromAndBack } from "./support/rolling-upgrade.ts";
 
-test(`a rolling upgrade from ${FIFTH}, and back, loses no write and no session`, async () => {
-  await rollFromAndBack(FIFTH);
+test(`a rolling upgrade from ${SIXTH}, and back, loses no write and no session`, async () => {
+  await rollFromAndBack(SIXTH);
 }, 900_000);
 
-// A disk of 0.3.0 does not name its owner, and one of 0.4.0 does.
-test.for([FOURTH, FIFTH])(
-  "a removed server of %s survives the upgrade, although its file lists no current member",
-  async (release) => {
-    let entry = unpack(release, temporaryFolder()).entry;
-    const argsOf = ({ zooCfgPath }: { zooCfgPath: string }) => [entry, "server", zooCfgPath];
-    const ensemble = await layOutReconfigurable(2, {}, { argsOf });
-    onTestFinished(() => ensemble.dispose());
-    await startListing(ensemble, 1, [1]);
-    await startListing(ensemble, 2, [1, 2], { 2: "observer" });
-    await ensemble.whenServing([1, 2]);
-    await reconfigure(ensemble, [1], { add: [ensemble.serverLine(2)] });
-    const { text } = await reconfigure(ensemble, [2], { remove: [1] });
-    const removed = await ensemble.client(1);
-    await expect.poll(async () => (await removed.getConfig()).text).toBe(text);
-    await ensemble.stop(1);
-
-    entry = ENTRY_POINT;
-    await startListing(ensemble, 1, [1]);
-    await ensemble.whenServing(1);
-    await (await ensemble.client(1)).create("/upgraded");
-    const member = await ensemble.client(2);
-    await member.sync("/");
-    expect((await member.getChildren("/")).children).toContain("upgraded");
-  },
-);
+test(`a removed server of ${SIXTH} survives the upgrade, although its file lists no current member`, async () => {
+  await upgradeRemovedServer(SIXTH);
+});

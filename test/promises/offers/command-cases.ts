@@ -3,7 +3,7 @@
  * `ensemble`. `$SERVER` is the server, `$NOBODY` a free port, `$DIR` a folder with `FILES`, and
  * `$APACHE` the data folder of a ZooKeeper server. Since 0.2.0, `$SESSION` owns the node `/held`.
  */
-import { FIFTH, FIRST, FOURTH, SECOND, THIRD } from "../support/recordings.ts";
+import { FIFTH, FIRST, FOURTH, SECOND, SIXTH, THIRD } from "../support/recordings.ts";
 
 export interface CommandCase {
   /** The first release that has the command. */
@@ -28,6 +28,7 @@ export const FILES: Readonly<Record<string, string>> = {
     "dataDir=$DIR/member\ninitLimit=10\nsyncLimit=5\nstandaloneEnabled=false\nserver.1=127.0.0.1:2888:3888;$NOBODY\n",
   "member/myid": "1\n",
   "wrong.cfg": "dataDir=$DIR/unused\nclientPort=many\n",
+  "misspelt.cfg": "dataDir=$DIR/unused\nclientPort=$NOBODY_PORT\nensemble.session.keyFiel=keys\n",
   "no-folder.cfg":
     "dataDir=$DIR/good.cfg/below\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
   "wrong.yaml": "apiVersion: ensemble.dev/v1\nkind: Ensemble\nspec:\n  replicas: many\n",
@@ -215,10 +216,23 @@ const fifth: Case[] = [
   code("docs internals/decisions/0034-readers-pull-changes"),
 ];
 
+const sixth: Case[] = [
+  ...["-t 1min --session-timeout 1m30s get /a", "create -t 1h /hour x", "-t 5x get /a"].map(shell),
+  code("status -s $SERVER -t 1m"),
+  code("mirror start $SERVER/t $SERVER/mirrored --once -t 60s --rescan 1h"),
+  ...["6mo", "90min", "60m"].map((keep) => code(`backup prune $DIR/archive --keep ${keep}`)),
+  text("shell get /a -s $SERVER", { env: { ENSEMBLE_SERVER: "$NOBODY" }, isProcess }),
+  code("server --check $DIR/misspelt.cfg", { isProcess }),
+  code("backup create $DIR/archive -s $SERVER --continues nonsense"),
+  code("backup list s3:/bucket"),
+  code("docs internals/decisions/0034-change-feed"),
+];
+
 export const COMMAND_CASES: readonly CommandCase[] = [
   ...first.map((one) => ({ ...one, since: FIRST })),
   ...second.map((one) => ({ ...one, since: SECOND })),
   ...third.map((one) => ({ ...one, since: THIRD })),
   ...fourth.map((one) => ({ ...one, since: FOURTH })),
   ...fifth.map((one) => ({ ...one, since: FIFTH })),
+  ...sixth.map((one) => ({ ...one, since: SIXTH })),
 ];

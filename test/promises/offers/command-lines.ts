@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { parseLines, typesOf, valuesOf, type Facts } from "../support/facts.ts";
-import { FIFTH, FOURTH, THIRD } from "../support/recordings.ts";
+import { FIFTH, FOURTH, SIXTH, THIRD } from "../support/recordings.ts";
 import { start, startServer } from "../support/running.ts";
 import { scratchFolder } from "../support/scratch-folder.ts";
 import { loadLibrary, openClient, outputOf, runProcess } from "../support/version.ts";
@@ -56,7 +56,20 @@ export async function observeCommandLines(site: Site): Promise<Facts> {
   if (!version.includes(FOURTH)) return facts;
   Object.assign(facts, await observeChanges(site));
   if (!version.includes(FIFTH)) return facts;
-  return { ...facts, ...(await observeProtectedAcls(site)) };
+  Object.assign(facts, await observeProtectedAcls(site));
+  if (!version.includes(SIXTH)) return facts;
+  return { ...facts, ...(await observeUnits(site)) };
+}
+
+/** `backup prune` reports its `--grace` in milliseconds, which shows what each unit means. */
+async function observeUnits({ version, folder }: Site): Promise<Facts> {
+  const args = ["backup", "prune", join(folder, "archive"), "--keep", "7d", "--json"];
+  const facts: Facts = {};
+  for (const duration of ["1500ms", "1m30s", "2min", "1h", "1d", "1w"]) {
+    const output = await outputOf(version, ...args, "--grace", duration);
+    facts[`the duration ${duration}`] = (JSON.parse(output) as Facts)["graceMs"];
+  }
+  return facts;
 }
 
 /** `import` and `mirror` open a znode under `ensemble.acl.inherit` only with `--allow-open`. */

@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type * as Library from "../../../src/index.ts";
 import type * as Testing from "../../../src/testing/index.ts";
 import { THERE, valuesOf, type Facts } from "../support/facts.ts";
-import { FIFTH, FOURTH, SECOND, THIRD } from "../support/recordings.ts";
+import { FIFTH, FOURTH, SECOND, SIXTH, THIRD } from "../support/recordings.ts";
 import { load, loadLibrary } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
@@ -49,6 +49,7 @@ export async function observeLibraryCalls({ version, server }: Site): Promise<Fa
       await useQueueOptions({ library, client, see });
     }
     if (version.includes(FIFTH)) await useExactlyOnce({ library, client, see }, address);
+    if (version.includes(SIXTH)) await useIsExactlyOnce({ library, client, see }, address);
     // The second build of 0.1.0 lacks this way to connect.
     if ("connect" in library.EnsembleClient) {
       await see("EnsembleClient.connect", async () => {
@@ -340,6 +341,13 @@ async function useExactlyOnce({ library, see }: Program, address: string): Promi
     const counter = new library.Counter(client, "/once/counter");
     return Promise.all([1n, 2n, 3n].map((amount) => counter.add(amount)));
   });
+}
+
+/** The property that came with 0.5.0. */
+async function useIsExactlyOnce({ library, client, see }: Program, address: string): Promise<void> {
+  await using once = await library.connect(address, { exactlyOnce: true });
+  await see("isExactlyOnce", () => once.isExactlyOnce);
+  await see("isExactlyOnce without the option", () => client.isExactlyOnce);
 }
 
 async function useTestServers(testing: typeof Testing, see: Program["see"]): Promise<void> {

@@ -3,12 +3,15 @@ import type { Facts } from "../support/facts.ts";
 import { scratchFolder } from "../support/scratch-folder.ts";
 import type { Version } from "../support/version.ts";
 import { archive, encryptedArchive } from "./archives.ts";
+import { continuedArchive } from "./continued-archive.ts";
 import { exportedTree } from "./exported-tree.ts";
 import { kubernetesObjects } from "./kubernetes-objects.ts";
 import { memberFolder } from "./member-folder.ts";
 import { mirrorState } from "./mirror-state.ts";
 import { restoredFolder } from "./restored-folder.ts";
+import { retainedLogs } from "./retained-logs.ts";
 import { encryptedFolder, serverFolder } from "./server-folders.ts";
+import { sessionKeys } from "./session-keys.ts";
 import type { Store } from "./store.ts";
 import { upFolder } from "./up-folder.ts";
 
@@ -23,6 +26,9 @@ export const STORES: readonly Store[] = [
   kubernetesObjects,
   restoredFolder,
   memberFolder,
+  retainedLogs,
+  sessionKeys,
+  continuedArchive,
 ];
 
 /** Opens a copy, because a version may change the files that it opens. */

@@ -4,7 +4,7 @@ import { chmodSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { writeKeys } from "../../support/disk-keys.ts";
 import { FIRST, FORMAT_2, SECOND } from "../support/recordings.ts";
-import { startServer, type ServerOptions } from "../support/running.ts";
+import { startServer, type Server, type ServerOptions } from "../support/running.ts";
 import { scratchFolder } from "../support/scratch-folder.ts";
 import type { Version } from "../support/version.ts";
 import {
@@ -55,9 +55,7 @@ async function writeFolder(version: Version, folder: string, options: ServerOpti
   const client = await openSampleClient(version, server.address);
   await writeSample(client);
   await client.create("/sample/ephemeral", "of an open session", { mode: "ephemeral" });
-  const headers = { Authorization: "digest user:password" };
-  const snapshot = await fetch(`${server.adminUrl}/commands/snapshot?streaming=false`, { headers });
-  ok(snapshot.ok, await snapshot.text());
+  await takeSnapshot(server);
   await changeSample(client);
   const served = await readTree(client, "/");
   // The server stops first, so that the session stays in its files.
@@ -65,6 +63,12 @@ async function writeFolder(version: Version, folder: string, options: ServerOpti
   await client.close();
   using copy = scratchFolder(folder);
   deepStrictEqual(await readFolder(version, copy.path, options), served);
+}
+
+export async function takeSnapshot({ adminUrl }: Server): Promise<void> {
+  const headers = { Authorization: "digest user:password" };
+  const snapshot = await fetch(`${adminUrl}/commands/snapshot?streaming=false`, { headers });
+  ok(snapshot.ok, await snapshot.text());
 }
 
 /** Starts a server on the dataDir `server` in `folder`, and returns its tree. */

@@ -14,8 +14,10 @@ export const THIRD = "6ecf53d";
 export const FOURTH = "334c385";
 /** Version 0.4.0. */
 export const FIFTH = "485918b";
+/** Version 0.5.0. */
+export const SIXTH = "1cb8a68";
 /** The oldest comes first. Where releases conflict, the newest holds. */
-export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
+export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /** The commit that introduced data format 2. Only its encrypted files count as released. */
 export const FORMAT_2 = "bac0f53";
 
