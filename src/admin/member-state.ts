@@ -38,6 +38,7 @@ export const memberState = v.union([
     voters: v.optional(v.pipe(v.array(whole), v.maxLength(VOTERS_MAX))),
     ensemble_id: v.nullable(word),
     disk_problem: v.nullable(v.picklist(["foreign", "incomplete", "quarantined"])),
+    volume_state: v.optional(word),
     disk_keys: v.optional(v.array(v.pipe(text, v.regex(/^[0-9a-f]{16}$/u)))),
     fenced: v.optional(
       v.pipe(v.array(v.pipe(text, v.check(isEnsembleId))), v.maxLength(FENCED_MAX)),

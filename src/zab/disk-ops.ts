@@ -18,6 +18,7 @@ export class DiskOps {
   readonly #started = new Fifo<StartedOp>();
   /** How many operations of the pending `Ready` are already in `#started`. */
   #recorded = 0;
+  #volumeOps = 0;
   #volume: VolumeRecord | undefined;
 
   constructor(outbox: Outbox) {
@@ -39,6 +40,7 @@ export class DiskOps {
     for (; this.#recorded < disk.length; this.#recorded++) {
       const op = disk[this.#recorded];
       if (op !== undefined) this.#started.push({ op, role });
+      if (op?.kind === "volume") this.#volumeOps += 1;
     }
   }
 
@@ -47,8 +49,9 @@ export class DiskOps {
     this.#recorded = 0;
   }
 
-  has(kind: DiskOp["kind"]): boolean {
-    return this.#started.slice().some(({ op }) => op.kind === kind);
+  /** Whether a change of the volume record is among the operations. */
+  get changesVolume(): boolean {
+    return this.#volumeOps > 0;
   }
 
   find(seq: number): DiskOp | undefined {
@@ -61,7 +64,7 @@ export class DiskOps {
       const { op, role: starter } = next;
       if (op.seq > seq) break;
       this.#started.shift();
-      if (op.kind === "volume") this.#volume = op.record;
+      if (op.kind === "volume") [this.#volume, this.#volumeOps] = [op.record, this.#volumeOps - 1];
       if (starter !== undefined && starter === role && role.endReason === undefined)
         role.durable(op);
     }

@@ -283,7 +283,7 @@ export class Peer {
    * overtake `Ready.disk`, so there is none while a change of the record is under way.
    */
   checkpoint(known: Checkpoint): VolumeRecord | undefined {
-    return this.#diskOps.has("volume") ? undefined : this.#context.volume.checkpoint(known);
+    return this.#diskOps.changesVolume ? undefined : this.#context.volume.checkpoint(known);
   }
 
   /**
@@ -530,6 +530,7 @@ export class Peer {
     this.#search.prepare(reason, role.designated, successor);
     this.#context.hasServed = false;
     this.#context.contact.isStale = false;
+    this.#context.leaderZxid = undefined;
     this.#role = undefined;
     this.#vote = undefined;
     this.#reportRole(successor !== undefined, reason);

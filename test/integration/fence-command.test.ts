@@ -1,4 +1,6 @@
 /** The admin command `fence` on a real server: who may call it, and what stays of it. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
@@ -42,20 +44,27 @@ ensemble.operatorDigest=${operatorDigest("secret")}`);
     .toContain('"code":"fenced"');
 });
 
-test("an incomplete server without a leader fences itself, and nobody else", async () => {
-  const { file, server: first } = await startInProcess(`admin.serverPort=0
+test.for(["empty", "lost"])(
+  "without a leader, only an empty server fences itself: %s",
+  async (cause) => {
+    const { file, server: first } = await startInProcess(`admin.serverPort=0
 admin.serverAddress=127.0.0.1
 server.2=127.0.0.2:1:2
 ensemble.bootstrap=explicit
 ensemble.operatorDigest=${operatorDigest("secret")}`);
-  await first.stop();
-  const config = { ...loadServerConfig(file), incarnation: "pod-1" };
-  const server = await startServer({ config, logger: nullLogger, clock: systemTimers });
-  onTestFinished(() => server.stop());
-  const { adminPort } = server;
-  expect(await fence(adminPort, "pod-1", "ip")).toBe(403);
-  expect(await fence(adminPort, "pod-2", OPERATOR)).toBe(503);
-  expect(await fence(adminPort, "pod-1", OPERATOR)).toBe(200);
-  const state = () => read(adminPort, "commands/member_state");
-  await expect.poll(state).toMatchObject({ fenced: ["pod-1"] });
-});
+    await first.stop();
+    const config = { ...loadServerConfig(file), incarnation: "pod-1" };
+    const record = join(config.dataDir, "version-2", "volume.json");
+    writeFileSync(record, readFileSync(record, "utf8").replace('"empty"', `"${cause}"`));
+    const server = await startServer({ config, logger: nullLogger, clock: systemTimers });
+    onTestFinished(() => server.stop());
+    const { adminPort } = server;
+    expect(await fence(adminPort, "pod-1", "ip")).toBe(403);
+    expect(await fence(adminPort, "pod-2", OPERATOR)).toBe(503);
+    expect(await fence(adminPort, "pod-1", OPERATOR)).toBe(cause === "empty" ? 200 : 503);
+    const state = () => read(adminPort, "commands/member_state");
+    await expect
+      .poll(state)
+      .toMatchObject({ volume_state: cause, fenced: cause === "empty" ? ["pod-1"] : [] });
+  },
+);

@@ -82,3 +82,23 @@ test.each([
   });
   expect(peer.peer.leaderSid).toBe(leader);
 });
+
+test("it does not give way to a quorum with an empty disk, which may lack any of its writes", () => {
+  const peer = failed({ volume: { committedZxid: z(1, 5) } });
+  const empty = { leader: 1, round: 2, standing: { currentEpoch: 0, lastZxid: 0n } };
+  expect(standsWithin(peer.vote(1, empty).vote(2, own(2, 5)), 20)).toBe(true);
+});
+
+test("with the longest log, it joins its successor only when that serves, however long that takes", () => {
+  const peer = failed();
+  const hear = (isJoining: boolean) =>
+    peer.step((core) => {
+      const vote = { leader: 2n, zxid: z(1, 5), peerEpoch: 1n, electionEpoch: 2n, config: null };
+      core.receiveNotification(2n, { ...vote, isJoining, state: PeerState.leading });
+      core.receiveNotification(1n, { ...vote, isJoining, state: PeerState.following });
+    });
+  for (let second = 0; second < 5; second++) {
+    expect([standsWithin(hear(true), 1000), peer.peer.role]).toEqual([false, "looking"]);
+  }
+  expect(hear(false).peer.leaderSid).toBe(2n);
+});

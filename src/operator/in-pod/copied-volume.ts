@@ -115,9 +115,9 @@ export async function takeCopy(
   }
   // The copy's first leader starts a new history. A volume that was copied later than the others
   // may be ahead of that leader, and discards the extra transactions.
-  const { isIncomplete } = (await peekVolume(settings)) ?? plainVolume;
-  const { ensembleId } = settings;
-  await saveVolumeRecord(folder, { ensembleId, isIdSettled: true, isIncomplete, givesWay: true });
+  const { isIncomplete, cause = "lost" } = (await peekVolume(settings)) ?? plainVolume;
+  const identity = { ensembleId: settings.ensembleId, isIdSettled: true };
+  await saveVolumeRecord(folder, { ...identity, isIncomplete, cause, givesWay: true });
 }
 
 /** Returns the line of a member whose volume was not copied. Its pod may come later. */

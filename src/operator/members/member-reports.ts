@@ -35,7 +35,7 @@ function reportOf(state: MemberState, leader: MemberState | null): ObservedRepor
   const known = { zxid, epoch, lag, configVersion, voters, ensembleUid, diskProblem, settings };
   const { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load } = state;
   const optional = { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load };
-  return { role, isSynced, ...known, ...optional };
+  return { role, isSynced, ...known, ...optional, volumeState: state.volumeState };
 }
 
 /** Returns a member's epoch. A learner that does not report its epoch is in its leader's epoch. */

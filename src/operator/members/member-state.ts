@@ -22,6 +22,7 @@ export interface MemberState {
   readonly voters: readonly number[] | null;
   readonly ensembleUid: string | null;
   readonly diskProblem: DiskProblem | null;
+  readonly volumeState?: string | undefined;
   /** Undefined if it does not report them, like servers of the first build of 0.1.0. */
   readonly settings?: ReportedSettings | undefined;
   readonly tls?: ReportedTls | undefined;
@@ -68,6 +69,7 @@ export function toMemberState(answer: Answer): MemberState {
     voters: answer.voters ?? null,
     ensembleUid: answer.ensemble_id,
     diskProblem: answer.disk_problem,
+    volumeState: answer.volume_state,
     settings: settings
       ? { digest: settings.digest, awaitsRestart: settings.awaiting_restart.length > 0 }
       : undefined,

@@ -261,6 +261,8 @@ export interface ObservedReport {
   /** The ensemble that its volume belongs to; null if it does not report one. */
   readonly ensembleUid: string | null;
   readonly diskProblem: DiskProblem | null;
+  /** One of `VOLUME_STATES`; absent up to 0.5.0. */
+  readonly volumeState?: string | undefined;
   /** Absent if it does not report them. */
   readonly settings?: ReportedSettings | undefined;
   /** Absent while it starts, and for a version without TLS between members. */

@@ -58,7 +58,12 @@ function isToOutdate(member: ObservedMember): boolean {
   // A server that still loads its disk reports no problem, and no data.
   const isWhole = report?.diskProblem === null && report.zxid > 0n;
   // Until its pod ends, a deleted claim can get all data unseen. A recall has fenced that pod.
-  return isWhole || (isNewClaimDeleted(member) && !former.isRecalled);
+  return isWhole || ((hasLostData(member) || isNewClaimDeleted(member)) && !former.isRecalled);
+}
+
+/** Unlike an empty volume, such a one may have counted for a quorum. */
+function hasLostData({ report }: ObservedMember): boolean {
+  return !["complete", "empty", undefined].includes(report?.volumeState);
 }
 
 function isNewClaimDeleted({ claims }: ObservedMember): boolean {
@@ -105,7 +110,8 @@ function recall(member: ObservedMember): EnsembleAction | null {
   if (pod.unplacedForMs === undefined) {
     // A version that reports no load cannot fence itself.
     if (report?.diskProblem !== "incomplete" || report.load === undefined) return null;
-    if (report.fenced?.includes(uid) !== true) return { kind: "fencePod", by: sid, uid };
+    if (report.fenced?.includes(uid) !== true)
+      return hasLostData(member) ? null : { kind: "fencePod", by: sid, uid };
   }
   if (former?.isRecalled !== true) return { kind: "recallVolumes", sid };
   // A claim without a volume gets the recalled one.

@@ -44,6 +44,7 @@ interface Known {
 export class ConfigFiles {
   readonly #options: ConfigFilesOptions;
   readonly #written: Partial<Record<"active" | "next", bigint>>;
+  #unprovenLines: string | undefined;
   #wanted: Known | undefined;
   #work: Promise<void> | undefined;
   #isBackedUp = false;
@@ -52,6 +53,7 @@ export class ConfigFiles {
   constructor(options: ConfigFilesOptions) {
     this.#options = options;
     this.#written = { active: options.statedVersion };
+    this.#unprovenLines = options.unprovenLines;
   }
 
   /** Updates the files in the background. Failures are logged. */
@@ -85,7 +87,8 @@ export class ConfigFiles {
     if (!this.#isBackedUp) await backUp(folder, name);
     this.#isBackedUp = true;
     const isMember = active.servers.has(this.#options.sid);
-    const isProven = linesOf(active) !== this.#options.unprovenLines;
+    if (linesOf(active) !== this.#unprovenLines) this.#unprovenLines = undefined;
+    const isProven = this.#unprovenLines === undefined;
     if (isMember && isProven && active.version > (this.#written.active ?? 0n)) {
       await this.#writeActive(folder, name, active);
       this.#written.active = active.version;

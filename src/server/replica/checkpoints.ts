@@ -38,6 +38,7 @@ export class Checkpoints {
   tick(nowMs: number, snapshotCount = 0): void {
     const { peer, state } = this.#parts;
     if (state.mismatchSince !== this.#mismatchSince) void this.#write();
+    if (peer.volumeState !== "complete") this.#saved = undefined;
     // After a crash, a snapshot that is newer than the record would count as a client write.
     if (snapshotCount !== this.#snapshotCount) this.#dueAtMs = 0;
     this.#snapshotCount = snapshotCount;

@@ -56,8 +56,10 @@ export async function settleVolume(
     volume = { ...volume, historyId, branch, committedZxid, ancestry };
   }
   const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
-  if (isEmpty && !mayBeginEmpty && volume.cause === undefined)
-    volume = withState(volume, storage.isQuarantined ? "discarded" : "empty");
+  if (isEmpty && !mayBeginEmpty && volume.cause === undefined) {
+    const state = (volume.committedZxid ?? 0n) > 0n ? "lost" : "empty";
+    volume = withState(volume, storage.isQuarantined ? "discarded" : state);
+  }
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
   const { memberRecord } = found;

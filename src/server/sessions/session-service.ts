@@ -212,6 +212,10 @@ export class SessionService {
     connection.timeoutMs = timeoutMs;
     connection.askedTimeoutMs = request.timeoutMs;
     connection.lease.begin(this.#clock.monotonicMs() - this.#unconfirmedMs());
+    if (this.#host.contact.isStale) {
+      this.#evict(connection);
+      return;
+    }
     if (request.sessionId !== 0n) {
       this.#reopen(connection, request);
       return;

@@ -17,6 +17,7 @@ import {
 } from "../../wire/index.ts";
 import { FailedWinners } from "../election/failed-winners.ts";
 import type { Rule } from "../election/restraints.ts";
+import { isAhead, type Candidate } from "../election/vote.ts";
 import { hasVote, type PeerContext } from "../peer-context.ts";
 import { yieldHistory, joinLate, standingOf } from "./naming.ts";
 
@@ -134,10 +135,21 @@ export class OtherVoters {
     const others = [...this.#heard.values()].filter(isAble).map(({ standing }) => standing);
     if (withOwn) others.push(standingOf(context));
     const winner = sid === context.sid ? standingOf(context) : this.#heard.get(sid)?.standing;
-    const hasCommits = (one: Standing): boolean =>
-      winner === undefined ||
-      (one.lastZxid >= (winner.committedZxid ?? 0n) && !outranks(winner, one));
-    return others.some(hasCommits);
+    if (winner === undefined) return true;
+    // The winner knows only a lower bound, and an empty disk may have held any of its transactions.
+    const isAnyEmpty = others.some(({ lastZxid }) => lastZxid === 0n);
+    const neededZxid = isAnyEmpty ? winner.lastZxid : (winner.committedZxid ?? 0n);
+    return others.some((one) => one.lastZxid >= neededZxid && !outranks(winner, one));
+  }
+
+  /** Whether to ignore a vote for a winner that does not serve yet. */
+  shuns(winner: Candidate, own: Candidate): boolean {
+    // Servers that fail to join one winner would keep sending each other back to it.
+    if (this.givesWay(winner.leader)) return true;
+    // With its longer log, this server would end the attempt that it gives way to.
+    const isInTheWay = isAhead(own, winner) && this.givesWay(own.leader);
+    if (isInTheWay) this.failedWinners.add(own.leader);
+    return isInTheWay;
   }
 
   /** Yields to another branch if that is authorised, or accepts a short log. True if it did. */

@@ -157,10 +157,10 @@ export class Election {
       this.#context.outbox.pending.events.push({ kind: "odd-vote", from });
       return;
     }
-    // Servers that fail to join one winner would otherwise keep sending each other back to it.
-    const isFutile = notification.isJoining === true && this.#others.givesWay(vote.leader);
     if (vote.state === PeerState.looking) this.#receiveLooking(from, vote);
-    else if (vote.state !== PeerState.observing && !isFutile) this.#receiveSettled(from, vote);
+    else if (vote.state === PeerState.observing) return;
+    else if (notification.isJoining !== true || !this.#others.shuns(vote, this.#own))
+      this.#receiveSettled(from, vote);
   }
 
   tick(nowMs: number): void {

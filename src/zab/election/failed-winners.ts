@@ -23,17 +23,19 @@ export class FailedWinners {
     return (this.#leftMs.get(sid) ?? 0) > this.#electionMs;
   }
 
+  add(sid: bigint): void {
+    this.#leftMs.set(sid, this.#electionMs + GIVES_WAY_MS);
+  }
+
   elapse(ms: number): void {
     this.#electionMs += ms;
   }
 
-  /** Call when a role ends. @param failed its leader, if that should give way. */
-  roleEnded(hasServed: boolean, failed: bigint | undefined): void {
+  roleEnded(hasServed: boolean): void {
     for (const [sid, ms] of this.#leftMs) {
       if (hasServed || !this.has(sid)) this.#leftMs.delete(sid);
       else this.#leftMs.set(sid, ms - this.#electionMs);
     }
-    if (failed !== undefined) this.#leftMs.set(failed, GIVES_WAY_MS);
     this.#electionMs = 0;
   }
 }

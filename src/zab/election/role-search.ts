@@ -123,8 +123,9 @@ export class RoleSearch {
     const backoffMs = this.#failedJoinCount > QUICK_REJECTIONS_MAX ? timing.tickMs : 0;
     this.#beginAtMs = nowMs + backoffMs + observerPauseMs(this.#context, pauseMsMax);
     const isUnjoined = !hasServed && hasVote(this.#context);
-    const hasFailed = isUnjoined || electionTimeout.isDeposed(leader, nowMs);
-    this.#others.failedWinners.roleEnded(hasServed, hasFailed ? leader : undefined);
+    const { failedWinners } = this.#others;
+    failedWinners.roleEnded(hasServed);
+    if (isUnjoined || electionTimeout.isDeposed(leader, nowMs)) failedWinners.add(leader);
     this.#others.clear();
     this.#designated = designated;
     this.#successor = successor;

@@ -28,6 +28,8 @@ export class LagWatch {
     const { contact, history, nowMs, timing } = this.#context;
     while ((this.#awaited.peek()?.zxid ?? Infinity) <= history.last) this.#awaited.shift();
     const lagMs = nowMs - (this.#awaited.peek()?.atMs ?? nowMs);
-    contact.isStale = lagMs > timing.syncLimitTicks * timing.tickMs;
+    // Near the limit, it would otherwise keep taking clients and dropping them.
+    const limitMs = (timing.syncLimitTicks * timing.tickMs) / (contact.isStale ? 2 : 1);
+    contact.isStale = lagMs > limitMs;
   }
 }

@@ -109,6 +109,12 @@ test("a member goes back to its volume only if the new one is known to have no d
 
   // A volume that may have voted closes the way back, also for the empty volume after it.
   expect(kindFor(moved({}, {}))).toBe("outdateVolumes");
+  const inState = (volumeState: string) => moved({}, { diskProblem: "incomplete", volumeState });
+  expect(["empty", "lost", "discarded"].map((state) => kindFor(inState(state)))).toEqual([
+    "fencePod",
+    "outdateVolumes",
+    "outdateVolumes",
+  ]);
   const deleted: Change = (member) => {
     const claims = member.claims.map((claim) => ({ ...claim, state: "terminating" as const }));
     return moved({ claims, report: null }, {})(member);

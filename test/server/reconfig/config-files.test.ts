@@ -11,7 +11,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nullLogger, type Logger } from "../../../src/base/index.ts";
 import { ConfigFiles } from "../../../src/server/reconfig/index.ts";
-import { parseQuorumConfig, type QuorumConfig } from "../../../src/wire/index.ts";
+import {
+  formatQuorumConfig,
+  parseQuorumConfig,
+  type QuorumConfig,
+} from "../../../src/wire/index.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 const config = (version: string, count = 1): QuorumConfig => {
@@ -124,4 +128,25 @@ test("a zoo.cfg that was read-only is rewritten once it is writable", async () =
     await files.drain();
   }
   expect(Object.keys(contentOf(folder))).toEqual(["zoo.cfg", "zoo.cfg.bak", "zoo.cfg.dynamic.5"]);
+});
+
+test("unproven members get no version, until a reconfiguration has replaced them", async () => {
+  const folder = temporaryFolder();
+  const file = join(folder, "zoo.cfg");
+  writeFileSync(file, "server.1=h1:1:2\n");
+  const unprovenLines = formatQuorumConfig(config("0"));
+  const files = new ConfigFiles({
+    file,
+    statedVersion: 0n,
+    unprovenLines,
+    sid: 1n,
+    logger: nullLogger,
+  });
+  const named: unknown[] = [];
+  for (const active of [config("5"), config("6", 2), config("7")]) {
+    files.record(active, undefined);
+    await files.drain();
+    named.push(/dynamic\.(\d)/u.exec(readFileSync(file, "utf8"))?.[1]);
+  }
+  expect(named).toEqual([undefined, "6", "7"]);
 });

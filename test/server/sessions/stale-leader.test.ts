@@ -38,3 +38,24 @@ test.for([
   sessions.connect(connection, { ...request, sessionId: 7n, password: sessionPassword(7n) });
   expect(outcomes).toEqual([expected]);
 });
+
+test("a server that lags too far opens no local session either", () => {
+  const options = {
+    sid: 1n,
+    tickTimeMs: 2_000,
+    localSessionsEnabled: true,
+    timeouts: { minSessionTimeoutMs: 4_000, maxSessionTimeoutMs: 40_000 },
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    limitedLog: nullLogger,
+  };
+  const host = { contact: { confirmedAtMs: 0, servingSinceMs: 0, isStale: true } };
+  const sessions = new SessionService(options as never, host as never);
+  let isClosed = false;
+  const connection = {
+    lease: new ConnectionLease(),
+    sessionId: 0n,
+    destroy: () => (isClosed = true),
+  };
+  sessions.connect(connection as never, { sessionId: 0n, timeoutMs: 30_000 } as never);
+  expect([isClosed, sessions.localCount]).toEqual([true, 0]);
+});

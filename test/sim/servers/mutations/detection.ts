@@ -163,7 +163,13 @@ export const detectionMutations: readonly Mutation[] = [
     defect: "voters send each other back to a winner that neither can join",
     seenIn: "this server, up to 0.5.0",
     override: withStaticFault(cellNamed("quorum/inbound/refused/longest-log/5"), 0),
-    edits: [{ file: "src/zab/election/election.ts", find: " && !isFutile", replace: "" }],
+    edits: [
+      {
+        file: "src/zab/branches/other-voters.ts",
+        find: "this.givesWay(winner.leader)",
+        replace: "false",
+      },
+    ],
   },
   {
     name: "lag-unbounded",
