@@ -7,23 +7,22 @@ import { activeFollower, z, type ScriptedPeer } from "./scripted-peer.ts";
 function hear(peer: ScriptedPeer, counter: number | undefined, forMs: number): boolean {
   const body = encodeLeaderInfo({ committedZxid: counter && z(1, counter) } as never);
   for (let ms = 0; ms < forMs; ms += 100) peer.receive(1, "ping", 0n, body).wait(100);
-  return peer.peer.contact.isStale;
+  return peer.peer.contact.staleForMs > 0;
 }
 
 function commit(peer: ScriptedPeer, counter: number): void {
   peer.propose(1, z(1, counter)).persist().receive(1, "commit", z(1, counter));
 }
 
-test("it stays stale until its lag is below half the limit, and serves its quorum meanwhile", () => {
+test("it is stale until the oldest commit arrives, and serves its quorum meanwhile", () => {
   const peer = activeFollower(1);
   expect([hear(peer, 1, 400), hear(peer, 2, 600), hear(peer, 3, 100)]).toEqual([
     false,
     false,
     true,
   ]);
+  expect(peer.peer.isServing).toBe(true);
   commit(peer, 1);
-  expect([hear(peer, 3, 100), peer.peer.isServing]).toEqual([true, true]);
-  commit(peer, 2);
   expect(hear(peer, 3, 100)).toBe(false);
 });
 
@@ -38,5 +37,5 @@ test("a steady short lag, and a leader that names no commit, make nobody stale",
 
 test("the end of the role ends it, so that read-only mode can serve", () => {
   const peer = activeFollower(1);
-  expect([hear(peer, 1, 1100), peer.closed(1).peer.contact.isStale]).toEqual([true, false]);
+  expect([hear(peer, 1, 1100), peer.closed(1).peer.contact.staleForMs]).toEqual([true, 0]);
 });

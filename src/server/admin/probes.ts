@@ -26,7 +26,7 @@ const recovering: ReadinessCause = {
 
 const stale: ReadinessCause = {
   code: "behind",
-  message: "The server lags behind the leader by more than syncLimit, and disconnects its clients",
+  message: "The server lags behind the leader by more than syncLimit, and answers no clients",
 };
 
 /** A join that has not advanced for so long is not worth waiting for. */
@@ -83,7 +83,7 @@ export class Probes {
     if (parts === undefined) return recovering;
     const { peer, isServing } = parts.replica;
     if (isServing) {
-      if (peer.contact.isStale) return stale;
+      if (peer.contact.staleForMs > 0) return stale;
       if (peer.role !== "leading" || !config.replicated || config.leaderServes) return null;
       return {
         code: "not-accepting-clients",

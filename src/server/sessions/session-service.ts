@@ -171,10 +171,12 @@ export class SessionService {
 
   /**
    * Disconnects clients whose sessions might soon expire elsewhere. Before that it stops answering
-   * them, so that they give up in time even if the close never arrives. Call before each output.
+   * them, so that they give up in time even if the close never arrives. A learner that lags too far
+   * does the same. Call before each output.
    */
   enforceLeases(nowMs: number): void {
-    const { confirmedAtMs, isStale } = this.#host.contact;
+    const { confirmedAtMs, staleForMs } = this.#host.contact;
+    const isStale = staleForMs > 0;
     const isDue = nowMs - this.#leasesCheckedAtMs >= LEASE_CHECK_EVERY_MS;
     const isAtRisk = isStale || isContactLost(nowMs - confirmedAtMs);
     if (!isDue || !(isAtRisk || this.#wasAtRisk)) return;
@@ -184,9 +186,10 @@ export class SessionService {
       const { isLocal, lease, sessionId, frames } = connection;
       const grantedMs = this.#host.globalSessions().get(sessionId) ?? Infinity;
       const timeoutMs = Math.min(connection.timeoutMs, grantedMs);
-      if (isStale || (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs)))
+      if (isContactLost(staleForMs, timeoutMs)) this.#evict(connection);
+      else if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs))
         this.#evict(connection);
-      else if (!isLocal && isContactLost(nowMs - confirmedAtMs, timeoutMs))
+      else if (isStale || (!isLocal && isContactLost(nowMs - confirmedAtMs, timeoutMs)))
         frames.hold(PauseReason.lease);
       else frames.release(PauseReason.lease);
     }
@@ -212,7 +215,7 @@ export class SessionService {
     connection.timeoutMs = timeoutMs;
     connection.askedTimeoutMs = request.timeoutMs;
     connection.lease.begin(this.#clock.monotonicMs() - this.#unconfirmedMs());
-    if (this.#host.contact.isStale) {
+    if (this.#host.contact.staleForMs > 0) {
       this.#evict(connection);
       return;
     }
@@ -495,8 +498,7 @@ export class SessionService {
 
   /** Whether a connecting client should try another server. */
   #lacksContact({ timeoutMs }: ClientConnection): boolean {
-    const { isIsolated, isStale } = this.#host.contact;
-    if (isStale || (isIsolated && this.#mayHaveStaleLeader())) return true;
+    if (this.#host.contact.isIsolated && this.#mayHaveStaleLeader()) return true;
     return isContactLost(this.#unconfirmedMs(), timeoutMs);
   }
 
@@ -506,9 +508,10 @@ export class SessionService {
   }
 
   #evict(connection: ClientConnection): void {
-    const message = this.#host.contact.isStale
-      ? "Closing client connection: this server lags behind the leader by more than syncLimit"
-      : "Closing client connection: no contact with a quorum";
+    const message =
+      this.#host.contact.staleForMs > 0
+        ? "Closing client connection: this server lags behind the leader by more than syncLimit"
+        : "Closing client connection: no contact with a quorum";
     this.#options.limitedLog.warn(message, { session: formatHex(connection.sessionId) });
     connection.destroy();
   }

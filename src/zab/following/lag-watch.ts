@@ -28,8 +28,6 @@ export class LagWatch {
     const { contact, history, nowMs, timing } = this.#context;
     while ((this.#awaited.peek()?.zxid ?? Infinity) <= history.last) this.#awaited.shift();
     const lagMs = nowMs - (this.#awaited.peek()?.atMs ?? nowMs);
-    // Near the limit, it would otherwise keep taking clients and dropping them.
-    const limitMs = (timing.syncLimitTicks * timing.tickMs) / (contact.isStale ? 2 : 1);
-    contact.isStale = lagMs > limitMs;
+    contact.staleForMs = Math.max(0, lagMs - timing.syncLimitTicks * timing.tickMs);
   }
 }

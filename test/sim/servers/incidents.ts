@@ -53,11 +53,17 @@ function outrun(stage: Stage, slow: Server, behind: readonly Server[]): void {
   const have = (): boolean[] =>
     behind.map((server) => clientsAt(stage, server).some((one) => one.isConnected));
   const before = have().join();
-  saturate(stage, [slow], clientsAt(stage, stage.leader)[0]!, { forMs: 20_000, bytesPerMs: 100 });
-  const isLagging = (): boolean => behind.every(({ isServing }) => isServing);
+  saturate(stage, [slow], clientsAt(stage, stage.leader)[0]!, 20_000);
   expectBy(stage, 9_500, "a false alarm costs nothing", () => have().join() === before);
   // The first commits arrive in time, so the lag exceeds the limit a little later.
-  expectBy(stage, 12_000, "lag is bounded", () => isLagging() && !have().includes(true));
+  stage.world.scheduler.after(11_500, () => {
+    const readers = behind.flatMap((server) => clientsAt(stage, server));
+    for (const one of readers)
+      one.process.enter(() => one.read({ kind: "exists", path: "/bulk", watch: false }));
+    expectBy(stage, 500, "lag is bounded", () => readers.every((one) => one.pendingCount > 0));
+  });
+  const isLagging = (): boolean => behind.every(({ isServing }) => isServing);
+  expectBy(stage, 15_500, "lag is bounded", () => isLagging() && !have().includes(true));
 }
 
 /** Calls `then` as soon as a server has won the next election. */
@@ -278,16 +284,16 @@ const table = {
   },
   "a bulk writer saturates all links": {
     options: { ...bulk, faultyMs: 16_000 },
-    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 10_000 }),
+    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, 10_000),
   },
   "a follower's link is too slow for a bulk write": {
     costs: "connections",
-    options: { ...bulk, faultyMs: 30_000, sessionTimeoutMs: 30_000 },
+    options: { ...bulk, faultyMs: 30_000 },
     begin: (stage) => outrun(stage, stage.others[0]!, [stage.others[0]!]),
   },
   "an observer's master has such a link": {
     costs: "connections",
-    options: { ...bulk, faultyMs: 30_000, sessionTimeoutMs: 30_000, observerMasters: true },
+    options: { ...bulk, faultyMs: 30_000, observerMasters: true },
     begin: (stage) => {
       const master = stage.others.find(({ replica }) => [...replica!.peer.learners()].length > 0)!;
       outrun(stage, master, [master, stage.others.at(-1)!]);

@@ -92,9 +92,9 @@ export function saturate(
   { world }: Stage,
   servers: readonly Server[],
   writer: SimClient,
-  { forMs, bytesPerMs = 1_000 }: { readonly forMs: number; readonly bytesPerMs?: number },
+  forMs: number,
 ): void {
-  const writeBytes = 50 * bytesPerMs;
+  const [bytesPerMs, writeBytes] = [1_000, 50_000];
   world.network.bytesPerMs = (...ends) =>
     ends.some(({ port }) => port === 2888 || port === 2889) &&
     ends.some((end) => servers.some(({ host }) => host === end.host))

@@ -176,8 +176,15 @@ export const detectionMutations: readonly Mutation[] = [
     defect: "a learner serves old data for as long as its backlog lasts",
     seenIn: "this server, in 0.5.0",
     override: withIncident("a follower's link is too slow for a bulk write"),
+    edits: [{ file: "src/zab/following/lag-watch.ts", find: "lagMs - ", replace: "lagMs - 9 * " }],
+  },
+  {
+    name: "stale-reads-answered",
+    defect: "a learner that lags too far answers reads until it disconnects",
+    seenIn: "own rule: lag is bounded",
+    override: withIncident("a follower's link is too slow for a bulk write"),
     edits: [
-      { file: "src/zab/following/lag-watch.ts", find: "= lagMs > ", replace: "= lagMs > 9 * " },
+      { file: "src/server/sessions/session-service.ts", find: "(isStale || (", replace: "((" },
     ],
   },
 ];
