@@ -11,7 +11,6 @@ import {
   OpCode,
   PacketType,
   forwardedRequests,
-  isKeyedSession,
   type ForwardedRequest,
   type Id,
   type QuorumPacket,
@@ -41,8 +40,8 @@ export class ObserverRelay {
   readonly #options: ObserverRelayOptions;
   /** The observers' links, by the sessions that they serve. */
   readonly #owners = new Map<bigint, LinkId>();
-  /** Keyed sessions that were resumed through this server. Only their known owner may write. */
-  readonly #fenced = new Set<bigint>();
+  /** The newest revalidation of each session through this server. Only its owner may write. */
+  readonly #fenced = new Map<bigint, Revalidation>();
   /** Revalidations that the leader has not answered yet; it answers them in this order. */
   readonly #revalidations = new Fifo<Revalidation>();
   /** Packets that arrived while nothing may go to the leader; undefined when packets may. */
@@ -95,28 +94,30 @@ export class ObserverRelay {
 
   /** Notes that the leader was asked whether `owner`, a link or `here`, may resume a session. */
   asked(sessionId: bigint, owner: LinkId): void {
-    this.#revalidations.push({ sessionId, owner });
-    if (!isKeyedSession(sessionId)) return;
-    // The leader will accept this server's writes again, also those of an earlier connection that
-    // the client has resent elsewhere since.
-    this.#fenced.add(sessionId);
+    const revalidation = { sessionId, owner };
+    this.#revalidations.push(revalidation);
+    // The leader will accept this server's writes again, also those of an earlier connection, which
+    // would come after what the client has written elsewhere since.
+    this.#fenced.set(sessionId, revalidation);
+    if (this.#owners.get(sessionId) !== owner) this.movedAway(sessionId);
     this.#owners.delete(sessionId);
     this.#options.sessions.movedAway(sessionId);
   }
 
-  /**
-   * Handles the leader's answer to a revalidation; returns false when it is for this server itself.
-   */
-  answered(packet: QuorumPacket, data: Buffer): boolean {
+  /** Passes the leader's answer to a revalidation on to an observer, or to this server. */
+  answered(packet: QuorumPacket, data: Buffer): void {
+    const { sessions, replica } = this.#options;
     const reader = new JuteReader(data);
     const sessionId = reader.readLong();
-    const asked = this.#revalidations.shift();
-    if (asked?.sessionId !== sessionId) return false;
-    if (reader.readBool()) this.#move(sessionId, asked.owner);
-    else this.ended(sessionId);
-    if (asked.owner === HERE) return false;
-    this.#options.replica.links.send([asked.owner], packet);
-    return true;
+    const first = this.#revalidations.shift();
+    const asked = first?.sessionId === sessionId ? first : undefined;
+    if (asked !== undefined && reader.readBool()) this.#move(sessionId, asked.owner);
+    else if (asked !== undefined) this.ended(sessionId);
+    if (asked === undefined || asked.owner === HERE) sessions.revalidated(data, packet.zxid);
+    else replica.links.send([asked.owner], packet);
+    // The writes of this connection would reach the leader behind the newer revalidation.
+    const isOvertaken = (this.#fenced.get(sessionId) ?? asked) !== asked;
+    if (isOvertaken && !this.movedAway(sessionId)) sessions.movedAway(sessionId);
   }
 
   /**

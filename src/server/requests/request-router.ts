@@ -202,11 +202,11 @@ export class RequestRouter {
 
   /** Handles the leader's answer to a revalidation. */
   #revalidated(packet: QuorumPacket): void {
-    const { data, zxid } = packet;
+    const { data } = packet;
     const link = this.#leaderLink();
     if (data === null || link === undefined) return;
     try {
-      if (!this.relay.answered(packet, data)) this.#options.sessions.revalidated(data, zxid);
+      this.relay.answered(packet, data);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       this.#closeLink(link, error);
