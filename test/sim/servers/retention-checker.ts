@@ -36,7 +36,8 @@ export class RetentionChecker {
     // A client that has dialled this server again replaces its own connection.
     const isReplaced = ({ sessionId }: ClientConnection): boolean =>
       [...connections].some(
-        (one) => one.sessionId === sessionId && one.isOpen && !wereOpen.has(one),
+        (one) =>
+          one.sessionId === sessionId && (one.isOpen || one.isConnecting) && !wereOpen.has(one),
       );
     if (hasLeases && !replica.isDiskStalled)
       this.#closed.push(...open.filter((one) => !one.isOpen && !isReplaced(one)));

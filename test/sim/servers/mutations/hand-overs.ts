@@ -1,5 +1,5 @@
 /** Defects in hand-overs of the leadership, which harm clients, requests and sessions. */
-import { calmHandOvers, failingHandOvers, handOvers } from "./circumstances.ts";
+import { calmHandOvers, failingHandOvers, handOvers, lateArrivals } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
 const handOver = "src/zab/leading/hand-over.ts";
@@ -90,7 +90,7 @@ export const handOverMutations: readonly Mutation[] = [
     name: "late-untold",
     defect: "a server that comes late to a new leader is not told which sessions have left it",
     seenIn: "this server, found here",
-    override: handOvers,
+    override: lateArrivals,
     edits: [
       asOldRelease,
       {
