@@ -272,7 +272,7 @@ function readNodeKinds(values: ConfigValues) {
       ? values.boolean("ensemble.multiCreate2")
       : null,
     containerCheckIntervalMs: values.integer("znode.container.checkIntervalMs"),
-    containerMaxPerMinute: values.integer("znode.container.maxPerMinute"),
+    containerMaxPerMinute: values.integerOrNull("znode.container.maxPerMinute"),
     containerMaxNeverUsedIntervalMs: values.integer("znode.container.maxNeverUsedIntervalMs"),
   };
 }

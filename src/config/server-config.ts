@@ -298,8 +298,8 @@ export interface ServerConfig {
    * @default 60000
    */
   readonly containerCheckIntervalMs: number;
-  /** Maximum number of container and TTL nodes that are removed per minute. @default 10000 */
-  readonly containerMaxPerMinute: number;
+  /** Maximum number of container and TTL nodes that are removed per minute; null is unlimited. */
+  readonly containerMaxPerMinute: number | null;
   /** How long a container may wait for its first child, in ms; 0 is unlimited. @default 0 */
   readonly containerMaxNeverUsedIntervalMs: number;
 

@@ -226,7 +226,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const election = createElectionNetwork({ ...parts, failed: reject }, replica, reach);
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
-  const reaper = createReaper(replica, config, clock);
+  const reaper = createReaper(processor, config, clock);
   followEnsemble(context, election, clients);
   const stop = createStop(processor, async () => {
     admin.close();
@@ -347,11 +347,16 @@ async function openPorts(
   }
 }
 
-function createReaper(replica: Replica, config: ServerConfig, clock: Clock): NodeReaper {
+function createReaper(
+  { replica, metrics }: RequestProcessor,
+  config: ServerConfig,
+  clock: Clock,
+): NodeReaper {
   return new NodeReaper(replica, {
     clock,
+    metrics,
     checkIntervalMs: config.containerCheckIntervalMs,
-    perMinuteMax: config.containerMaxPerMinute,
+    perMinuteMax: config.containerMaxPerMinute ?? Infinity,
     unusedMsMax: config.containerMaxNeverUsedIntervalMs,
   });
 }

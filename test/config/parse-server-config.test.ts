@@ -85,7 +85,7 @@ describe("parseServerConfig() of a standalone server", () => {
       emulate353TtlNodes: false,
       closeSessionTxnEnabled: true,
       containerCheckIntervalMs: 60000,
-      containerMaxPerMinute: 10000,
+      containerMaxPerMinute: null,
       containerMaxNeverUsedIntervalMs: 0,
       clickHouse: false,
       enforceQuota: false,

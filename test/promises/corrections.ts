@@ -6,6 +6,8 @@ export const CORRECTIONS: Readonly<Record<string, string>> = {
   "ensemble backup create --id: default": "with one id for all, it failed beside an archiver",
   "ensemble backup archive --id: default": "with one id for all, it failed beside an archiver",
   "ensemble export --id: default": "with one id for all, it failed beside an archiver",
+  "znode.container.maxPerMinute: default":
+    "above 167 locks per second, their parents filled the memory",
 };
 
 /** Facts of inner code that 0.2.0 replaced. The changelog names them under "Before you upgrade". */

@@ -302,9 +302,9 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     name: "znode.container.maxPerMinute",
     from: "jvm",
     kind: "integer",
-    default: "10000",
+    default: null,
     unit: "nodes",
     min: 1,
-    doc: "Maximum container and TTL znodes deleted per minute.",
+    doc: "Maximum container and TTL znodes deleted per minute. Default: no limit (ZooKeeper: 10000).",
   },
 ];

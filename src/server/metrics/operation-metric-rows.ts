@@ -1,6 +1,6 @@
 /** ZooKeeper 3.10's counters of operations and of TTL znodes. */
 import { OpCode } from "../../wire/index.ts";
-import { counter, type MetricRow } from "./metric-row.ts";
+import { counter, gauge, type MetricRow } from "./metric-row.ts";
 
 const GROUPS: Readonly<Record<string, readonly number[]>> = {
   add_watch: [OpCode.addWatch],
@@ -43,4 +43,9 @@ export const operationRows: readonly MetricRow[] = [
   ...Object.entries(GROUPS).map(([name, ops]) => executed(name, `Executed ${name} requests`, ops)),
   counter("ttl_node_created_count", "TTL znodes created", (at) => at.counters.ttlNodes.created),
   counter("ttl_node_deleted_count", "TTL znodes deleted", (at) => at.counters.ttlNodes.deleted),
+  gauge(
+    "ensemble_container_backlog",
+    "Empty containers and expired TTL znodes that the leader has found and not yet deleted",
+    (at) => at.counters.reaperBacklog,
+  ),
 ];

@@ -56,6 +56,8 @@ export class ServerMetrics {
   readonly requestTimes = new RequestTimes();
   readonly namespaces = new NamespaceLoad();
   readonly ttlNodes = { created: 0, deleted: 0 };
+  /** Container and TTL nodes that the leader has found due, and not removed yet. */
+  reaperBacklog = 0;
   bytesReceived = 0;
   /** Bytes of replies to requests, but not to pings and credentials, and not of watch events. */
   responseBytes = 0;

@@ -1,8 +1,8 @@
 /**
  * Removes containers and TTL nodes that are due while this server leads (ZooKeeper 3.9
  * `ContainerManager`). It scans these nodes from time to time, in steps. For each node that is due,
- * it proposes a deleteContainer transaction, within a rate limit. The tree decides which nodes are
- * due. Nothing waits for the outcome: the next scan finds a node that was not removed.
+ * it proposes a deleteContainer transaction, within an optional rate limit. The tree decides which
+ * nodes are due. Nothing waits for the outcome: the next scan finds a node that was not removed.
  */
 import type { Clock } from "../../base/index.ts";
 import { isDue, type DataTree } from "../../tree/index.ts";
@@ -11,9 +11,10 @@ import type { Replica } from "../replica/replica.ts";
 
 export interface NodeReaperOptions {
   readonly clock: Clock;
+  readonly metrics: { reaperBacklog: number };
   /** Pause between two scans, in ms. */
   readonly checkIntervalMs: number;
-  /** Most nodes removed in a minute, at least 1. */
+  /** Most nodes removed in a minute, at least 1; may be Infinity. */
   readonly perMinuteMax: number;
   /** Milliseconds that a container may wait for its first child; 0 means without limit. */
   readonly unusedMsMax: number;
@@ -32,8 +33,11 @@ export class NodeReaper {
   readonly #replica: Replica;
   readonly #options: NodeReaperOptions;
   readonly #writer = new JuteWriter(256);
-  /** The scan in progress. */
+  /** The scan in progress. It does not wait for removals, so that the backlog is known. */
   #scan: { readonly tree: DataTree; readonly paths: Iterator<string> } | undefined;
+  #nextScanMs = -Infinity;
+  /** The nodes that were found due, oldest first. */
+  readonly #due = new Set<string>();
   /** Number of nodes that may be removed now; a fraction is carried over. */
   #allowance = 1;
   /** The removals since all were last seen to be applied, and the zxid of the newest. */
@@ -55,35 +59,51 @@ export class NodeReaper {
 
   readonly #step = (): void => {
     const { tree, isServing, peer } = this.#replica;
+    const { clock, checkIntervalMs, metrics } = this.#options;
     const isLeading = isServing && peer.leader !== undefined;
     if (!isLeading || (this.#scan !== undefined && this.#scan.tree !== tree)) {
       this.#scan = undefined;
+      this.#due.clear();
       this.#pending.count = 0;
     } else {
-      this.#scan ??= { tree, paths: tree.reapablePaths.values() };
-      if (this.#scanStep(tree, this.#scan.paths)) this.#scan = undefined;
+      if (this.#due.size === 0 || clock.monotonicMs() >= this.#nextScanMs)
+        this.#scan ??= { tree, paths: tree.reapablePaths.values() };
+      this.#scanStep(clock.wallMs());
+      this.#removeStep(clock.wallMs());
     }
-    const pauseMs = this.#scan === undefined ? this.#options.checkIntervalMs : STEP_MS;
-    this.#timer = setTimeout(this.#step, pauseMs);
+    metrics.reaperBacklog = this.#due.size;
+    const isIdle = this.#scan === undefined && this.#due.size === 0;
+    this.#timer = setTimeout(this.#step, isIdle ? checkIntervalMs : STEP_MS);
   };
 
-  /** Does one step of a scan; returns true when it was the last one. */
-  #scanStep(tree: DataTree, paths: Iterator<string>): boolean {
-    const { clock, perMinuteMax, unusedMsMax } = this.#options;
-    const perStep = (perMinuteMax * STEP_MS) / 60_000;
-    this.#allowance = Math.min(this.#allowance + perStep, Math.max(1, perStep));
-    const nowMs = clock.wallMs();
-    if (tree.lastProcessedZxid >= this.#pending.zxid) this.#pending.count = 0;
-    for (let examined = 0; examined < EXAMINED_MAX && this.#allowance >= 1; examined++) {
-      if (this.#pending.count >= PENDING_MAX) break;
-      const next = paths.next();
-      if (next.done === true) return true;
-      const node = tree.getNode(next.value);
-      if (node === undefined || !isDue(node, nowMs, unusedMsMax)) continue;
-      this.#allowance -= 1;
-      this.#remove(next.value, nowMs);
+  #scanStep(nowMs: number): void {
+    if (this.#scan === undefined) return;
+    this.#nextScanMs = this.#options.clock.monotonicMs() + this.#options.checkIntervalMs;
+    for (let examined = 0; examined < EXAMINED_MAX && this.#scan !== undefined; examined++) {
+      const next = this.#scan.paths.next();
+      if (next.done === true) this.#scan = undefined;
+      else if (this.#isDue(next.value, nowMs)) this.#due.add(next.value);
     }
-    return false;
+  }
+
+  #removeStep(nowMs: number): void {
+    const perStep = (this.#options.perMinuteMax * STEP_MS) / 60_000;
+    this.#allowance = Math.min(this.#allowance + perStep, Math.max(1, perStep));
+    if (this.#replica.tree.lastProcessedZxid >= this.#pending.zxid) this.#pending.count = 0;
+    let examined = 0;
+    for (const path of this.#due) {
+      const isFull = this.#allowance < 1 || this.#pending.count >= PENDING_MAX;
+      if (isFull || ++examined > EXAMINED_MAX) return;
+      this.#due.delete(path);
+      if (!this.#isDue(path, nowMs)) continue;
+      this.#allowance -= 1;
+      this.#remove(path, nowMs);
+    }
+  }
+
+  #isDue(path: string, nowMs: number): boolean {
+    const node = this.#replica.tree.getNode(path);
+    return node !== undefined && isDue(node, nowMs, this.#options.unusedMsMax);
   }
 
   /** Proposes the removal of a node, with session 0, which belongs to no client. */
