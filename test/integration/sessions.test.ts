@@ -102,6 +102,15 @@ describe("A session", () => {
     await client.destroy();
   });
 
+  test("is not called expired for a password that another server's key may have issued", async () => {
+    const { client, session } = await RawClient.open(port(leader));
+    const keyed = { sessionId: session.sessionId, password: Buffer.from("0123456789abcdef") };
+    for (const id of ensemble.ids)
+      await expect(RawClient.open(port(id), keyed)).rejects.toThrow(/closed/u);
+    await client.call(1, OpCode.closeSession);
+    expect((await RawClient.open(port(leader), keyed)).session.timeoutMs).toBe(0);
+  });
+
   test("expires when its client disappears, and its ephemeral nodes are deleted", async () => {
     const path = newPath();
     const watching = await RawClient.open(port(followers[1]!));

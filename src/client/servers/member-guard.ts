@@ -7,6 +7,9 @@ import { ZkError } from "../zk-error.ts";
 import type { ServerAddress } from "./connect-string.ts";
 import { probe } from "./probe.ts";
 
+/** The offset of the timeout in the frame of a ConnectResponse. */
+const TIMEOUT_AT = 8;
+
 export class MemberGuard {
   readonly #parts: { readonly transport: Transport; readonly timers: Timers };
   readonly #named: ReadonlySet<string>;
@@ -36,7 +39,8 @@ export class MemberGuard {
 
   /**
    * Returns a transport that checks a discovered address before each connection. An unproven server
-   * may resume a session, because another ensemble cannot.
+   * may resume a session, because another ensemble cannot. For the same reason, its answer
+   * "expired" counts only as a failed attempt.
    */
   before(transport: Transport, isResuming: () => boolean = () => false): Transport {
     const connect: Transport["connect"] = (server, handlers) => {
@@ -46,18 +50,27 @@ export class MemberGuard {
       const cancel = probe(this.#parts, server, "srvr more", (answer) => {
         const found = parseEvidence(answer ?? "");
         const match = this.#own ? matchEnsemble(this.#own, found) : "unproven";
-        const opened = (): void => {
-          const isTrusted = match === "same" || this.#served.has(address) || isResuming();
-          if (match !== "other" && isTrusted) {
-            handlers.opened();
-            return;
-          }
+        const isProven = match === "same" || this.#served.has(address);
+        const refuse = (): void => {
           connection?.close();
           handlers.closed(
             new ZkError("connectionLoss", `${address} is not confirmed to be in this ensemble`),
           );
         };
-        connection = transport.connect(server, { ...handlers, opened });
+        const opened = (): void => {
+          if (match !== "other" && (isProven || isResuming())) handlers.opened();
+          else refuse();
+        };
+        let head = isProven ? null : Buffer.alloc(0);
+        const received = (chunk: Buffer): void => {
+          head &&= Buffer.concat([head, chunk]);
+          const timeoutMs =
+            head && head.length >= TIMEOUT_AT + 4 ? head.readInt32BE(TIMEOUT_AT) : null;
+          if (timeoutMs !== null) head = null;
+          if (timeoutMs !== null && timeoutMs <= 0) refuse();
+          else handlers.received(chunk);
+        };
+        connection = transport.connect(server, { ...handlers, opened, received });
       });
       return {
         send: (bytes) => connection?.send(bytes),

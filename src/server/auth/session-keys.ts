@@ -75,6 +75,11 @@ export class SessionKeys {
   }
 }
 
+/** False for the filler with which programs provoke ZooKeeper's answer "expired". */
+export function mayBeKeyed(password: Buffer | null): boolean {
+  return password?.length === PASSWORD_BYTES && password.some((byte) => byte !== password[0]);
+}
+
 /** Undefined for an unreadable file: a pod gets a new mount only when it restarts. */
 function keysAt(path: string | null): readonly SessionKey[] | undefined {
   try {

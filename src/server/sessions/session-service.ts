@@ -21,7 +21,7 @@ import {
 import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
 import type { QuorumContact } from "../../zab/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
-import type { SessionKeys } from "../auth/index.ts";
+import { mayBeKeyed, type SessionKeys } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { PauseReason } from "../clients/framed-socket.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
@@ -58,6 +58,7 @@ export interface SessionHost {
 
 export interface SessionServiceOptions {
   readonly sid: bigint;
+  readonly replicated: boolean;
   readonly tickTimeMs: number;
   readonly electionTimeoutMs: number;
   /** Limits on the timeouts that clients get; may change at any time. */
@@ -422,8 +423,8 @@ export class SessionService {
       const reason = `wrong password for session ${formatHex(sessionId)}`;
       this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
       this.#options.metrics.noteRejection("session", connection.remoteAddress);
-      // Another server may have the key. If none has, the session expires, and the client is told.
-      if (sessionKeys.hasFile && this.knows(sessionId)) connection.destroy();
+      const mayHaveKey = sessionKeys.hasFile || (this.#options.replicated && mayBeKeyed(password));
+      if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
       else connection.sendConnectResponse(0n, 0);
       return;
     }
@@ -452,6 +453,17 @@ export class SessionService {
     waiting.push(connection);
     this.#revalidating.set(sessionId, waiting);
     this.#host.askLeader(sessionId, connection.timeoutMs);
+  }
+
+  /** Another server may have the key. If none has, the session expires, and the client is told. */
+  #refuseUnverified(connection: ClientConnection, sessionId: bigint): void {
+    const answer = (): void => {
+      if (this.#isReadOnly || this.knows(sessionId)) connection.destroy();
+      else connection.sendConnectResponse(0n, 0);
+    };
+    // This server may not have applied the session's creation yet.
+    if (this.#isReadOnly || this.knows(sessionId)) answer();
+    else this.#host.catchUp(answer);
   }
 
   /**
