@@ -16,6 +16,8 @@ import type { SameAddress, Seed } from "./place-members.ts";
 
 /** ZooKeeper's followers look alike. A choice among five goes unnoticed once in 800 times. */
 const BALANCER_SAMPLES = 30;
+/** Well below the default of `maxClientCnxns`. */
+const SAMPLES_AT_ONCE = 10;
 
 /** @throws ZkError `badArguments` if `servers` is no connection string. */
 export async function findMembers(servers: string, options: FindOptions = {}): Promise<Members> {
@@ -70,11 +72,13 @@ async function isBalanced(
   if (isSame(own.address, given.address)) return false;
   if (!(await askMember(own, options)).ok) return false;
   const seen = new Set<number | string | null>();
-  for (let count = 0; count < BALANCER_SAMPLES && seen.size < 2; count++) {
-    const report = await askServer(given.address, options);
-    if (!report.ok) break;
-    if ((report.value.id ?? own.id) !== own.id) return true;
-    seen.add(report.value.id ?? report.value.mode);
+  const { address } = given;
+  for (let count = 0; count < BALANCER_SAMPLES && seen.size < 2; count += SAMPLES_AT_ONCE) {
+    const asked = Array.from({ length: SAMPLES_AT_ONCE }, () => askServer(address, options));
+    const reports = (await Promise.all(asked)).flatMap((one) => (one.ok ? one.value : []));
+    if (reports.some(({ id }) => (id ?? own.id) !== own.id)) return true;
+    for (const { id, mode } of reports) seen.add(id ?? mode);
+    if (reports.length < SAMPLES_AT_ONCE) break;
   }
   return seen.size > 1;
 }
