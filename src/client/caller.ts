@@ -3,7 +3,7 @@
  * requests into promises, and delivers effects to the callers and listeners that wait for them.
  */
 import { formatAddress, seededRandom, type Random } from "../base/index.ts";
-import { systemTimers, type Timers } from "../system/index.ts";
+import { countingSleep, systemTimers, type SleepTimers } from "../system/index.ts";
 import { JuteWriter, OpCode, openAcl, type Acl } from "../wire/index.ts";
 import { Call, operationOf, withCallerStack, type CallParts } from "./call.ts";
 import { Chroot } from "./chroot.ts";
@@ -54,7 +54,7 @@ export class Caller {
   readonly batchMax: number;
   readonly #connectString: string;
   readonly #options: ClientOptions;
-  readonly #timers: Timers;
+  readonly #timers: SleepTimers;
   readonly #driver: SessionDriver;
   readonly #known: readonly ServerAddress[];
   readonly #servers: ServerList;
@@ -75,7 +75,8 @@ export class Caller {
    */
   constructor(connectString: string, options: ClientOptions) {
     const { servers, chroot } = parseConnectString(connectString);
-    const { timers = systemTimers, tokenFile } = options;
+    const { tokenFile } = options;
+    const timers = countingSleep(options.timers ?? systemTimers);
     const random = options.random ?? seededRandom(Math.floor(Math.random() * 2 ** 32));
     this.#known = servers;
     this.#connectString = connectString;
@@ -138,6 +139,11 @@ export class Caller {
   get server(): string | null {
     const { server } = this.#driver;
     return server !== null && this.session.state === "connected" ? formatAddress(server) : null;
+  }
+
+  /** When the lease was last confirmed, by the program's clock. A sleep moves it back. */
+  get confirmedMs(): number {
+    return this.session.lease.provenMs - this.#timers.sleptMs();
   }
 
   /** `host:port` of each known server but the present one. */

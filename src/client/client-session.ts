@@ -63,10 +63,10 @@ export abstract class ClientSession implements AsyncDisposable {
   /**
    * The send time (`performance.now()`) of the latest request known to have reached the leader. The
    * session timeout starts no earlier. It is -Infinity without a session, and reliable once
-   * `sessionSignal` has been used.
+   * `sessionSignal` has been used. A sleep of the machine moves it back, so that its age is true.
    */
   get sessionConfirmedMs(): number {
-    return this.#caller.session.lease.provenMs;
+    return this.#caller.confirmedMs;
   }
 
   /** Whether `exactlyOnce` is active on the current or last connection. */

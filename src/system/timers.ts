@@ -3,6 +3,7 @@
  * process alive, as an open socket does, so a client that is no longer needed must be closed.
  */
 import type { Clock } from "../base/index.ts";
+import { SleepClock } from "./sleep-clock.ts";
 
 /** A clock that can also run callbacks. */
 export interface Timers extends Clock {
@@ -32,6 +33,26 @@ export const systemTimers: Timers = {
     setImmediate(callback);
   },
 };
+
+/** Timers to which a sleep of the machine looks like a pause of the process. */
+export interface SleepTimers extends Timers {
+  /** By how much their clock is ahead of the original one. */
+  sleptMs(): number;
+}
+
+/** @param timers a program's own timers may lack `wallMs`, and then count no sleep. */
+export function countingSleep(timers: Omit<Timers, "wallMs"> & Partial<Clock>): SleepTimers {
+  const monotonicMs = (): number => timers.monotonicMs();
+  const wallMs = (): number => timers.wallMs?.() ?? monotonicMs();
+  const clock = new SleepClock({ monotonicMs, wallMs });
+  return {
+    wallMs,
+    monotonicMs: () => clock.nowMs(),
+    sleptMs: () => clock.sleptMs(),
+    start: (delayMs, callback) => timers.start(delayMs, callback),
+    defer: (callback) => timers.defer(callback),
+  };
+}
 
 /** Resolves after `delayMs`, or as soon as `signal` aborts; it never rejects. */
 export function pause(timers: Timers, delayMs: number, signal?: AbortSignal): Promise<void> {

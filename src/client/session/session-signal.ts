@@ -9,6 +9,9 @@ import { ZkError } from "../zk-error.ts";
 import type { SessionTiming } from "./session-timing.ts";
 import type { Session } from "./session.ts";
 
+/** Timers stand still while the machine sleeps, so the signal is at most this late after it. */
+const CHECK_MS_MAX = 1000;
+
 /** The signal of the present session. */
 export class SessionSignal {
   readonly #session: Session;
@@ -69,7 +72,8 @@ export class SessionSignal {
   }
 
   #arm(): void {
-    this.#cancelTimer = this.#timers.start(Math.max(1, Math.ceil(this.#leftMs())), () => {
+    const delayMs = Math.min(CHECK_MS_MAX, Math.max(1, Math.ceil(this.#leftMs())));
+    this.#cancelTimer = this.#timers.start(delayMs, () => {
       this.#cancelTimer = null;
       this.check();
       if (this.#controller !== null) this.#arm();

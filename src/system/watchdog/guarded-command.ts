@@ -4,7 +4,8 @@
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machineMs } from "./messages.ts";
+import { readOffsets } from "../sleep-clock.ts";
+import { machineClock } from "./messages.ts";
 import type { Lease, Order, Outcome, Report, Variables } from "./messages.ts";
 import { POLL_INTERVAL_MS, ProcessGroup } from "./process-group.ts";
 
@@ -98,8 +99,9 @@ export class GuardedCommand {
     const { session, hold } = this.#options;
     if (!hold.isHeld) return null;
     // In this order, a pause between the two readings makes the lease shorter.
-    const offsetMs = machineMs() - performance.now();
+    const offsetMs = machineClock.monotonicMs() - performance.now();
     return {
+      offsets: readOffsets(machineClock),
       confirmedMs: session.sessionConfirmedMs + offsetMs,
       timeoutMs: session.sessionTimeoutMs,
     };

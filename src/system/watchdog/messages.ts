@@ -2,6 +2,8 @@
  * The messages between the holder of a lock and its watchdog. Times are readings of the machine's
  * monotonic clock, so a message that waits in the pipe cannot extend a lease.
  */
+import type { Clock } from "../../base/index.ts";
+import type { ClockOffsets } from "../sleep-clock.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -10,6 +12,8 @@ export interface Lease {
   /** When the newest confirmed request was sent. */
   readonly confirmedMs: number;
   readonly timeoutMs: number;
+  /** Read before `confirmedMs`. They reveal a later sleep of the machine. */
+  readonly offsets: ClockOffsets;
 }
 
 /** A message to the watchdog. */
@@ -41,7 +45,8 @@ export type Report =
   | { readonly type: "started"; readonly pid: number }
   | { readonly type: "ended"; readonly outcome: Outcome };
 
-/** Reads the monotonic clock that all processes of the machine share. */
-export function machineMs(): number {
-  return Number(process.hrtime.bigint() / 1000n) / 1000;
-}
+/** The clocks that all processes of the machine share. */
+export const machineClock: Clock = {
+  monotonicMs: () => Number(process.hrtime.bigint() / 1000n) / 1000,
+  wallMs: () => Date.now(),
+};

@@ -5,6 +5,8 @@
  */
 import type { Lease } from "./messages.ts";
 
+type LeaseTimes = Omit<Lease, "offsets">;
+
 const TERM_PART = 1 / 2;
 const KILL_PART = 3 / 4;
 
@@ -15,16 +17,17 @@ export class StopSchedule {
   /** Once this is true, the times can only become earlier. */
   #isStopping = false;
 
-  constructor(lease: Lease) {
+  constructor(lease: LeaseTimes) {
     this.renew(lease);
   }
 
-  /** Postpones both signals, unless the stop has begun. */
-  renew({ confirmedMs, timeoutMs }: Lease): void {
-    if (this.#isStopping) return;
+  /** Postpones both signals, unless the stop has begun; returns whether it did. */
+  renew({ confirmedMs, timeoutMs }: LeaseTimes): boolean {
+    if (this.#isStopping) return false;
     this.#termAtMs = confirmedMs + timeoutMs * TERM_PART;
     this.#killAtMs = confirmedMs + timeoutMs * KILL_PART;
     this.#graceMs = this.#killAtMs - this.#termAtMs;
+    return true;
   }
 
   /** Makes SIGTERM due now. SIGKILL follows after the usual pause, but not later than planned. */

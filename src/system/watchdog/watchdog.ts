@@ -5,9 +5,13 @@
  */
 import { spawn } from "node:child_process";
 import { errnoOf } from "../../base/index.ts";
-import { machineMs, type Order, type Outcome, type Report } from "./messages.ts";
+import { SleepClock } from "../sleep-clock.ts";
+import { machineClock, type Lease, type Order, type Outcome, type Report } from "./messages.ts";
 import { POLL_INTERVAL_MS, ProcessGroup, exitCodeOfSignal } from "./process-group.ts";
 import { StopSchedule } from "./stop-schedule.ts";
+
+/** Timers stand still while the machine sleeps, so a signal is at most this late after it. */
+const CHECK_MS_MAX = 100;
 
 export class Watchdog {
   readonly #report: (report: Report) => void;
@@ -16,6 +20,8 @@ export class Watchdog {
   /** Null while the command itself runs. */
   #outcome: Outcome | null = null;
   #lastSignal: NodeJS.Signals | null = null;
+  /** Counts the sleep since the lease in force was sent. */
+  #clock = new SleepClock(machineClock);
   #timer: NodeJS.Timeout | undefined;
 
   constructor(report: (report: Report) => void) {
@@ -24,7 +30,7 @@ export class Watchdog {
 
   handle(order: Order): void {
     if (order.type === "start") this.#start(order);
-    else if (order.type === "renew") this.#running?.schedule.renew(order.lease);
+    else if (order.type === "renew") this.#renew(order.lease);
     else if (order.type === "revoke") this.#running?.schedule.revoke();
     else this.#running?.group.signal(order.signal);
     this.#poll();
@@ -32,13 +38,19 @@ export class Watchdog {
 
   /** Stops the command now, because nobody will renew the lease. */
   holderIsGone(): void {
-    this.#running?.schedule.stop(machineMs());
+    this.#running?.schedule.stop(this.#clock.nowMs());
     this.#poll();
+  }
+
+  #renew(lease: Lease): void {
+    if (this.#running?.schedule.renew(lease) === true)
+      this.#clock = new SleepClock(machineClock, lease.offsets);
   }
 
   #start({ command: [file = "", ...args], env, lease }: Order & { type: "start" }): void {
     const schedule = new StopSchedule(lease);
-    if (schedule.due(machineMs()) !== null) {
+    this.#clock = new SleepClock(machineClock, lease.offsets);
+    if (schedule.due(this.#clock.nowMs()) !== null) {
       this.#end({ kind: "stopped" });
       return;
     }
@@ -63,7 +75,7 @@ export class Watchdog {
     // A command that was told to stop has not done its work, whatever its code.
     this.#outcome = this.#lastSignal === null ? { kind: "exited", exitCode } : { kind: "stopped" };
     // It may have left processes behind.
-    this.#running?.schedule.stop(machineMs());
+    this.#running?.schedule.stop(this.#clock.nowMs());
     this.#poll();
   }
 
@@ -72,7 +84,7 @@ export class Watchdog {
     clearTimeout(this.#timer);
     if (this.#running === null) return;
     const { group, schedule } = this.#running;
-    const due = schedule.due(machineMs());
+    const due = schedule.due(this.#clock.nowMs());
     if (due !== null && due !== this.#lastSignal) {
       this.#lastSignal = due;
       group.signal(due);
@@ -83,8 +95,8 @@ export class Watchdog {
       this.#end(this.#outcome);
       return;
     }
-    const untilDueMs = due === "SIGKILL" ? Infinity : schedule.nextMs - machineMs();
-    const pauseMs = due === null ? untilDueMs : Math.min(untilDueMs, POLL_INTERVAL_MS);
+    const untilDueMs = due === "SIGKILL" ? Infinity : schedule.nextMs - this.#clock.nowMs();
+    const pauseMs = Math.min(untilDueMs, due === null ? CHECK_MS_MAX : POLL_INTERVAL_MS);
     this.#timer = setTimeout(() => this.#poll(), Math.max(1, pauseMs));
   }
 
