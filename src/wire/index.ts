@@ -7,6 +7,8 @@ export { readChangesReply, readChangesRequest } from "./changes.ts";
 export { writeChangesReply, writeChangesRequest } from "./changes.ts";
 export type { Change, ChangeBatch, ChangedTxn, ChangesRefusal, ChangesRequest } from "./changes.ts";
 export { KEYED_MARK, KEY_HASH_BITS, KEY_REQUEST, LastXid, RESULT_OP } from "./exactly-once.ts";
+export { DELAY_FRACTION, KEYED_HEARTBEAT_MS, Keepalive } from "./liveness.ts";
+export { PING_FRACTION_MIN, SYNC_FRACTION_MIN } from "./liveness.ts";
 export { NOTHING_IN_DOUBT, isKeyedSession } from "./exactly-once.ts";
 export type { RecoveryRequest, RecoveryResponse } from "./exactly-once.ts";
 export { FEED_OP, readFeedOffer, writeFeedOffer, type FeedOffer } from "./feed-offer.ts";

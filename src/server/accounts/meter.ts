@@ -5,16 +5,16 @@
  */
 import { assertDefined } from "../../base/index.ts";
 import type { WatchAllowance } from "../../tree/index.ts";
-import { OpCode, type Id, type SetWatches } from "../../wire/index.ts";
+import { DELAY_FRACTION, OpCode, SYNC_FRACTION_MIN } from "../../wire/index.ts";
+import type { Id, SetWatches } from "../../wire/index.ts";
 import type { Account } from "./account.ts";
 import type { Accounts } from "./accounts.ts";
-import type { Pacer, Waiter } from "./pacer.ts";
+import { Pacer, type Waiter } from "./pacer.ts";
 
-/**
- * Longest delay of a connection's next request, as a part of its session timeout. A client may have
- * been idle for a third of the timeout before, and gives up after two thirds without a reply.
- */
-const DELAY_FRACTION = 1 / 8;
+/** Pings have their own limit for each connection, far above what any client needs. */
+const PING_LIMITS = { requestsPerSecond: 100, bytesPerSecond: 0 };
+/** The size of a sync of `/`, with which the holder of a lock confirms its lease. */
+const LEASE_SYNC_BYTES = 17;
 /** Login packets of a connection that never wait, because its address may be deep in debt. */
 const FREE_LOGINS = 8;
 const LENGTH_BYTES = 4;
@@ -42,7 +42,8 @@ export class Meter implements WatchAllowance, Waiter {
   #restoredWatches = 0;
   #hasTurn = false;
   #loginCount = 0;
-  #freePingAtMs = -Infinity;
+  #freeSyncAtMs = -Infinity;
+  #pings: Pacer | undefined;
 
   constructor(accounts: Accounts, connection: MeteredConnection) {
     this.#accounts = accounts;
@@ -70,12 +71,12 @@ export class Meter implements WatchAllowance, Waiter {
     return true;
   }
 
-  /** Charges a reply or an event. */
-  sent(frameBytes: number): void {
+  /** Charges a reply or an event. Heartbeats are only counted. */
+  sent(frameBytes: number, isHeartbeat: boolean): void {
     const account = this.#account;
     if (account === null) return;
     account.sent(frameBytes + LENGTH_BYTES);
-    account.pacer?.spend(0, frameBytes + LENGTH_BYTES);
+    if (!isHeartbeat) account.pacer?.spend(0, frameBytes + LENGTH_BYTES);
   }
 
   /** Counts the connection, at its first admitted request after the logins; false if refused. */
@@ -151,6 +152,7 @@ export class Meter implements WatchAllowance, Waiter {
     if (account === null) return;
     // A second wait for the same request could be too long.
     if (account.pacer?.leave(this) === true) this.#hasTurn = true;
+    this.#pings?.leave(this);
     this.#addUsage(account, -1);
     this.#accounts.release(account);
     this.#account = null;
@@ -166,8 +168,10 @@ export class Meter implements WatchAllowance, Waiter {
     if (this.#isCounted) account.add("connections", sign);
   }
 
-  #pace(pacer: Pacer, type: number, bytes: number): boolean {
-    if (!this.#hasTurn && this.#takeFreePass(type)) return true;
+  #pace(shared: Pacer, type: number, bytes: number): boolean {
+    if (!this.#hasTurn && this.#takeFreePass(type, bytes)) return true;
+    const { clock } = this.#accounts;
+    const pacer = type === OpCode.ping ? (this.#pings ??= new Pacer(PING_LIMITS, clock)) : shared;
     if (!this.#hasTurn && !pacer.isFree()) {
       pacer.enter(this, this.#connection.timeoutMs * DELAY_FRACTION);
       return false;
@@ -177,13 +181,14 @@ export class Meter implements WatchAllowance, Waiter {
     return true;
   }
 
-  /** Logins, pings and the end of a session are free, in the amounts that a session needs. */
-  #takeFreePass(type: number): boolean {
+  /** Logins, lease syncs and the end of a session are free, in the amounts that a session needs. */
+  #takeFreePass(type: number, bytes: number): boolean {
     if (type === OpCode.auth || type === OpCode.sasl) return ++this.#loginCount <= FREE_LOGINS;
-    if (type !== OpCode.ping) return type === OpCode.closeSession;
+    if (type !== OpCode.sync || bytes !== LEASE_SYNC_BYTES) return type === OpCode.closeSession;
     const nowMs = this.#accounts.clock.monotonicMs();
-    if (nowMs < this.#freePingAtMs) return false;
-    this.#freePingAtMs = nowMs + this.#connection.timeoutMs * DELAY_FRACTION;
+    if (nowMs < this.#freeSyncAtMs) return false;
+    // The client's timer may be a little early.
+    this.#freeSyncAtMs = nowMs + 0.9 * this.#connection.timeoutMs * SYNC_FRACTION_MIN;
     return true;
   }
 }

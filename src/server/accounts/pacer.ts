@@ -13,6 +13,8 @@ const DEBT_MS_MAX = 10_000;
 /** Longest time for which the line is served before other clients are read, in ms. */
 const SLICE_MS = 0.25;
 
+type Rates = Pick<Limits, "requestsPerSecond" | "bytesPerSecond">;
+
 export interface Waiter {
   /** Ends the wait. The waiter may spend, and wait again, during the call. */
   takeTurn(): void;
@@ -32,7 +34,7 @@ export class Pacer {
   /** Infinity unless the line is being served. */
   #sliceEndMs = Infinity;
 
-  constructor({ requestsPerSecond, bytesPerSecond }: Limits, clock: Clock) {
+  constructor({ requestsPerSecond, bytesPerSecond }: Rates, clock: Clock) {
     this.#clock = clock;
     this.#msPerRequest = requestsPerSecond === 0 ? 0 : 1000 / requestsPerSecond;
     this.#msPerByte = bytesPerSecond === 0 ? 0 : 1000 / bytesPerSecond;

@@ -15,8 +15,8 @@ import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wi
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
 import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
 import { readChangesRequest, readSetWatches, writeChangesReply } from "../../wire/index.ts";
-import type { Acl, EventType, Id, TxnHeader } from "../../wire/index.ts";
-import { LastXid, RESULT_OP, writeReplyHeader } from "../../wire/index.ts";
+import type { Acl, Id, TxnHeader } from "../../wire/index.ts";
+import { EventType, LastXid, RESULT_OP, writeReplyHeader } from "../../wire/index.ts";
 import type { RecoveryRequest, RecoveryResponse } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
 import type { Identity, AuthReply } from "../auth/index.ts";
@@ -265,6 +265,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.#gate.hasOutput(this, true);
   }
 
+  /** @param reason a `Keepalive`. */
+  sendKeepalive(reason: bigint): void {
+    this.#replies.notify(EventType.none, "", reason);
+    this.frames.flush();
+  }
+
   flush(): void {
     this.isDirty = false;
     this.activity.lastSentAtMs = this.#gate.turnMs();
@@ -436,7 +442,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   #answer(xid: number, type: number, reader: JuteReader): void {
     if (type === OpCode.ping) {
       this.markDirty();
-      this.#replies.end(this.#replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok));
+      this.#replies.end(this.#replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       const watches = readSetWatches(reader, type === OpCode.setWatches2);
       this.meter.restoring(watches);

@@ -1,7 +1,7 @@
 /**
  * A client's socket as a stream of frames in both directions, with limits on buffered data. Frames
  * are delivered one by one. While the owner holds them back, or the client does not read its
- * answers, frames are kept and the socket is not read any further. This class does not interpret
+ * answers, frames are kept and the socket is soon not read any further. This class does not interpret
  * frames. It shows only the first four bytes to the owner, because they may be a four-letter word
  * instead of a frame's length.
  */
@@ -14,6 +14,10 @@ import type { ClientSocket } from "../net/client-socket.ts";
 
 /** Output of this size is flushed mid-turn, so that the next client can reuse the buffer. */
 const EARLY_FLUSH_BYTES = 32 * 1024;
+
+/** Input that is read while only output holds it back, so that pings are still noticed. */
+const READ_AHEAD_BYTES = 32 * 1024;
+const LENGTH_BYTES = 4;
 
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const PauseReason = {
@@ -82,6 +86,9 @@ export class FramedSocket {
   #holds = 0;
   /** Frames received while frames are held back. */
   readonly #held = new Fifo<Buffer>();
+  #heldBytes = 0;
+  /** Counts all input, also that of frames that are incomplete or held back. */
+  receivedBytes = 0;
   /** What waits for `uncork`; undefined unless the socket is corked. */
   #deferred: (() => void)[] | undefined;
   #isDelivering = false;
@@ -189,6 +196,16 @@ export class FramedSocket {
     return (this.#holds & reason) !== 0;
   }
 
+  /** Whether a frame is incomplete or held back, or may wait in the paused socket. */
+  get hasInput(): boolean {
+    return this.#isPaused || this.#held.length > 0 || this.#decoder.pendingBytes > 0;
+  }
+
+  /** Whether output waits for the client to read. */
+  get hasBacklog(): boolean {
+    return this.socket.writableLength > 0 || this.#long?.isSending === true;
+  }
+
   /** Delivers no more frames before the next flush, so that other clients have their turn. */
   rest(): void {
     this.#isYielding = true;
@@ -243,6 +260,7 @@ export class FramedSocket {
     this.#isEnded = true;
     this.#holds = 0;
     this.#held.clear();
+    this.#heldBytes = 0;
     this.#pauseOrResume();
   }
 
@@ -258,6 +276,7 @@ export class FramedSocket {
 
   #receive(chunk: Buffer): void {
     if (this.#isEnded) return;
+    this.receivedBytes += chunk.length;
     try {
       if (this.#head !== null) this.#receiveHead(chunk, this.#head);
       else this.#decoder.push(chunk, this.#onFrame);
@@ -265,7 +284,8 @@ export class FramedSocket {
       this.#refuse(error);
     }
     this.#pauseOrResume();
-    if (this.out.length < EARLY_FLUSH_BYTES || this.#isPaused || this.#hasFlushedEarly) return;
+    if (this.out.length < EARLY_FLUSH_BYTES || this.#hasFlushedEarly) return;
+    if (this.#isWaiting()) return;
     this.flush();
     this.#hasFlushedEarly = true;
   }
@@ -286,6 +306,7 @@ export class FramedSocket {
     if (this.#isEnded) return;
     if (this.#held.length > 0 || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
       this.#held.push(Buffer.from(buffer.subarray(offset, end)));
+      this.#heldBytes += LENGTH_BYTES + end - offset;
     } else {
       this.#receiver.receiveFrame(buffer, offset, end);
     }
@@ -299,6 +320,7 @@ export class FramedSocket {
       for (let frame = held.peek(); frame !== undefined; frame = held.peek()) {
         if (this.#isEnded || this.#isBlocked() || !this.#admit(frame, 0, frame.length)) break;
         held.shift();
+        this.#heldBytes -= LENGTH_BYTES + frame.length;
         this.#receiver.receiveFrame(frame, 0, frame.length);
       }
     } catch (error) {
@@ -320,6 +342,10 @@ export class FramedSocket {
     return this.#holds !== 0 || this.#isYielding || isBehind;
   }
 
+  #isWaiting(): boolean {
+    return this.#isBlocked() || this.#held.length > 0;
+  }
+
   /** Brings the server's sums up to date. Returns the bytes of output that are in memory. */
   #count(): number {
     const unsent = this.out.length + this.socket.writableLength;
@@ -337,11 +363,16 @@ export class FramedSocket {
   }
 
   #pauseOrResume(): void {
-    const isPaused = this.#isBlocked() || this.#held.length > 0;
+    const isPaused = this.#isWaiting() && !this.#readsAhead();
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.socket.pause();
     else this.socket.resume();
+  }
+
+  #readsAhead(): boolean {
+    const hasRoom = this.#heldBytes + this.#decoder.pendingBytes < READ_AHEAD_BYTES;
+    return this.#holds === 0 && hasRoom;
   }
 
   #refuse(error: unknown): void {

@@ -2,7 +2,7 @@
  * Writes what a server sends on one connection (reply headers, watch events, the end of frames) and
  * counts it. The caller writes the body of a reply.
  */
-import { ErrorCode, KeeperState, Xid, type EventType, type JuteWriter } from "../../wire/index.ts";
+import { ErrorCode, EventType, KeeperState, Xid, type JuteWriter } from "../../wire/index.ts";
 import type { Meter } from "../accounts/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionActivity, ConnectionStatistics } from "../metrics/statistics.ts";
@@ -49,21 +49,22 @@ export class ReplyWriter {
   }
 
   /** Ends a reply or an event; returns the length of its frame. `restBytes` are sent later. */
-  end(frame: number, restBytes = 0): number {
+  end(frame: number, restBytes = 0, isHeartbeat = false): number {
     this.countSent();
     const bytes = this.out.length - frame - 4 + restBytes;
     this.out.patchInt(frame, bytes);
     this.#counters.metrics.responseSizes.note(bytes);
-    this.#meter.sent(bytes);
+    this.#meter.sent(bytes, isHeartbeat);
     return bytes;
   }
 
-  /** Writes a watch event; returns the length of its frame. */
+  /** Writes a watch event or a keepalive; returns the length of its frame. */
   notify(type: EventType, path: string, zxid: bigint): number {
     const frame = this.begin(Xid.notification, zxid, ErrorCode.ok);
     this.out.writeInt(type);
     this.out.writeInt(KeeperState.syncConnected);
     this.out.writeString(path);
+    if (type === EventType.none) return this.end(frame, 0, true);
     const { metrics } = this.#counters;
     const bytes = this.end(frame);
     metrics.watchBytes += bytes;

@@ -10,6 +10,8 @@ export interface ClientSocket {
   readonly destroyed: boolean;
   /** Bytes that wait for the client to read. */
   readonly writableLength: number;
+  /** What `outputProgressOf` returns, if another thread owns the socket. */
+  outputProgress?(): number;
   /** If false, the end of the input ends the output. */
   allowHalfOpen: boolean;
   /** Calls `done` when the buffer is free again, perhaps at once. After false, "drain" follows. */
@@ -25,4 +27,25 @@ export interface ClientSocket {
   on(event: "drain" | "error" | "close", listener: () => void): this;
   once(event: "drain" | "end" | "close", listener: () => void): this;
   off(event: "drain" | "close", listener: () => void): this;
+}
+
+interface Handle {
+  readonly bytesWritten: number;
+  readonly writeQueueSize: number;
+  /** Below TLS. */
+  readonly _parent?: Handle;
+}
+
+/**
+ * Returns a number that grows while the system takes the socket's output. `writableLength` falls
+ * only when a whole write has ended, which may take longer than a session timeout.
+ */
+export function outputProgressOf(
+  socket: Pick<ClientSocket, "outputProgress" | "writableLength">,
+): number {
+  const { _handle: handle } = socket as { readonly _handle?: Handle | null };
+  const tcp = handle?._parent ?? handle;
+  return tcp
+    ? tcp.bytesWritten - tcp.writeQueueSize
+    : (socket.outputProgress?.() ?? -socket.writableLength);
 }

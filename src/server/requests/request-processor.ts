@@ -25,6 +25,7 @@ import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GracefulClose } from "../clients/graceful-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { PendingRequest } from "../clients/pending-requests.ts";
+import { SlowConnections } from "../clients/slow-connections.ts";
 import { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
 import { ClientMemory } from "../memory/index.ts";
@@ -90,6 +91,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
+  readonly #slow = new SlowConnections(this);
   readonly closer = new GracefulClose();
   readonly clientMemory: ClientMemory = new ClientMemory(this);
   readonly #readOnly: ReadOnlyMode;
@@ -194,6 +196,12 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   get recoverableHistory(): string | null {
     const { role, logsMoves, historyId } = this.replica.peer;
     return role === "leading" || logsMoves ? historyId : null;
+  }
+
+  get quorumAtMs(): number {
+    const { confirmedAtMs } = this.replica.peer.contact;
+    if (!this.#options.config.replicated) return Infinity;
+    return confirmedAtMs === Infinity ? -Infinity : confirmedAtMs;
   }
 
   get watches(): WatchTable {
@@ -399,6 +407,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.bulk.tick();
     if (this.#watches.sweep()) this.replica.schedule();
     this.#output.flush();
+    this.#slow.tick(this.turnMs());
     if (!this.#retention.isOn) this.closer.tick();
     this.leadership.tick(this.turnMs());
     this.feeds.flush(this.turnMs());

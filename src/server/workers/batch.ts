@@ -17,6 +17,8 @@ export const Signal = {
   close: 3,
   /** To a worker: set an idle timeout, in ms. From a worker: it has expired. */
   timeout: 4,
+  /** To a worker: a question. From a worker: the system has taken output since the last one. */
+  progress: 5,
 } as const;
 
 export type Signal = (typeof Signal)[keyof typeof Signal];

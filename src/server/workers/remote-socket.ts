@@ -25,6 +25,7 @@ export class RemoteSocket extends EventEmitter implements ClientSocket, BatchRec
   #owedBytes = 0;
   /** Input that came during a pause. */
   #kept: JuteWriter | null = null;
+  #progress = 0;
   #isPaused = false;
   #isInputEnded = false;
   #isOutputEnded = false;
@@ -40,6 +41,12 @@ export class RemoteSocket extends EventEmitter implements ClientSocket, BatchRec
 
   get writableLength(): number {
     return Math.max(0, this.#sentBytes - WINDOW_BYTES);
+  }
+
+  /** Lags by one call, because the worker must be asked. */
+  outputProgress(): number {
+    this.#batch.signal(this.#id, Signal.progress);
+    return this.#progress;
   }
 
   write(output: Buffer | string, done?: () => void): boolean {
@@ -99,6 +106,8 @@ export class RemoteSocket extends EventEmitter implements ClientSocket, BatchRec
       const wasFull = this.writableLength > 0;
       this.#sentBytes -= value;
       if (wasFull && this.writableLength === 0) this.emit("drain");
+    } else if (signal === Signal.progress) {
+      this.#progress += 1;
     } else if (signal === Signal.end) {
       this.#isInputEnded = true;
       if (this.#kept === null) this.#deliverEnd();

@@ -3,7 +3,7 @@
  * look at them. `remote-socket.ts` is the other end.
  */
 import type { Duplex } from "node:stream";
-import type { ClientSocket } from "../net/client-socket.ts";
+import { outputProgressOf, type ClientSocket } from "../net/client-socket.ts";
 import { CREDIT_BYTES, Signal, WINDOW_BYTES } from "./batch.ts";
 import type { BatchReceiver, BatchWriter } from "./batch.ts";
 
@@ -17,6 +17,7 @@ export class SocketRelay implements BatchReceiver {
   #sentBytes = 0;
   /** Output that no credit covers yet. */
   #owedBytes = 0;
+  #progress = Infinity;
 
   constructor(id: number, batch: BatchWriter, socket: Socket) {
     this.#id = id;
@@ -53,6 +54,10 @@ export class SocketRelay implements BatchReceiver {
       if (this.#sentBytes <= WINDOW_BYTES) socket.resume();
     } else if (signal === Signal.timeout) {
       socket.setTimeout(value, this.#reportTimeout);
+    } else if (signal === Signal.progress) {
+      const before = this.#progress;
+      this.#progress = outputProgressOf(socket);
+      if (this.#progress > before) this.#batch.signal(this.#id, Signal.progress);
     } else if (signal === Signal.end) {
       socket.end();
     } else {

@@ -137,7 +137,30 @@ describe("An identity above its rate", () => {
       ping(pinging);
       logIn(guessing, `guess:${count}`);
     }
-    expect([pinging.received.length, guessing.received.length]).toEqual([1, 8]);
+    expect([pinging.received.length, guessing.received.length]).toEqual([11, 8]);
+  });
+
+  test.each(["requestsPerSecond=1", "bytesPerSecond=100"])("spends none of %s on pings", (rate) => {
+    limit(rate);
+    const fleet = Array.from({ length: 20 }, () => open());
+    for (let second = 0; second < 5; second++) {
+      pass(1000);
+      fleet.forEach(ping);
+    }
+    for (let count = 0; count < 50; count++) ping(fleet[0]!);
+    expect(fleet[1]!.received).toHaveLength(5);
+    expect(read(open()).received).toEqual(replies(1));
+  });
+
+  test("confirms a lease at once, but not without bound", () => {
+    limit("requestsPerSecond=1");
+    read(open(), 5);
+    const holder = open();
+    for (const [xid, pauseMs] of [334, 334, 0, 0].entries()) {
+      holder.sync(xid + 1, "/");
+      pass(pauseMs);
+    }
+    expect(server.sent.filter((packet) => packet === "request sync")).toHaveLength(3);
   });
 
   test("delays neither the super user nor another identity at its address", () => {
