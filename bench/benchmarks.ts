@@ -29,6 +29,10 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     },
     cores: { file: "cores.ts", measures: "workers for clients" },
     counts: { file: "counts/main.ts", measures: "the instructions and allocations of a request" },
+    "exactly-once": {
+      file: "exactly-once.ts",
+      measures: "the client with and without exactlyOnce",
+    },
     failover: {
       file: "failover/main.ts",
       measures: "leader failures, beside ZooKeeper and etcd",

@@ -390,7 +390,7 @@ export class EnsembleClient extends ClientSession {
     const parts = {
       op: OpCode.multi,
       action: "commit multi",
-      ops: [...ops],
+      ops: ops.map(({ type, path }) => ({ type, path })),
       read: readMultiResponse,
     };
     const results = await this.#caller.call(parts, options, (writer) => {

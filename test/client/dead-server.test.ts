@@ -1,9 +1,9 @@
 /** How a client leaves a dead server and closes its session, in fake time. */
 import { expect, test, vi } from "vitest";
 import type { ClientOptions } from "../../src/client/index.ts";
-import { ErrorCode, OpCode, Xid } from "../../src/wire/index.ts";
+import { ErrorCode, EventType, Keepalive, OpCode, Xid } from "../../src/wire/index.ts";
 import { connectClient, openClient } from "./support/fake-client.ts";
-import { accepted, acceptedWithKey, expired, reply } from "./support/server-bytes.ts";
+import { accepted, acceptedWithKey, expired, notification, reply } from "./support/server-bytes.ts";
 
 const TIMEOUT_MS = 120_000;
 const keyed = acceptedWithKey(0, "ours", TIMEOUT_MS);
@@ -26,7 +26,8 @@ async function writer(servers = "a,b,c", options: ClientOptions = { exactlyOnce:
   /** Returns the time until the client leaves its server. */
   const patience = async () => {
     const [connection, startMs] = [transport.last, timers.monotonicMs()];
-    while (!connection.isClosedByClient) await timers.advance(50);
+    const { state } = client;
+    while (!connection.isClosedByClient && client.state === state) await timers.advance(50);
     const ms = timers.monotonicMs() - startMs;
     while (transport.last === connection && !client.hasEnded) await timers.advance(1);
     return ms;
@@ -162,6 +163,80 @@ test.each([
   }
   expect([client.state, timers.pendingCount]).toEqual(["closed", 0]);
   expect(await write).toMatchObject({ code: "clientClosed", outcomeUnknown: true });
+});
+
+test.each([0, 5000])(
+  "close() %i ms into a stall sends closeSession behind the write",
+  async (ms) => {
+    const { client, transport, timers } = await writer("a");
+    const stalled = transport.last;
+    await timers.advance(ms);
+    void client.close();
+    await timers.advance(ms === 0 ? 7000 : 3000);
+    const ops = stalled.takeRequests().flatMap(({ op }) => (op === OpCode.ping ? [] : op));
+    expect(ops).toEqual([OpCode.delete, OpCode.closeSession]);
+    expect([client.state, stalled.isClosedByClient, timers.pendingCount]).toEqual([
+      "closed",
+      true,
+      0,
+    ]);
+  },
+);
+
+test("close() sends closeSession behind a handshake that gets no answer", async () => {
+  const { client, transport, timers } = await writer("a", {});
+  transport.last.handlers.closed(null);
+  void client.close();
+  while (!client.hasEnded) {
+    transport.last.handlers.opened();
+    transport.last.takeSent();
+    await timers.advance(100);
+  }
+  expect(transport.last.takeRequests()).toMatchObject([{ op: OpCode.closeSession }]);
+});
+
+test.each(["its server", "another server"])(
+  "a silent connection ends when %s answers",
+  async (who) => {
+    const { transport, accept, patience } = await writer();
+    const silent = transport.last;
+    await patience();
+    expect(silent.isClosedByClient).toBe(false);
+    if (who === "its server") silent.handlers.received(reply(1));
+    else accept();
+    expect(silent.isClosedByClient).toBe(true);
+  },
+);
+
+test.each([
+  ["request", "connected"],
+  ["commit", "closed"],
+] as const)(
+  "keepalives for a %s keep the connection; after close() it is %s",
+  async (why, state) => {
+    const { client, transport, timers } = await writer();
+    const { handlers } = transport.last;
+    for (let second = 0; second < 40; second++) {
+      if (second === 30) {
+        expect(transport.connections).toHaveLength(1);
+        void client.close();
+      }
+      await timers.advance(1000);
+      handlers.received(notification(EventType.none, "", Keepalive[why]));
+    }
+    expect(client.state).toBe(state);
+  },
+);
+
+test("a client with a tight lease outwaits the longest delay of a rate limit", async () => {
+  const { client, transport, timers, answer } = await writer("a", { tightLease: true });
+  for (const idleMs of [0, 290]) {
+    await answer();
+    await timers.advance(idleMs);
+    void client.delete("/a");
+    await timers.advance(client.sessionTimeoutMs / 8 + 50);
+  }
+  expect(transport.connections).toHaveLength(1);
 });
 
 test("the syncs of a lock overtake a write that waits for a read", async () => {

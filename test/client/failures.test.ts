@@ -253,5 +253,5 @@ test("a stall past the next deadline starts no timer with a negative delay", asy
   last.send = () => timers.stall(TIMEOUT_MS);
   await timers.advance(TIMEOUT_MS);
   await timers.advance(0);
-  expect([client.state, last.isClosedByClient]).toEqual(["disconnected", true]);
+  expect([client.state, transport.last === last]).toEqual(["disconnected", false]);
 });

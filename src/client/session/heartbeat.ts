@@ -2,12 +2,14 @@
  * Tracks connection liveness: when the server last sent data, and when the next ping is due. Times
  * use the clock of `Session`.
  */
+import { DELAY_FRACTION, KEYED_HEARTBEAT_MS } from "../../wire/index.ts";
+import type { Entry } from "./request-queue.ts";
 import type { SessionTiming } from "./session-timing.ts";
 import type { SessionLease } from "./session-lease.ts";
 import { SilenceDetector } from "./silence-detector.ts";
 
-/** A server recovers a write only if it knows all that followed the zxid last seen before it. */
-const RECOVERY_PING_MS = 1000;
+/** The time to answer a request after its longest delay, as a fraction of the session timeout. */
+const ANSWER_FRACTION = 1 / 50;
 
 /** The heartbeat state of one session. */
 export class Heartbeat {
@@ -54,31 +56,36 @@ export class Heartbeat {
   }
 
   /** Returns for how long the server has been silent if that is too long; else null. */
-  silentMs(nowMs: number, askedMs: number): number | null {
+  silentMs(nowMs: number, oldest: Entry | undefined): number | null {
     const isDead = this.#recoversWrites && this.silence.check(nowMs);
-    return isDead || nowMs >= this.#silenceDueMs(askedMs) ? nowMs - this.#lastHeardMs : null;
+    return isDead || nowMs >= this.#silenceDueMs(oldest) ? nowMs - this.#lastHeardMs : null;
   }
 
   /** Returns when a ping or a call of `silentMs` is due. */
-  deadlineMs(lastWriteMs: number, askedMs: number): number {
+  deadlineMs(lastWriteMs: number, oldest: Entry | undefined): number {
     const checkMs = this.#recoversWrites ? this.silence.checkDueMs : Infinity;
-    return Math.min(checkMs, this.pingDueMs(lastWriteMs), this.#silenceDueMs(askedMs));
+    return Math.min(checkMs, this.pingDueMs(lastWriteMs), this.#silenceDueMs(oldest));
   }
 
   /** Returns when a ping is due, given when the client last sent something. */
   pingDueMs(lastWriteMs: number): number {
-    const pingMsMax = this.#recoversWrites ? RECOVERY_PING_MS : Infinity;
+    // A server recovers a write only if it knows all that followed the zxid last seen before it.
+    const pingMsMax = this.#recoversWrites ? KEYED_HEARTBEAT_MS : Infinity;
     return lastWriteMs + Math.min(this.#timeoutMs * this.#pace.ping, pingMsMax);
   }
 
   /**
    * Returns when the server counts as lost if it stays silent.
    *
-   * @param askedMs when the oldest unanswered request was made; Infinity without one.
+   * @param oldest the oldest unanswered request. A rate limit may delay it, unless it is a heartbeat.
    */
-  #silenceDueMs(askedMs: number): number {
-    const sinceMs = Math.max(askedMs, this.#lastHeardMs);
-    const dueMs = this.#lastHeardMs + this.#timeoutMs * this.#pace.silence;
+  #silenceDueMs(oldest: Entry | undefined): number {
+    const { ping, silence } = this.#pace;
+    const sinceMs = Math.max(oldest?.submittedMs ?? Infinity, this.#lastHeardMs);
+    const mayBeDelayed = oldest !== undefined && oldest.request.isHeartbeat !== true;
+    const idle = Math.min(ping, (sinceMs - this.#lastHeardMs) / this.#timeoutMs);
+    const delay = mayBeDelayed ? idle + DELAY_FRACTION + ANSWER_FRACTION : 0;
+    const dueMs = this.#lastHeardMs + this.#timeoutMs * Math.max(silence, delay);
     return Math.min(dueMs, sinceMs + this.#lease.waitBudgetMs(sinceMs));
   }
 }

@@ -24,7 +24,7 @@ export class Refusals {
   }
 
   replied({ xid, err }: ReplyHeader): void {
-    if (xid === Xid.auth) return;
+    if (xid === Xid.auth || xid === Xid.notification) return;
     this.#err = !this.#hasReply && refusing.has(err) ? err : null;
     this.#hasReply = true;
     if (this.#err === null) this.#inARow = 0;

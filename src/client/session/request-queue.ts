@@ -7,10 +7,11 @@
 import { Fifo } from "../../base/index.ts";
 import { WireError, isReadOp } from "../../wire/index.ts";
 import { ZkError } from "../zk-error.ts";
+import { ReadIndex } from "./overtaken-reads.ts";
 import type { RequestQueueOptions, SentWrite, SessionRequest } from "./session-request.ts";
 
 /** A request, and what is known of it. Times are of the clock of `Session`. */
-interface Entry {
+export interface Entry {
   readonly request: SessionRequest;
   readonly submittedMs: number;
   /** How many connections the request was sent on. */
@@ -46,6 +47,9 @@ export class RequestQueue {
   #bytes = 0;
   #nextXid = 1;
   #sentReads = 0;
+  /** Covers the first `#indexedCount` sent requests. It grows on demand, so only writes pay for it. */
+  #index = new ReadIndex();
+  #indexedCount = 0;
   #repliedMs = -Infinity;
 
   constructor(options: RequestQueueOptions) {
@@ -107,8 +111,12 @@ export class RequestQueue {
     return this.#sent.length > 0;
   }
 
-  get awaitsRead(): boolean {
-    return this.#sentReads > 0;
+  /** Whether a write could change the result of a read that awaits its reply. */
+  couldChangeRead(write: SessionRequest): boolean {
+    if (this.#sentReads === 0) return false;
+    while (this.#indexedCount < this.#sent.length)
+      this.#index.update(this.#sent.at(this.#indexedCount++)!.request, "add");
+    return this.#index.changedBy(write) !== undefined;
   }
 
   get hasOnlySentReads(): boolean {
@@ -132,9 +140,9 @@ export class RequestQueue {
     return this.#sent.slice().map(({ request }) => request);
   }
 
-  /** Returns when the first sent request was made; Infinity when no reply is due. */
-  oldestSentMs(): number {
-    return this.#sent.peek()?.submittedMs ?? Infinity;
+  /** The request whose reply is due next. */
+  get oldestSent(): Entry | undefined {
+    return this.#sent.peek();
   }
 
   /** Returns since when the first waiting request has seen no progress; Infinity without one. */
@@ -156,6 +164,10 @@ export class RequestQueue {
     this.#sent.shift();
     this.#repliedMs = nowMs;
     if (isReadOp(first.request.op)) this.#sentReads -= 1;
+    if (this.#indexedCount > 0) {
+      this.#indexedCount -= 1;
+      this.#index.update(first.request, "delete");
+    }
     this.#bytes -= first.request.body.length;
     return first;
   }
@@ -171,7 +183,8 @@ export class RequestQueue {
       if (mayRepeat(first.request, first.sends)) repeated.push(first);
       else taken.push(first.request);
     }
-    this.#sentReads = 0;
+    this.#sentReads = this.#indexedCount = 0;
+    this.#index = new ReadIndex();
     this.#waiting = [...repeated, ...this.#waiting];
     this.#forget(taken);
     return taken;

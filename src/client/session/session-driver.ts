@@ -60,6 +60,11 @@ const CLOSING_ROUNDS = 2;
 export class SessionDriver {
   readonly #parts: SessionDriverParts;
   #connection: TransportConnection | null = null;
+  /**
+   * The connection that was left for its silence, until a server answers. A stalled server accepts
+   * no new connection, but will read a closeSession on this one.
+   */
+  #silent: TransportConnection | null = null;
   #server: ServerAddress | null = null;
   #isRequested = false;
   #unreachableInARow = 0;
@@ -181,6 +186,8 @@ export class SessionDriver {
         this.#pump();
       },
       received: (chunk) => {
+        // It must not take the place of the next connection under `maxClientCnxns`.
+        if (this.#silent === connection && !session.isClosing) this.#setSilent(null);
         if (this.#connection !== connection) return;
         session.received(chunk, this.#nowMs());
         this.#pump();
@@ -224,14 +231,18 @@ export class SessionDriver {
   /** Performs the session's pending I/O and effects. */
   #pump(): void {
     for (;;) {
-      const { bytes, drop, effects } = this.#parts.session.ready();
+      const { bytes, drop, isSilent, finalClose, effects } = this.#parts.session.ready();
       if (bytes !== null) this.#connection?.send(bytes);
+      if (finalClose !== null) this.#silent?.send(Buffer.from(finalClose));
+      if (finalClose !== null && this.#isRequested) this.#connection?.send(finalClose);
       for (const effect of effects) this.#undelivered.push(effect);
       const connection = this.#connection;
       if (drop === null || connection === null) break;
-      connection.close();
+      if (isSilent) this.#setSilent(connection);
+      else connection.close();
       this.#onClosed(drop, true);
     }
+    if (this.#parts.session.state !== "disconnected") this.#setSilent(null);
     if (this.#parts.session.hasEnded) {
       this.#cancelAttempt();
       this.#cancelTimer();
@@ -239,6 +250,11 @@ export class SessionDriver {
       this.#armTimer();
     }
     if (!this.#isDelivering) this.#deliver();
+  }
+
+  #setSilent(connection: TransportConnection | null): void {
+    this.#silent?.close();
+    this.#silent = connection;
   }
 
   #armTimer(): void {

@@ -45,7 +45,7 @@ export interface SessionRequest {
   readonly action: string;
   readonly path: string | undefined;
   /** The operations of a multi. */
-  readonly ops?: readonly { readonly path: string }[] | undefined;
+  readonly ops?: readonly { readonly type: string; readonly path: string }[] | undefined;
   /** Set for a sync that confirms the lease. It may overtake the requests that wait. */
   readonly isHeartbeat?: boolean | undefined;
   sent?: SentWrite;
@@ -79,6 +79,10 @@ export interface SessionReady {
   readonly bytes: Buffer | null;
   /** The reason to close the current connection after `bytes` are sent; null to keep it open. */
   readonly drop: ZkError | null;
+  /** Whether the dropped connection is only silent, and so may still carry `finalClose`. */
+  readonly isSilent: boolean;
+  /** The closeSession of a client that waits no longer. It goes to every open connection. */
+  readonly finalClose: Buffer | null;
   readonly effects: readonly SessionEffect[];
 }
 

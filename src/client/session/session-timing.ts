@@ -1,9 +1,10 @@
 /** Heartbeat and reconnect intervals, as fractions of the session timeout. */
+import { PING_FRACTION_MIN, SYNC_FRACTION_MIN } from "../../wire/index.ts";
 
 export interface SessionTiming {
   /** An idle client sends a ping after this time. */
   readonly ping: number;
-  /** A silent server counts as lost after this time, or sooner by `SessionLease.patienceMs`. */
+  /** A silent server counts as lost after this time, or sooner by `SessionLease.waitBudgetMs`. */
   readonly silence: number;
   /** The pause between two syncs that confirm the lease. */
   readonly sync: number;
@@ -18,7 +19,12 @@ const relaxed: SessionTiming = { ping: 1 / 3, silence: 2 / 3, sync: 1 / 7, backo
  * The newest confirmed request is at most 3/10 of the timeout old. The client replaces a silent
  * server before that age reaches one half.
  */
-const tight: SessionTiming = { ping: 1 / 20, silence: 1 / 8, sync: 1 / 30, backoff: 1 / 100 };
+const tight: SessionTiming = {
+  ping: PING_FRACTION_MIN,
+  silence: 1 / 8,
+  sync: SYNC_FRACTION_MIN,
+  backoff: 1 / 100,
+};
 
 export function timingOf({
   tightLease,

@@ -15,7 +15,7 @@
  */
 import { assert } from "../../base/index.ts";
 import { ErrorCode, JuteReader, OpCode, RESULT_OP, WireError, Xid } from "../../wire/index.ts";
-import { isWriteOp, readConnectResponse, readReplyHeader } from "../../wire/index.ts";
+import { Keepalive, isWriteOp, readConnectResponse, readReplyHeader } from "../../wire/index.ts";
 import type { ReplyHeader } from "../../wire/index.ts";
 import { ZkError, isRefusedLogin } from "../zk-error.ts";
 import { Credentials } from "./credentials.ts";
@@ -61,6 +61,8 @@ export class Session {
   #isLeaving = false;
   #effects: SessionEffect[] = [];
   #drop: ZkError | null = null;
+  #isSilent = false;
+  #finalClose: Buffer | null = null;
   #lastCause: Error | null = null;
   /** Why requests fail while the session closes and after its end. */
   #ending: SessionFailure | null = null;
@@ -161,6 +163,7 @@ export class Session {
     this.#phase = "idle";
     this.#isLeaving = false;
     this.#drop = null;
+    this.#isSilent = false;
     this.#closeXid = 0;
     this.#steps.end(false);
     this.#writer.discard();
@@ -171,7 +174,7 @@ export class Session {
       ? failRefused(this.#queue, this.refusals.lastErr)
       : failSent(this.#queue, cause, phase === "active" && this.#recovery.disconnected(isByClient));
     this.#emit(failures);
-    if (this.isClosing && (!this.#hasWritten || isRefusedLogin(cause))) this.#end("closed");
+    if (this.isClosing && (!this.#hasWritten || isRefusedLogin(cause))) this.#closeUnconfirmed();
     else if (isRefusedLogin(cause)) this.#end("auth-failed", cause ?? undefined);
     else if (phase === "active") this.#setState("disconnected");
   }
@@ -203,8 +206,9 @@ export class Session {
 
   /** Treats a session that no server accepts as expired, if it is closing or may be renewed. */
   giveUp(): void {
-    if (this.#state === "disconnected" && (this.#options.renewSession || this.isClosing))
-      this.#expire();
+    if (this.#state !== "disconnected") return;
+    if (this.isClosing) this.#closeUnconfirmed();
+    else if (this.#options.renewSession) this.#expire();
   }
 
   /** Abandons the session and resets the last seen zxid, because the servers lost data. */
@@ -228,8 +232,8 @@ export class Session {
   }
 
   /**
-   * Ends the session after the replies to earlier requests. If it finds no server in time, it ends
-   * only for the client, and the ensemble keeps it until it times out.
+   * Ends the session after the replies to earlier requests. If no server answers in time, it sends
+   * closeSession without waiting for the outcome.
    */
   close(nowMs: number): void {
     if (this.#ending !== null) return;
@@ -237,7 +241,7 @@ export class Session {
     this.lease.ended();
     this.#isLeaving = false;
     if (this.#phase === "active") this.#sendWaiting(nowMs);
-    else if (!this.#hasWritten || this.sessionId === 0n) this.#end("closed");
+    else if (!this.#hasWritten || this.sessionId === 0n) this.#closeUnconfirmed();
     else this.#steps.reconnectToClose(nowMs);
     if (this.#phase === "handshake") this.#steps.begin(nowMs);
   }
@@ -250,14 +254,14 @@ export class Session {
       this.#emit(failOverdue(this.#queue, wait, this.#lastCause, this.#recovery.keepsOrder));
     }
     if (nowMs >= this.#steps.giveUpMs) {
-      this.#end("closed");
+      this.#closeUnconfirmed();
     } else if (nowMs >= this.#steps.dueMs) {
       const [what, limitMs] = [this.#phase === "active" ? "close" : "open", this.#steps.limitMs];
       this.#disconnect(`the server did not ${what} the session within ${Math.round(limitMs)} ms`);
       const share = this.#requestedMs === -Infinity ? 0 : (this.#options.handshakeShare ?? 0);
       this.#steps.timedOut(this.timeoutMs * share);
     } else if (this.#phase === "active" && this.#closeXid === 0) {
-      const silentMs = this.#heartbeat.silentMs(nowMs, this.#queue.oldestSentMs());
+      const silentMs = this.#heartbeat.silentMs(nowMs, this.#queue.oldestSent);
       if (silentMs !== null) {
         this.#disconnect(`the server did not respond for ${Math.round(silentMs)} ms`);
         if (this.isExactlyOnce) this.#steps.hurry();
@@ -266,6 +270,7 @@ export class Session {
         this.#heartbeat.pinged(nowMs);
       }
     }
+    this.#isSilent = this.#drop !== null && this.#phase === "active" && this.#closeXid === 0;
   }
 
   /** Returns when `tick` next has something to do; Infinity when never. */
@@ -273,20 +278,22 @@ export class Session {
     if (this.hasEnded) return Infinity;
     const [queue, stepMs] = [this.#queue, Math.min(this.#steps.dueMs, this.#steps.giveUpMs)];
     if (this.#phase !== "active") return Math.min(stepMs, queue.oldestWaitingMs() + this.timeoutMs);
-    const beatMs = this.#heartbeat.deadlineMs(this.#writer.lastWriteMs, queue.oldestSentMs());
+    const beatMs = this.#heartbeat.deadlineMs(this.#writer.lastWriteMs, queue.oldestSent);
     return this.#closeXid === 0 ? Math.min(stepMs, beatMs) : stepMs;
   }
 
   /**
    * Returns the work that has come up since the last call. The driver does it in this order: send
-   * `bytes`; if `drop` is set, close the connection and report `closed(drop)`; carry out `effects`
-   * one after the other.
+   * `bytes` and `finalClose`; if `drop` is set, leave the connection and report `closed(drop)`;
+   * carry out `effects` one after the other.
    */
   ready(): SessionReady {
     if (this.#isLeaving && !this.#queue.awaitsReply) this.#disconnect("switching servers");
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
-    return { bytes: this.#writer.take(), drop: this.#drop, effects };
+    const [drop, isSilent, finalClose] = [this.#drop, this.#isSilent, this.#finalClose];
+    this.#finalClose = null;
+    return { bytes: this.#writer.take(), drop, isSilent, finalClose, effects };
   }
 
   readonly #receiver: FrameReceiver = {
@@ -357,7 +364,9 @@ export class Session {
     }
     switch (header.xid) {
       case Xid.notification:
-        this.#emit(this.watches.notified(this.#reader));
+        // `close` waits for a request that is on its way, but not for a stalled commit.
+        if (header.zxid === Keepalive.request) this.#progress(nowMs);
+        else this.#emit(this.watches.notified(this.#reader));
         return;
       case Xid.auth:
         this.#onAuthReply(header.err);
@@ -466,6 +475,13 @@ export class Session {
     this.lease.ended();
     this.#emit(failAll(this.#queue, { code: endCodes.expired, cause }));
     if (this.#phase !== "idle") this.#disconnect("the session is expired");
+  }
+
+  #closeUnconfirmed(): void {
+    this.#end("closed");
+    if (this.sessionId === 0n || this.#closeXid !== 0) return;
+    this.#writer.request({ xid: this.#queue.takeXid(), op: OpCode.closeSession }, null, 0);
+    this.#finalClose = this.#writer.take();
   }
 
   #end(state: keyof typeof endCodes, cause?: Error): void {

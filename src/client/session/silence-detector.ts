@@ -1,7 +1,8 @@
 /** Tells a client with exactly-once writes, which can move without risk, to leave a dead server. */
+import { KEYED_HEARTBEAT_MS } from "../../wire/index.ts";
 
 /** Silence is counted in checks, so that a pause of this process counts as only one. */
-const CHECK_MS = 1000;
+const CHECK_MS = KEYED_HEARTBEAT_MS;
 /** This outlasts an election. It doubles with each move that does not help. */
 const CHECKS_MIN = 4;
 /** A longer gap between two replies shows a slow link or ensemble, which is remembered. */

@@ -80,12 +80,13 @@ export class WriteRecovery {
   }
 
   /**
-   * A write waits for earlier reads, which would otherwise be repeated after it. A request that may
-   * be oversized waits for all replies, which the server would drop with the connection.
+   * A write waits for the earlier reads that it could change: they may be repeated after it. A
+   * request that may be oversized waits for all replies, which the server would drop with the
+   * connection.
    */
   readonly mustWait = (request: SessionRequest, sends: number): boolean =>
     this.isActive &&
-    ((this.#queue.awaitsRead && isWriteOp(request.op)) ||
+    ((isWriteOp(request.op) && this.#queue.couldChangeRead(request)) ||
       (sends > 1 && this.#queue.awaitsReply && exceeds(request, SAFE_BYTES)));
 
   sending(request: SessionRequest, xid: number): void {
