@@ -78,7 +78,7 @@ async function isBalanced(
     const reports = (await Promise.all(asked)).flatMap((one) => (one.ok ? one.value : []));
     if (reports.some(({ id }) => (id ?? own.id) !== own.id)) return true;
     for (const { id, mode } of reports) seen.add(id ?? mode);
-    if (reports.length < SAMPLES_AT_ONCE) break;
+    if (reports.length === 0) break;
   }
   return seen.size > 1;
 }

@@ -239,6 +239,23 @@ test("a client with a tight lease outwaits the longest delay of a rate limit", a
   expect(transport.connections).toHaveLength(1);
 });
 
+test("it also outwaits the delay of the watches that it restores", async () => {
+  const { client, transport, timers, accept, answer } = await writer("a", { tightLease: true });
+  void client.addWatch("/a", () => undefined);
+  await answer();
+  transport.last.handlers.closed(null);
+  await timers.advance(0);
+  accept();
+  await timers.advance(client.sessionTimeoutMs / 8 + 50);
+  expect(client.state).toBe("connected");
+});
+
+test("an unanswered ping is not followed by one each second", async () => {
+  const { transport, timers } = await writer();
+  await timers.advance(3900);
+  expect(transport.last.takeRequests()).toMatchObject([{ op: OpCode.delete }, { op: OpCode.ping }]);
+});
+
 test("the syncs of a lock overtake a write that waits for a read", async () => {
   const { client, transport, timers, answer } = await writer();
   await answer();

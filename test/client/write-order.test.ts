@@ -1,6 +1,7 @@
 /** Which unanswered reads hold back a write of an exactly-once client. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { EnsembleClient } from "../../src/client/index.ts";
+import { ReadIndex } from "../../src/client/session/overtaken-reads.ts";
 import { ErrorCode } from "../../src/wire/index.ts";
 import { openClient } from "./support/fake-client.ts";
 import { acceptedWithKey, reply } from "./support/server-bytes.ts";
@@ -73,4 +74,11 @@ test.each([
 test("a write leaves with the last reply that it could change, and nothing overtakes it", async () => {
   const lines = ["get /a", "set /b", "get /a", "get /c", "set /a", "get /d", "set /c"];
   expect(await batchesOf(...lines)).toEqual([4, 0, 0, 2, 1, 0, 0]);
+});
+
+test("a write is looked up once, however many replies it waits for", async () => {
+  const lookUp = vi.spyOn(ReadIndex.prototype, "lastChangedBy");
+  onTestFinished(() => lookUp.mockRestore());
+  expect(await batchesOf("get /b", "get /c", "get /a", "multiSet /a")).toEqual([3, 0, 0, 1]);
+  expect(lookUp).toHaveBeenCalledOnce();
 });

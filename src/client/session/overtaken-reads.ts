@@ -7,48 +7,74 @@ const SEQUENCE_DIGITS = /\d{10}$/u;
 /** Any write may change the usage that these znodes report. */
 const QUOTA_PREFIX = "/zookeeper/quota/";
 
-type Reads = Set<SessionRequest>;
+/** A read depends on paths and on prefixes of paths. No path contains this mark of a prefix. */
+const PREFIX_MARK = "\0";
 
 /** Unanswered reads by what they depend on. No method's cost grows with their number. */
 export class ReadIndex {
-  readonly #byPath = new Map<string, Reads>();
-  /** The reads that depend on all paths with a prefix, by its length and then by the prefix. */
-  readonly #byPrefix = new Map<number, Map<string, Reads>>();
+  readonly #lastPositions = new Map<string, number>();
+  readonly #prefixLengths = new Set<number>();
 
-  /** Adds or removes a request, if it is a read. */
-  update(read: SessionRequest, change: "add" | "delete"): void {
-    if (!isReadOp(read.op)) return;
-    const { path = CONFIG_PATH } = read;
-    const update = (table: Map<string, Reads>, key: string): void => {
-      const reads = table.get(key) ?? new Set();
-      reads[change](read);
-      if (reads.size > 0) table.set(key, reads);
-      else table.delete(key);
-    };
-    update(this.#byPath, path);
-    if (SEQUENCE_DIGITS.test(path)) update(this.#byPath, path.replace(SEQUENCE_DIGITS, ""));
-    const prefix = prefixOf(read, path);
-    if (prefix === undefined) return;
-    const table = this.#byPrefix.get(prefix.length) ?? new Map<string, Reads>();
-    update(table, prefix);
-    if (table.size > 0) this.#byPrefix.set(prefix.length, table);
-    else this.#byPrefix.delete(prefix.length);
+  /** Positions must ascend. Requests other than reads are ignored. */
+  add(request: SessionRequest, position: number): void {
+    for (const key of keysOfRead(request, this.#prefixLengths))
+      this.#lastPositions.set(key, position);
   }
 
-  /** Returns some of the reads that a write could change; undefined if there are none. */
-  changedBy({ op, path: own, ops }: SessionRequest): ReadonlySet<SessionRequest> | undefined {
-    const isUpdate = op === OpCode.setData || op === OpCode.setACL;
-    for (const { type, path } of ops ?? [{ type: isUpdate ? "setData" : "other", path: own }]) {
-      // A reconfiguration changes a znode whose path depends on the chroot.
-      if (path === undefined) return this.#byPath.values().next().value;
-      if (type === "check") continue;
-      let reads = this.#byPath.get(path);
-      if (type !== "setData") reads ??= this.#byPath.get(parentPath(path));
-      for (const [length, table] of this.#byPrefix) reads ??= table.get(path.slice(0, length));
-      if (reads !== undefined) return reads;
-    }
-    return undefined;
+  /** Removes the oldest request. */
+  delete(request: SessionRequest, position: number): void {
+    for (const key of keysOfRead(request, this.#prefixLengths))
+      if (this.#lastPositions.get(key) === position) this.#lastPositions.delete(key);
+    if (this.#lastPositions.size === 0 && this.#prefixLengths.size > 0) this.#prefixLengths.clear();
   }
+
+  /** Returns the position of the last read that a write could change; -1 without one. */
+  lastChangedBy(write: SessionRequest): number {
+    const keys = keysOfWrite(write, this.#prefixLengths);
+    return keys.reduce((last, key) => Math.max(last, this.#lastPositions.get(key) ?? -1), -1);
+  }
+}
+
+export function findOvertakenReads(sent: readonly SessionRequest[]): Set<SessionRequest> {
+  const [found, changed, prefixLengths] = [
+    new Set<SessionRequest>(),
+    new Set<string>(),
+    new Set<number>(),
+  ];
+  const all = sent.map((request) => ({ request, keys: keysOfRead(request, prefixLengths) }));
+  for (const { request, keys } of all.toReversed()) {
+    if (keys.some((key) => changed.has(key))) found.add(request);
+    if (isWriteOp(request.op))
+      for (const key of keysOfWrite(request, prefixLengths)) changed.add(key);
+  }
+  return found;
+}
+
+/** Returns what a write could change: paths, and their prefixes of the given lengths. */
+function keysOfWrite(
+  { op, path = CONFIG_PATH, ops }: SessionRequest,
+  prefixLengths: Iterable<number>,
+): string[] {
+  const keys: string[] = [];
+  const type = op === OpCode.setData || op === OpCode.setACL ? "setData" : "other";
+  for (const one of ops ?? [{ type, path }]) {
+    if (one.type === "check") continue;
+    keys.push(one.path);
+    if (one.type !== "setData") keys.push(parentPath(one.path));
+    for (const length of prefixLengths) keys.push(PREFIX_MARK + one.path.slice(0, length));
+  }
+  return keys;
+}
+
+/** Returns what a read depends on, and adds the length of its prefix, if it has one. */
+function keysOfRead(read: SessionRequest, prefixLengths: Set<number>): string[] {
+  if (!isReadOp(read.op)) return [];
+  const { path = CONFIG_PATH } = read;
+  const keys = SEQUENCE_DIGITS.test(path) ? [path, path.replace(SEQUENCE_DIGITS, "")] : [path];
+  const prefix = prefixOf(read, path);
+  if (prefix === undefined) return keys;
+  prefixLengths.add(prefix.length);
+  return [...keys, PREFIX_MARK + prefix];
 }
 
 function prefixOf({ op, watch }: SessionRequest, path: string): string | undefined {
@@ -61,19 +87,4 @@ function prefixOf({ op, watch }: SessionRequest, path: string): string | undefin
     watch !== undefined && "kind" in watch && watch.kind === "persistentRecursive";
   if (op !== OpCode.getAllChildrenNumber && !isRecursive) return undefined;
   return path === "/" ? path : `${path}/`;
-}
-
-export function findOvertakenReads(sent: readonly SessionRequest[]): Reads {
-  const [found, index] = [new Set<SessionRequest>(), new ReadIndex()];
-  for (const request of sent) {
-    index.update(request, "add");
-    if (!isWriteOp(request.op)) continue;
-    for (let reads = index.changedBy(request); reads; reads = index.changedBy(request)) {
-      for (const read of reads) {
-        found.add(read);
-        index.update(read, "delete");
-      }
-    }
-  }
-  return found;
 }

@@ -11,7 +11,7 @@ import { ReadIndex } from "./overtaken-reads.ts";
 import type { RequestQueueOptions, SentWrite, SessionRequest } from "./session-request.ts";
 
 /** A request, and what is known of it. Times are of the clock of `Session`. */
-export interface Entry {
+interface Entry {
   readonly request: SessionRequest;
   readonly submittedMs: number;
   /** How many connections the request was sent on. */
@@ -50,6 +50,9 @@ export class RequestQueue {
   /** Covers the first `#indexedCount` sent requests. It grows on demand, so only writes pay for it. */
   #index = new ReadIndex();
   #indexedCount = 0;
+  #answeredCount = 0;
+  /** A write that waits is checked again at each reply. This holds until a request is sent. */
+  #checked: { readonly write: SessionRequest; readonly lastRead: number } | undefined;
   #repliedMs = -Infinity;
 
   constructor(options: RequestQueueOptions) {
@@ -114,9 +117,14 @@ export class RequestQueue {
   /** Whether a write could change the result of a read that awaits its reply. */
   couldChangeRead(write: SessionRequest): boolean {
     if (this.#sentReads === 0) return false;
-    while (this.#indexedCount < this.#sent.length)
-      this.#index.update(this.#sent.at(this.#indexedCount++)!.request, "add");
-    return this.#index.changedBy(write) !== undefined;
+    if (this.#checked?.write !== write) {
+      for (; this.#indexedCount < this.#sent.length; this.#indexedCount++) {
+        const { request } = this.#sent.at(this.#indexedCount)!;
+        this.#index.add(request, this.#answeredCount + this.#indexedCount);
+      }
+      this.#checked = { write, lastRead: this.#index.lastChangedBy(write) };
+    }
+    return this.#checked.lastRead >= this.#answeredCount;
   }
 
   get hasOnlySentReads(): boolean {
@@ -166,8 +174,9 @@ export class RequestQueue {
     if (isReadOp(first.request.op)) this.#sentReads -= 1;
     if (this.#indexedCount > 0) {
       this.#indexedCount -= 1;
-      this.#index.update(first.request, "delete");
+      this.#index.delete(first.request, this.#answeredCount);
     }
+    this.#answeredCount += 1;
     this.#bytes -= first.request.body.length;
     return first;
   }
@@ -221,6 +230,7 @@ export class RequestQueue {
 
   #keepSent({ request, submittedMs, sends }: Entry, sentMs: number): number {
     if (isReadOp(request.op)) this.#sentReads += 1;
+    this.#checked = undefined;
     const xid = request.sent?.xid ?? this.takeXid();
     this.#sent.push({ request, submittedMs, sends: sends + 1, xid, sentMs });
     return xid;

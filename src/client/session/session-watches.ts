@@ -20,6 +20,10 @@ export class SessionWatches {
   #unanswered = 0;
   #bytesMax = SET_WATCHES_BYTES_MAX;
 
+  get isRestoring(): boolean {
+    return this.#unanswered > 0;
+  }
+
   disconnected(): void {
     // The requests may be above the server's limit, and would then end every connection.
     if (this.#unanswered > 0) this.#bytesMax = Math.max(SET_WATCHES_BYTES_MIN, this.#bytesMax / 4);

@@ -77,10 +77,11 @@ export class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#heartbeat = new Heartbeat(options.sessionTimeoutMs, options.pace, this.lease);
     this.#steps = new StepDeadlines(options.connectTimeoutMs);
     this.credentials = new Credentials(options.auth);
     this.#queue = new RequestQueue(options);
+    const parts = { lease: this.lease, queue: this.#queue, watches: this.watches };
+    this.#heartbeat = new Heartbeat(options.sessionTimeoutMs, options.pace, parts);
     this.#recovery = new WriteRecovery(this.#queue, this.identity, options.recoveryAttemptsMax);
   }
 
@@ -261,7 +262,7 @@ export class Session {
       const share = this.#requestedMs === -Infinity ? 0 : (this.#options.handshakeShare ?? 0);
       this.#steps.timedOut(this.timeoutMs * share);
     } else if (this.#phase === "active" && this.#closeXid === 0) {
-      const silentMs = this.#heartbeat.silentMs(nowMs, this.#queue.oldestSent);
+      const silentMs = this.#heartbeat.silentMs(nowMs);
       if (silentMs !== null) {
         this.#disconnect(`the server did not respond for ${Math.round(silentMs)} ms`);
         if (this.isExactlyOnce) this.#steps.hurry();
@@ -278,7 +279,7 @@ export class Session {
     if (this.hasEnded) return Infinity;
     const [queue, stepMs] = [this.#queue, Math.min(this.#steps.dueMs, this.#steps.giveUpMs)];
     if (this.#phase !== "active") return Math.min(stepMs, queue.oldestWaitingMs() + this.timeoutMs);
-    const beatMs = this.#heartbeat.deadlineMs(this.#writer.lastWriteMs, queue.oldestSent);
+    const beatMs = this.#heartbeat.deadlineMs(this.#writer.lastWriteMs);
     return this.#closeXid === 0 ? Math.min(stepMs, beatMs) : stepMs;
   }
 

@@ -341,11 +341,20 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   socketClosed(): void {
     if (this.#stage === "open") this.#gate.metrics.connectionsDropped += 1;
+    if (this.#hasUnreadClose()) this.#gate.endLocal(this);
     this.#stage = "closing";
     this.meter.close();
     this.#gate.authenticator.sessionKeys.release(this);
     this.#pending.abandon();
     this.#gate.closed(this);
+  }
+
+  /** Whether the client has left while its closeSession waited behind delayed requests. */
+  #hasUnreadClose(): boolean {
+    const { lastHeld } = this.frames;
+    if (lastHeld?.length !== 8 || lastHeld.readInt32BE(4) !== OpCode.closeSession) return false;
+    const maySubmit = this.isOpen && this.identity.isAdmitted && !this.isMovedAway;
+    return maySubmit && !this.frames.isHeld(PauseReason.corked | PauseReason.handOver);
   }
 
   #receiveRequest(buffer: Buffer, offset: number, end: number): void {

@@ -15,9 +15,13 @@ import type { ClientSocket } from "../net/client-socket.ts";
 /** Output of this size is flushed mid-turn, so that the next client can reuse the buffer. */
 const EARLY_FLUSH_BYTES = 32 * 1024;
 
-/** Input that is read while only output holds it back, so that pings are still noticed. */
-const READ_AHEAD_BYTES = 32 * 1024;
-const LENGTH_BYTES = 4;
+/**
+ * Behind a backlog or a rate limit, input is read ahead, so that pings and closeSession are noticed:
+ * this much, and this fraction of the backlog.
+ */
+const READ_AHEAD = { bytes: 32 * 1024, fraction: 1 / 8 };
+/** The memory of a held frame besides its bytes. */
+const FRAME_EXTRA_BYTES = 100;
 
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const PauseReason = {
@@ -192,13 +196,19 @@ export class FramedSocket {
     return this.#isEnded;
   }
 
-  isHeld(reason: PauseReason): boolean {
-    return (this.#holds & reason) !== 0;
+  /** Whether any of these `PauseReason` bits is set. */
+  isHeld(reasons: number): boolean {
+    return (this.#holds & reasons) !== 0;
   }
 
   /** Whether a frame is incomplete or held back, or may wait in the paused socket. */
   get hasInput(): boolean {
     return this.#isPaused || this.#held.length > 0 || this.#decoder.pendingBytes > 0;
+  }
+
+  /** The newest frame that is held back. */
+  get lastHeld(): Buffer | undefined {
+    return this.#held.length > 0 ? this.#held.at(this.#held.length - 1) : undefined;
   }
 
   /** Whether output waits for the client to read. */
@@ -306,7 +316,7 @@ export class FramedSocket {
     if (this.#isEnded) return;
     if (this.#held.length > 0 || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
       this.#held.push(Buffer.from(buffer.subarray(offset, end)));
-      this.#heldBytes += LENGTH_BYTES + end - offset;
+      this.#heldBytes += FRAME_EXTRA_BYTES + end - offset;
     } else {
       this.#receiver.receiveFrame(buffer, offset, end);
     }
@@ -320,7 +330,7 @@ export class FramedSocket {
       for (let frame = held.peek(); frame !== undefined; frame = held.peek()) {
         if (this.#isEnded || this.#isBlocked() || !this.#admit(frame, 0, frame.length)) break;
         held.shift();
-        this.#heldBytes -= LENGTH_BYTES + frame.length;
+        this.#heldBytes -= FRAME_EXTRA_BYTES + frame.length;
         this.#receiver.receiveFrame(frame, 0, frame.length);
       }
     } catch (error) {
@@ -371,8 +381,9 @@ export class FramedSocket {
   }
 
   #readsAhead(): boolean {
-    const hasRoom = this.#heldBytes + this.#decoder.pendingBytes < READ_AHEAD_BYTES;
-    return this.#holds === 0 && hasRoom;
+    const bytesMax = READ_AHEAD.bytes + this.#counted.owedBytes * READ_AHEAD.fraction;
+    const hasRoom = this.#heldBytes + this.#decoder.pendingBytes < bytesMax;
+    return (this.#holds & ~PauseReason.delayed) === 0 && hasRoom;
   }
 
   #refuse(error: unknown): void {

@@ -47,7 +47,7 @@ export class SlowConnections {
       const { frames } = connection;
       if (!frames.hasInput && connection.pendingCount === 0) continue;
       if (!connection.isOpen || !connection.identity.isAdmitted) continue;
-      if (frames.isHeld(PauseReason.lease) || frames.isHeld(PauseReason.corked)) continue;
+      if (frames.isHeld(PauseReason.lease | PauseReason.corked)) continue;
       const wait = former.get(connection) ?? {
         input: 0,
         output: Infinity,

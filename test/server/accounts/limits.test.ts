@@ -152,6 +152,14 @@ describe("An identity above its rate", () => {
     expect(read(open()).received).toEqual(replies(1));
   });
 
+  test.each([true, false])("that hangs up ends its session only if it asked to: %s", (hasAsked) => {
+    limit("requestsPerSecond=1");
+    const client = read(open(), 5);
+    client.request(6, hasAsked ? OpCode.closeSession : OpCode.whoAmI, () => undefined);
+    client.hangUp();
+    expect(server.sent.includes("request closeSession")).toBe(hasAsked);
+  });
+
   test("confirms a lease at once, but not without bound", () => {
     limit("requestsPerSecond=1");
     read(open(), 5);
