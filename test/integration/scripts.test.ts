@@ -64,6 +64,16 @@ describe("lock", () => {
     expect(children.map((name) => `/taken/${name}`)).toEqual([hold.path]);
   });
 
+  test("outwaits --timeout while a throttling server answers", async () => {
+    const limited = await TestEnsemble.start(1, {
+      maxSessionTimeout: 60_000,
+      "ensemble.limits.bytesPerSecond": 1,
+    });
+    onTestFinished(() => limited.dispose());
+    const line = "lock /a/b --timeout 5s --session-timeout 16s";
+    expect(await new ScriptSite(limited.connectString()).run(line, "exit 42")).toEqual([42, ""]);
+  });
+
   test("gives its input, its words as they are, and a growing token to the command", async () => {
     const before = await new Lock(client, "/io").run(({ token }) => token);
     const script = 'cat; echo "$0 $ENSEMBLE_LOCK_TOKEN"';

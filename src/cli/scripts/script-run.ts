@@ -17,6 +17,8 @@ import { ScriptError, describeLoss, exitCodeOfOutcome } from "./script-error.ts"
 const STOP_SIGNALS: ReadonlySet<unknown> = new Set(["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]);
 /** A command starts only with a lease that is younger than this part of the session timeout. */
 const FRESH_LEASE_FRACTION = 1 / 3;
+/** With a tight lease, the client leaves a silent server within this part of the session timeout. */
+const SILENCE_FRACTION_MAX = 1 / 5;
 
 export class ScriptRun {
   readonly client: EnsembleClient;
@@ -100,7 +102,12 @@ export class ScriptRun {
   async ask<T>(requests: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { server, timeout } = this.#call.flags;
     const ms = readMs("--timeout", timeout);
-    const answer = await this.#within(ms, requests);
+    // A server that keeps this client for so long is answering, although it may throttle.
+    let isAnswering =
+      this.client.state === "connected" &&
+      ms >= this.client.sessionTimeoutMs * SILENCE_FRACTION_MAX;
+    const forget = this.client.onState(() => (isAnswering = false));
+    const answer = await this.#within(ms, requests, () => isAnswering).finally(forget);
     if (answer !== null) return answer.value;
     const message = `No server of '${server}' answered within ${ms} ms: see 'ensemble status'`;
     throw new ScriptError("failed", message);
@@ -144,22 +151,25 @@ export class ScriptRun {
     throw new ScriptError("failed", describeLoss(path, hold.signal.reason));
   }
 
-  /** Returns the value of `work`; null if it takes longer than `limitMs`. */
+  /** Returns the value of `work`; null if it takes longer than `limitMs`, which `isRenewed` repeats. */
   async #within<T>(
     limitMs: number | null,
     work: (signal: AbortSignal) => Promise<T>,
+    isRenewed = (): boolean => false,
   ): Promise<{ readonly value: T } | null> {
     const limit = new AbortController();
-    const end = (): void => limit.abort();
-    const timer = limitMs === null ? undefined : setTimeout(end, limitMs);
+    const check = (): void => {
+      if (!isRenewed()) limit.abort();
+    };
+    const timer = limitMs === null ? undefined : setInterval(check, limitMs);
     try {
       return { value: await unlessAborted(this.stop, work(limit.signal)) };
     } catch (error) {
       if (limit.signal.aborted && !this.stop.aborted) return null;
       throw error;
     } finally {
-      clearTimeout(timer);
-      end();
+      clearInterval(timer);
+      limit.abort();
     }
   }
 }
