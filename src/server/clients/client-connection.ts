@@ -341,7 +341,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   socketClosed(): void {
     if (this.#stage === "open") this.#gate.metrics.connectionsDropped += 1;
-    if (this.#hasUnreadClose()) this.#gate.endLocal(this);
+    if (this.#awaitsClose()) this.#gate.closeAbandoned?.(this);
     this.#stage = "closing";
     this.meter.close();
     this.#gate.authenticator.sessionKeys.release(this);
@@ -349,12 +349,14 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.#gate.closed(this);
   }
 
-  /** Whether the client has left while its closeSession waited behind delayed requests. */
-  #hasUnreadClose(): boolean {
+  /** Whether its last request is an unanswered closeSession. */
+  #awaitsClose(): boolean {
+    // Only an answered handshake proves the session.
+    if (this.frames.isHeld(PauseReason.connecting)) return false;
     const { lastHeld } = this.frames;
-    if (lastHeld?.length !== 8 || lastHeld.readInt32BE(4) !== OpCode.closeSession) return false;
-    const maySubmit = this.isOpen && this.identity.isAdmitted && !this.isMovedAway;
-    return maySubmit && !this.frames.isHeld(PauseReason.corked | PauseReason.handOver);
+    const type =
+      lastHeld?.length === 8 ? lastHeld.readInt32BE(4) : this.#pending.all().at(-1)?.type;
+    return type === OpCode.closeSession && this.identity.isAdmitted && !this.isMovedAway;
   }
 
   #receiveRequest(buffer: Buffer, offset: number, end: number): void {

@@ -61,6 +61,8 @@ export interface ConnectionGate<Connection> {
   submit(connection: Connection, request: PendingRequest, body: Buffer): void;
   /** Ends the client's session without waiting for a transaction: a local or a refused one. */
   endLocal(connection: Connection): void;
+  /** Ends the session of a connection that was closed before its closeSession was answered. */
+  closeAbandoned?(connection: Connection): void;
   sync(connection: Connection, path: string): void;
   touch(connection: Connection): void;
   /** Handles the start of a stream: four letters in `word`, and the bytes after them in `rest`. */

@@ -272,6 +272,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.endLocal(connection);
   }
 
+  closeAbandoned(connection: ClientConnection): void {
+    this.sessions.closeAbandoned(connection);
+  }
+
   sync(connection: ClientConnection, path: string): void {
     this.#rounds.sendBefore(connection);
     this.#router.sync(connection, path);

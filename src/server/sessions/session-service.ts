@@ -86,6 +86,8 @@ export const MOVE_CXID = -118;
 
 /** The most local sessions that one turn ends. After an election, dead ones expire together. */
 const EXPIRED_PER_TURN_MAX = 250;
+/** A closeSession that was submitted has usually been applied by then. */
+const REPEAT_CLOSE_MS = 1000;
 const LEASE_CHECK_EVERY_MS = 50;
 
 const noBody = Buffer.alloc(0);
@@ -102,6 +104,8 @@ export class SessionService {
   readonly #opening = new Map<bigint, ClientConnection>();
   /** Connections that wait for the leader's answer about their session, one per question. */
   readonly #revalidating = new Map<bigint, ClientConnection[]>();
+  /** When to repeat each closeSession whose client is gone. This outlasts a change of the role. */
+  readonly #abandonedCloses = new Map<bigint, number>();
   readonly #touches = new SessionTouches();
   #isReadOnly = false;
   #hasLocalOverdue = false;
@@ -262,6 +266,11 @@ export class SessionService {
     this.#serving.delete(sessionId);
   }
 
+  /** Repeats a closeSession that was held back, or may be lost with its leader. */
+  closeAbandoned({ sessionId }: ClientConnection): void {
+    this.#abandonedCloses.set(sessionId, this.#clock.monotonicMs() + REPEAT_CLOSE_MS);
+  }
+
   /** True if a session is global, or local to this server. */
   knows(sessionId: bigint): boolean {
     return this.#local.has(sessionId) || this.#host.globalSessions().has(sessionId);
@@ -337,6 +346,7 @@ export class SessionService {
   /** Ends the sessions whose time is up. Call at each turn in which clients are served. */
   tick(closingCost: (sessionId: bigint) => number): void {
     const { isIsolated, awaitsLearners } = this.#host.contact;
+    if (this.#abandonedCloses.size > 0 && !isIsolated && !this.#isReadOnly) this.#repeatCloses();
     const isDue = this.#clock.isDue(this.#leading !== undefined && (isIsolated || awaitsLearners));
     if (!isDue && !this.#hasLocalOverdue && this.#leading?.hasOverdue !== true) return;
     for (const { sessionId, timeoutMs } of this.#touches.takeLocal()) {
@@ -410,6 +420,15 @@ export class SessionService {
     if (waiting.length === 0) this.#revalidating.delete(sessionId);
     if (connection?.isConnecting !== true) return;
     this.#finishReopen(connection, reader.readBool() ? moveZxid : undefined);
+  }
+
+  #repeatCloses(): void {
+    let count = 0;
+    for (const [sessionId, dueMs] of this.#abandonedCloses) {
+      if (dueMs > this.#clock.monotonicMs() || ++count > EXPIRED_PER_TURN_MAX) return;
+      this.#abandonedCloses.delete(sessionId);
+      if (this.knows(sessionId)) this.end(sessionId);
+    }
   }
 
   #reopen(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {

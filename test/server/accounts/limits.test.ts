@@ -156,7 +156,8 @@ describe("An identity above its rate", () => {
     limit("requestsPerSecond=1");
     const client = read(open(), 5);
     client.request(6, hasAsked ? OpCode.closeSession : OpCode.whoAmI, () => undefined);
-    client.hangUp();
+    client.disconnect();
+    pass(1000);
     expect(server.sent.includes("request closeSession")).toBe(hasAsked);
   });
 

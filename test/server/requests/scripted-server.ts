@@ -333,11 +333,6 @@ export class ScriptedClient {
     this.#connection.destroy();
   }
 
-  /** The client closes its socket. */
-  hangUp(): void {
-    this.#socket.emit("close");
-  }
-
   request(xid: number, type: number, write: (writer: JuteWriter) => void): void {
     this.#send((writer) => {
       writer.writeInt(xid);
