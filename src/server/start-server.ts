@@ -223,7 +223,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     memory,
     metrics: metricsService,
   });
-  const election = createElectionNetwork({ ...parts, failed: reject }, replica, reach);
+  const election = createElectionNetwork({ ...parts, failed: reject }, processor, reach);
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(processor, config, clock);
@@ -363,7 +363,7 @@ function createReaper(
 
 function createElectionNetwork(
   context: MemberContext & Pick<ElectionNetworkOptions, "anomalies" | "failed">,
-  replica: Replica,
+  { replica, authenticator: { sessionKeys } }: RequestProcessor,
   reach: PeerReachability,
 ): ElectionNetwork | undefined {
   const { config, sid, view, lookup, logger, anomalies, failed } = context;
@@ -375,6 +375,7 @@ function createElectionNetwork(
     address: formatAddress(own),
     peers: view.electionEndpoints,
     takesJoiners: config.takesJoiners,
+    hasSessionKeys: sessionKeys.hasFile,
     connectTimeoutMs: config.electionConnectTimeoutMs,
     tcpKeepAlive: config.tcpKeepAlive,
     lookup,
@@ -386,6 +387,7 @@ function createElectionNetwork(
     received: (from, notification) => {
       if (notification.leader !== DISPLACED_VOTE)
         reach.heard(from, capabilitiesOf(notification).toleratesProbes);
+      sessionKeys.hasPeerFile ||= notification.hasSessionKeys === true;
       replica.receiveNotification(from, notification);
     },
   });

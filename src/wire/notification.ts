@@ -21,6 +21,7 @@ const EXTENSIONS = [
   "hasLeases",
   "isMutual",
   "isJoining",
+  "hasSessionKeys",
 ] as const;
 
 type VoteExtensions = Pick<ServerExtensions, (typeof EXTENSIONS)[number]>;

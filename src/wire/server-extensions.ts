@@ -89,6 +89,8 @@ export interface ServerExtensions {
   readonly committedZxid?: bigint | undefined;
   /** Sent with a vote: the sender has a role, but does not serve in it yet. @default false */
   readonly isJoining?: boolean | undefined;
+  /** Sent with a vote: the sender has a session key file. @default false */
+  readonly hasSessionKeys?: boolean | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -163,7 +165,7 @@ const memory: Codec<readonly MemoryLimit[]> = {
       .map(([sid, mib]) => ({ sid, mib: checked(mib, (n) => n > 0, "memory limit", " MiB") })),
 };
 
-/** The number of each field's bit, and its codec. A new field goes last: old servers stop there. */
+/** The number of each field's bit, and its codec. New bytes go last: old servers stop there. */
 const FIELDS: Fields = {
   knowsHandOver: [0, flag],
   ensembleId: [1, id],
@@ -183,6 +185,7 @@ const FIELDS: Fields = {
   hasTtlNodes: [15, flag],
   leastFrameBytes: [16, limit],
   inheritance: [17, pairs],
+  hasSessionKeys: [18, flag],
   movesLoggedSince: [20, int],
   retainsClients: [21, flag],
   unconfirmedPings: [24, int],

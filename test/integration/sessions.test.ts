@@ -2,8 +2,9 @@
  * Sessions on a real ensemble: they outlive connections and servers, expire after their timeout,
  * and belong to one connection at a time.
  */
+import { appendFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { SessionState } from "../../src/client/index.ts";
 import { CreateMode, ErrorCode, EventType, OpCode } from "../../src/wire/index.ts";
 import type { ConnectResponse } from "../../src/wire/index.ts";
@@ -100,15 +101,6 @@ describe("A session", () => {
     }
     expect((await client.call(1, OpCode.exists, body.read("/"))).err).toBe(ErrorCode.ok);
     await client.destroy();
-  });
-
-  test("is not called expired for a password that another server's key may have issued", async () => {
-    const { client, session } = await RawClient.open(port(leader));
-    const keyed = { sessionId: session.sessionId, password: Buffer.from("0123456789abcdef") };
-    for (const id of ensemble.ids)
-      await expect(RawClient.open(port(id), keyed)).rejects.toThrow(/closed/u);
-    await client.call(1, OpCode.closeSession);
-    expect((await RawClient.open(port(leader), keyed)).session.timeoutMs).toBe(0);
   });
 
   test("expires when its client disappears, and its ephemeral nodes are deleted", async () => {
@@ -324,4 +316,26 @@ describe("A session", () => {
     expect(states).not.toContain("expired");
     await client.close();
   });
+});
+
+test("A member without the others' key file calls only an ended session expired", async () => {
+  const ensemble = await TestEnsemble.layOut(3, { maxSessionTimeout: 300_000 });
+  onTestFinished(() => ensemble.dispose());
+  const keys = `${ensemble.folder}/keys`;
+  writeFileSync(keys, "a".repeat(64));
+  for (const id of [1, 2])
+    appendFileSync(ensemble.member(id).zooCfgPath, `\nensemble.session.keyFile=${keys}\n`);
+  await ensemble.start("ensemble");
+  const { session } = await RawClient.open(ensemble.clientPort(1), { timeoutMs: 300_000 });
+  const resume = (id: number) =>
+    RawClient.open(ensemble.clientPort(id), {
+      sessionId: session.sessionId,
+      password: session.password,
+    });
+  await expect(resume(3)).rejects.toThrow("closed");
+  await ensemble.stop(3);
+  await ensemble.start("ensemble", 3);
+  await expect(resume(3)).rejects.toThrow("closed");
+  await (await resume(2)).client.call(1, OpCode.closeSession);
+  await expect.poll(async () => (await resume(3)).session.timeoutMs).toBe(0);
 });

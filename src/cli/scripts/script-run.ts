@@ -17,7 +17,7 @@ import { ScriptError, describeLoss, exitCodeOfOutcome } from "./script-error.ts"
 const STOP_SIGNALS: ReadonlySet<unknown> = new Set(["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]);
 /** A command starts only with a lease that is younger than this part of the session timeout. */
 const FRESH_LEASE_FRACTION = 1 / 3;
-/** With a tight lease, the client leaves a silent server within this part of the session timeout. */
+/** A tight lease leaves a silent server within this part of the session timeout. */
 const SILENCE_FRACTION_MAX = 1 / 5;
 
 export class ScriptRun {
@@ -151,7 +151,7 @@ export class ScriptRun {
     throw new ScriptError("failed", describeLoss(path, hold.signal.reason));
   }
 
-  /** Returns the value of `work`; null if it takes longer than `limitMs`, which `isRenewed` repeats. */
+  /** Returns the value of `work`; null after `limitMs`, which starts again while `isRenewed`. */
   async #within<T>(
     limitMs: number | null,
     work: (signal: AbortSignal) => Promise<T>,

@@ -47,7 +47,7 @@ export class RequestQueue {
   #bytes = 0;
   #nextXid = 1;
   #sentReads = 0;
-  /** Covers the first `#indexedCount` sent requests. It grows on demand, so only writes pay for it. */
+  /** Covers the first `#indexedCount` sent requests. Only a write makes it grow. */
   #index = new ReadIndex();
   #indexedCount = 0;
   #answeredCount = 0;

@@ -305,6 +305,6 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: null,
     unit: "nodes",
     min: 1,
-    doc: "Maximum container and TTL znodes deleted per minute. Default: no limit (ZooKeeper: 10000).",
+    doc: "Maximum container and TTL znodes deleted per minute. Default: no limit.",
   },
 ];

@@ -7,4 +7,4 @@ export { openKerberos } from "./open-kerberos.ts";
 export { openPeerMechanism } from "./open-peer-mechanism.ts";
 export { checkTokenKeys, openTokens } from "./open-tokens.ts";
 export type { PeerMechanism } from "./peer-mechanism.ts";
-export { SessionKeys, mayBeKeyed } from "./session-keys.ts";
+export { SessionKeys } from "./session-keys.ts";

@@ -11,6 +11,8 @@ const PASSWORD_BYTES = 16;
 const NO_FILE: readonly SessionKey[] = [{ id: ZOOKEEPER_KEY, secret: null }];
 
 export class SessionKeys {
+  /** Whether another server has had a key file since this one started. */
+  hasPeerFile = false;
   readonly #config: Pick<ServerConfig, "file" | "sessionKeyFile">;
   #keys: readonly SessionKey[] = NO_FILE;
   /** The open connections, by the id of the key that issued their password. */
@@ -73,11 +75,6 @@ export class SessionKeys {
     if (password?.length !== PASSWORD_BYTES) return false;
     return this.#keys.some((key) => timingSafeEqual(password, passwordOf(key, sessionId)));
   }
-}
-
-/** False for the filler with which programs provoke ZooKeeper's answer "expired". */
-export function mayBeKeyed(password: Buffer | null): boolean {
-  return password?.length === PASSWORD_BYTES && password.some((byte) => byte !== password[0]);
 }
 
 /** Undefined for an unreadable file: a pod gets a new mount only when it restarts. */

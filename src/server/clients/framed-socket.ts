@@ -1,7 +1,7 @@
 /**
  * A client's socket as a stream of frames in both directions, with limits on buffered data. Frames
  * are delivered one by one. While the owner holds them back, or the client does not read its
- * answers, frames are kept and the socket is soon not read any further. This class does not interpret
+ * answers, frames are kept and the socket is soon paused. This class does not interpret
  * frames. It shows only the first four bytes to the owner, because they may be a four-letter word
  * instead of a frame's length.
  */
@@ -16,7 +16,7 @@ import type { ClientSocket } from "../net/client-socket.ts";
 const EARLY_FLUSH_BYTES = 32 * 1024;
 
 /**
- * Behind a backlog or a rate limit, input is read ahead, so that pings and closeSession are noticed:
+ * Behind a backlog or a rate limit, input is read ahead, to notice pings and closeSession:
  * this much, and this fraction of the backlog.
  */
 const READ_AHEAD = { bytes: 32 * 1024, fraction: 1 / 8 };

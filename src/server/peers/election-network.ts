@@ -37,6 +37,8 @@ export interface ElectionNetworkOptions {
   readonly peers: ReadonlyMap<bigint, Endpoint>;
   /** Whether servers that are not among `peers` may connect. */
   readonly takesJoiners: boolean;
+  /** Told with each vote. @default false */
+  readonly hasSessionKeys?: boolean;
   readonly connectTimeoutMs: number;
   readonly tcpKeepAlive: boolean;
   /** Resolves the host names of peers. @default the system's resolver */
@@ -146,7 +148,8 @@ export class ElectionNetwork {
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
     // It keeps the standing: without one, 0.4.0 takes a member with data for an empty disk.
     const question = { leader: DISPLACED_VOTE, zxid: -1n };
-    const message = encodeNotification({ ...notification, ...(this.#isDisplaced && question) });
+    const vote = { ...notification, hasSessionKeys: this.#options.hasSessionKeys };
+    const message = encodeNotification({ ...vote, ...(this.#isDisplaced && question) });
     const frame = Buffer.allocUnsafe(4 + message.length);
     frame.writeInt32BE(message.length, 0);
     message.copy(frame, 4);

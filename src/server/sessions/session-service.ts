@@ -21,7 +21,7 @@ import {
 import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
 import type { QuorumContact } from "../../zab/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
-import { mayBeKeyed, type SessionKeys } from "../auth/index.ts";
+import type { SessionKeys } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { PauseReason } from "../clients/framed-socket.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
@@ -58,7 +58,6 @@ export interface SessionHost {
 
 export interface SessionServiceOptions {
   readonly sid: bigint;
-  readonly replicated: boolean;
   readonly tickTimeMs: number;
   readonly electionTimeoutMs: number;
   /** Limits on the timeouts that clients get; may change at any time. */
@@ -442,7 +441,7 @@ export class SessionService {
       const reason = `wrong password for session ${formatHex(sessionId)}`;
       this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
       this.#options.metrics.noteRejection("session", connection.remoteAddress);
-      const mayHaveKey = sessionKeys.hasFile || (this.#options.replicated && mayBeKeyed(password));
+      const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasPeerFile;
       if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
       else connection.sendConnectResponse(0n, 0);
       return;
