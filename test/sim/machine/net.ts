@@ -76,7 +76,7 @@ export class Socket extends EventEmitter implements StreamEnd {
     this.#lastActiveMs = this.#nowMs;
     // Only a writer that asks for the end of a write uses its bytes again.
     this.#port.write(done === undefined ? bytes : Buffer.from(bytes));
-    done?.();
+    if (done !== undefined) this.#port.whenWritten(done);
     return this.#port.writableLength < highWaterMark;
   }
 

@@ -72,6 +72,9 @@ class Direction {
   arrivesAtMs = 0;
   isEnded = false;
   needsDrain = false;
+  bytesTaken = 0;
+  /** Callbacks of writes, each with the `bytesTaken` at which its bytes have left the program. */
+  readonly waiting: { readonly atBytes: number; readonly done: () => void }[] = [];
 }
 
 /** One side of a stream, as its program uses it. */
@@ -136,6 +139,13 @@ export class Port {
         this.#push(segment, Math.round(segment.length / rate));
       }
     }
+  }
+
+  /** Calls `done` when all that was written so far has left the program. */
+  whenWritten(done: () => void): void {
+    const { waiting, bytesTaken } = this.#out;
+    if (this.writableLength === 0) done();
+    else waiting.push({ atBytes: bytesTaken + this.writableLength, done });
   }
 
   /** Ends this direction after everything that was written. */
@@ -219,6 +229,11 @@ export class Port {
   #taken(count: number): void {
     const direction = this.#out;
     direction.bytesUnderWay -= count;
+    direction.bytesTaken += count;
+    while ((direction.waiting[0]?.atBytes ?? Infinity) <= direction.bytesTaken) {
+      const { done } = direction.waiting.shift()!;
+      this.#end?.process.later(0, done);
+    }
     if (!direction.needsDrain || this.writableLength > 0) return;
     direction.needsDrain = false;
     const end = this.#end;
@@ -267,8 +282,8 @@ export class Port {
 
   #push(bytes: Buffer | undefined, sendingMs = 0): void {
     const direction = this.#out;
-    const atMs =
-      sendingMs + Math.max(direction.arrivesAtMs, this.#network.nowMs + this.#network.delayMs());
+    const delayMs = this.#network.delayMs() + this.#network.latencyMs(this.local, this.remote);
+    const atMs = sendingMs + Math.max(direction.arrivesAtMs, this.#network.nowMs + delayMs);
     direction.arrivesAtMs = atMs;
     direction.queue.push({ bytes, atMs });
     this.#network.after(atMs - this.#network.nowMs, () => this.deliver());
@@ -280,6 +295,8 @@ export class Tcp {
   whenDelivered: ((from: Address, to: Address) => void) | undefined;
   /** Returns the bandwidth of a stream. */
   bytesPerMs: (from: Address, to: Address) => number = () => Infinity;
+  /** Returns what a stream adds to the delay of each segment. */
+  latencyMs: (from: Address, to: Address) => number = () => 0;
   /** Returns how a dial fails, if it does. Open streams are not affected. */
   failureOf: (from: string, to: Address) => DialFailure | undefined = () => undefined;
   readonly random: Random;
@@ -295,6 +312,8 @@ export class Tcp {
   #nextPort = 40_000;
   /** Whether delays have no more spikes, so that the network is as good as it gets. */
   isCalm = false;
+  /** Whether a process that thaws reads its open streams before new ones, as Node does. */
+  acceptsLast = false;
 
   constructor(scheduler: Scheduler, random: Random, times: NetworkTimes) {
     this.#scheduler = scheduler;
@@ -453,7 +472,9 @@ export class Tcp {
     this.#ports.add(port).add(other);
     port.join(other);
     other.ownedBy(acceptor.process);
-    acceptor.process.enter(() => other.attach(acceptor.accept(other)));
+    const { process } = acceptor;
+    const accept = (): void => other.attach(acceptor.accept(other));
+    process.enter(this.acceptsLast && process.isFrozen ? () => process.later(1, accept) : accept);
     this.after(this.delayMs(), () => {
       end.process.enter(() => {
         if (port.isOpen) end.connected();

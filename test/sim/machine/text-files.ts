@@ -19,9 +19,8 @@ export function writeAtomically(file: string, content: string | Uint8Array): voi
   operations().disk.install(file, content);
 }
 
-export function syncUserFile(): never {
-  throw new Error("A simulated process syncs no files of users");
-}
+/** An installed file is durable already. */
+export const syncUserFile = (): void => undefined;
 
 /** Simulated disks do not tell their free space. */
 export const isDiskFull = (): boolean => false;
