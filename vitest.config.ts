@@ -25,6 +25,7 @@ const SMOKE = [
 const PROOF = [
   "test/sim/**/mutations.test.ts",
   "test/sim/interruptions/*.test.ts",
+  "test/sim/pairs/sweep.test.ts",
   "test/sim/starts/sweep.test.ts",
   "test/sim/servers/incidents.test.ts",
   "test/sim/servers/rare-faults.test.ts",

@@ -43,7 +43,7 @@ release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
 extended console "${vitest[@]}" test/integration/console/*.test.ts
-release all-options "${vitest[@]}" test/integration/all-options.test.ts
+release option-pairs "${vitest[@]}" test/sim/pairs/sweep.test.ts test/integration/option-pairs.test.ts
 
 # Apache ZooKeeper and other programs
 # ZooKeeper's tests restart a server within a 6 s session. Beside the cluster, a start can take longer.
@@ -160,7 +160,7 @@ usual servers-tools 5m21s
 usual servers-operator 3m44s
 usual on-call 7m20s
 usual console 3m31s
-usual all-options 1m11s
+usual option-pairs 2m42s
 usual zookeeper 18m36s
 usual compat-quorum 6m07s
 usual compat-procedures 2m46s

@@ -1,0 +1,53 @@
+/** The options that are compared on and off. A new option needs only its line in `OPTIONS`. */
+import type { ClientOptions } from "../../../src/client/index.ts";
+import type { ZooCfg } from "../../support/ensemble/member-layout.ts";
+
+interface Settings {
+  readonly server?: ZooCfg;
+  readonly client?: ClientOptions;
+}
+
+/** Each server has these files. */
+export const [KEY_FILE, PEM_FILE] = ["/conf/keys", "/conf/server.pem"];
+
+/** Low enough to throttle the workloads. */
+const LIMITS = {
+  "ensemble.limits.requestsPerSecond": 30,
+  "ensemble.limits.bytesPerSecond": 200_000,
+};
+const TLS = {
+  "client.portUnification": true,
+  "ensemble.ssl.required": true,
+  "ssl.keyStore.location": PEM_FILE,
+  "ssl.clientAuth": "none",
+};
+
+export const OPTIONS = {
+  exactlyOnce: { client: { exactlyOnce: true } },
+  rateLimits: { server: LIMITS },
+  memoryGuard: { server: { "ensemble.memoryGuard": true } },
+  quotas: { server: { enforceQuota: true } },
+  sessionKeys: { server: { "ensemble.session.keyFile": KEY_FILE } },
+  tls: { server: TLS, client: { tls: {} } },
+  encryption: { server: { "ensemble.encryption.keyFile": KEY_FILE } },
+  aclInheritance: { server: { "ensemble.acl.inherit": "/app" } },
+  clickhouse: { server: { "ensemble.clickhouse": true } },
+  localSessions: { server: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true } },
+  clientWorkers: { server: { "ensemble.clientWorkers": 2 } },
+} satisfies Record<string, Settings>;
+
+/** Turns off what is on by default. */
+const OFF: ZooCfg = { "ensemble.memoryGuard": false };
+
+export type OptionName = keyof typeof OPTIONS;
+export const OPTION_NAMES = Object.keys(OPTIONS) as OptionName[];
+
+export function settingsOf(on: readonly OptionName[]): Required<Settings> {
+  const all = { server: { ...OFF }, client: {} };
+  for (const name of on) {
+    const { server, client }: Settings = OPTIONS[name];
+    Object.assign(all.server, server);
+    Object.assign(all.client, client);
+  }
+  return all;
+}
