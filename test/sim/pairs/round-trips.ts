@@ -14,9 +14,10 @@ export class RoundTripCounter implements Transport {
   }
 
   readonly connect: Transport["connect"] = (server, handlers) => {
-    const chainLengths = new Map<number, number>();
+    // The handshake does not wait for late replies on the connection that the client has left.
+    const chainLengths = new Map([[0, this.count + 1]]);
     const sent = readFrames((xid, frame) => {
-      if (!isBackground(frame)) chainLengths.set(xid, this.count + 1);
+      if (xid !== 0 && !isBackground(frame)) chainLengths.set(xid, this.count + 1);
     });
     const received = readFrames((xid) => {
       this.count = Math.max(this.count, chainLengths.get(xid) ?? 0);
