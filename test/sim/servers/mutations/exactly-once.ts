@@ -21,7 +21,7 @@ export const exactlyOnceMutations: readonly Mutation[] = [
     defect: "a read is repeated after a later write",
     seenIn,
     override: lostReplies,
-    edits: [{ file: recovery, find: "this.#queue.awaitsRead", replace: "false" }],
+    edits: [{ file: recovery, find: "this.#queue.couldChangeRead(request)", replace: "false" }],
   },
   {
     name: "once-without-sync",
