@@ -46,7 +46,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
       confirmedAtMs: Infinity,
       servingSinceMs: 0,
       isIsolated: false,
-      staleForMs: 0,
+      isStale: false,
       awaitsLearners: false,
     },
     leaseSupport: new LeaseSupport(timing),

@@ -97,8 +97,8 @@ export interface QuorumContact {
   servingSinceMs: number;
   /** Whether a leader hears no quorum, or a learner misses its leader. */
   isIsolated: boolean;
-  /** By how much the lag of a learner in service exceeds `syncLimit`; 0 if it does not. */
-  staleForMs: number;
+  /** Whether the lag of a learner in service exceeds `syncLimit`. */
+  isStale: boolean;
   /** Whether a new leader lacks members that may still serve clients; see `LeaseSupport`. */
   awaitsLearners: boolean;
   /** Set if a quorum has deposed a learner's leader, or if the link to it was closed. */

@@ -529,7 +529,7 @@ export class Peer {
     this.#context.volume.endService();
     this.#search.prepare(reason, role.designated, successor);
     this.#context.hasServed = false;
-    this.#context.contact.staleForMs = 0;
+    this.#context.contact.isStale = false;
     this.#context.leaderZxid = undefined;
     this.#role = undefined;
     this.#vote = undefined;

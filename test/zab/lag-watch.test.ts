@@ -7,7 +7,7 @@ import { activeFollower, z, type ScriptedPeer } from "./scripted-peer.ts";
 function hear(peer: ScriptedPeer, counter: number | undefined, forMs: number): boolean {
   const body = encodeLeaderInfo({ committedZxid: counter && z(1, counter) } as never);
   for (let ms = 0; ms < forMs; ms += 100) peer.receive(1, "ping", 0n, body).wait(100);
-  return peer.peer.contact.staleForMs > 0;
+  return peer.peer.contact.isStale;
 }
 
 function commit(peer: ScriptedPeer, counter: number): void {
@@ -37,5 +37,5 @@ test("a steady short lag, and a leader that names no commit, make nobody stale",
 
 test("the end of the role ends it, so that read-only mode can serve", () => {
   const peer = activeFollower(1);
-  expect([hear(peer, 1, 1100), peer.closed(1).peer.contact.staleForMs]).toEqual([true, 0]);
+  expect([hear(peer, 1, 1100), peer.closed(1).peer.contact.isStale]).toEqual([true, false]);
 });

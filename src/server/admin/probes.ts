@@ -83,7 +83,7 @@ export class Probes {
     if (parts === undefined) return recovering;
     const { peer, isServing } = parts.replica;
     if (isServing) {
-      if (peer.contact.staleForMs > 0) return stale;
+      if (peer.contact.isStale) return stale;
       if (peer.role !== "leading" || !config.replicated || config.leaderServes) return null;
       return {
         code: "not-accepting-clients",

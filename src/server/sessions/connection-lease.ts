@@ -20,6 +20,7 @@ export class ConnectionLease {
   /** A heartbeat that is confirmed, and a later one that may not be. */
   #startMs = 0;
   #pendingMs = 0;
+  #heldSinceMs: number | undefined;
 
   begin(atMs: number): void {
     this.#startMs = atMs;
@@ -37,6 +38,12 @@ export class ConnectionLease {
     if (this.#pendingMs < confirmedAtMs) return false;
     this.#pendingMs = this.#startMs;
     return true;
+  }
+
+  /** Returns for how long no heartbeat has been read, because the connection is held. */
+  noteHold(nowMs: number, isHeld: boolean): number {
+    this.#heldSinceMs = isHeld ? (this.#heldSinceMs ?? nowMs) : undefined;
+    return nowMs - (this.#heldSinceMs ?? nowMs);
   }
 
   hasExpired(nowMs: number, confirmedAtMs: number, timeoutMs: number): boolean {

@@ -179,8 +179,7 @@ export class SessionService {
    * does the same. Call before each output.
    */
   enforceLeases(nowMs: number): void {
-    const { confirmedAtMs, staleForMs } = this.#host.contact;
-    const isStale = staleForMs > 0;
+    const { confirmedAtMs, isStale } = this.#host.contact;
     const isDue = nowMs - this.#leasesCheckedAtMs >= LEASE_CHECK_EVERY_MS;
     const isAtRisk = isStale || isContactLost(nowMs - confirmedAtMs);
     if (!isDue || !(isAtRisk || this.#wasAtRisk)) return;
@@ -190,11 +189,13 @@ export class SessionService {
       const { isLocal, lease, sessionId, frames } = connection;
       const grantedMs = this.#host.globalSessions().get(sessionId) ?? Infinity;
       const timeoutMs = Math.min(connection.timeoutMs, grantedMs);
-      if (isContactLost(staleForMs, timeoutMs)) this.#evict(connection);
+      const isHeld = isStale || (!isLocal && isContactLost(nowMs - confirmedAtMs, timeoutMs));
+      // Pings wait too, while watch events keep the client from timing out.
+      const heldMs = lease.noteHold(nowMs, isHeld);
+      if (isStale && isContactLost(heldMs, timeoutMs)) this.#evict(connection);
       else if (!isLocal && lease.hasExpired(nowMs, confirmedAtMs, timeoutMs))
         this.#evict(connection);
-      else if (isStale || (!isLocal && isContactLost(nowMs - confirmedAtMs, timeoutMs)))
-        frames.hold(PauseReason.lease);
+      else if (isHeld) frames.hold(PauseReason.lease);
       else frames.release(PauseReason.lease);
     }
     for (const connection of [...this.#opening.values(), ...this.#revalidating.values()].flat()) {
@@ -219,7 +220,7 @@ export class SessionService {
     connection.timeoutMs = timeoutMs;
     connection.askedTimeoutMs = request.timeoutMs;
     connection.lease.begin(this.#clock.monotonicMs() - this.#unconfirmedMs());
-    if (this.#host.contact.staleForMs > 0) {
+    if (this.#host.contact.isStale) {
       this.#evict(connection);
       return;
     }
@@ -538,10 +539,9 @@ export class SessionService {
   }
 
   #evict(connection: ClientConnection): void {
-    const message =
-      this.#host.contact.staleForMs > 0
-        ? "Closing client connection: this server lags behind the leader by more than syncLimit"
-        : "Closing client connection: no contact with a quorum";
+    const message = this.#host.contact.isStale
+      ? "Closing client connection: this server lags behind the leader by more than syncLimit"
+      : "Closing client connection: no contact with a quorum";
     this.#options.limitedLog.warn(message, { session: formatHex(connection.sessionId) });
     connection.destroy();
   }

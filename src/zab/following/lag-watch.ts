@@ -28,6 +28,6 @@ export class LagWatch {
     const { contact, history, nowMs, timing } = this.#context;
     while ((this.#awaited.peek()?.zxid ?? Infinity) <= history.last) this.#awaited.shift();
     const lagMs = nowMs - (this.#awaited.peek()?.atMs ?? nowMs);
-    contact.staleForMs = Math.max(0, lagMs - timing.syncLimitTicks * timing.tickMs);
+    contact.isStale = lagMs > timing.syncLimitTicks * timing.tickMs;
   }
 }

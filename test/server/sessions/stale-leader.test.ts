@@ -48,7 +48,7 @@ test("a server that lags too far opens no local session either", () => {
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     limitedLog: nullLogger,
   };
-  const host = { contact: { confirmedAtMs: 0, servingSinceMs: 0, staleForMs: 1 } };
+  const host = { contact: { confirmedAtMs: 0, servingSinceMs: 0, isStale: true } };
   const sessions = new SessionService(options as never, host as never);
   let isClosed = false;
   const connection = {

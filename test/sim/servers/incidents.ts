@@ -7,7 +7,7 @@ import { Violation } from "../violation.ts";
 import type { SimOptions } from "./options.ts";
 import type { SimClient } from "./sim-client.ts";
 import { createStage, fillDisks, freeze, isolate, lan, manualSettings } from "./stage.ts";
-import { saturate, stallDisks, type Stage } from "./stage.ts";
+import { saturate, stallDisks, throttle, type Stage } from "./stage.ts";
 import type { Server, World } from "./world.ts";
 
 interface Incident {
@@ -64,6 +64,21 @@ function outrun(stage: Stage, slow: Server, behind: readonly Server[]): void {
   });
   const isLagging = (): boolean => behind.every(({ isServing }) => isServing);
   expectBy(stage, 15_500, "lag is bounded", () => isLagging() && !have().includes(true));
+}
+
+/** Keeps a follower 11 s behind. Watch events reach its client, which so never times out. */
+function lagSteadily(stage: Stage): void {
+  const { world, leader, others } = stage;
+  const [writer, watcher] = [clientsAt(stage, leader)[0]!, clientsAt(stage, others[0]!)[0]!];
+  const paths = Array.from({ length: 300 }, (_, index) => `/watched-${index}`);
+  const node = { data: "x".repeat(100_000), isEphemeral: false, isSequential: false };
+  throttle(world, [others[0]!], 1_000, 30_000);
+  for (const [index, path] of paths.entries()) {
+    watcher.process.enter(() => watcher.read({ kind: "exists", path, watch: true }));
+    world.scheduler.after(100 * Math.max(1, index - 110), () => {
+      writer.process.enter(() => writer.write({ kind: "create", path, ...node }));
+    });
+  }
 }
 
 /** Calls `then` as soon as a server has won the next election. */
@@ -290,6 +305,11 @@ const table = {
     costs: "connections",
     options: { ...bulk, faultyMs: 30_000 },
     begin: (stage) => outrun(stage, stage.others[0]!, [stage.others[0]!]),
+  },
+  "a follower with a watcher lags steadily, just over syncLimit": {
+    costs: "connections",
+    options: { ...bulk, faultyMs: 34_000, observers: 0 },
+    begin: lagSteadily,
   },
   "an observer's master has such a link": {
     costs: "connections",

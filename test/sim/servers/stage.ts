@@ -95,16 +95,26 @@ export function saturate(
   forMs: number,
 ): void {
   const [bytesPerMs, writeBytes] = [1_000, 50_000];
-  world.network.bytesPerMs = (...ends) =>
-    ends.some(({ port }) => port === 2888 || port === 2889) &&
-    ends.some((end) => servers.some(({ host }) => host === end.host))
-      ? bytesPerMs
-      : Infinity;
-  world.scheduler.after(forMs, () => (world.network.bytesPerMs = () => Infinity));
+  throttle(world, servers, bytesPerMs, forMs);
   const [path, data] = ["/bulk", "x".repeat(writeBytes)];
   writer.process.enter(() => {
     writer.write({ kind: "create", path, data: "", isEphemeral: false, isSequential: false });
     for (let left = forMs * bytesPerMs; left > 0; left -= writeBytes)
       writer.write({ kind: "set", path, data, version: -1 });
   });
+}
+
+/** Limits the bandwidth of the quorum links of `servers`. */
+export function throttle(
+  world: World,
+  servers: readonly Server[],
+  bytesPerMs: number,
+  forMs: number,
+): void {
+  world.network.bytesPerMs = (...ends) =>
+    ends.some(({ port }) => port === 2888 || port === 2889) &&
+    ends.some((end) => servers.some(({ host }) => host === end.host))
+      ? bytesPerMs
+      : Infinity;
+  world.scheduler.after(forMs, () => (world.network.bytesPerMs = () => Infinity));
 }

@@ -176,7 +176,7 @@ export const detectionMutations: readonly Mutation[] = [
     defect: "a learner serves old data for as long as its backlog lasts",
     seenIn: "this server, in 0.5.0",
     override: withIncident("a follower's link is too slow for a bulk write"),
-    edits: [{ file: "src/zab/following/lag-watch.ts", find: "lagMs - ", replace: "lagMs - 9 * " }],
+    edits: [{ file: "src/zab/following/lag-watch.ts", find: "lagMs > ", replace: "lagMs > 9 * " }],
   },
   {
     name: "stale-reads-answered",
@@ -184,7 +184,11 @@ export const detectionMutations: readonly Mutation[] = [
     seenIn: "own rule: lag is bounded",
     override: withIncident("a follower's link is too slow for a bulk write"),
     edits: [
-      { file: "src/server/sessions/session-service.ts", find: "(isStale || (", replace: "((" },
+      {
+        file: "src/server/sessions/session-service.ts",
+        find: "if (isHeld)",
+        replace: "if (isHeld && !isStale)",
+      },
     ],
   },
 ];

@@ -1,0 +1,62 @@
+/** A learner reads no requests of a held connection, but may still send it watch events. */
+import { expect, test, vi } from "vitest";
+import { nullLogger } from "../../../src/base/index.ts";
+import { ConnectionLease } from "../../../src/server/sessions/connection-lease.ts";
+import { SessionService } from "../../../src/server/sessions/session-service.ts";
+
+function createLearner() {
+  let nowMs = 0;
+  const options = {
+    sid: 1n,
+    tickTimeMs: 2_000,
+    timeouts: { minSessionTimeoutMs: 4_000, maxSessionTimeoutMs: 40_000 },
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    limitedLog: nullLogger,
+    sessionKeys: { accepts: () => true },
+  };
+  const contact = { confirmedAtMs: 0, servingSinceMs: 0, isStale: false };
+  const host = {
+    contact,
+    globalSessions: () => new Map(),
+    submitSession: vi.fn(),
+    askLeader: vi.fn(),
+  };
+  const sessions = new SessionService(options as never, host as never);
+  const connection = {
+    sessionId: 0n,
+    isConnecting: true,
+    lease: new ConnectionLease(),
+    frames: { hold: vi.fn(), release: vi.fn(), setIdleTimeout: vi.fn() },
+    sendConnectResponse: vi.fn(),
+    destroy: vi.fn(),
+  };
+  const connect = (sessionId = 0n): void => {
+    sessions.connect(connection as never, { sessionId, timeoutMs: 30_000 } as never);
+    if (sessionId === 0n) sessions.created(connection.sessionId);
+  };
+  /** Returns whether the connection is still open afterwards. */
+  const spend = (forMs: number, state: "healthy" | "stale" | "partitioned"): boolean => {
+    contact.isStale = state === "stale";
+    for (let ms = 0; ms < forMs; ms += 100) {
+      nowMs += 100;
+      if (state !== "partitioned") contact.confirmedAtMs = nowMs;
+      sessions.enforceLeases(nowMs);
+    }
+    return connection.destroy.mock.calls.length === 0;
+  };
+  return { sessions, connection, connect, spend };
+}
+
+test("lag closes a connection after a third of its timeout without a break", () => {
+  const { connect, spend } = createLearner();
+  connect();
+  spend(9_000, "stale");
+  spend(100, "healthy");
+  expect([spend(10_000, "stale"), spend(200, "stale")]).toEqual([true, false]);
+});
+
+test("a hold that began without a quorum counts too", () => {
+  const { connect, spend } = createLearner();
+  connect();
+  expect([spend(21_000, "partitioned"), spend(100, "stale")]).toEqual([true, false]);
+});
