@@ -102,3 +102,16 @@ test("with the longest log, it joins its successor only when that serves, howeve
   }
   expect(hear(false).peer.leaderSid).toBe(2n);
 });
+
+/** Lets `from` report that it tries to form a quorum under server 2. */
+function hearAttempt(peer: ScriptedPeer, from: bigint, isJoining = true): ScriptedPeer {
+  const vote = { leader: 2n, zxid: z(1, 5), peerEpoch: 1n, electionEpoch: 2n, config: null };
+  const state = from === 2n ? PeerState.leading : PeerState.following;
+  return peer.step((core) => core.receiveNotification(from, { ...vote, isJoining, state }));
+}
+
+test("it stops giving way when its successor's only voter falls silent", () => {
+  const peer = hearAttempt(failed(), 1n);
+  const stands = [1000, 900, 200].map((ms) => standsWithin(hearAttempt(peer, 2n), ms));
+  expect(stands).toEqual([false, false, true]);
+});

@@ -24,7 +24,11 @@ import { yieldHistory, joinLate, standingOf } from "./naming.ts";
 /** How long after startup a recovered sole voter may take to answer. */
 const SURVIVOR_WAIT_MS = 3000;
 
+/** A running voter repeats its vote, or answers this server's, twice in so many shortest pauses. */
+const SILENT_PAUSES_MAX = 10;
+
 interface Heard {
+  readonly atMs: number;
   readonly standing: Standing;
   readonly state: PeerState;
   /** The server that it votes for, or follows. */
@@ -57,7 +61,7 @@ export class OtherVoters {
   /** Notes the sender of a vote, and returns whether its vote counts. */
   hear(from: bigint, vote: Notification): boolean {
     const { standing: told, state, leader, zxid, peerEpoch } = vote;
-    const { configs, sid } = this.#context;
+    const { configs, sid, nowMs } = this.#context;
     const { unprovenText, version } = configs.active;
     // A retired machine has served, but lacks the reconfiguration that gave its id to another one.
     const mayBeRetired = told === undefined || (told.currentEpoch > 0 && told.lastZxid < version);
@@ -65,7 +69,7 @@ export class OtherVoters {
     if (unprovenText !== undefined && mayBeRetired && isVoting) return false;
     // If the sender reports no standing, only its candidate's history is known.
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
-    const heard = { standing, state, leader, isIncomplete: zxid === -1n };
+    const heard = { standing, state, leader, isIncomplete: zxid === -1n, atMs: nowMs };
     if (configs.isMember(from)) this.#heard.set(from, heard);
     // The member votes again when it has learnt its address. A retired machine is displaced then.
     const isBehind = state === PeerState.looking && (told?.lastZxid ?? -1n) < version;
@@ -121,14 +125,18 @@ export class OtherVoters {
   }
 
   /**
-   * A failed winner gives way only if the other voters can do without it: they are a quorum, and
-   * one of them has all its commits. They get a moment to speak.
+   * A failed winner gives way only if the other voters can do without it: a quorum of them still
+   * speaks, and one of them has all its commits. They get a moment to speak.
    */
   givesWay(sid: bigint): boolean {
     if (!this.failedWinners.has(sid)) return false;
     const context = this.#context;
+    const sinceMs = context.nowMs - SILENT_PAUSES_MAX * context.timing.rebroadcastMinMs;
     const isAble = (heard: Heard): boolean =>
-      heard !== this.#heard.get(sid) && !heard.isIncomplete && this.#isCompatible(heard);
+      heard.atMs >= sinceMs &&
+      heard !== this.#heard.get(sid) &&
+      !heard.isIncomplete &&
+      this.#isCompatible(heard);
     const withOwn = sid !== context.sid && hasVote(context);
     if (!this.#isQuorum(isAble, withOwn))
       return this.failedWinners.electionMs < 2 * context.timing.rebroadcastMinMs;
