@@ -115,3 +115,20 @@ test("it stops giving way when its successor's only voter falls silent", () => {
   const stands = [1000, 900, 200].map((ms) => standsWithin(hearAttempt(peer, 2n), ms));
   expect(stands).toEqual([false, false, true]);
 });
+
+test("a voter joins a waiting winner whose quorum it completes", () => {
+  const peer = new ScriptedPeer({ timing, voters: [1, 2, 3, 4, 5] });
+  expect(hearAttempt(peer, 2n).peer.leaderSid).toBeUndefined();
+  expect(hearAttempt(hearAttempt(peer, 3n), 2n).peer.leaderSid).toBe(2n);
+});
+
+test("it does not count itself without a vote, or for a leader that may have been deposed", () => {
+  const displaced = new ScriptedPeer({ timing });
+  displaced.peer.isDisplaced = () => true;
+  const peers = [
+    hearAttempt(displaced, 2n),
+    hearAttempt(new ScriptedPeer({ timing, volume: { isIncomplete: true } }), 2n),
+    hearAttempt(new ScriptedPeer({ timing }), 2n, false),
+  ];
+  expect(peers.map(({ peer }) => peer.role)).toEqual(["looking", "looking", "looking"]);
+});

@@ -160,7 +160,7 @@ export class Election {
     if (vote.state === PeerState.looking) this.#receiveLooking(from, vote);
     else if (vote.state === PeerState.observing) return;
     else if (notification.isJoining !== true || !this.#others.shuns(vote, this.#own))
-      this.#receiveSettled(from, vote);
+      this.#receiveSettled(from, vote, notification.isJoining === true);
   }
 
   tick(nowMs: number): void {
@@ -242,7 +242,7 @@ export class Election {
     else if (this.#isBetter(vote, this.#proposal)) this.#propose(vote);
   }
 
-  #receiveSettled(from: bigint, vote: Vote): void {
+  #receiveSettled(from: bigint, vote: Vote, isJoining: boolean): void {
     if (vote.electionEpoch === this.#round) {
       this.#votes.set(from, vote);
       if (this.#isElected(this.#votes, vote) || this.#hasTakenOver(from, vote)) {
@@ -251,7 +251,10 @@ export class Election {
       }
     }
     this.#settled.set(from, vote);
-    if (!this.#isElected(this.#settled, vote)) return;
+    // A winner may have lost one of its voters, and wait for a quorum that this server completes.
+    const withOwn =
+      isJoining && from === vote.leader && canLead(this.#context) && this.#mayLead(from);
+    if (!this.#isElected(this.#settled, vote, withOwn)) return;
     this.#round = vote.electionEpoch;
     this.#decide(vote);
   }
@@ -265,10 +268,10 @@ export class Election {
   }
 
   /** Whether a quorum of `votes` names the leader of `vote`, and that server claims to lead. */
-  #isElected(votes: ReadonlyMap<bigint, Vote>, vote: Vote): boolean {
+  #isElected(votes: ReadonlyMap<bigint, Vote>, vote: Vote, withOwn = false): boolean {
     const { sid, configs } = this.#context;
     const voters = configs.electors;
-    let mask = 0;
+    let mask = withOwn ? voters.bit(sid) : 0;
     for (const [voter, other] of votes) {
       const same =
         other.state === PeerState.looking
