@@ -113,11 +113,12 @@ export class ObserverRelay {
     const asked = first?.sessionId === sessionId ? first : undefined;
     if (asked !== undefined && reader.readBool()) this.#move(sessionId, asked.owner);
     else if (asked !== undefined) this.ended(sessionId);
-    if (asked === undefined || asked.owner === HERE) sessions.revalidated(data, packet.zxid);
-    else replica.links.send([asked.owner], packet);
     // The writes of this connection would reach the leader behind the newer revalidation.
     const isOvertaken = (this.#fenced.get(sessionId) ?? asked) !== asked;
-    if (isOvertaken && !this.movedAway(sessionId)) sessions.movedAway(sessionId);
+    if (asked === undefined || asked.owner === HERE)
+      sessions.revalidated(data, packet.zxid, isOvertaken);
+    else replica.links.send([asked.owner], packet);
+    if (isOvertaken) this.movedAway(sessionId);
   }
 
   /**

@@ -412,14 +412,16 @@ export class SessionService {
   }
 
   /** On a learner: handles the leader's answer to a revalidation. */
-  revalidated(data: Buffer, moveZxid: bigint): void {
+  revalidated(data: Buffer, moveZxid: bigint, isOvertaken: boolean): void {
     const reader = new JuteReader(data);
     const sessionId = reader.readLong();
     const waiting = this.#revalidating.get(sessionId) ?? [];
     const connection = waiting.shift();
     if (waiting.length === 0) this.#revalidating.delete(sessionId);
     if (connection?.isConnecting !== true) return;
-    this.#finishReopen(connection, reader.readBool() ? moveZxid : undefined);
+    // A connect response would release the requests that wait behind the connect request.
+    if (isOvertaken) connection.destroy();
+    else this.#finishReopen(connection, reader.readBool() ? moveZxid : undefined);
   }
 
   #repeatCloses(): void {

@@ -23,7 +23,8 @@ function createRelay() {
     sessions: {
       movedAway: () => seen.push("moved from here"),
       connectionOf: () => undefined,
-      revalidated: () => seen.push("resumed here"),
+      revalidated: (_data: Buffer, _zxid: bigint, isOvertaken: boolean) =>
+        seen.push(isOvertaken ? "closed here" : "resumed here"),
     },
     forward: ({ cxid }: { cxid: number }) => seen.push(`forwarded ${cxid}`),
   } as never);
@@ -65,7 +66,7 @@ test.each([HERE, OTHER])(
 test("a connection whose revalidation was overtaken here never writes", () => {
   const { relay, request, consent, seen } = createRelay();
   for (const owner of [HERE, OBSERVER, OTHER, OBSERVER]) relay.asked(SESSION, owner);
-  expect(consent()).toEqual(["resumed here", "moved from here"]);
+  expect(consent()).toEqual(["closed here"]);
   expect(consent().slice(-2)).toEqual(["resumed at 2", "moved from 2"]);
   request(OpCode.delete, 1);
   expect(seen).toEqual(["moved from 2"]);

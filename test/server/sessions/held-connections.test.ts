@@ -1,8 +1,9 @@
 /** A learner reads no requests of a held connection, but may still send it watch events. */
 import { expect, test, vi } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
+import { ObserverRelay } from "../../../src/server/requests/observer-relay.ts";
 import { ConnectionLease } from "../../../src/server/sessions/connection-lease.ts";
-import { SessionService } from "../../../src/server/sessions/session-service.ts";
+import { HERE, SessionService } from "../../../src/server/sessions/session-service.ts";
 
 function createLearner() {
   let nowMs = 0;
@@ -59,4 +60,18 @@ test("a hold that began without a quorum counts too", () => {
   const { connect, spend } = createLearner();
   connect();
   expect([spend(21_000, "partitioned"), spend(100, "stale")]).toEqual([true, false]);
+});
+
+test.each([
+  ["released", [HERE], [1, 0]],
+  ["dropped if an observer has asked for the session since", [HERE, 2], [0, 1]],
+])("requests behind a connect request are %s", (_, owners, expected) => {
+  const { sessions, connection, connect } = createLearner();
+  const relay = new ObserverRelay({ sessions } as never);
+  connect(7n);
+  for (const owner of owners) relay.asked(7n, owner);
+  const consent = Buffer.of(0, 0, 0, 0, 0, 0, 0, 7, 1);
+  relay.answered({ zxid: 1n } as never, consent);
+  const outcomes = [connection.sendConnectResponse, connection.destroy];
+  expect(outcomes.map(({ mock }) => mock.calls.length)).toEqual(expected);
 });
