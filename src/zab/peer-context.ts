@@ -113,6 +113,7 @@ export interface Rejection {
    */
   readonly code: "wrong-ensemble" | "other-branch" | "later-history" | "lost-writes" | "fenced";
   readonly reason: string;
+  readonly leader?: bigint;
 }
 
 /** The server that a leader wants to be elected after a leadership transfer. */

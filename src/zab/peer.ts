@@ -51,8 +51,8 @@ export class Peer {
   /** The fences at the start, and those that were enforced last. */
   readonly #firstFences: readonly string[] | undefined;
   #enforced: readonly string[] | undefined;
-  /** The restraints that were logged since this server was last free of them, and served. */
-  readonly #logged = new Set<string>();
+  /** What was last logged for each rule, since this server last served without a restraint. */
+  readonly #logged = new Map<string, Restraint>();
 
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
@@ -76,8 +76,10 @@ export class Peer {
   /** The rule that keeps this server from voting, standing or following, if there is one. */
   get restraint(): Restraint | undefined {
     const { rejection } = this;
-    if (rejection !== undefined) return { rule: rejection.code, reason: rejection.reason };
-    return restraintOf(findOwnRule(this.#context) ?? this.#search.rule);
+    if (rejection === undefined)
+      return restraintOf(findOwnRule(this.#context) ?? this.#search.rule);
+    const { code: rule, ...details } = rejection;
+    return { rule, ...details };
   }
 
   /** Why the last leader found cannot be followed, if somebody has to intervene. */
@@ -470,10 +472,11 @@ export class Peer {
 
   #logRestraint(): void {
     const { restraint } = this;
+    const last = restraint && this.#logged.get(restraint.rule);
     if (restraint === undefined) {
       if (this.#logged.size > 0 && this.isServing) this.#logged.clear();
-    } else if (!this.#logged.has(restraint.rule)) {
-      this.#logged.add(restraint.rule);
+    } else if (last?.reason !== restraint.reason || last.leader !== restraint.leader) {
+      this.#logged.set(restraint.rule, restraint);
       this.#context.logger.warn("A rule holds this server back in elections", { ...restraint });
     }
   }

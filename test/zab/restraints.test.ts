@@ -62,6 +62,14 @@ test.each(Object.entries(cases))("%s is reported, and logged once", (rule, begin
   expect(logged).toEqual([peer.restraint]);
 });
 
+test("each rejected leader is logged once for each reason", () => {
+  const warn = vi.fn<(message: string, fields?: Record<string, unknown>) => void>();
+  const peer = cases["wrong-ensemble"]({ logger: { ...nullLogger, warn } }).wait(100);
+  for (const ensembleId of ["theirs", "theirs", "third", "third"])
+    peer.vote(2, { leader: 2, state: PeerState.leading, ensembleId }).wait(100);
+  expect(warn.mock.calls.map(([, fields]) => fields?.["leader"])).toEqual([3n, 2n, 2n]);
+});
+
 test("a healthy voter, an observer and a sole voter without a port have no restraint", () => {
   const peers = [
     new ScriptedPeer(),

@@ -36,6 +36,8 @@ export type Rule = keyof typeof REASONS;
 export interface Restraint {
   readonly rule: string;
   readonly reason: string;
+  /** The leader that it rejects. */
+  readonly leader?: bigint;
 }
 
 export function restraintOf(rule: Rule | undefined): Restraint | undefined {

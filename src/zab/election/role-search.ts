@@ -57,7 +57,7 @@ export class RoleSearch {
     const leader = this.#others.otherLeader?.sid;
     if (leader === undefined) return undefined;
     const reason = `Server ${leader} leads a diverged history. Run 'ensemble status' for options`;
-    return { code: "other-branch", reason };
+    return { code: "other-branch", reason, leader };
   }
 
   /** The rule that holds this voter back in the present election. */
@@ -148,7 +148,7 @@ export class RoleSearch {
     const conflict = identityConflict(this.#context, notification.ensembleId);
     if (conflict !== undefined) {
       if (notification.state === PeerState.leading)
-        this.#context.rejection = { code: "wrong-ensemble", reason: conflict };
+        this.#context.rejection = { code: "wrong-ensemble", reason: conflict, leader: from };
       return;
     }
     if (!this.#hear(from, notification)) return;

@@ -126,7 +126,7 @@ export class JoinHandshake {
     this.#context.features.follow(info);
     const conflict = identityConflict(this.#context, this.#ensembleId);
     if (conflict !== undefined) {
-      this.#context.rejection = { code: "wrong-ensemble", reason: conflict };
+      this.#context.rejection = { code: "wrong-ensemble", reason: conflict, leader: this.#leader };
       return `Cannot follow leader ${this.#leader}. ${conflict}`;
     }
     const own = standingOf(this.#context);
@@ -256,7 +256,7 @@ export class JoinHandshake {
   #refuse(rejection: Rejection): void {
     if (this.#context.volume.record.givesWay === true) yieldHistory(this.#context);
     else if (this.#isAbsorbed) yieldHistory(this.#context, "The leader has all its writes");
-    else this.#context.rejection = rejection;
+    else this.#context.rejection = { ...rejection, leader: this.#leader };
   }
 
   /** Acknowledges the leader's epoch, and reports where this server's history ends. */
