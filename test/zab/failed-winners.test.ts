@@ -132,3 +132,16 @@ test("it does not count itself without a vote, or for a leader that may have bee
   ];
   expect(peers.map(({ peer }) => peer.role)).toEqual(["looking", "looking", "looking"]);
 });
+
+test("a voter passes over a winner that it could not join for as long as that attempt lasts", () => {
+  const peer = disappointed();
+  const vote = { leader: 3n, zxid: z(1, 6), peerEpoch: 1n, electionEpoch: 1n, config: null };
+  for (let second = 0; second < 5; second++) {
+    peer.step((core) => {
+      core.receiveNotification(2n, { ...vote, isJoining: true, state: PeerState.following });
+      core.receiveNotification(3n, { ...vote, isJoining: true, state: PeerState.leading });
+    });
+    expect(peer.wait(1000).peer.role).toBe("looking");
+  }
+  expect(peer.vote(3, own(3, 6)).vote(2, own(2, 6)).wait(300).peer.leaderSid).toBe(2n);
+});

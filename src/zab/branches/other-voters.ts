@@ -153,11 +153,13 @@ export class OtherVoters {
   /** Whether to ignore a vote for a winner that does not serve yet. */
   shuns(winner: Candidate, own: Candidate): boolean {
     // Servers that fail to join one winner would keep sending each other back to it.
-    if (this.givesWay(winner.leader)) return true;
+    const hasFailed = this.givesWay(winner.leader);
     // With its longer log, this server would end the attempt that it gives way to.
     const isInTheWay = isAhead(own, winner) && this.givesWay(own.leader);
-    if (isInTheWay) this.failedWinners.add(own.leader);
-    return isInTheWay;
+    // An exclusion must outlast the attempt, or the next election would repeat an earlier one.
+    if (hasFailed) this.failedWinners.add(winner.leader);
+    else if (isInTheWay) this.failedWinners.add(own.leader);
+    return hasFailed || isInTheWay;
   }
 
   /** Yields to another branch if that is authorised, or accepts a short log. True if it did. */
