@@ -7,7 +7,7 @@ import type { SimOptions } from "../options.ts";
 import { createStage, manualSettings, type Stage } from "../stage.ts";
 import type { Workload } from "../workload.ts";
 import type { Server, World } from "../world.ts";
-import type { StaticFault } from "./cells.ts";
+import { victimsOf, type StaticFault } from "./cells.ts";
 
 const TRANSFER_AT_MS = 1_000;
 const FAULT_AT_MS = 2_500;
@@ -43,7 +43,7 @@ export class StaticFaultStage {
     const { scheduler, servers, options } = world;
     this.#world = world;
     this.#fault = options.staticFault!;
-    this.#victims = victimsOf(this.#fault, servers);
+    this.#victims = victimsOf(this.#fault).map((sid) => servers[sid - 1]!);
     scheduler.after(TRANSFER_AT_MS, () => servers.find((one) => one.isLeading)!.handOver(1n));
     scheduler.after(FAULT_AT_MS - 500, () => {
       workload.addClient({ serverIndex: 0, timeoutMs: 40_000 }, true);
@@ -57,7 +57,7 @@ export class StaticFaultStage {
       throw new Violation("the ensemble settles", "server 1 does not lead all others");
     const { victim, failure } = this.#fault;
     const hasMore = victim === "longest-log" || victim === "former-leader";
-    const behind = hasMore ? others.filter((one) => !this.#victims.includes(one)) : [];
+    const behind = hasMore ? others.filter((one) => one !== this.#victims[0]) : [];
     const endCut = cut([leader], behind);
     if (hasMore)
       client!.process.enter(() => client!.write({ kind: "delete", path: "/a", version: -1 }));
@@ -83,7 +83,10 @@ export class StaticFaultStage {
   }
 
   #isHit(from: string, to: { readonly host: string; readonly port: number }): boolean {
-    const { port, direction } = this.#fault;
+    const { port, direction, map } = this.#fault;
+    const sidOf = (host: string) => this.#world.servers.find((one) => one.host === host)?.sid ?? 0;
+    if (map !== undefined)
+      return map.failing.includes(`${sidOf(from)}>${sidOf(to.host)}:${to.port}`);
     const ports = { quorum: [2888], election: [3888], both: [2888, 3888] }[port];
     const hosts = { inbound: [to.host], outbound: [from], both: [from, to.host] }[direction];
     return ports.includes(to.port) && this.#victims.some(({ host }) => hosts.includes(host));
@@ -113,13 +116,8 @@ export class StaticFaultStage {
 
   #boundMs(): number {
     const { tickMs, initLimitTicks } = this.#world.options;
-    const waitMs = this.#fault.failure === "dropped" ? initLimitTicks * tickMs : 0;
+    const { failure, map } = this.#fault;
+    const waitMs = failure === "dropped" || map !== undefined ? initLimitTicks * tickMs : 0;
     return this.#victims.length * (waitMs + ATTEMPT_MS) + ATTEMPT_MS;
   }
-}
-
-function victimsOf({ victim }: StaticFault, servers: readonly Server[]): readonly Server[] {
-  if (victim === "former-leader") return servers.slice(0, 1);
-  if (victim === "longest-log") return servers.slice(1, 2);
-  return servers.slice(victim === "two-highest-ids" ? -2 : -1);
 }

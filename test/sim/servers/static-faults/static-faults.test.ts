@@ -10,6 +10,7 @@ test("a healthy majority elects a leader beside an unreachable winner", SLOW, as
     "quorum/inbound/unresolvable/longest-log/3",
     "election/inbound/refused/longest-log/5",
     "quorum/both/dropped/two-highest-ids/5",
+    "by-peer/86/refused/longest-log/5",
   ];
   const results = await compare(names.map(cellNamed), 1);
   expect(results.flatMap(({ problems }) => problems)).toEqual([]);
