@@ -75,7 +75,8 @@ async function stateOf(server: ServerAddress, tls?: TlsOptions): Promise<string>
     const noQuorum = "is running but has no quorum: waiting for other servers";
     const isLooking = causes.length === 0 || others.length < causes.length;
     const notServing = isLooking ? noQuorum : "is running but not serving";
-    const state = mode === null ? notServing : `is now serving as ${mode}`;
+    const isBehind = causes.some(({ code }) => code === "behind");
+    const state = mode === null || isBehind ? notServing : `is now serving as ${mode}`;
     return [state, ...others.map(({ message }) => message)].join(". ");
   }
   if (answer.code === "silent") return "accepts connections but does not respond: is it frozen?";

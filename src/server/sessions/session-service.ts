@@ -89,6 +89,9 @@ const EXPIRED_PER_TURN_MAX = 250;
 const REPEAT_CLOSE_MS = 1000;
 const LEASE_CHECK_EVERY_MS = 50;
 
+const LAGS = "Holding client requests: this server lags behind the leader by more than syncLimit";
+const LAG_ENDED = "No longer holding client requests because of lag";
+
 const noBody = Buffer.alloc(0);
 
 export class SessionService {
@@ -110,6 +113,7 @@ export class SessionService {
   #hasLocalOverdue = false;
   #leasesCheckedAtMs = 0;
   #wasAtRisk = false;
+  #wasStale = false;
   /** Set while this server leads and serves. */
   #leading: LeaderSessions | undefined;
 
@@ -185,6 +189,8 @@ export class SessionService {
     if (!isDue || !(isAtRisk || this.#wasAtRisk)) return;
     this.#leasesCheckedAtMs = nowMs;
     this.#wasAtRisk = isAtRisk;
+    if (isStale !== this.#wasStale) this.#options.limitedLog.warn(isStale ? LAGS : LAG_ENDED, {});
+    this.#wasStale = isStale;
     for (const connection of this.#serving.values()) {
       const { isLocal, lease, sessionId, frames } = connection;
       const grantedMs = this.#host.globalSessions().get(sessionId) ?? Infinity;

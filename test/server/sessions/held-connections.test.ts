@@ -1,18 +1,18 @@
 /** A learner reads no requests of a held connection, but may still send it watch events. */
 import { expect, test, vi } from "vitest";
-import { nullLogger } from "../../../src/base/index.ts";
 import { ObserverRelay } from "../../../src/server/requests/observer-relay.ts";
 import { ConnectionLease } from "../../../src/server/sessions/connection-lease.ts";
 import { HERE, SessionService } from "../../../src/server/sessions/session-service.ts";
 
 function createLearner() {
   let nowMs = 0;
+  const logged: string[] = [];
   const options = {
     sid: 1n,
     tickTimeMs: 2_000,
     timeouts: { minSessionTimeoutMs: 4_000, maxSessionTimeoutMs: 40_000 },
     clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
-    limitedLog: nullLogger,
+    limitedLog: { warn: (message: string) => logged.push(message) },
     sessionKeys: { accepts: () => true },
   };
   const contact = { confirmedAtMs: 0, servingSinceMs: 0, isStale: false };
@@ -45,7 +45,7 @@ function createLearner() {
     }
     return connection.destroy.mock.calls.length === 0;
   };
-  return { sessions, connection, connect, spend };
+  return { sessions, connection, connect, spend, logged };
 }
 
 test("lag closes a connection after a third of its timeout without a break", () => {
@@ -60,6 +60,16 @@ test("a hold that began without a quorum counts too", () => {
   const { connect, spend } = createLearner();
   connect();
   expect([spend(21_000, "partitioned"), spend(100, "stale")]).toEqual([true, false]);
+});
+
+test("the start and the end of a lag are logged, also without clients", () => {
+  const { spend, logged } = createLearner();
+  spend(1_000, "stale");
+  spend(1_000, "healthy");
+  expect(logged).toEqual([
+    expect.stringMatching(/^Holding/u),
+    expect.stringMatching(/^No longer/u),
+  ]);
 });
 
 test.each([
