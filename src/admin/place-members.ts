@@ -17,7 +17,8 @@ export type SameAddress = (left: ServerAddress, right: ServerAddress) => boolean
 
 /** Returns the newest configuration of the first seed's ensemble. */
 export function chooseConfig(seeds: readonly Seed[]): QuorumConfig | null {
-  const [first, ...others] = seeds.flatMap(({ config }) => config ?? []);
+  const current = seeds.filter((seed) => !hasStaleLines(seed, seeds));
+  const [first, ...others] = current.flatMap(({ config }) => config ?? []);
   if (first === undefined) return null;
   // A server that was started with only its own line has the same version as the others.
   const isBetter = (a: QuorumConfig, b: QuorumConfig): boolean =>
@@ -25,6 +26,19 @@ export function chooseConfig(seeds: readonly Seed[]): QuorumConfig | null {
   return others
     .filter((config) => sharesMember(config, first))
     .reduce((best, config) => (isBetter(config, best) ? config : best), first);
+}
+
+/** Whether a seed does not serve, while a quorum serves its history at other addresses. */
+function hasStaleLines({ config: own, report }: Seed, seeds: readonly Seed[]): boolean {
+  if (own === null || report?.mode !== null || report.historyId === null) return false;
+  return seeds.some(
+    ({ config, report: other }) =>
+      other?.historyId === report.historyId &&
+      (other.mode === "leader" || other.mode === "follower") &&
+      config !== null &&
+      config.version >= own.version &&
+      !sharesMember(own, config),
+  );
 }
 
 /** Returns a member for each line. A line without a client port gets the port of a seed. */
@@ -63,7 +77,13 @@ export function placeSeeds(
   const rest: Member[] = [];
   for (const seed of seeds) {
     const [{ address, config: own }, id] = [seed, trustedId(seed, seeds)];
-    const isForeign = own !== null && config !== null && !sharesMember(own, config);
+    // A retired machine or a copy must not take the place of the server that has its id.
+    const isStaleMember =
+      seed.report?.restraint?.rule === "unproven-members" &&
+      hasStaleLines(seed, seeds) &&
+      seeds.every((other) => other === seed || other.id !== id);
+    const isForeign =
+      !isStaleMember && own !== null && config !== null && !sharesMember(own, config);
     const isHere = (member: Member): boolean =>
       member.address !== null && isSame(member.address, address);
     const index = members.findIndex((member) => (id === null ? isHere(member) : member.id === id));

@@ -9,6 +9,8 @@ import { connectRequest } from "./support/raw-client.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { command, givenUp, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
+import { layOutReconfigurable, startListing } from "../support/ensemble/reconfiguration.ts";
+import { startWithStaleFile } from "../support/ensemble/stale-file.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { allowExit } from "../support/processes/exit-watch.ts";
@@ -273,4 +275,26 @@ test("a restored majority that is told to rejoin does not overrule the third mem
   const { next } = await whenReported(group, 3, "tooFewWholeDisks");
   expect(next[0]).toMatch(/'ensemble recover zoo.cfg' on server 3/u);
   expect(givenUp(group, 3)).toEqual([]);
+});
+
+test("status sides with the serving quorum against a stale file, in any order", async () => {
+  const group = await layOutReconfigurable(3);
+  onTestFinished(() => group.dispose());
+  await startWithStaleFile(group);
+  await whenReported(group, 1, "staleMembers");
+  for (const ids of [
+    [1, 2, 3],
+    [3, 2, 1],
+    [1, 2],
+  ]) {
+    const servers = ids.map((id) => group.connectString([id])).join();
+    const { stdout } = await command("status", "-s", servers);
+    expect(stdout).toMatch(/^DEGRADED .* 2 of 3 voters are in sync/u);
+    expect(stdout).toContain("(rule unproven-members)");
+    expect(stdout).toMatch(/Next: copy .*activeConfig into the configuration of server 1 /u);
+    expect(stdout).not.toMatch(/\bother ensemble|start server/u);
+  }
+  await group.stop(1);
+  await startListing(group, 1, group.ids);
+  await whenReported(group, 1, null);
 });

@@ -1,6 +1,6 @@
 /** Decides what is wrong with one member, and whether a quorum can count on it. No I/O. */
 import { numberOf, type ServerReport } from "../../admin/index.ts";
-import type { QuorumConfig } from "../../wire/index.ts";
+import { sharesMember, type QuorumConfig } from "../../wire/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
   isAlone,
@@ -118,6 +118,7 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
     return outOfSync("otherBranch", describeHistory(probe));
   const hasWorseCause = cause !== undefined && rankOf(cause.problem) < rankOf("formerVoters");
   if (!hasWorseCause && hasFormerVoters(probe, probes)) return outOfSync("formerVoters");
+  if (hasStaleMembers(report, config)) return outOfSync("staleMembers");
   if (report.mode === "read-only") return outOfSync("readOnly");
   if (cause?.problem === "portTaken" && id !== null && report.id !== id) {
     return outOfSync("wrongId", `It has the id ${report.id ?? "none"}. ${cause.message}`);
@@ -181,6 +182,15 @@ function hasFormerVoters(probe: Probe, probes: readonly Probe[]): boolean {
   if (standing === null) return false;
   const hasLeft = (one: Probe) => reportOf(one) === leader || reportOf(one)?.mode === "observer";
   return hasNoQuorumWithout(config, probes.filter(hasLeft));
+}
+
+/** Whether a member has adopted a file that names none of the ensemble's machines. */
+function hasStaleMembers(
+  { restraint, config: own }: ServerReport,
+  config: QuorumConfig | null,
+): boolean {
+  if (restraint?.rule !== "unproven-members" || own === null || config === null) return false;
+  return !sharesMember(own, config);
 }
 
 /** Whether no quorum can form without these members. */

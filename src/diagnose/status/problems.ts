@@ -41,6 +41,12 @@ const wordings = {
       `stop ${who} waiting for former voters: set ${LEADERS_LINES} there, and restart; ` +
       "if it ignores them, delete its version-2/activeConfig",
   ],
+  staleMembers: [
+    "stale config",
+    (who) =>
+      `copy the server.N lines of version-2/activeConfig into the configuration of ${who}, and ` +
+      "restart it, unless its data is a copy for another ensemble",
+  ],
   tooFewWholeDisks: [
     "too few disks",
     (who) =>

@@ -17,7 +17,13 @@ export async function askStatus(servers: readonly Member[]): Promise<Status> {
       report = await askServer(address);
     }
     const told = report.ok && report.value.mode !== "standalone" ? report.value : undefined;
-    return { address, report, id: told?.id ?? null, config: told?.config ?? null };
+    return {
+      address,
+      answer: report,
+      report: told,
+      id: told?.id ?? null,
+      config: told?.config ?? null,
+    };
   });
   const seeds = await Promise.all(asked);
   const config = chooseConfig(seeds);
@@ -25,7 +31,7 @@ export async function askStatus(servers: readonly Member[]): Promise<Status> {
   const members = placeSeeds({ members: listed, config }, seeds, (a, b) => a.host === b.host);
   const probes = members.map((member) => {
     const seed = seeds.find(({ address }) => address.host === member.address?.host);
-    return { member, report: seed?.report ?? null, monitor: null };
+    return { member, report: seed?.answer ?? null, monitor: null };
   });
   const goal = reportOf(leaderOf(probes))?.zxid ?? 0n;
   const checked = probes.map((one) => ({
