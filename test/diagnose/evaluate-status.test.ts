@@ -434,6 +434,24 @@ describe("beside a leader that has left its voters", () => {
   });
 });
 
+test.each([
+  ["empty", "empty disk"],
+  ["short", "short log"],
+  ["lost", "lost log"],
+  ["discarded", "data discarded"],
+  ["late", "late restore"],
+  ["unheard-of", "empty disk"],
+])("a disk in the state %s is labelled '%s'", (state, label) => {
+  const details = [`Volume: ${state}`, `Restraint: ${state}-disk: No vote: wait`];
+  const third = answers(3, null, ["Cause: incomplete-disk: No vote: wait", ...details]);
+  const printed = formatStatus(
+    evaluate(three, leads(1, [2]), follows(2), third),
+    (_, text) => text,
+  );
+  expect(printed[5]).toContain(`zk3:2181  ${label} `);
+  expect(printed).toContain(`zk3:2181: No vote: wait (rule ${state}-disk)`);
+});
+
 test("too few whole disks are found, although no member has heard of them", () => {
   const members = three.map((line) => `Member: ${line}`);
   const whole = answers(1, null, ["Cause: looking-for-leader: It looks", ...members]);

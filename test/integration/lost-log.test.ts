@@ -13,6 +13,7 @@ import {
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parseVolumeRecord } from "../../src/wire/index.ts";
+import { whenReported } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 
@@ -108,6 +109,25 @@ test("the file 'initialize' accepts the loss of all logs", async () => {
   for (const { dataFolder } of group.members) writeFileSync(join(dataFolder, "initialize"), "");
   await group.start("ensemble");
   expect(group.ids.map(losses)).toEqual([1, 1, 1]);
+});
+
+test("status names the rule, and advises 'initialize' if a majority has lost its logs", async () => {
+  const { group, logsOf } = await start();
+  await (await group.client(1)).create("/kept", "");
+  await group.kill();
+  for (const id of [2, 3]) rmSync(logsOf(id), { recursive: true });
+  for (const id of group.ids) await group.startServer(id);
+  await whenReported(group, 1, "tooFewWholeDisks");
+  const { members, next } = await whenReported(group, 2, "tooFewWholeDisks");
+  expect(members[1]).toMatchObject({ volumeState: "lost", restraint: { rule: "lost-disk" } });
+  expect(members[1]!.detail).toMatch(/of server 3, whose disk was .*\(rule lost-disk\)$/u);
+  expect(next.join()).toMatch(/'initialize' in each dataDir, and start server 1 /u);
+  await group.kill();
+  for (const { dataFolder } of group.members) writeFileSync(join(dataFolder, "initialize"), "");
+  await group.startServer(1);
+  await group.start("ensemble", 2);
+  await group.start("ensemble", 3);
+  expect(await (await group.client(3)).exists("/kept")).not.toBeNull();
 });
 
 test("running members replace deleted and emptied files, and survive a kill", async () => {

@@ -42,14 +42,26 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   if (!isStuck) return [];
   const who = nameOf(member);
   // Unlike a recovery, this needs no change of the configuration.
-  if (!isIncomplete(best) || !member.votes || !isQuorum(usable)) {
-    return [stepFor("tooFewWholeDisks", who)];
-  }
+  const mayInitialize = isIncomplete(best) ? isQuorum(usable) : winsOverLostLogs(best, voters);
+  if (!member.votes || !mayInitialize) return [stepFor("tooFewWholeDisks", who)];
   return [
     `bring the lost logs back, or accept the loss of all writes after ${formatHex(endOf(best))}: ` +
       `stop all servers, ${INITIALIZE}, and start ${who} first; failing that, run ` +
       "'ensemble recover zoo.cfg' there",
   ];
+}
+
+/** Whether all incomplete voters have lost only their logs, and `best` would win their votes. */
+function winsOverLostLogs(best: Probe, voters: readonly Probe[]): boolean {
+  const { historyId, standing } = reportOf(best) ?? {};
+  return voters
+    .map(reportOf)
+    .every(
+      (report) =>
+        (report?.volumeState === "lost" || report?.volumeState === "complete") &&
+        report.historyId === historyId &&
+        (report.standing?.currentEpoch ?? Infinity) <= (standing?.currentEpoch ?? 0),
+    );
 }
 
 export function adviseOnShortLogs(members: Members, { probes }: Observation): string[] {

@@ -137,11 +137,13 @@ export class Probes {
   #checkQuorumOfDisks(): ReadinessCause | null {
     const missed = this.#facts.parts?.replica.peer.votersMissed ?? [];
     if (missed.length === 0) return null;
+    const [servers, disks] =
+      missed.length === 1 ? ["server", "disk was"] : ["servers", "disks were"];
     return {
       code: "too-few-whole-disks",
       message:
-        `No quorum can form without the data of servers ${missed.join(", ")}, whose disks were ` +
-        "empty or had lost data: bring these disks back, or see 'ensemble recover'",
+        `No quorum can form without the data of ${servers} ${missed.join(", ")}, whose ${disks} ` +
+        "empty or had lost data: bring that data back, or run 'ensemble status' for options",
     };
   }
 
