@@ -53,7 +53,7 @@ function outrun(stage: Stage, slow: Server, behind: readonly Server[]): void {
   const have = (): boolean[] =>
     behind.map((server) => clientsAt(stage, server).some((one) => one.isConnected));
   const before = have().join();
-  saturate(stage, [slow], clientsAt(stage, stage.leader)[0]!, 20_000);
+  saturate(stage, [slow], clientsAt(stage, stage.leader)[0]!, { forMs: 20_000 });
   expectBy(stage, 9_500, "a false alarm costs nothing", () => have().join() === before);
   // The first commits arrive in time, so the lag exceeds the limit a little later.
   stage.world.scheduler.after(11_500, () => {
@@ -299,7 +299,12 @@ const table = {
   },
   "a bulk writer saturates all links": {
     options: { ...bulk, faultyMs: 16_000 },
-    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, 10_000),
+    begin: (stage) => saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 10_000 }),
+  },
+  "a bulk writer saturates all links of 100 Mbit/s": {
+    options: { ...bulk, faultyMs: 16_000, observers: 0, preAllocKb: 65_536 },
+    begin: (stage) =>
+      saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 9_000, bytesPerMs: 12_500 }),
   },
   "a follower's link is too slow for a bulk write": {
     costs: "connections",

@@ -92,9 +92,9 @@ export function saturate(
   { world }: Stage,
   servers: readonly Server[],
   writer: SimClient,
-  forMs: number,
+  { forMs, bytesPerMs = 1_000 }: { readonly forMs: number; readonly bytesPerMs?: number },
 ): void {
-  const [bytesPerMs, writeBytes] = [1_000, 50_000];
+  const writeBytes = 50 * bytesPerMs;
   throttle(world, servers, bytesPerMs, forMs);
   const [path, data] = ["/bulk", "x".repeat(writeBytes)];
   writer.process.enter(() => {

@@ -112,7 +112,7 @@ function begin(
         stage,
         victims,
         clients.findLast((one) => one.serverHost === victims[0]!.host)!,
-        lengthMs,
+        { forMs: lengthMs },
       );
       return [];
     case "power-loss":
