@@ -100,7 +100,7 @@ export class RecoveringClient {
       body: encodeWriteBody(request),
       watch: undefined,
       action: showRequest(request),
-      path: undefined,
+      path: "path" in request ? request.path : undefined,
       decode: (reader) => (write.reply = Buffer.from(reader.readRest())),
     };
     this.#pending.push(write);
