@@ -55,18 +55,24 @@ export abstract class BucketStore implements ArchiveStore {
   protected abstract delete(key: string): Promise<unknown>;
 
   async listFolders(): Promise<string[]> {
-    return (await this.#listPages("", { delimiter: "/" }))
+    return (await Array.fromAsync(this.#listPages("", { delimiter: "/" })))
       .flatMap(({ folders }) => folders.map((key) => key.slice(this.#prefix.length, -1)))
       .filter((name) => !name.startsWith("."))
       .sort();
   }
 
-  async list(folder: string, after = ""): Promise<StoredObject[]> {
-    return (await this.#listPages(folder, after === "" ? {} : { after: this.#prefix + after }))
-      .flatMap(({ objects }) => objects)
-      .map(({ name, bytes }) => ({ name: name.slice(this.#prefix.length), bytes }))
-      .filter(({ name }) => name > after && !/(^|\/)(\.[^/]*)?$/u.test(name))
-      .sort((left, right) => (left.name < right.name ? -1 : 1));
+  async list(folder: string, after?: string): Promise<StoredObject[]> {
+    const pages = await Array.fromAsync(this.pages(folder, after));
+    return pages.flat().sort((left, right) => (left.name < right.name ? -1 : 1));
+  }
+
+  async *pages(folder: string, after = ""): AsyncGenerator<StoredObject[]> {
+    const options = after === "" ? {} : { after: this.#prefix + after };
+    for await (const { objects } of this.#listPages(folder, options)) {
+      yield objects
+        .map(({ name, bytes }) => ({ name: name.slice(this.#prefix.length), bytes }))
+        .filter(({ name }) => name > after && !/(^|\/)(\.[^/]*)?$/u.test(name));
+    }
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
@@ -111,13 +117,13 @@ export abstract class BucketStore implements ArchiveStore {
     return request.catch((error: unknown) => Promise.reject(this.#failure(action, name, error)));
   }
 
-  async #listPages(folder: string, options: Omit<Listing, "prefix">): Promise<Page[]> {
+  async *#listPages(folder: string, options: Omit<Listing, "prefix">): AsyncGenerator<Page> {
     const listing = { prefix: `${this.#prefix}${folder === "" ? "" : `${folder}/`}`, ...options };
-    const pages: Page[] = [];
+    let page: Page | undefined;
     do {
-      pages.push(await this.explain("list", folder, this.listPage(listing, pages.at(-1)?.next)));
-    } while ((pages.at(-1)?.next ?? "") !== "");
-    return pages;
+      page = await this.explain("list", folder, this.listPage(listing, page?.next));
+      yield page;
+    } while ((page.next ?? "") !== "");
   }
 
   /** Returns the content of an object from a byte on. */

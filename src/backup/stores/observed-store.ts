@@ -1,5 +1,5 @@
 /** A store that reports how much is read from it and written to it. */
-import type { ArchiveStore, LogEnd, StoredObject } from "./store.ts";
+import { pagesOf, type ArchiveStore, type LogEnd, type StoredObject } from "./store.ts";
 
 /** Since the store was opened. */
 export interface StoreTraffic {
@@ -28,6 +28,10 @@ export class ObservedStore implements ArchiveStore {
 
   list(folder: string, after?: string): Promise<StoredObject[]> {
     return this.#store.list(folder, after);
+  }
+
+  pages(folder: string, after?: string): AsyncIterable<readonly StoredObject[]> {
+    return pagesOf(this.#store, folder, after);
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {

@@ -11,7 +11,13 @@ import { ByteSource, SealError, openFrames, sealFrames } from "../../system/file
 import { BackupError } from "../backup-error.ts";
 import { formatSealHeader, readSealHeader, type SealHeader } from "./seal-header.ts";
 import type { Identity, Recipient } from "./seal-keys.ts";
-import { readIfExists, type ArchiveStore, type LogEnd, type StoredObject } from "./store.ts";
+import {
+  pagesOf,
+  readIfExists,
+  type ArchiveStore,
+  type LogEnd,
+  type StoredObject,
+} from "./store.ts";
 import { corruptObject } from "./store.ts";
 import { unwrapKey, wrapKey } from "./wrap-key.ts";
 
@@ -49,6 +55,10 @@ export class SealedStore implements ArchiveStore {
 
   list(folder: string, after?: string): Promise<StoredObject[]> {
     return this.#store.list(folder, after);
+  }
+
+  pages(folder: string, after?: string): AsyncIterable<readonly StoredObject[]> {
+    return pagesOf(this.#store, folder, after);
   }
 
   remove(name: string): Promise<void> {

@@ -34,6 +34,8 @@ export interface ArchiveStore {
    * @param after leaves out the objects whose whole names are not greater than this one.
    */
   list(folder: string, after?: string): Promise<StoredObject[]>;
+  /** Yields the same objects in pages, in the order of the store. It keeps only one in memory. */
+  pages?(folder: string, after?: string): AsyncIterable<readonly StoredObject[]>;
   /** Yields the content of an object. @throws BackupError `not-found` if it does not exist. */
   read(name: string): AsyncIterable<Buffer>;
   /**
@@ -64,6 +66,15 @@ export interface ArchiveStore {
    * then help to guess it.
    */
   readonly encrypts?: boolean;
+}
+
+/** Yields a listing that may be too long for memory. It is complete only if the loop ends. */
+export async function* pagesOf(
+  store: ArchiveStore,
+  folder: string,
+  after?: string,
+): AsyncGenerator<readonly StoredObject[]> {
+  yield* store.pages?.(folder, after) ?? [await store.list(folder, after)];
 }
 
 /** Returns the names of all objects below `folder`, in ascending order. */
