@@ -42,7 +42,7 @@ export function victimsOf({ victim, voters, map }: StaticFault): readonly number
 }
 
 /** Returns random faults that differ by peer, at as many voters as a quorum can spare. */
-export function byPeer(seed: number): StaticFault {
+function byPeer(seed: number): StaticFault {
   const random = seededRandom(seed);
   const voters = seed % 3 === 0 ? 3 : 5;
   const highest = voters === 3 ? "highest-id" : "two-highest-ids";
