@@ -88,7 +88,7 @@ for (const [name, load] of Object.entries(LOADS)) {
   const rates = new Map(clients.map((client) => [client, [] as number[]]));
   for (let round = 0; round <= rounds; round++) {
     for (const client of round % 2 ? clients : clients.toReversed())
-      rates.get(client)!.push(await measure(client, load));
+      rates.get(client)?.push(await measure(client, load));
   }
   const medians = [...rates.values()].map((all) => median(all.slice(1)));
   const ratio = medians[1]! / medians[0]!;

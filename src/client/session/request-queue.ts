@@ -4,7 +4,7 @@
  * bounded in number and in bytes. A full queue refuses new requests (`queueFull`); it neither grows
  * nor drops requests.
  */
-import { Fifo } from "../../base/index.ts";
+import { Fifo, assertDefined } from "../../base/index.ts";
 import { WireError, isReadOp } from "../../wire/index.ts";
 import { ZkError } from "../zk-error.ts";
 import { ReadIndex } from "./overtaken-reads.ts";
@@ -119,7 +119,7 @@ export class RequestQueue {
     if (this.#sentReads === 0) return false;
     if (this.#checked?.write !== write) {
       for (; this.#indexedCount < this.#sent.length; this.#indexedCount++) {
-        const { request } = this.#sent.at(this.#indexedCount)!;
+        const { request } = assertDefined(this.#sent.at(this.#indexedCount), "a sent request");
         this.#index.add(request, this.#answeredCount + this.#indexedCount);
       }
       this.#checked = { write, lastRead: this.#index.lastChangedBy(write) };
