@@ -42,6 +42,7 @@ release servers-tools "${vitest[@]}" test/integration/{admin*,completion,discove
 release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
+extended unmerged-week "${vitest[@]}" test/integration/unmerged-week.test.ts
 extended console "${vitest[@]}" test/integration/console/*.test.ts
 release option-pairs "${vitest[@]}" test/sim/pairs/sweep.test.ts test/integration/option-pairs.test.ts
 

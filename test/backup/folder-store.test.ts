@@ -148,7 +148,7 @@ describeWithSmallDisks("a full volume", () => {
 });
 
 describe("a failed listing is not an empty directory", () => {
-  const isListing = (call: string): boolean => call.startsWith("readdir");
+  const isListing = (call: string): boolean => /^(?:read|open)dir/u.test(call);
 
   test("for the permissions of a new object", async () => {
     const root = temporaryFolder();

@@ -17,8 +17,8 @@ export type FailsCall = (call: string, number: number) => boolean;
 
 const NAMES = [
   ...["access", "chmod", "close", "fdatasync", "fstat", "fsync", "ftruncate", "lchown", "link"],
-  ...["mkdir", "mkdtemp", "open", "read", "readFile", "readdir", "realpath", "rename", "rm"],
-  ...["rmdir", "stat", "unlink", "utimes", "write", "writeFile"],
+  ...["mkdir", "mkdtemp", "open", "opendir", "read", "readFile", "readdir", "realpath"],
+  ...["rename", "rm", "rmdir", "stat", "unlink", "utimes", "write", "writeFile"],
 ];
 const OF_HANDLE = ["chmod", "chown", "read", "stat", "write", "writeFile"];
 

@@ -5,7 +5,7 @@
 import { BackupError } from "../backup-error.ts";
 import type { RecoveryTarget } from "../names/recovery-target.ts";
 import type { ArchiveStore } from "../stores/store.ts";
-import { withBadObjects, type Archive, type BadObject } from "./archive.ts";
+import { hasSegment, withBadObjects, type Archive, type BadObject } from "./archive.ts";
 import { objectsOf } from "./manifest-format.ts";
 import type { OldContents } from "./old-segments.ts";
 import { openArchive, scanArchive } from "./open-archive.ts";
@@ -73,10 +73,9 @@ export class ArchiveReader {
     const isContent = error instanceof BackupError && ["damaged", "usage"].includes(error.code);
     if (!isContent) {
       await this.reopen();
-      const { bases, segments } = this.#archive;
-      const names = [...bases.flatMap(objectsOf), ...segments.map((segment) => segment.name)];
+      const isOfBase = this.#archive.bases.flatMap(objectsOf).includes(name);
       // It was merged or pruned. The new listing shows whether anything is missing.
-      if (!names.includes(name)) return;
+      if (!isOfBase && !hasSegment(this.#archive, name, damage.zxid)) return;
     }
     this.#found.push(damage);
     this.#archive = withBadObjects(this.#archive, [damage]);

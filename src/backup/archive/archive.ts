@@ -1,6 +1,7 @@
 /** One history in a store: base backups, segments, progress records and known corruption. */
 import type { ProgressRecord, Segment } from "../names/object-names-format.ts";
 import type { Manifest } from "./manifest-format.ts";
+import { isolate } from "./segment-packs.ts";
 
 /** An object that cannot be used. It may be only unavailable: see `requireAvailable()`. */
 export interface BadObject {
@@ -15,6 +16,7 @@ export interface Archive {
   readonly ensemble: string;
   /** In zxid order. Both lists include corrupt objects, and segments may overlap. */
   readonly bases: readonly Manifest[];
+  /** With packs. None of them contains a corrupt object, or reaches across a base backup. */
   readonly segments: readonly Segment[];
   readonly notes: readonly ProgressRecord[];
   /** By the name of the object. */
@@ -28,10 +30,11 @@ export interface Archive {
 }
 
 /** Returns the archive with further objects that cannot be used. */
-export function withBadObjects(archive: Archive, found: Iterable<BadObject>): Archive {
+export function withBadObjects(archive: Archive, found: readonly BadObject[]): Archive {
   const damage = new Map(archive.damage);
   for (const each of found) damage.set(each.name, each);
-  return { ...archive, damage };
+  const zxids = found.map(({ zxid }) => zxid);
+  return { ...archive, damage, segments: isolate(archive.segments, zxids) };
 }
 
 /** Returns the latest time of any transaction up to `zxid`, as far as known. */
@@ -44,4 +47,9 @@ export function latestTimeUpTo({ bases, segments }: Archive, zxid: bigint): numb
     }
   }
   return times.reduce((left, right) => Math.max(left, right), 0);
+}
+
+/** Whether the listing has this segment, which holds `zxid`. */
+export function hasSegment({ segments }: Archive, name: string, zxid: bigint): boolean {
+  return isolate(segments, [zxid]).some((segment) => segment.name === name);
 }

@@ -9,9 +9,9 @@ import {
   originName,
   parseOldSegmentName,
   parseSeenName,
-  parseSegmentName,
 } from "../names/object-names-format.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
+import { listObjects } from "./list-objects.ts";
 import { formatOrigin, hasOtherId, hasOtherMembers, readOriginNote } from "./origin.ts";
 import type { Origin } from "./origin.ts";
 
@@ -88,8 +88,8 @@ async function hasPoints(store: ArchiveStore, folder: string): Promise<boolean> 
   if ((await listNames(store, `${folder}/base`)).some(isManifestName)) return true;
   const notes = await listNames(store, `${folder}/seen`);
   if (notes.some((name) => parseSeenName(name) !== null)) return true;
-  const log = await listNames(store, `${folder}/log`);
-  return log.some((name) => (parseSegmentName(name) ?? parseOldSegmentName(name)) !== null);
+  const { segments, others } = await listObjects(store, `${folder}/log`);
+  return segments.length > 0 || others.some(({ name }) => parseOldSegmentName(name) !== null);
 }
 
 function numberOf(folder: string): number {

@@ -6,24 +6,27 @@ import {
   parseBaseName,
   parsePrunedName,
   parseSeenName,
-  parseSegmentName,
   parseVerifiedName,
   segmentsFrom,
 } from "../names/object-names-format.ts";
-import type { BaseName, Segment } from "../names/object-names-format.ts";
+import type { BaseName } from "../names/object-names-format.ts";
 import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
 import { inBatches } from "../stores/in-batches.ts";
 import { corruptObject } from "../stores/store.ts";
 import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
 import { latestTimeUpTo, withBadObjects, type Archive, type BadObject } from "./archive.ts";
+import { checkSize, joinListings, listObjects, type Listed } from "./list-objects.ts";
 import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
-import { findKnownEnd, findRanges, usableBases } from "./recovery-ranges.ts";
+import { chainFrom, findKnownEnd, findRanges, usableBases } from "./recovery-ranges.ts";
+import { compareSegments, isolate } from "./segment-packs.ts";
 import { isUnavailable, requireAvailable } from "./store-failures.ts";
 
 export interface OpenOptions extends OldSegmentOptions {
   /** Skips everything older than the base backup for this target. */
   readonly from?: RecoveryTarget;
+  /** An earlier result with the same options. Its packed segments are taken to be still there. */
+  readonly earlier?: Archive | undefined;
 }
 
 /** A partial listing starts this many transactions before the base backup. */
@@ -46,29 +49,34 @@ export async function scanArchive(
   ensemble: string,
   options: OpenOptions,
 ): Promise<Archive> {
-  const { from } = options;
-  const folders = from === undefined ? [""] : ["/base", "/seen", "/pruned", "/verified"];
-  const objects = (await Promise.all(folders.map((each) => store.list(ensemble + each)))).flat();
-  const frame = await readMetadata(store, ensemble, objects);
-  const addWholeLog = async (listed: readonly StoredObject[]): Promise<Archive> => {
+  const { from, earlier } = options;
+  const isOneListing = from === undefined && earlier === undefined;
+  const folders = isOneListing ? [""] : ["/base", "/seen", "/pruned", "/verified"];
+  const first = joinListings(
+    await Promise.all(folders.map((each) => listObjects(store, ensemble + each))),
+  );
+  const frame = await readMetadata(store, ensemble, first.others);
+  const listLog = (after?: string): Promise<Listed> => listObjects(store, `${ensemble}/log`, after);
+  const addWholeLog = async (listed: Listed): Promise<Archive> => {
     const archive = await addLog(store, frame, listed, options);
     if (!hasGap(archive)) return archive;
     // A paginated listing can miss both a merged segment and its parts. Two listings cannot.
-    const both = [...listed, ...(await store.list(`${ensemble}/log`))];
-    return addLog(store, frame, [...new Map(both.map((it) => [it.name, it])).values()], options);
+    return addLog(store, frame, joinListings([listed, await listLog()]), options);
   };
-  if (from === undefined) return addWholeLog(objects);
-  const base = usableBases(frame).findLast((each) => isAllReached(from, each, frame));
+  if (isOneListing) return addWholeLog(first);
+  const continued = earlier && (await continueListing(store, frame, earlier));
+  if (continued) return continued;
+  const base = from && usableBases(frame).findLast((each) => isAllReached(from, each, frame));
   if (base !== undefined) {
     const start = base.exactFrom > LOOK_BACK ? base.exactFrom - LOOK_BACK : 0n;
-    const log = await store.list(`${ensemble}/log`, segmentsFrom(ensemble, start));
+    const log = await listLog(segmentsFrom(ensemble, start));
     const bases = frame.bases.filter(({ exactFrom }) => exactFrom >= base.exactFrom);
     const part = await addLog(store, { ...frame, bases, isPart: true }, log, options);
     // If no segment begins that early, one that began even earlier may reach beyond the base.
     const reachesBase = part.segments.some(({ previous }) => previous <= base.exactFrom);
     if (reachesBase && !hasGap(part)) return part;
   }
-  return addWholeLog(await store.list(`${ensemble}/log`));
+  return addWholeLog(await listLog());
 }
 
 function hasGap(archive: Archive): boolean {
@@ -145,32 +153,34 @@ async function readMetadata(
 async function addLog(
   store: ArchiveStore,
   frame: Archive,
-  objects: readonly StoredObject[],
+  { segments: named, damage, others }: Listed,
   options: OldSegmentOptions,
 ): Promise<Archive> {
-  const named: Segment[] = [];
-  const damage: BadObject[] = [];
-  for (const { name, bytes } of objects) {
-    const segment = parseSegmentName(name);
-    if (segment === null) continue;
-    named.push(segment);
-    const error = checkSize(store, segment, bytes);
-    if (error !== null) damage.push({ name, zxid: segment.first.zxid, error });
-  }
-  const old = await describeOldSegments(store, { ...frame, segments: named }, objects, options);
-  const segments = [...named, ...old.segments].sort(
-    (left, right) =>
-      compareZxids(left.previous, right.previous) || compareZxids(right.last.zxid, left.last.zxid),
-  );
+  const old = await describeOldSegments(store, { ...frame, segments: named }, others, options);
+  // Restores begin at a base backup, and pruning cuts there.
+  const cuts = frame.bases.map(({ exactFrom }) => exactFrom);
+  const segments = isolate([...named, ...old.segments].sort(compareSegments), cuts);
   return withBadObjects({ ...frame, segments }, [...damage, ...old.damage]);
 }
 
-function checkSize(
+/**
+ * Returns the archive with the packed part of an earlier listing, and a new listing of the rest.
+ * Null if there is no such part, or if the two do not fit together.
+ */
+async function continueListing(
   store: ArchiveStore,
-  { name, bytes }: { readonly name: string; readonly bytes: number },
-  found: StoredObject["bytes"] | undefined,
-): BackupError | null {
-  if (found === undefined) return corruptObject(store, name, "it is missing");
-  if (found === null || found >= bytes) return null;
-  return corruptObject(store, name, `it has ${found} bytes: expected ${bytes}`);
+  frame: Archive,
+  earlier: Archive,
+): Promise<Archive | null> {
+  const cut = earlier.segments.findLast(({ pack }) => pack !== undefined)?.last.zxid;
+  if (cut === undefined || frame.logFrom !== earlier.logFrom) return null;
+  const { ensemble, isPart } = earlier;
+  const segments = earlier.segments.filter(({ first }) => first.zxid <= cut);
+  const damage = segments.flatMap(({ name }) => earlier.damage.get(name) ?? []);
+  const rest = await listObjects(store, `${ensemble}/log`, segmentsFrom(ensemble, cut + 1n));
+  const start = isPart ? (earlier.bases[0]?.exactFrom ?? 0n) : 0n;
+  const bases = frame.bases.filter(({ exactFrom }) => exactFrom >= start);
+  const listed = joinListings([{ segments, damage, others: [] }, rest]);
+  const archive = await addLog(store, { ...frame, bases, isPart }, listed, {});
+  return chainFrom(archive, cut).at(-1)?.last.zxid === findKnownEnd(archive) ? archive : null;
 }

@@ -6,6 +6,7 @@ import { toError } from "../../base/index.ts";
 import { parseBaseName, type Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { decodeSegment, fetchLog, lastPointOf, streamLog } from "./log-content.ts";
+import { unpack } from "./segment-packs.ts";
 
 /** Segments that are fetched at a time. The largest have 8 MiB. */
 const SEGMENTS_MAX = 8;
@@ -23,12 +24,13 @@ interface Fetch {
   readonly content: Promise<Buffer> | null;
 }
 
+/** Yields each object of a pack by itself. */
 export async function* readSegments(
   store: ArchiveStore,
   segments: Iterable<Segment>,
 ): AsyncGenerator<ReadSegment> {
   const begun: Fetch[] = [];
-  for (const segment of segments) {
+  for (const segment of Iterator.from(segments).flatMap(unpack)) {
     const content = parseBaseName(segment.name) === null ? fetchLog(store, segment.name) : null;
     // A failure is reported in its turn, if the caller reads that far.
     content?.catch(() => undefined);

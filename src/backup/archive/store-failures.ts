@@ -31,3 +31,14 @@ export function requireAvailable(
     throw new BackupError("unavailable", error.message, { cause: error });
   }
 }
+
+/** Whether the store answers, but protects an object: by a hold, a policy or its permissions. */
+export function isRefusal(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const isForbidden = /^(?:EACCES|EPERM|EROFS)$/u.test(errnoOf(error) ?? "");
+  return (
+    isForbidden ||
+    [400, 403, 405, 409, 412].includes(statusOf(error) ?? 0) ||
+    isRefusal(error.cause)
+  );
+}

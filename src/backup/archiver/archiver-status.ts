@@ -15,7 +15,7 @@ import { LIMITS } from "../../health/index.ts";
 import { zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { Archive } from "../archive/archive.ts";
 import { partsOf, type Manifest } from "../archive/manifest-format.ts";
-import { openArchive } from "../archive/open-archive.ts";
+import { PeriodicListing } from "../archive/periodic-listing.ts";
 import {
   chainFrom,
   findGaps,
@@ -23,6 +23,7 @@ import {
   usableBases,
   type RecoveryRange,
 } from "../archive/recovery-ranges.ts";
+import { lastObjects } from "../archive/segment-packs.ts";
 import { BackupError } from "../backup-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
@@ -62,6 +63,7 @@ export class ArchiverStatus {
   readonly #failures = { archive: 0, drill: 0, base: 0, prune: 0, status: 0 };
   readonly #store: ArchiveStore;
   readonly #clock: Clock;
+  readonly #listing = new PeriodicListing();
   /** The failures of each task, until it succeeds. */
   readonly #errors = new Map<ArchiverTask, Streak>();
   #ensemble: string | null = null;
@@ -206,12 +208,13 @@ export class ArchiverStatus {
   /** Reads the archive again. @throws BackupError or FileError */
   async refresh(): Promise<void> {
     if (this.#ensemble === null) return;
+    if (this.#isOutdated) this.#listing.reset();
     // It stays outdated if the read fails.
     this.#isOutdated = true;
     const written = this.#base === null ? 0n : (this.#end?.zxid ?? 0n);
     const streamedTo = this.#streamedTo ?? Infinity;
     const connectionCount = this.#connectionCount;
-    const archive = await openArchive(this.#store, this.#ensemble);
+    const archive = await this.#listing.open(this.#store, this.#ensemble);
     if (archive.ensemble !== this.#ensemble) return;
     const base = usableBases(archive).at(-1);
     const isKnown = base?.snapshot.name === this.#base?.snapshot.name;
@@ -285,7 +288,10 @@ export class ArchiverStatus {
   }
 
   async #isReadable(archive: Archive, base: Manifest): Promise<boolean> {
-    const objects = [...partsOf(base), ...chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX)];
+    const objects = [
+      ...partsOf(base),
+      ...lastObjects(chainFrom(archive, base.exactFrom), CHECKED_MAX),
+    ];
     for (const { name } of this.#store.encrypts === true ? objects : []) {
       // A segment may have been merged meanwhile. Corruption is found by those who read it.
       if ((await this.#store.isForAllReaders?.(name).catch(skipLost)) === false) return false;

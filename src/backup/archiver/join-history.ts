@@ -14,6 +14,7 @@ import { originOf } from "../archive/origin.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
 import { chainFrom, findRanges, usableBases } from "../archive/recovery-ranges.ts";
+import { lastObjects } from "../archive/segment-packs.ts";
 import { isUnavailable, requireAvailable } from "../archive/store-failures.ts";
 import { recordSuccession } from "../archive/succession.ts";
 import { BackupError } from "../backup-error.ts";
@@ -190,7 +191,8 @@ async function checkEnd(
   how: JoinOptions,
 ): Promise<BadObject[]> {
   const base = usableBases(archive).at(-1);
-  const newest = base === undefined ? [] : chainFrom(archive, base.exactFrom).slice(-CHECKED_MAX);
+  const newest =
+    base === undefined ? [] : lastObjects(chainFrom(archive, base.exactFrom), CHECKED_MAX);
   const parts = base !== undefined && how.checksBase === true ? await checkBase(store, base) : [];
   const found = parts.filter(({ error }) => !isKeyMissing(error));
   const { intact = new Set<string>() } = how;

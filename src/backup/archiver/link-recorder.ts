@@ -2,7 +2,7 @@
 import { toError, type Clock } from "../../base/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { findFork } from "../archive/find-fork.ts";
-import { openArchive } from "../archive/open-archive.ts";
+import { PeriodicListing } from "../archive/periodic-listing.ts";
 import { originOf } from "../archive/origin.ts";
 import { findRanges } from "../archive/recovery-ranges.ts";
 import { listProgress, removeOldProgress, writeProgress } from "../archive/progress-records.ts";
@@ -30,6 +30,7 @@ const BROKEN = "The archive is missing objects required for its latest recovery 
 export class LinkRecorder {
   readonly #link: ArchiveLink;
   readonly #clock: Clock;
+  readonly #listing = new PeriodicListing();
   readonly #notify: (message: string) => void;
   #roundMs: number;
   #roundCount = 0;
@@ -120,7 +121,7 @@ export class LinkRecorder {
     if (zxidEpoch(this.#notedZxid) > leader.epoch) return SHARED;
     const isAlone = notes.every(({ zxid }) => zxid === this.#ownZxid || zxid <= lineage.follows);
     if (this.#roundCount % ROUNDS_PER_CHECK !== 0 && isAlone) return null;
-    const archive = await openArchive(store, ensemble, { from: { kind: "latest" } });
+    const archive = await this.#listing.open(store, ensemble, { from: { kind: "latest" } });
     if (findFork(archive) !== null) return SHARED;
     return findRanges(archive).some(({ to }) => to.zxid >= segments.archivedTo) ? null : BROKEN;
   }

@@ -2,9 +2,9 @@
  * Merges the segments that an archiver has written, from its memory. So it needs no private key,
  * and the number of objects grows with the data and not with the time.
  */
+import { removeSuperseded } from "../archive/removal.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
 import type { Segment } from "../names/object-names-format.ts";
-import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
 /** Number of segments merged into one, at each level. */
@@ -53,7 +53,7 @@ export class RecentSegments {
 
   /** Removes the segments that were replaced before the last call. */
   async removeReplaced(): Promise<void> {
-    await inBatches(this.#due, (name) => this.#store.remove(name));
+    await removeSuperseded(this.#store, this.#due);
     this.#due = this.#replaced;
     this.#replaced = [];
   }

@@ -12,7 +12,7 @@ import type { ArchiverTask, MaintenanceEvent } from "../archiver/maintenance-eve
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
-import { prune } from "./prune.ts";
+import { ProtectedError, prune } from "./prune.ts";
 import type { Schedule } from "./schedule.ts";
 
 interface DrillRequest {
@@ -77,6 +77,8 @@ export class Maintenance {
   #renewedMs = 0;
   /** In monotonic ms. */
   #prunedMs = -Infinity;
+  /** Not for protected objects: they wait for the next regular run. */
+  #retriesPrune = false;
   #repair = { untilMs: -Infinity, pauseMs: 0 };
 
   /** @param status gets all events through `onEvent`. */
@@ -121,10 +123,10 @@ export class Maintenance {
 
   /** Pruning is retried, and also runs while archiving keeps failing: the store may be full. */
   #isPruneDue(): boolean {
-    const failures = (task: ArchiverTask): number => this.#status.failuresOf(task)?.count ?? 0;
+    const failures = this.#status.failuresOf("archive")?.count ?? 0;
     // An archiver that has stored nothing yet may exit at its next failure.
     const tolerated = this.#status.lagSeconds === null ? 0 : 2;
-    const isWanted = failures("prune") > 0 || failures("archive") > tolerated;
+    const isWanted = this.#retriesPrune || failures > tolerated;
     return isWanted && this.#options.clock.monotonicMs() - this.#prunedMs >= BASE_RETRY_MS;
   }
 
@@ -211,16 +213,24 @@ export class Maintenance {
     if (retention === null) return;
     const former = (retention.former ?? []).filter((name) => name !== ensemble);
     const reasons: string[] = [];
+    this.#retriesPrune = false;
     for (const name of [ensemble, ...former]) {
       try {
         // One wrong clock must not let a history expire, so the leader's counts too.
         const leaderMs = name === ensemble ? Infinity : (this.#status.end?.timeMs ?? 0);
         const nowMs = clock.wallMs();
         const options = { nowMs, leaderMs, retention: { ...retention, former }, graceMs: GRACE_MS };
-        const { removedCount, warnings } = await prune(store, name, options);
+        const { removedCount, warnings } = await prune(store, name, options).catch(
+          (error: unknown) => {
+            if (!(error instanceof ProtectedError)) throw error;
+            reasons.push(error.message);
+            return error.pruned;
+          },
+        );
         for (const message of warnings) this.#onEvent({ kind: "notice", message });
         this.#onEvent({ kind: "pruned", ensemble: name, removedCount });
       } catch (error) {
+        this.#retriesPrune = true;
         reasons.push(toError(error).message);
       }
     }

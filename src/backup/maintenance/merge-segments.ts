@@ -8,13 +8,19 @@ import { findFork } from "../archive/find-fork.ts";
 import { findClockSteps, lastPointOf, pointOfTxn } from "../archive/log-content.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readSegments, type ReadSegment } from "../archive/read-logs.ts";
+import { removeSuperseded } from "../archive/removal.ts";
+import { unpackAll } from "../archive/segment-packs.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
 import type { Segment } from "../names/object-names-format.ts";
-import { inBatches } from "../stores/in-batches.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
 /** A segment with this many stored bytes stays as it is. */
 const LARGE_BYTES = 256 * 1024;
+
+/** Bounds the memory of a merge, and the copy that it leaves where nothing can be deleted. */
+const GROUP_MAX = 3600;
+/** So many leftovers of an earlier merge have holds. More show a policy, which ends the merging. */
+const HELD_MAX = 16;
 
 /** Transactions for one segment, and the segments that they came from. */
 interface Merger {
@@ -40,23 +46,26 @@ export async function mergeSegments(store: ArchiveStore, ensemble: string): Prom
 }
 
 /** Groups the merge candidates. A group ends at a base backup, where `prune` cuts. */
-function findGroups({ segments, bases, damage }: Archive): Segment[][] {
-  const usable = segments.filter(({ name }) => !damage.has(name));
-  const groups: Segment[][] = [];
+function* findGroups({ segments, bases, damage }: Archive): Generator<Segment[]> {
+  const usable = unpackAll(segments.filter(({ name }) => !damage.has(name)));
+  let group: Segment[] = [];
   let end = 0n;
-  for (const [index, segment] of usable.entries()) {
+  for (let next = usable.next(); next.done !== true;) {
+    const segment = next.value;
+    next = usable.next();
     const { previous, last, bytes } = segment;
-    const overlaps = previous < end || (usable[index + 1]?.previous ?? last.zxid) < last.zxid;
+    const overlaps = previous < end || (next.done !== true && next.value.previous < last.zxid);
     if (bytes >= LARGE_BYTES && !overlaps) continue;
-    const group = groups.at(-1);
-    const from = group?.[0]?.previous ?? 0n;
+    const from = group[0]?.previous ?? 0n;
     const isPastBase = bases.some(({ exactFrom }) => from < exactFrom && exactFrom <= previous);
-    if (group === undefined || previous > end || (isPastBase && last.zxid > end)) {
-      groups.push([segment]);
-    } else group.push(segment);
+    if (previous > end || ((isPastBase || group.length >= GROUP_MAX) && last.zxid > end)) {
+      if (group.length > 1) yield group;
+      group = [];
+    }
+    group.push(segment);
     if (last.zxid > end) end = last.zxid;
   }
-  return groups.filter(({ length }) => length > 1);
+  if (group.length > 1) yield group;
 }
 
 /** A name of format 2 must not claim what a segment of format 1 (0.1.0) does not prove. */
@@ -97,5 +106,6 @@ async function replace(
     ({ previous, last }) => previous > run.previous || last.zxid < run.end,
   );
   if (shorter.length === parts.length && !(await run.write(store, ensemble)).isNew) return;
-  await inBatches(shorter, ({ name }) => store.remove(name));
+  const names = shorter.map(({ name }) => name);
+  await removeSuperseded(store, names, shorter.length === parts.length ? 0 : HELD_MAX);
 }

@@ -3,24 +3,28 @@
  * restore in progress can still read them. Only a full store, which cannot store the mark, is
  * pruned immediately.
  */
-import { isFuture, toError } from "../../base/index.ts";
+import { toError } from "../../base/index.ts";
 import { withBadObjects, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
+import { listObjects } from "../archive/list-objects.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import { listUnfinished, openArchive } from "../archive/open-archive.ts";
 import { checkBase } from "../archive/read-base.ts";
-import { isStoreFull, isUnavailable } from "../archive/store-failures.ts";
+import { Removal } from "../archive/removal.ts";
+import { isStoreFull } from "../archive/store-failures.ts";
+import { BackupError } from "../backup-error.ts";
 import {
   isManifestName,
   isObjectName,
-  markName,
   parseBaseName,
   parseMarkName,
   parsePrunedName,
   prunedName,
+  type Segment,
 } from "../names/object-names-format.ts";
 import { inBatches } from "../stores/in-batches.ts";
-import { listNames, readWhole, type ArchiveStore } from "../stores/store.ts";
+import { listNames, type ArchiveStore } from "../stores/store.ts";
+import { readMarks, writeMark } from "./marks.ts";
 import { isExpired, planPruning, type PruningPlan, type Retention } from "./plan-pruning.ts";
 
 export interface PruneOptions {
@@ -39,10 +43,28 @@ export interface Pruned {
   readonly warnings: readonly string[];
 }
 
+/** The store has refused to delete expired objects. The others are pruned. */
+export class ProtectedError extends BackupError {
+  /** Its warnings name the further objects. */
+  readonly pruned: Pruned;
+
+  constructor({ refusals: [cause, ...others], keptCount }: Removal, pruned: Pruned) {
+    const more = keptCount > 1 ? `. ${keptCount} expired objects remain` : "";
+    super("unavailable", `${cause?.message}${more}`, { cause });
+    this.pruned = {
+      ...pruned,
+      warnings: [...pruned.warnings, ...others.map(({ message }) => message)],
+    };
+  }
+}
+
+type Packs = ReadonlyMap<string, Segment>;
+type Content = Pick<Archive, "segments"> & { readonly names: readonly string[] };
+
 /** An unfinished object is considered abandoned after this long, in ms. */
 const WRITING_MS_MAX = 86_400_000;
 
-/** Prunes one history by what it holds itself. */
+/** Prunes one history by what it holds itself. @throws ProtectedError */
 export async function prune(
   store: ArchiveStore,
   ensemble: string,
@@ -52,29 +74,42 @@ export async function prune(
   const warnings: string[] = [];
   const warn = (error: unknown): void => void warnings.push(toError(error).message);
   const leftoverCount =
-    (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX).catch(warn)) ?? 0;
+    (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
   const clocksMs = [nowMs, options.leaderMs ?? Infinity];
   const ages = { ...options, nowMs: Math.min(...clocksMs) };
   const isAllExpired = isExpired(archive, ages.retention, clocksMs) && findFork(archive) === null;
   const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
-  const { due, waiting, dueMarks } = await readMarks(store, ensemble, options);
-  const unneeded = isAllExpired ? await listContent(store, ensemble) : (plan?.names ?? []);
+  const { names: unneeded, segments } = isAllExpired
+    ? await listContent(store, ensemble)
+    : { names: plan?.names ?? [], segments: archive.segments };
+  const packs: Packs = new Map(segments.filter(({ pack }) => pack).map((one) => [one.name, one]));
+  const toMark = { ensemble, names: unneeded, ranged: packs.size > 0 ? segments : [] };
+  const { due, waiting, dueMarks } = await readMarks(store, toMark, options);
   let left = graceMs === 0 ? [] : unneeded.filter((name) => !due.has(name));
   const unmarked = left.filter((name) => !waiting.has(name));
   try {
-    const content = Buffer.from(`${JSON.stringify(unmarked, null, 2)}\n`);
-    if (unmarked.length > 0) await store.create(markName(ensemble, nowMs), [content]);
+    if (unmarked.length > 0) await writeMark(store, { ...toMark, names: unmarked }, nowMs);
   } catch (error) {
     if (!isStoreFull(error)) throw error;
     warnings.push(`${toError(error).message}. Deleting expired objects without a grace period`);
     left = [];
   }
+  const removal = new Removal(store);
+  const finish = (waits: readonly string[]): Pruned => {
+    const waitingCount = waits.reduce((sum, name) => sum + (packs.get(name)?.pack?.count ?? 1), 0);
+    const pruned = { removedCount: removal.removedCount + leftoverCount, waitingCount, warnings };
+    if (removal.keptCount > 0) throw new ProtectedError(removal, pruned);
+    return pruned;
+  };
   if (isAllExpired) {
     // All or nothing: a partly deleted history could appear to have ended earlier.
-    const waitingCount = left.length > 0 ? unneeded.length : 0;
-    if (waitingCount === 0) await removeHistory(store, ensemble, unneeded);
-    return { removedCount: unneeded.length - waitingCount + leftoverCount, waitingCount, warnings };
+    if (left.length > 0) return finish(unneeded);
+    await removeHistory(removal, unneeded, packs);
+    const pruned = finish([]);
+    const marks = (await listNames(store, `${ensemble}/unneeded`)).filter(isObjectName);
+    await inBatches(marks, (mark) => store.remove(mark));
+    return pruned;
   }
   const staying = new Set(left);
   const removed = unneeded.filter((name) => !staying.has(name));
@@ -90,11 +125,12 @@ export async function prune(
         return false;
       },
     );
-    await removeObjects(store, removed);
+    await removeObjects(removal, removed, packs);
     if (!isNoted) await note().catch(warn);
   }
-  await inBatches(dueMarks, (mark) => store.remove(mark).catch(warn));
-  return { removedCount: removed.length + leftoverCount, waitingCount: left.length, warnings };
+  for (const name of removal.kept) dueMarks.delete(due.get(name) ?? "");
+  await inBatches([...dueMarks], (mark) => store.remove(mark).catch(warn));
+  return finish(left);
 }
 
 /** Verifies the base backup that starts the recovery window, and falls back to an older one. */
@@ -123,61 +159,48 @@ async function planSafely(
   }
 }
 
-/** Drops the marks from the future, so that their objects are marked again. */
-async function readMarks(store: ArchiveStore, ensemble: string, { nowMs, graceMs }: PruneOptions) {
-  const dueMs = nowMs - graceMs;
-  const marks = { due: new Set<unknown>(), waiting: new Set<unknown>(), dueMarks: [] as string[] };
-  for (const mark of await listNames(store, `${ensemble}/unneeded`)) {
-    const timeMs = parseMarkName(mark);
-    if (timeMs === null) continue;
-    const isWrong = isFuture(timeMs, nowMs);
-    if (timeMs <= dueMs || isWrong) marks.dueMarks.push(mark);
-    if (isWrong) continue;
-    try {
-      const names = JSON.parse((await readWhole(store, mark)).toString("utf8")) as unknown[];
-      for (const name of names) (timeMs <= dueMs ? marks.due : marks.waiting).add(name);
-    } catch (error) {
-      // What it named is marked again. An unavailable mark stays for the next run.
-      if (isUnavailable(error)) marks.dueMarks = marks.dueMarks.filter((each) => each !== mark);
-    }
-  }
-  return marks;
-}
-
-async function removeObjects(store: ArchiveStore, names: readonly string[]): Promise<void> {
-  const remove = (name: string): Promise<void> => store.remove(name);
-  const isOfBase = (name: string): boolean => parseBaseName(name) !== null;
-  await inBatches(
-    names.filter((name) => !isOfBase(name)),
-    remove,
+async function removeObjects(
+  removal: Removal,
+  names: readonly string[],
+  packs: Packs,
+): Promise<void> {
+  await removal.remove(
+    names.filter((name) => parseBaseName(name) === null),
+    packs,
   );
   // Manifests go first, because readers ignore a base backup without one.
-  await inBatches(names.filter(isManifestName), remove);
-  await inBatches(
-    names.filter((name) => isOfBase(name) && !isManifestName(name)),
-    remove,
-  );
+  await removal.remove(names.filter(isManifestName));
+  const isOrphan = (name: string): boolean => {
+    const { manifest = name } = parseBaseName(name) ?? {};
+    return manifest !== name && !removal.kept.has(manifest);
+  };
+  await removal.remove(names.filter(isOrphan));
 }
 
 /** Returns the objects of a history, but for its marks and what no archiver has written. */
-async function listContent(store: ArchiveStore, ensemble: string): Promise<string[]> {
-  const names = await listNames(store, ensemble);
-  return names.filter((name) => isObjectName(name) && parseMarkName(name) === null);
+async function listContent(store: ArchiveStore, ensemble: string): Promise<Content> {
+  const { segments, others } = await listObjects(store, ensemble);
+  const own = others.filter(({ name }) => isObjectName(name) && parseMarkName(name) === null);
+  return { segments, names: [...own, ...segments].map(({ name }) => name).sort() };
 }
 
-/** Deletes manifests first, oldest first: an interrupted run leaves the latest state or nothing. */
+/**
+ * Deletes manifests first, oldest first: an interrupted run leaves the latest state or nothing. So
+ * a protected manifest keeps the rest.
+ */
 async function removeHistory(
-  store: ArchiveStore,
-  ensemble: string,
+  removal: Removal,
   names: readonly string[],
+  packs: Packs,
 ): Promise<void> {
-  const remove = (name: string): Promise<void> => store.remove(name);
-  for (const name of names.filter(isManifestName)) await remove(name);
-  await inBatches(
+  for (const name of names.filter(isManifestName)) {
+    await removal.remove([name]);
+    if (removal.kept.has(name)) return;
+  }
+  await removal.remove(
     names.filter((name) => !isManifestName(name)),
-    remove,
+    packs,
   );
-  await inBatches((await listNames(store, `${ensemble}/unneeded`)).filter(isObjectName), remove);
 }
 
 /** Removes what killed archivers have left behind before `untilMs`. */
@@ -185,11 +208,15 @@ async function removeLeftovers(
   store: ArchiveStore,
   ensemble: string,
   untilMs: number,
+  warn: (error: unknown) => void,
 ): Promise<number> {
   const unfinished = await listUnfinished(store, ensemble);
-  const parts = unfinished.filter(({ beginMs }) => beginMs < untilMs).map(({ name }) => name);
-  await inBatches(parts, (name) => store.remove(name));
-  return parts.length + ((await store.removeUnfinished?.(ensemble, untilMs)) ?? 0);
+  const removal = new Removal(store);
+  await removal.remove(
+    unfinished.filter(({ beginMs }) => beginMs < untilMs).map(({ name }) => name),
+  );
+  for (const refusal of removal.refusals) warn(refusal);
+  return removal.removedCount + ((await store.removeUnfinished?.(ensemble, untilMs)) ?? 0);
 }
 
 /** Notes from where the log is complete, in place of earlier notes. */

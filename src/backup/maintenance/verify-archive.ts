@@ -1,7 +1,7 @@
 /** Restores all of a history in memory, and names everything that is corrupt or missing. */
 import { formatHex } from "../../wire/index.ts";
 import { ArchiveReader, UnusableObject } from "../archive/archive-reader.ts";
-import type { Archive } from "../archive/archive.ts";
+import { hasSegment, type Archive } from "../archive/archive.ts";
 import { describeFork, findFork } from "../archive/find-fork.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
@@ -108,7 +108,7 @@ async function readOthers(reader: ArchiveReader, read: ReadonlySet<string>): Pro
   for await (const { segment, error } of readSegments(reader.store, others)) {
     const { name, first } = segment;
     // After a segment has vanished, the new listing shows which others were merged.
-    const isListed = (): boolean => reader.archive.segments.some((each) => each.name === name);
+    const isListed = (): boolean => hasSegment(reader.archive, name, first.zxid);
     if (error !== null && isListed()) await reader.reject({ name, zxid: first.zxid, error });
   }
 }

@@ -30,6 +30,8 @@ export interface Segment {
   readonly previous: bigint;
   /** Length of its content; 0 if it is not known. */
   readonly bytes: number;
+  /** Set if it is no object, but stands for several: see `segment-packs.ts`. */
+  readonly pack?: { readonly count: number; readonly names: Uint8Array };
   /** Set for format 1 (0.1.0), whose names give only the first transaction. */
   readonly old?: {
     /** False at the start of an epoch: the end of the epoch before may be missing. */

@@ -45,7 +45,7 @@ export function newRecovery(reader: Source, base: Manifest): PointInTimeRecovery
 /** A replay in progress. */
 export class Replay {
   readonly base: Manifest;
-  /** The segments that it has read. */
+  /** The segments and whole packs that it has read. */
   readonly readNames = new Set<string>();
   readonly recovery: PointInTimeRecovery;
   readonly #store: ArchiveStore;
@@ -96,10 +96,11 @@ export class Replay {
     this.recovery.nextZxid = null;
     if (this.point.zxid >= limit) return;
     const chain = chainFrom(archive, this.point.zxid).filter(({ previous }) => previous < limit);
+    let at = 0;
     for await (const { segment, payloads, error } of readSegments(this.#store, chain)) {
       const { name, first } = segment;
       if (error !== null) throw new UnusableObject({ name, zxid: first.zxid, error });
-      this.readNames.add(name);
+      if (segment.last.zxid === chain[at]?.last.zxid) this.readNames.add(chain[at++]!.name);
       if (!this.#apply(segment, payloads, target)) return;
     }
   }

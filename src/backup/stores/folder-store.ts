@@ -7,8 +7,10 @@ import { randomUUID } from "node:crypto";
 import { constants, createReadStream } from "node:fs";
 import { link, mkdir, open, rename, rmdir, unlink } from "node:fs/promises";
 import path from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError, errnoOf } from "../../base/index.ts";
 import { FileError, cannotSyncFolder, pathExists } from "../../system/files/index.ts";
+import { SortedRecords } from "../../system/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isObjectName } from "../names/object-names-format.ts";
 import { FolderPermissions, applyGrant, creationModeOf, type Grant } from "./folder-permissions.ts";
@@ -17,6 +19,7 @@ import type { ArchiveStore, StoredObject } from "./store.ts";
 
 /** The name of an object that is being written, as `create` chooses it. */
 const TEMP_NAME = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
+const PAGE_SIZE = 1000;
 
 export class FolderStore implements ArchiveStore {
   readonly title: string;
@@ -33,15 +36,23 @@ export class FolderStore implements ArchiveStore {
     return (await readEntries(this.#root, "")).folders.sort();
   }
 
-  async list(folder: string, after = ""): Promise<StoredObject[]> {
-    const names = (await walkFiles(this.#root, folder)).filter(
-      (name) => name > after && !path.basename(name).startsWith("."),
-    );
-    return names.sort().flatMap((name) => {
+  async list(folder: string, after?: string): Promise<StoredObject[]> {
+    return (await Array.fromAsync(this.pages(folder, after))).flat();
+  }
+
+  async *pages(folder: string, after = ""): AsyncGenerator<StoredObject[]> {
+    const names = new SortedRecords();
+    for await (const name of walkFiles(this.#root, folder))
+      if (name > after && !path.basename(name).startsWith(".")) names.add({ path: name });
+    const page: StoredObject[] = [];
+    for (const { path: name } of names.values()) {
       // Another process may have removed it meanwhile.
       const found = statIn(this.#root, name);
-      return found === null ? [] : [{ name, bytes: found.size }];
-    });
+      if (found === null || page.push({ name, bytes: found.size }) < PAGE_SIZE) continue;
+      yield page.splice(0);
+      await nextTurn();
+    }
+    yield page;
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
@@ -94,7 +105,7 @@ export class FolderStore implements ArchiveStore {
 
   async removeUnfinished(folder: string, untilMs: number): Promise<number> {
     let count = 0;
-    for (const name of await walkFiles(this.#root, folder)) {
+    for await (const name of walkFiles(this.#root, folder)) {
       const meant = TEMP_NAME.exec(path.basename(name))?.[1];
       if (meant === undefined || !isObjectName(`${path.dirname(name)}/${meant}`)) continue;
       // Another run may remove the same files.

@@ -3,7 +3,7 @@
  * unreadable archive directory is an error, because its objects would appear to be missing.
  */
 import { statSync, type Stats } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { opendir } from "node:fs/promises";
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
 import { FileError } from "../../system/files/index.ts";
@@ -22,30 +22,36 @@ export interface FolderEntries {
 /** Reads one directory of the archive at `root`; "" is the top. @throws FileError */
 export async function readEntries(root: string, folder: string): Promise<FolderEntries> {
   const found: FolderEntries = { files: [], folders: [] };
-  const place = path.join(root, folder);
-  const entries = await readdir(place, { withFileTypes: true }).catch((error: unknown) => {
-    const isIgnored = folder === "" ? errnoOf(error) === "ENOENT" : isIgnorable(error, folder);
-    if (isIgnored) return [];
-    throw FileError.from(error, "list", place);
-  });
-  for (const entry of entries) {
-    const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
-    const isLink = entry.isSymbolicLink();
-    const kind = isLink ? statIn(root, name) : entry;
-    if (kind?.isFile() === true) found.files.push(name);
-    if (kind?.isDirectory() !== true || entry.name.startsWith(".")) continue;
-    // A foreign symlink could form a cycle.
-    if (!isLink || isFolderName(name)) found.folders.push(name);
-  }
+  for await (const name of filesOf(root, folder, found.folders)) found.files.push(name);
   return found;
 }
 
-/** Returns the names of all files below a directory, in no order. @throws FileError */
-export async function walkFiles(root: string, folder: string): Promise<string[]> {
-  const { files, folders } = await readEntries(root, folder);
-  const lists = [files];
-  for (const below of folders) lists.push(await walkFiles(root, below));
-  return lists.flat();
+/** Yields the names of all files below a directory, in no order. @throws FileError */
+export async function* walkFiles(root: string, top: string): AsyncGenerator<string> {
+  const folders = [top];
+  for (const folder of folders) yield* filesOf(root, folder, folders);
+}
+
+/** Yields the files of one directory, and adds its directories to `folders`. */
+async function* filesOf(root: string, folder: string, folders: string[]): AsyncGenerator<string> {
+  const place = path.join(root, folder);
+  try {
+    for await (const entry of await opendir(place, { bufferSize: 1024 })) {
+      const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
+      const isLink = entry.isSymbolicLink();
+      const kind = isLink ? statIn(root, name) : entry;
+      if (kind?.isFile() === true) yield name;
+      if (kind?.isDirectory() !== true || entry.name.startsWith(".")) continue;
+      // A foreign symlink could form a cycle.
+      if (!isLink || isFolderName(name)) folders.push(name);
+    }
+  } catch (error) {
+    if (error instanceof FileError) throw error;
+    const isAbsent = folder === "" ? errnoOf(error) === "ENOENT" : isIgnorable(error, folder);
+    // A later failure leaves the listing incomplete.
+    const isAtStart = (error as NodeJS.ErrnoException).syscall === "opendir";
+    if (!isAbsent || !isAtStart) throw FileError.from(error, "list", place);
+  }
 }
 
 /** Follows links. Returns null for what is gone, or foreign and unreadable. @throws FileError */

@@ -1,5 +1,11 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
-import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
+import {
+  BackupError,
+  ProtectedError,
+  drill,
+  prune,
+  type ArchiveStore,
+} from "../../backup/index.ts";
 import { retentionWarning } from "../../base/index.ts";
 import { confirmOrAbort } from "../shared/confirm.ts";
 import { readDuration } from "../shared/option-values.ts";
@@ -54,12 +60,19 @@ export async function runPrune(
   const store = await openArchiveStore(archive, {}, output);
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
-    const { removedCount, waitingCount, warnings } = await prune(store, ensemble, options);
+    const outcome = await prune(store, ensemble, options).catch((error: unknown) => {
+      if (error instanceof ProtectedError) return error;
+      throw error;
+    });
+    const { removedCount, waitingCount, warnings } =
+      outcome instanceof Error ? outcome.pruned : outcome;
     const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
     output.result({ ensemble, removedCount, waitingCount, graceMs }, () => [
       `${ensemble}: ${removedCount} objects removed${later}`,
     ]);
-    return warnings;
+    if (!(outcome instanceof Error)) return warnings;
+    for (const warning of warnings) output.remark(`warning: ${warning}`);
+    throw outcome;
   });
 }
 

@@ -93,9 +93,7 @@ export const defects: readonly Defect[] = [
   {
     name: "merging-removes-too-much",
     rules: ["pruned"],
-    edits: [
-      edit("maintenance/merge-segments", "await inBatches(shorter,", "await inBatches(parts,"),
-    ],
+    edits: [edit("maintenance/merge-segments", "names = shorter.map(", "names = parts.map(")],
   },
   {
     name: "verify-reads-only-what-it-needs",

@@ -2,9 +2,9 @@
  * Runs simulations of archives from the command line:
  *
  *     npm run sim:archives -- --seed 42 [--verbose]
- *     npm run sim:archives -- --count 1000 [--from 1] [--defect <name>]
+ *     npm run sim:archives -- --count 1000 [--from 1] [--defect <name>] [--packs]
  *
- * With a defect, it ends at the first seed that notices it.
+ * With a defect, it ends at the first seed that notices it. `--packs` packs even short listings.
  */
 import { parseArgs } from "node:util";
 import { plantEdits } from "../machine/substitution.ts";
@@ -17,6 +17,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     count: { type: "string", default: "200" },
     defect: { type: "string" },
+    packs: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
@@ -28,6 +29,8 @@ if (values.defect !== undefined && defect === undefined) {
 }
 plantEdits(defect?.edits ?? []);
 const { runSimulation } = await import("./simulation.ts");
+const { PACKING } = await import("../../../src/backup/archive/segment-packs.ts");
+if (values.packs) Object.assign(PACKING, { looseMax: 4, looseMin: 1, size: 3 });
 
 const print = values.verbose ? (line: string): void => console.log(line) : undefined;
 const first = Number(values.seed ?? values.from);

@@ -11,3 +11,9 @@ test.each(defects)("the simulator notices the defect $name", async ({ name, rule
   });
   expect(rules).toContain(/^seed \d+: (\w+):/mu.exec(stdout)?.[1]);
 });
+
+test("it finds no fault with packed listings", async () => {
+  const args = ["test/sim/archives/main.ts", "--packs", "--count", "200"];
+  const { stdout } = await runCommand(process.execPath, args, { timeoutMs: 600_000 });
+  expect(stdout).toContain("200 seeds, 0 failed");
+});

@@ -1,0 +1,61 @@
+/** Lists the objects of a history in little memory, however many segments it has. */
+import type { BackupError } from "../backup-error.ts";
+import { parseSegmentName, type Segment } from "../names/object-names-format.ts";
+import { corruptObject, pagesOf, type ArchiveStore, type StoredObject } from "../stores/store.ts";
+import type { BadObject } from "./archive.ts";
+import { PACKING, packSegments } from "./segment-packs.ts";
+
+export interface Listed {
+  /** Those of format 2, and their packs. */
+  readonly segments: readonly Segment[];
+  /** The truncated ones among them. */
+  readonly damage: readonly BadObject[];
+  /** All other objects, in the order of their names. */
+  readonly others: readonly StoredObject[];
+}
+
+export async function listObjects(
+  store: ArchiveStore,
+  folder: string,
+  after?: string,
+): Promise<Listed> {
+  const [packed, loose]: [Segment[], Segment[]] = [[], []];
+  const [damage, others]: [BadObject[], StoredObject[]] = [[], []];
+  for await (const page of pagesOf(store, folder, after)) {
+    for (const object of page) {
+      const segment = parseSegmentName(object.name);
+      if (segment === null) {
+        others.push(object);
+        continue;
+      }
+      const error = checkSize(store, segment, object.bytes);
+      if (error !== null) damage.push({ name: segment.name, zxid: segment.first.zxid, error });
+      if (loose.push(segment) <= PACKING.looseMax) continue;
+      packed.push(...packSegments(loose.splice(0, PACKING.looseMax - PACKING.looseMin)));
+    }
+  }
+  return { segments: [...packed, ...loose], damage, others: others.sort(byName) };
+}
+
+/** Returns what is in any of the listings. */
+export function joinListings(all: readonly Listed[]): Listed {
+  const unique = <Item extends { name: string }>(of: (one: Listed) => readonly Item[]): Item[] => [
+    ...new Map(all.flatMap(of).map((item) => [item.name, item])).values(),
+  ];
+  const others = unique((one) => one.others).sort(byName);
+  return { segments: unique((one) => one.segments), damage: unique((one) => one.damage), others };
+}
+
+function byName(left: StoredObject, right: StoredObject): number {
+  return left.name < right.name ? -1 : 1;
+}
+
+export function checkSize(
+  store: ArchiveStore,
+  { name, bytes }: { readonly name: string; readonly bytes: number },
+  found: StoredObject["bytes"] | undefined,
+): BackupError | null {
+  if (found === undefined) return corruptObject(store, name, "it is missing");
+  if (found === null || found >= bytes) return null;
+  return corruptObject(store, name, `it has ${found} bytes: expected ${bytes}`);
+}

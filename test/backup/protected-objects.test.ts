@@ -1,0 +1,178 @@
+/** Objects that a hold or a retention policy protects cost only their own space. */
+import { describe, expect, test } from "vitest";
+import { openArchive } from "../../src/backup/archive/open-archive.ts";
+import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
+import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";
+import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
+import { mergeSegments } from "../../src/backup/maintenance/merge-segments.ts";
+import { ProtectedError, prune } from "../../src/backup/maintenance/prune.ts";
+import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
+import { markName, parseSegmentName } from "../../src/backup/names/object-names-format.ts";
+import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
+import { SLOW } from "../support/scale.ts";
+import { START_MS } from "./support/archived-history.ts";
+import { ProtectingStore, unmergedArchive } from "./support/unmerged-archive.ts";
+
+const HOUR_MS = 3_600_000;
+const NOW_MS = START_MS + 10 * HOUR_MS;
+const retention = { keepMs: null, daily: 0, weekly: 0, monthly: 0 };
+
+const pruneAt = (store: ProtectingStore, hour: number, more = {}) =>
+  prune(store, "demo", { nowMs: NOW_MS + hour * HOUR_MS, graceMs: HOUR_MS, retention, ...more });
+const verify = (store: ProtectingStore) => verifyArchive(store, "demo", () => undefined);
+
+describe("with a few holds", () => {
+  test("each prune names them, deletes the rest, and keeps one mark", async () => {
+    const { store } = await unmergedArchive(50, 20);
+    const held = [store.named("/log/")[39]!, store.named("manifest")[0]!];
+    store.protects = (name) => held.includes(name);
+    await pruneAt(store, 0);
+    for (const hour of [1, 2]) {
+      await expect(pruneAt(store, hour)).rejects.toMatchObject({
+        message: `Cannot remove '${held[0]}'. 2 expired objects remain`,
+        pruned: { removedCount: hour === 1 ? 41 : 0, warnings: [`Cannot remove '${held[1]}'`] },
+      });
+    }
+    const counts = () => ["/log/", "/snapshot", "/unneeded/"].map((it) => store.named(it).length);
+    expect([counts(), await verify(store)]).toEqual([[11, 2, 1], []]);
+    held.length = 0;
+    await pruneAt(store, 3);
+    expect(counts()).toEqual([10, 1, 0]);
+  });
+
+  test("an outage is no hold, and ends the prune", async () => {
+    const { store } = await unmergedArchive(50, 20);
+    Object.assign(store, { status: 503, protects: () => true });
+    await expect(pruneAt(store, 0, { graceMs: 0 })).rejects.not.toBeInstanceOf(ProtectedError);
+    expect(store.counts.removed).toBe(16);
+  });
+
+  test("an expired history with a held manifest still restores its end", async () => {
+    const { store, zxid } = await unmergedArchive(50, 20);
+    const [held] = store.named("manifest");
+    store.protects = (name) => name === held;
+    const expired = { graceMs: 0, retention: { ...retention, keepMs: 1, former: ["demo"] } };
+    await expect(pruneAt(store, 0, expired)).rejects.toThrow(held);
+    expect(await readTreeAt(store, "demo", { kind: "latest" })).toMatchObject({ zxid });
+  });
+
+  test("restore tests and the archiver keep merging", async () => {
+    const history = await unmergedArchive(50, 20);
+    const { store } = history;
+    const held = store.named("/log/").slice(0, 1);
+    store.protects = (name) => held.includes(name);
+    for (let run = 0; run < 2; run++) await mergeSegments(store, "demo");
+    const writer = new SegmentWriter(store, "demo", history.zxid);
+    for (let count = 0; count < 60; count++) {
+      writer.add(history.create(`/n${count}`, count + 2));
+      await writer.flush();
+    }
+    held.push(store.named("/log/").at(-60)!);
+    await writer.recent.merge();
+    for (let round = 0; round < 2; round++) await writer.recent.removeReplaced();
+    expect(store.named("/log/")).toHaveLength(4 + held.length);
+  });
+
+  test.each([
+    [403, 1],
+    [503, 4],
+  ])("the archiver reports status %i, and prunes %i times in an hour", async (code, count) => {
+    const { store, zxid } = await unmergedArchive(50, 20);
+    await pruneAt(store, 0);
+    Object.assign(store, { status: code, protects: () => true });
+    let nowMs = NOW_MS + 24 * HOUR_MS;
+    const clock = { wallMs: () => nowMs, monotonicMs: () => nowMs };
+    const status = new ArchiverStatus(store, clock);
+    const manifest = (await openArchive(store, "demo")).bases.at(-1)!;
+    const createBase = async () => ({ ensemble: "demo", manifest });
+    const options = {
+      store,
+      clock,
+      retention,
+      createBase,
+      schedule: null,
+      drill: null,
+      baseAfter: 1000,
+    };
+    const maintenance = new Maintenance(options, status, (event) => status.receive(event));
+    status.receive({ kind: "following", ensemble: "demo", from: zxid });
+    for (let minute = 0; minute < 60; minute++, nowMs += 60_000)
+      await maintenance.tick(new AbortController().signal);
+    expect([status.failures.prune, status.report().lastError]).toEqual([
+      count,
+      expect.stringContaining("Cannot remove"),
+    ]);
+  });
+});
+
+describe("with 12,000 unmerged segments", SLOW, () => {
+  let original: ReturnType<typeof unmergedArchive> | undefined;
+  async function copy() {
+    const {
+      store: { objects },
+      zxid,
+    } = await (original ??= unmergedArchive(12_000, 5500));
+    const store = Object.assign(new ProtectingStore(), { objects: new Map(objects) });
+    return { store, zxid, log: store.named("/log/") };
+  }
+
+  test("a corrupt one is named, and costs only the recovery points that need it", async () => {
+    const { store, log } = await copy();
+    const { name, first, bytes, previous } = parseSegmentName(log[1500]!)!;
+    store.objects.set(name, Buffer.alloc(bytes));
+    expect(await verify(store)).toEqual([expect.stringContaining(name)]);
+    await expect(readTreeAt(store, "demo", { kind: "zxid", zxid: first.zxid })).rejects.toThrow(
+      name,
+    );
+    expect(
+      await readTreeAt(store, "demo", { kind: "time", timeMs: first.timeMs - 1 }),
+    ).toMatchObject({ zxid: previous });
+  });
+
+  test("prune samples what a policy protects, and deletes what it has released", async () => {
+    const { store, log } = await copy();
+    store.protects = (name) => name.includes("/log/") && name >= log[1234]!;
+    expect(await pruneAt(store, 0)).toMatchObject({ removedCount: 0, waitingCount: 11_004 });
+    expect(await pruneAt(store, 0.5)).toMatchObject({ removedCount: 0 });
+    await expect(pruneAt(store, 1)).rejects.toThrow("9766 expired objects remain");
+    expect(store.named("/log/")).toEqual(log.slice(1234));
+    expect(store.counts.removed).toBeLessThan(4200);
+    store.protects = () => false;
+    expect(await pruneAt(store, 1.5)).toMatchObject({ removedCount: 9766, waitingCount: 0 });
+  });
+
+  test("a mark of format 1 delays their deletion by at most one grace period", async () => {
+    const { store, log } = await copy();
+    await store.create(markName("demo", NOW_MS), [
+      Buffer.from(JSON.stringify(log.slice(0, 11_000))),
+    ]);
+    for (const hour of [1, 2]) await pruneAt(store, hour);
+    expect([store.named("/log/"), store.named("/unneeded/")]).toEqual([log.slice(11_000), []]);
+  });
+
+  test("merging leaves one copy under a policy, and catches up after it", async () => {
+    const { store } = await copy();
+    store.protects = () => true;
+    for (let run = 0; run < 2; run++)
+      await expect(mergeSegments(store, "demo")).rejects.toThrow("Cannot remove");
+    expect(store.named("/log/")).toHaveLength(12_001);
+    store.protects = () => false;
+    await mergeSegments(store, "demo");
+    expect([store.named("/log/").length, await verify(store)]).toEqual([5, []]);
+  });
+
+  test.each([
+    ["a new one at once", 10_000, [1, 1, 1]],
+    ["an old one at its next full listing", 100, [0, 0, 1]],
+  ])("the archiver notices the loss of %s", async (_, lost, gaps) => {
+    const { store, zxid, log } = await copy();
+    const status = new ArchiverStatus(store, { wallMs: () => NOW_MS, monotonicMs: () => 0 });
+    status.receive({ kind: "following", ensemble: "demo", from: zxid });
+    await status.refresh();
+    store.objects.delete(log[lost]!);
+    for (const count of gaps) {
+      await status.refresh();
+      expect(status.gapCount).toBe(count);
+    }
+  });
+});

@@ -1,0 +1,135 @@
+/** The commands and the archiver's checks on a week of segments that could not be merged. */
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import path from "node:path";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
+import { formatHex } from "../../src/wire/index.ts";
+import { stubAwsEnvironment } from "../backup/support/aws-environment.ts";
+import { unmergedArchive } from "../backup/support/unmerged-archive.ts";
+import { describeUnless } from "../support/describe-unless.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
+import { MemoryCgroup, whyNoMemoryCgroup } from "../support/memory-cgroup.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+const [DAY, WEEK] = [86_400, 604_800];
+const LONG = { timeout: 1_200_000 };
+const PRUNE = ["--keep-daily", "1", "--grace"];
+
+let history: Awaited<ReturnType<typeof unmergedArchive>>;
+
+/** Runs a command within 256 MiB, and returns its exit code and output. */
+async function run(...args: string[]): Promise<string> {
+  const group = new MemoryCgroup(256 * 2 ** 20);
+  let peakBytes = 0;
+  const sampler = setInterval(() => (peakBytes = Math.max(peakBytes, group.anonymousBytes)), 20);
+  const [file, ...words] = [
+    ...group.launcher,
+    process.execPath,
+    "--max-semi-space-size=8",
+    ENTRY_POINT,
+    ...args,
+  ];
+  const options = { allowFailure: true, timeoutMs: LONG.timeout };
+  const { exitCode, stdout, stderr } = await runCommand(file!, words, options).finally(() => {
+    clearInterval(sampler);
+    group.remove();
+  });
+  console.log(`${args.join(" ")}: ${Math.round(peakBytes / 2 ** 20)} MiB`);
+  return `${exitCode} ${stdout}${stderr}`;
+}
+
+/** Serves the archive as a bucket that refuses all deletions. It does not list new objects. */
+async function serveLockedBucket(): Promise<string> {
+  const { objects } = history.store;
+  const names = history.store.named("");
+  const list = (query: URLSearchParams): string => {
+    if (query.has("delimiter"))
+      return "<IsTruncated>false</IsTruncated><CommonPrefixes><Prefix>demo/</Prefix></CommonPrefixes>";
+    const prefix = query.get("prefix") ?? "";
+    const after = query.get("start-after") ?? prefix;
+    const from = Number(query.get("continuation-token") ?? names.findIndex((name) => name > after));
+    const page = names.slice(from, from + 1000).filter((name) => name.startsWith(prefix));
+    const next =
+      page.length === 1000 ? `<NextContinuationToken>${from + 1000}</NextContinuationToken>` : "";
+    const keys = page.map(
+      (name) => `<Contents><Key>${name}</Key><Size>${objects.get(name)!.length}</Size></Contents>`,
+    );
+    return `<IsTruncated>${next !== ""}</IsTruncated>${next}${keys.join("")}`;
+  };
+  const writers = new Map<string, string>();
+  const server = createServer((request, response) => {
+    const { pathname, searchParams } = new URL(request.resume().url!, "http://bucket");
+    const name = decodeURIComponent(pathname).slice("/backups/".length);
+    const refuse = (status: number, code: string) =>
+      response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
+    if (request.method === "PUT") writers.set(name, String(request.headers["x-amz-meta-writer"]));
+    if (request.method === "DELETE") refuse(403, "AccessDenied");
+    else if (name === "")
+      response.end(
+        `<ListBucketResult><Name>backups</Name>${list(searchParams)}</ListBucketResult>`,
+      );
+    else if (!objects.has(name) && !writers.has(name)) refuse(404, "NoSuchKey");
+    else
+      response
+        .setHeader("etag", '"1"')
+        .setHeader("x-amz-meta-writer", writers.get(name) ?? "other")
+        .end(objects.get(name));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  stubAwsEnvironment();
+  return `s3://backups?singleWriter=true&endpoint=http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
+  beforeAll(async () => {
+    history = await unmergedArchive(WEEK, DAY);
+  }, LONG.timeout);
+
+  test("costs the archiver's periodic check no longer listing than an hour", async () => {
+    const { store, zxid } = history;
+    const status = new ArchiverStatus(store, { wallMs: Date.now, monotonicMs: () => 0 });
+    status.receive({ kind: "following", ensemble: "demo", from: zxid });
+    await status.refresh();
+    store.counts.listed = 0;
+    for (let check = 0; check < 6; check++) await status.refresh();
+    expect(store.counts.listed / 6).toBeLessThan(3600);
+    expect([status.end?.zxid, status.gapCount]).toEqual([zxid, 0]);
+  });
+
+  test("is listed, restored and pruned in a bucket", LONG, async () => {
+    const url = await serveLockedBucket();
+    expect(await run("backup", "list", url)).toMatch(
+      new RegExp(`^0 demo: .*${formatHex(history.zxid)}.*\n$`, "u"),
+    );
+    const back = 3 * DAY - 5000;
+    const time = new Date(history.timeMs - 1000 * back).toISOString();
+    const restored = await run("restore", url, temporaryFolder(), "--time", time);
+    expect(restored).toMatch(new RegExp(`^0 .*${formatHex(history.zxid - BigInt(back))}`, "u"));
+    expect(await run("backup", "prune", url, ...PRUNE, "0s")).toMatch(
+      /^1 .* 518406 expired objects remain/su,
+    );
+  });
+
+  test("is verified, restored and pruned in a directory", LONG, async () => {
+    const root = temporaryFolder();
+    const { objects } = history.store;
+    for (const folder of new Set(objects.keys().map((name) => path.dirname(name))))
+      mkdirSync(`${root}/${folder}`, { recursive: true });
+    for (const [name, content] of objects) writeFileSync(`${root}/${name}`, content);
+    expect(await run("backup", "verify", root)).toMatch(/^0 (?:.*: good\n){7}$/u);
+    expect(await run("restore", root, temporaryFolder())).toMatch(
+      new RegExp(`^0 .*${formatHex(history.zxid)}`, "u"),
+    );
+    expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
+      "0 demo: 0 objects removed, 518412 removable after 1s\n",
+    );
+    expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
+      "0 demo: 518412 objects removed\n",
+    );
+  });
+});
