@@ -212,7 +212,7 @@ test("a recovered member gets no rival if its observers become voters before it 
   [1, 2].forEach(putBack);
   for (const id of [1, 2]) {
     await group.startServer(id);
-    await eventually("it waits", () => group.logText(id).includes("still leads as the only voter"));
+    await eventually("it waits", () => group.logText(id).includes("still lead as the only voter"));
   }
   await write(group, [3], "/acknowledged");
   await whenReported(group, 1, "formerVoters");

@@ -52,7 +52,9 @@ test("the member waits for the one that has the writes, also when its old log is
     await group.startServer(3);
     await eventually("the loss is noticed", () => losses(3) > round);
     // With a vote, 3 would form a quorum with 1 by the time that 2 has started.
-    await eventually("3 looks for a leader", () => group.logText(3).includes("has no vote"));
+    await eventually("3 looks for a leader", () =>
+      group.logText(3).includes("It cannot vote until"),
+    );
     expect(await group.mode(1)).toBeUndefined();
     await group.start("ensemble", 2);
     await group.whenServing();
@@ -88,7 +90,7 @@ test("older logs beside a new epoch do not win against the member that has the w
   renameSync(`${logsOf(odd)}-older`, logsOf(odd));
   await group.startServer(leader);
   await group.startServer(odd);
-  await eventually("it has no vote", () => group.logText(odd).includes("has no vote"));
+  await eventually("it has no vote", () => group.logText(odd).includes("It cannot vote until"));
   await group.start("ensemble", other);
   await group.whenServing();
   const reader = await group.client(odd);
@@ -103,7 +105,7 @@ test("the file 'initialize' accepts the loss of all logs", async () => {
     rmSync(logsOf(id), { recursive: true });
     await group.startServer(id);
   }
-  const hasNoVote = (id: number): boolean => group.logText(id).includes("has no vote");
+  const hasNoVote = (id: number): boolean => group.logText(id).includes("It cannot vote until");
   await eventually("no member votes", () => group.ids.every(hasNoVote));
   await group.kill();
   for (const { dataFolder } of group.members) writeFileSync(join(dataFolder, "initialize"), "");

@@ -50,6 +50,7 @@ describe("The members' reports", () => {
       expect(report).toEqual({
         role: id === leader ? "leader" : "follower",
         zxid,
+        volumeState: "complete",
         epoch: 1,
         lag: 0,
         configVersion: 0x100000000n,

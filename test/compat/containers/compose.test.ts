@@ -159,7 +159,7 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   await up(withServers(/^ZOO_SERVERS=(.*)/mu.exec(said)![1]!));
   use(text.replace(/^name: .*/mu, ""));
   await project.run("up --detach --no-deps zk2");
-  await expect.poll(() => project.run("logs zk2"), POLL).toContain("still leads as the only voter");
+  await expect.poll(() => project.run("logs zk2"), POLL).toContain("still lead as the only voter");
   await project.run("stop");
   await up(text);
   await expect.poll(status, POLL).toContain("3 of 3 voters are in sync");
