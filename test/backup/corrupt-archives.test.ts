@@ -181,6 +181,12 @@ test("a time between two bases is refused if only the archiver's clock dates the
   );
 });
 
+test("the search for a free history name ends", async () => {
+  const { store, origin } = new ArchivedHistory();
+  store.create = async () => false;
+  await expect(claimHistory(store, "demo", origin, [])).rejects.toThrow("1000 directories");
+});
+
 test("a history whose only manifest is corrupt still has its origin", async () => {
   const history = new ArchivedHistory();
   const { store } = history;

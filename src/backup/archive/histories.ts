@@ -3,6 +3,7 @@
  * one, of an ensemble that was rebuilt, copied or restored, has `~2`, `~3` and so on after it.
  */
 import { toError } from "../../base/index.ts";
+import { BackupError } from "../backup-error.ts";
 import {
   isHistoryName,
   isManifestName,
@@ -14,6 +15,8 @@ import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { listObjects } from "./list-objects.ts";
 import { formatOrigin, hasOtherId, hasOtherMembers, readOriginNote } from "./origin.ts";
 import type { Origin } from "./origin.ts";
+
+const CLAIMS_MAX = 1000;
 
 export interface Histories {
   /** In the order in which they began under each name. */
@@ -73,7 +76,8 @@ export async function claimHistory(
   origin: Origin,
   taken: readonly string[],
 ): Promise<string> {
-  for (let number = Math.max(0, ...taken.map(numberOf)) + 1; ; number += 1) {
+  const last = Math.max(0, ...taken.map(numberOf));
+  for (let number = last + 1; number <= last + CLAIMS_MAX; number += 1) {
     const folder = number === 1 ? name : `${name}~${number}`;
     if (await store.create(originName(folder), [formatOrigin(origin)])) return folder;
     const first = await readOriginNote(store, originName(folder));
@@ -81,6 +85,8 @@ export async function claimHistory(
       return folder;
     }
   }
+  const problem = `${CLAIMS_MAX} directories for '${name}' are taken. Use another location`;
+  throw new BackupError("refused", `Cannot start a history in ${store.title}: ${problem}`);
 }
 
 /** Whether a directory has a recovery point, or has had one. */
