@@ -7,6 +7,8 @@ import type { BucketLocation } from "./bucket-location.ts";
 import { readText, type BucketTransport, type Sending } from "./bucket-transport.ts";
 
 const CONNECTION = "AZURE_STORAGE_CONNECTION_STRING";
+/** A token is replaced this long before it expires. */
+const REFRESH_MS = 120_000;
 
 /** Without a connection string, the library finds an identity. @throws BackupError `usage` */
 export async function createAzureClient(
@@ -30,8 +32,13 @@ export async function createAzureClient(
   const service = endpoint?.replace(/\/$/u, "") ?? `https://${account}.blob.core.windows.net`;
   const { DefaultAzureCredential } = await import("@azure/identity");
   const identity = new DefaultAzureCredential();
-  const getToken: typeof identity.getToken = (...args) =>
-    transport.awaitToken(identity.getToken(...args));
+  let held = { token: "", expiresOnTimestamp: 0 };
+  const getToken: typeof identity.getToken = async (...args) => {
+    if (held.expiresOnTimestamp < Date.now() + REFRESH_MS)
+      held = await transport.awaitToken(identity.getToken(...args));
+    // The library refreshes an unexpired token in the background, where a refusal is unhandled.
+    return { token: held.token, expiresOnTimestamp: 0 };
+  };
   return new ContainerClient(`${service}/${bucket}`, { getToken }, options);
 }
 
@@ -44,8 +51,12 @@ function connect(connection: string, location: BucketLocation, options: object):
     const expected = "expected a connection string with an AccountKey or a SharedAccessSignature";
     throw new BackupError("usage", `Cannot use ${CONNECTION}: ${expected}`);
   }
-  const { account = client.accountName, endpoint = "" } = location;
-  if (account === client.accountName && client.url.startsWith(endpoint)) return client;
+  // The library's guess from the host is empty for a DNS zone endpoint.
+  const named =
+    /AccountName=(\w+)/u.exec(connection) ?? /\/\/(\w+)\.z\d+\.blob\./u.exec(client.url);
+  const own = named?.[1] ?? client.accountName;
+  const { account = own, endpoint = "" } = location;
+  if (account === own && client.url.startsWith(endpoint)) return client;
   throw new BackupError("usage", `${CONNECTION} and the location name different storage accounts`);
 }
 
