@@ -2,9 +2,11 @@
  * Requests to the JSON API of Google Cloud Storage. Google's library supplies the access tokens.
  * Its storage client is not used, because it has a transport and retry rules of its own.
  */
-import { GoogleAuth } from "google-auth-library";
+import { Readable } from "node:stream";
+import { GoogleAuth, gcpMetadata, type JWT } from "google-auth-library";
 import * as v from "valibot";
 import { parseRecord } from "../../base/index.ts";
+import { readUserText } from "../../system/files/index.ts";
 import { readVariable } from "../../system/process/read-variable.ts";
 import { BackupError } from "../backup-error.ts";
 import { ResponseError } from "./bucket-errors.ts";
@@ -22,6 +24,14 @@ const REFUSAL = v.object({
   message: v.string(),
   errors: v.nullish(v.array(v.object({ reason: v.string() })), []),
 });
+
+/** Reads a key like any user's file. The library's public ways to pass a key are deprecated. */
+class DefaultCredentials extends GoogleAuth {
+  override _getApplicationCredentialsFromFilePath(file: string, options?: object): Promise<JWT> {
+    const parse = Reflect.get(this, "fromStreamAsync") as (...args: unknown[]) => Promise<JWT>;
+    return parse.call(this, Readable.from(readUserText(file)), options, true, false);
+  }
+}
 
 export class GcsClient {
   readonly endpoint: string;
@@ -61,12 +71,14 @@ export class GcsClient {
 
   async #authorize(): Promise<Record<string, string>> {
     if (this.#isEmulator) return {};
-    this.#auth ??= new GoogleAuth(AUTH_OPTIONS);
+    this.#auth ??= new DefaultCredentials(AUTH_OPTIONS);
     try {
       const token = await this.#transport.awaitToken(this.#auth.getAccessToken());
       return { authorization: `Bearer ${token ?? ""}` };
     } catch (error) {
       this.#auth = undefined;
+      // The library would remember forever that a new pod's metadata server did not answer.
+      gcpMetadata.resetIsAvailableCache();
       throw error;
     }
   }

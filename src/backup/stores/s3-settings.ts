@@ -3,9 +3,11 @@
  * it finds the credentials: in the environment, and then in the user's profile.
  */
 import { X509Certificate } from "node:crypto";
+import path from "node:path";
 import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
-import { loadConfig } from "@smithy/core/config";
-import { readUserText } from "../../system/files/index.ts";
+import { externalDataInterceptor, getHomeDir, loadConfig } from "@smithy/core/config";
+import { readForeignText, readUserText } from "../../system/files/index.ts";
+import { readVariable } from "../../system/process/read-variable.ts";
 import { BackupError } from "../backup-error.ts";
 import { isEndpoint, type S3Location } from "./bucket-location.ts";
 
@@ -20,6 +22,8 @@ type Setting = readonly [source: string, value: string | undefined];
 
 /** @throws BackupError `usage` for a wrong setting. */
 export async function readS3Settings(location: S3Location): Promise<S3Settings> {
+  supplyFile("AWS_CONFIG_FILE", "config");
+  supplyFile("AWS_SHARED_CREDENTIALS_FILE", "credentials");
   const [, ignores] = await readSetting(
     ["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"],
     "ignore_configured_endpoint_urls",
@@ -42,6 +46,13 @@ export async function readS3Settings(location: S3Location): Promise<S3Settings> 
     pathStyle: location.pathStyle ?? endpoint !== undefined,
     trust: readTrust(await readSetting(["AWS_CA_BUNDLE"], "ca_bundle")),
   };
+}
+
+/** Reads a profile file whenever the SDK needs it. As there, an unreadable one counts as empty. */
+function supplyFile(variable: string, name: string): void {
+  const file = readVariable(variable) ?? path.join(getHomeDir(), ".aws", name);
+  const get = () => new Promise((resolve) => resolve(readForeignText(file))).catch(() => "");
+  Object.defineProperty(externalDataInterceptor.getFileRecord(), file, { get, configurable: true });
 }
 
 /** Returns the first of the variables that is set, or else an entry of the profile. */
