@@ -131,7 +131,7 @@ describe("patience", () => {
 
   test("does not take a whole object for its rest", async () => {
     s3.fault = ({ headers }, response) => {
-      response.writeHead(200, { "content-length": 4 });
+      response.writeHead(200, { "content-length": 4, "x-amz-request-id": "1" });
       if (headers.range === undefined) response.write("ab", () => response.socket?.end());
       else response.end("abcd");
       return true;
@@ -205,6 +205,21 @@ test.each([
   rotate("third-key");
   expect(await store.list("b")).toEqual([]);
 });
+
+test.each(["utf8", "utf16le"] as const)(
+  "reads credentials in %s with a byte-order mark",
+  async (encoding) => {
+    const file = fileWith("");
+    writeFileSync(
+      file,
+      "\uFEFF[default]\r\naws_access_key_id=a\r\naws_secret_access_key=b",
+      encoding,
+    );
+    vi.stubEnv("AWS_ACCESS_KEY_ID", undefined);
+    vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", file);
+    expect(await (await open()).list("a")).toEqual([]);
+  },
+);
 
 describe("settings", () => {
   const read = (query = "") => readS3Settings(parseS3Location(`s3://backups${query}`));

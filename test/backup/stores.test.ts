@@ -1,4 +1,5 @@
 /** What every store of an archive must do, and what only S3 can do wrong. */
+import { hash } from "node:crypto";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { listNames } from "../../src/backup/stores/store.ts";
@@ -76,6 +77,7 @@ describe("S3Store", () => {
       if (request.method !== "GET" || breaks === 2) return false;
       breaks += 1;
       const from = Number(/\d+/u.exec(request.headers.range ?? "0")?.[0]);
+      response.setHeader("x-amz-request-id", "1");
       response.writeHead(from === 0 ? 200 : 206, { "content-length": content.length - from });
       response.write(content.subarray(from, from + MIB), () =>
         setImmediate(() => response.destroy()),
@@ -123,11 +125,40 @@ describe("S3Store", () => {
     expect((await readWhole(single, "a/1")).toString()).toBe("one");
   });
 
-  test("takes no gateway's response for an object that exists", async () => {
-    const store = await openStore(locationOf("&singleWriter=true"));
-    s3.fault = (_, response) => Boolean(response.setHeader("etag", 'W/"2"').end("{}"));
-    await expect(store.create("a/1", [])).rejects.toThrow("does not describe an S3 object");
+  test.each(["", "&singleWriter=true"])("takes no gateway's 200 for an object%s", async (more) => {
+    const store = await openStore(locationOf(more));
+    s3.fault = ({ method }, response) =>
+      method !== "GET" && Boolean(response.setHeader("etag", '"2"').end());
+    await expect(store.create("a/1", [])).rejects.toThrow("did not confirm");
   });
+
+  test.each([
+    ["SSE-KMS", { "x-amz-server-side-encryption": "aws:kms" }, "PUT"],
+    ["an opaque ETag and no metadata", {}, "PUT HEAD GET"],
+  ])("confirms an upload with %s", async (_, headers, methods) => {
+    const store = await openStore(locationOf());
+    await store.create("a/0", []);
+    s3.requests.length = 0;
+    s3.fault = ({ method }, response) => {
+      s3.objects.set("some/place/a/1", { content: Buffer.from("one"), writer: "" });
+      return (
+        method !== "GET" && Boolean(response.writeHead(200, { etag: '"2"', ...headers }).end())
+      );
+    };
+    expect(await store.create("a/1", [Buffer.from("one")])).toBe(true);
+    expect(s3.requests.map((line) => line.split(" ")[0]).join(" ")).toBe(methods);
+  });
+
+  test.each(["<IsTruncated>true</IsTruncated>", "<Name>backups</Name>"])(
+    "fails a listing with only %s",
+    async (xml) => {
+      s3.fault = (_, response) =>
+        Boolean(response.end(`<ListBucketResult>${xml}</ListBucketResult>`));
+      await expect((await openStore(locationOf())).list("a")).rejects.toThrow(
+        "not a complete listing",
+      );
+    },
+  );
 
   test("gives a large upload more time", async () => {
     const limits = { connectMs: 5000, idleMs: 5000, answerMs: 500 };
@@ -135,7 +166,7 @@ describe("S3Store", () => {
     s3.fault = (request, response) => {
       if (request.url?.includes("large") !== true) return false;
       request.resume();
-      setTimeout(() => response.setHeader("etag", '"1"').end(), 600);
+      setTimeout(() => response.setHeader("etag", hash("md5", Buffer.alloc(4e6))).end(), 600);
       return true;
     };
     expect(await store.create("a/large", [Buffer.alloc(4e6)])).toBe(true);

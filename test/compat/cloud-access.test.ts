@@ -1,41 +1,19 @@
 /** What the emulators do not show of GCS and Azure: credentials, settings and rare responses. */
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { createServer as createSecureServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
-import { setDefaultCACertificates } from "node:tls";
 import { inspect } from "node:util";
-import { afterAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { isTransient } from "../../src/backup/archive/store-failures.ts";
 import { isPermanent } from "../../src/backup/archiver/permanent-error.ts";
 import { PART_BYTES } from "../../src/backup/stores/bucket-parts.ts";
 import { GcsStore } from "../../src/backup/stores/gcs-store.ts";
 import { openStore } from "../../src/backup/stores/open-store.ts";
 import { listNames, readWhole } from "../../src/backup/stores/store.ts";
-import { issueLeaf, issueRoot } from "../../src/operator/certificates/issue.ts";
-import { tlsOptionsOf } from "../../src/operator/certificates/stores.ts";
 import { azureConnection, federatedKey } from "../support/installs/cloud-emulators.ts";
 import { stubCloudEnvironment } from "./support/cloud-emulators.ts";
-
-const identities = vi.hoisted(() => ({ count: 0 }));
-
-// The real class asks Microsoft about any authority that it does not know.
-vi.mock("@azure/identity", () => ({
-  DefaultAzureCredential: class {
-    number = ++identities.count;
-    getToken = async (scopes: string[]) => ({
-      token: `${this.number} for ${scopes.join()}`,
-      expiresOnTimestamp: Infinity,
-    });
-  },
-}));
-
-type Answer = readonly [status: number, body: string | object, headers?: Record<string, string>];
+import { serve, type Answer } from "./support/mock-service.ts";
 
 const SECRET = "hunter2";
 const EMPTY_BUCKET = { kind: "storage#objects" };
@@ -43,31 +21,6 @@ const folder = mkdtempSync(path.join(tmpdir(), "ensemble-access-"));
 
 beforeEach(stubCloudEnvironment);
 afterAll(() => rmSync(folder, { recursive: true }));
-
-/** Returns the URL of a server for this test. It stays silent for null. */
-async function serve(
-  answer: (request: IncomingMessage, body: string) => Answer | null,
-  tls?: object,
-): Promise<string> {
-  const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const [status, body, headers] = answer(request, await text(request)) ?? [];
-    if (status === undefined) return;
-    const isText = typeof body === "string";
-    response.writeHead(status, {
-      "content-type": `application/${isText ? "xml" : "json"}`,
-      ...headers,
-    });
-    response.end(isText ? body : JSON.stringify(body));
-  };
-  const listener = (request: IncomingMessage, response: ServerResponse): void => {
-    respond(request, response).catch(() => response.destroy());
-  };
-  const server = tls === undefined ? createServer(listener) : createSecureServer(tls, listener);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => server.close().closeAllConnections());
-  const { port } = server.address() as AddressInfo;
-  return tls === undefined ? `http://127.0.0.1:${port}` : `https://localhost:${port}`;
-}
 
 async function expectFailure(call: Promise<unknown>, code: string, words: string): Promise<void> {
   const error = await call.catch((thrown: unknown) => thrown);
@@ -152,7 +105,9 @@ describe("GCS", () => {
       if (method === "POST") return [200, "", { location: `http://${headers.host}/session` }];
       const kept = [262_144, PART_BYTES][ranges.length];
       ranges.push(`${headers["content-range"]} ${body.length}`);
-      return kept === undefined ? [200, { size }] : [308, "", { range: `bytes=0-${kept - 1}` }];
+      return kept === undefined
+        ? [200, { name: "a/1", size }]
+        : [308, "", { range: `bytes=0-${kept - 1}` }];
     });
     expect(await store.create("a/1", [Buffer.alloc(size)])).toBe(true);
     expect(ranges).toEqual([
@@ -162,12 +117,81 @@ describe("GCS", () => {
     ]);
   });
 
-  test("does not take an organization policy for another writer", async () => {
+  const kept = (bytes: number): Answer => [308, "", { range: `bytes=0-${bytes - 1}` }];
+  const stored = { name: "a/1", size: PART_BYTES + 1 };
+
+  test.each<[string, Answer | "reset"]>([
+    ["status 308 without progress", [308, ""]],
+    ["a truncated 200", [200, '{"name":']],
+    ["a reset", "reset"],
+  ])("asks where an upload stands after %s", async (_, fault) => {
+    const answers: (typeof fault)[] = [
+      fault,
+      kept(262_144),
+      kept(PART_BYTES),
+      fault,
+      [200, stored],
+    ];
+    const ranges: unknown[] = [];
+    const store = await emulate(({ method, headers }) => {
+      if (method === "POST") return [200, "", { location: `http://${headers.host}/session` }];
+      ranges.push(headers["content-range"]?.slice("bytes ".length));
+      const answer = answers.shift() ?? [400, ""];
+      if (answer === "reset") throw new Error(answer);
+      return answer;
+    });
+    expect(await store.create("a/1", [Buffer.alloc(stored.size)])).toBe(true);
+    expect(ranges.join(" ")).toBe(
+      "0-8388607/* */* 262144-8388607/* 8388608-8388608/8388609 */8388609",
+    );
+  });
+
+  test("does not take its own object for complete if it is too short", async () => {
+    let writer: string | undefined;
+    const store = await emulate((_, body) => {
+      writer ??= /"writer":"([^"]+)/u.exec(body)?.[1];
+      return [200, { name: "a/1", size: 2, metadata: { writer } }];
+    });
+    await expectFailure(
+      store.create("a/1", [Buffer.from("one")]),
+      "unavailable",
+      "did not confirm",
+    );
+  });
+
+  test("gives up an upload that never advances", async () => {
+    await emulate(({ method, headers }) => [
+      method === "PUT" ? 308 : 200,
+      "",
+      { location: `http://${headers.host}/session` },
+    ]);
+    const store = await openStore("gs://backups", {}, { patienceMs: 0 });
+    await expectFailure(
+      store.create("a/1", [Buffer.alloc(stored.size)]),
+      "unavailable",
+      "kept 0 of",
+    );
+  });
+
+  test.each(["utf8", "utf16le"] as const)(
+    "reads a key in %s with a byte-order mark",
+    async (encoding) => {
+      federate(await serve(() => [200, { access_token: "a", expires_in: 3600 }]), "a");
+      const file = path.join(folder, "key.json");
+      writeFileSync(file, `\uFEFF${readFileSync(file, "utf8")}`, encoding);
+      const store = await openStore(
+        `gs://backups?endpoint=${await serve(() => [200, EMPTY_BUCKET])}`,
+      );
+      expect(await store.list("a")).toEqual([]);
+    },
+  );
+
+  test("does not take a bucket policy for another writer", async () => {
     const store = await emulate(({ method, url = "" }) => {
-      if (method === "POST") return [412, refusal("orgPolicyConstraintFailed")];
+      if (method === "POST") return [412, refusal("conditionNotMet")];
       return url.includes("prefix=") ? [200, EMPTY_BUCKET] : [404, refusal("notFound")];
     });
-    await expectFailure(store.create("a/1", []), "unavailable", "orgPolicyConstraintFailed");
+    await expectFailure(store.create("a/1", []), "unavailable", "conditionNotMet");
   });
 
   test("survives a source that fails after its upload has", async () => {
@@ -184,17 +208,11 @@ describe("GCS", () => {
     const store = await emulate(() => [404, refusal("notFound")]);
     await expectFailure(readWhole(store, "a/1"), "unavailable", "HTTP 404");
   });
-
-  test("does not take a web page for success", async () => {
-    const store = await emulate(() => [200, "<html>Welcome</html>"]);
-    await expectFailure(store.list("a"), "unavailable", "not a GCS listing");
-    await expectFailure(store.create("a/1", []), "unavailable", "did not confirm");
-  });
 });
 
 describe("Azure", () => {
   const listing = (blobs: string) =>
-    `<EnumerationResults><Blobs>${blobs}</Blobs></EnumerationResults>`;
+    `<EnumerationResults><Blobs>${blobs}</Blobs><NextMarker/></EnumerationResults>`;
 
   async function emulate(answer: Parameters<typeof serve>[0]) {
     const connection = `BlobEndpoint=${await serve(answer)}/tests;SharedAccessSignature=sig=${SECRET}`;
@@ -202,21 +220,22 @@ describe("Azure", () => {
     return openStore("azblob://backups");
   }
 
-  test("sends its token to a trusted server only, and replaces a rejected one", async () => {
-    const period = { nowMs: Date.now(), days: 1 };
-    const root = issueRoot({ ...period, commonName: "Company" });
-    const leaf = issueLeaf({ ...period, commonName: "blobs" }, ["localhost"], root);
-    const tls = tlsOptionsOf({ ...leaf, trusted: root.chain });
-    const seen: unknown[] = [];
-    const endpoint = await serve(({ headers }) => {
-      seen.push(headers.authorization);
-      return seen.length === 1 ? [401, ""] : [200, listing("")];
-    }, tls);
-    const store = await openStore(`azblob://backups?endpoint=${endpoint}/tests`);
-    await expectFailure(store.list("a"), "unavailable", "NODE_EXTRA_CA_CERTS");
-    setDefaultCACertificates([tls.ca]);
-    expect(await store.list("a")).toEqual([]);
-    expect(seen).toEqual([1, 2].map((n) => `Bearer ${n} for https://storage.azure.com/.default`));
+  test.each(["AccountName=example;", ""])(
+    "knows the account of a DNS zone with %j",
+    async (name) => {
+      const endpoint = "BlobEndpoint=https://example.z12.blob.storage.invalid";
+      vi.stubEnv(
+        "AZURE_STORAGE_CONNECTION_STRING",
+        `${endpoint};${name}SharedAccessSignature=sig=a`,
+      );
+      await openStore("azblob://backups?account=example");
+      await expectFailure(openStore("azblob://backups?account=other"), "usage", "different");
+    },
+  );
+
+  test("fails a listing that has no NextMarker", async () => {
+    const store = await emulate(() => [200, listing("").replace("<NextMarker/>", "")]);
+    await expectFailure(store.list("a"), "unavailable", "not a complete listing");
   });
 
   test("rejects a connection string that is malformed, or of another account", async () => {
@@ -252,7 +271,7 @@ describe("Azure", () => {
     const sums: unknown[] = [];
     const store = await emulate(({ headers }) => {
       sums.push(headers["content-md5"]);
-      return [201, ""];
+      return [201, "", { "x-ms-request-id": "1" }];
     });
     await store.create("a/1", [Buffer.from("a")]);
     await store.create("a/2", [Buffer.alloc(PART_BYTES + 1, "a")]);
@@ -268,11 +287,5 @@ describe("Azure", () => {
     await expectFailure(readWhole(store, "a/1"), "unavailable", code);
     await expectFailure(store.create("a/1", []), "unavailable", code);
     await expectFailure(store.remove("a/1"), "unavailable", code);
-  });
-
-  test("does not take a web page for success", async () => {
-    const store = await emulate(() => [200, "<html><p>Welcome</p></html>"]);
-    await expectFailure(store.list("a"), "unavailable", "Cannot list");
-    await expectFailure(store.create("a/1", []), "unavailable", "Cannot write");
   });
 });

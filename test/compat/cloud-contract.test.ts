@@ -3,82 +3,27 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { ContainerClient, ContainerSASPermissions } from "@azure/storage-blob";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { isPermanent } from "../../src/backup/archiver/permanent-error.ts";
-import { AzureStore } from "../../src/backup/stores/azure-store.ts";
 import { PART_BYTES } from "../../src/backup/stores/bucket-parts.ts";
-import { GcsStore } from "../../src/backup/stores/gcs-store.ts";
 import { openStore } from "../../src/backup/stores/open-store.ts";
-import { S3Store } from "../../src/backup/stores/s3-store.ts";
 import { listNames, readWhole, type ArchiveStore } from "../../src/backup/stores/store.ts";
-import { SmallS3 } from "../backup/support/small-s3.ts";
+import {
+  ArchiverStatus,
+  createArchiverRegistry,
+  readTreeAt,
+  runArchiver,
+} from "../../src/backup/index.ts";
+import { askArchiver } from "../../src/diagnose/status/ask-archiver.ts";
+import { serveStatus } from "../../src/system/http/index.ts";
+import { systemTimers } from "../../src/system/index.ts";
+import { ModelEnsemble } from "../sim/archives/model-ensemble.ts";
 import { testStoreContract } from "../backup/support/store-contract.ts";
-import {
-  azureConnection,
-  installAzurite,
-  installFakeGcs,
-} from "../support/installs/cloud-emulators.ts";
 import { runCommand } from "../support/processes/run-command.ts";
-import {
-  startAzurite,
-  startFakeGcs,
-  stubCloudEnvironment,
-  type Emulator,
-} from "./support/cloud-emulators.ts";
+import { stubCloudEnvironment, type Emulator } from "./support/cloud-emulators.ts";
+import { SERVICES, type Service } from "./support/cloud-services.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 import { StoreProxy } from "./support/store-proxy.ts";
-
-interface Service {
-  readonly installs: readonly (() => Promise<unknown>)[];
-  readonly start: (folder: string) => Promise<Emulator>;
-  /** Sets the variables for an endpoint, and returns a new location. */
-  readonly locate: (endpoint: string) => Promise<string>;
-  readonly open: (...args: Parameters<typeof S3Store.open>) => Promise<ArchiveStore>;
-  /** Limits a listing to three names per page. */
-  readonly shorten: (url: string) => string;
-  /** Matches the requests that can complete the object `a/1`. */
-  readonly commit: RegExp;
-}
-
-const SERVICES: Record<string, Service> = {
-  S3: {
-    installs: [],
-    start: () => SmallS3.start(),
-    locate: async (endpoint) => `s3://backups/${randomUUID()}/a b?endpoint=${endpoint}`,
-    open: (...args) => S3Store.open(...args),
-    shorten: (url) => url,
-    commit: /a\/1\?(?:x-id=PutObject|uploadId)/u,
-  },
-  GCS: {
-    installs: [installFakeGcs],
-    start: startFakeGcs,
-    locate: async (endpoint) => {
-      vi.stubEnv("STORAGE_EMULATOR_HOST", new URL(endpoint).host);
-      return `gs://backups/${randomUUID()}/a b`;
-    },
-    open: async (...args) => new GcsStore(...args),
-    shorten: (url) => url.replace("?prefix=", "?maxResults=3&prefix="),
-    commit: /multipart|upload_id/u,
-  },
-  Azure: {
-    installs: [installAzurite],
-    start: startAzurite,
-    // Unlike an account key, a SAS does not sign the query that the proxy changes.
-    locate: async (endpoint) => {
-      const url = await new ContainerClient(azureConnection(endpoint), "backups").generateSasUrl({
-        permissions: ContainerSASPermissions.parse("rwdl"),
-        expiresOn: new Date(Date.now() + 3_600_000),
-      });
-      const connection = `BlobEndpoint=${endpoint}/tests;SharedAccessSignature=${url.split("?")[1]}`;
-      vi.stubEnv("AZURE_STORAGE_CONNECTION_STRING", connection);
-      return `azblob://backups/${randomUUID()}/a b`;
-    },
-    open: (...args) => AzureStore.open(...args),
-    shorten: (url) => url.replace("maxresults=500", "maxresults=3"),
-    commit: /^PUT (?!.*blockid)/u,
-  },
-};
 
 const SIZES = [3, PART_BYTES, 2 * PART_BYTES + 1];
 const IMPATIENT = { connectMs: 5000, idleMs: 300, answerMs: 5000 };
@@ -222,25 +167,62 @@ function testObjectStore({ open, commit }: Service): void {
     await expect(store.list("a")).rejects.toMatchObject({ code: "unavailable", message });
   });
 
-  test("takes no gateway's page for a stored object", async () => {
-    await store.create("a/1", []);
-    servePage("text/html");
-    await expect(store.create("a/2", [])).rejects.toMatchObject({ code: "unavailable" });
-  });
-
-  test.each([
-    ["empty response", {}, ""],
-    ["JSON", { "content-type": "application/json", etag: 'W/"2-vyGp6PvFo4Rv"' }, "{}"],
-  ])("takes no gateway's %s for a stored object", async (_, headers, body) => {
-    await store.create("a/0", []);
+  test.each(["", "<html>Sign in</html>"])("takes a gateway's 200 %j for nothing", async (body) => {
+    await store.create("a/1", [Buffer.from("one")]);
     proxy.fault = (request, response) => {
-      if (!commit.test(`${request.method} ${request.url}`)) return false;
-      request.resume().once("end", () => response.writeHead(200, headers).end(body));
+      request.resume().once("end", () => response.setHeader("etag", '"5f3a"').end(body));
       return true;
     };
-    for (const content of [Buffer.from("one"), Buffer.alloc(PART_BYTES + 1)]) {
-      await expect(store.create("a/1", [content])).rejects.toMatchObject({ code: "unavailable" });
-    }
+    for (const error of await failuresOf(store))
+      expect(error).toMatchObject({ code: "unavailable" });
+  });
+
+  test("an archiver reports a bucket policy, and keeps its buffer", async ({ onTestFinished }) => {
+    const traits = { name: "one", historyId: "one", members: ["a:1"], hasLocalSessions: false };
+    const source = new ModelEnsemble(traits, { nowMs: Date.now() });
+    const [status, stop] = [new ArchiverStatus(store, systemTimers), new AbortController()];
+    const server = await serveStatus(status, createArchiverRegistry(status), { port: 0 });
+    onTestFinished(() => server.close());
+    onTestFinished(() => stop.abort());
+    source.write(0);
+    const options = { store, source, clock: systemTimers, name: "zk" };
+    const running = runArchiver(options, stop.signal, (event) => status.receive(event));
+    await expect.poll(() => status.lagSeconds).not.toBeNull();
+    proxy.fault = (request, response) => {
+      if (request.method !== "PUT" && request.method !== "POST") return false;
+      const body = "<Error><Code>PreconditionFailed</Code><Message>No key</Message></Error>";
+      request.resume().once("end", () => response.writeHead(412).end(body));
+      return true;
+    };
+    source.write(0);
+    await expect.poll(() => status.findProblems().join()).toContain("No key");
+    await expect.poll(() => status.lagSeconds).toBeGreaterThan(2);
+    const alerts = await askArchiver(
+      { host: "127.0.0.1", port: server.port },
+      { timeoutMs: 60_000 },
+    );
+    expect(alerts).toMatchObject([{ alert: "EnsembleNotArchived" }]);
+    proxy.fault = () => false;
+    stop.abort();
+    await running;
+    expect((await readTreeAt(store, "zk", { kind: "latest" })).zxid).toBe(source.last.zxid);
+  });
+
+  test("needs one request for a confirmed upload or download", async () => {
+    await store.create("a/0", []);
+    proxy.requests.length = 0;
+    await store.create("a/1", [Buffer.from("one")]);
+    await readWhole(store, "a/1");
+    expect(proxy.requests).toHaveLength(2);
+  });
+
+  test("fails a listing whose page token repeats", async () => {
+    for (const number of [1, 2, 3, 4]) await store.create(`a/${number}`, []);
+    proxy.fault = (request) => {
+      request.url = request.url?.replace(/continuation-token=|pageToken=|marker=/u, "ignored=");
+      return false;
+    };
+    await expect(store.list("a")).rejects.toThrow("no new page token");
   });
 
   test("stores an object although a proxy drops the ETag", async () => {

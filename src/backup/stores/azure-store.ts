@@ -10,9 +10,9 @@ import type {
 import { createAzureClient } from "./azure-client.ts";
 import { nameOf, statusOf } from "./bucket-errors.ts";
 import { parseBucketLocation, type BucketLocation } from "./bucket-location.ts";
-import { partsOf } from "./bucket-parts.ts";
+import type { Parts } from "./bucket-parts.ts";
 import type { RetryOptions } from "./bucket-retry-policy.ts";
-import { BucketStore, type Download, type Listing, type Page } from "./bucket-store.ts";
+import { BucketStore, type Download, type Head, type Listing, type Page } from "./bucket-store.ts";
 import { BucketTransport, type RequestLimits } from "./bucket-transport.ts";
 
 /** The library parses a page in one turn of the event loop. */
@@ -68,43 +68,46 @@ export class AzureStore extends BucketStore {
   protected async download(key: string, offset: number): Promise<Download | null> {
     const options = { maxRetryRequests: 0 };
     const found = await this.#ifExists(key, (blob) => blob.download(offset, undefined, options));
-    return found && { status: found._response.status, body: found.readableStreamBody as Readable };
+    if (found === null) return null;
+    const { _response, readableStreamBody: body, contentLength: length, blobType } = found;
+    return {
+      status: _response.status,
+      body: body as Readable,
+      length,
+      isObject: blobType !== undefined,
+    };
   }
 
   /** Azure discards the blocks of an abandoned upload after a week. */
-  protected async upload(key: string, source: Readable, writer: string): Promise<boolean> {
-    const send = (request: (blob: BlockBlobClient) => Promise<unknown>) =>
-      this.#run((client) => request(client.getBlockBlobClient(key)));
+  protected async upload(key: string, parts: Parts, writer: string): Promise<boolean> {
+    const send = async (request: (blob: BlockBlobClient) => Promise<{ requestId?: string }>) => {
+      const { requestId } = await this.#run((client) => request(client.getBlockBlobClient(key)));
+      // The library accepts only status 201.
+      return requestId !== undefined;
+    };
     const once = { conditions: { ifNoneMatch: "*" }, metadata: { writer } };
     const blocks: string[] = [];
-    for await (const { bytes, offset, isLast } of partsOf(source)) {
+    for await (const { bytes, offset, isLast } of parts) {
       const checksum = { transactionalContentMD5: hash("md5", bytes, "buffer") };
       if (offset === 0 && isLast) {
-        await send((blob) => blob.upload(bytes, bytes.length, { ...once, ...checksum }));
-        return true;
+        return send((blob) => blob.upload(bytes, bytes.length, { ...once, ...checksum }));
       }
       // All writers of a blob share its block ids, which must be of one length.
       const id = btoa(writer + String(blocks.length).padStart(6, "0"));
       await send((blob) => blob.stageBlock(id, bytes, bytes.length, checksum));
       blocks.push(id);
     }
-    await send((blob) => blob.commitBlockList(blocks, once));
-    return true;
+    return send((blob) => blob.commitBlockList(blocks, once));
   }
 
-  /** The winner of a race discards the other writers' blocks. A create-only SAS gets 403. */
-  protected mayBeTaken(error: unknown): boolean {
-    const names = ["InvalidBlockList", "UnauthorizedBlobOverwrite"];
-    return [409, 412].includes(statusOf(error) ?? 0) || names.includes(nameOf(error));
-  }
-
-  protected async writerOf(key: string): Promise<string | null> {
+  protected async head(key: string): Promise<Head | null> {
     const found = await this.#ifExists(key, (blob) => blob.getProperties());
-    return found && (found.metadata?.["writer"] ?? "");
+    return found && { writer: found.metadata?.["writer"], bytes: found.contentLength };
   }
 
-  protected delete(key: string): Promise<unknown> {
-    return this.#ifExists(key, (blob) => blob.delete());
+  protected async delete(key: string): Promise<boolean> {
+    const reply = await this.#ifExists(key, (blob) => blob.delete());
+    return reply === null || reply.requestId !== undefined;
   }
 
   #run<T>(request: (client: ContainerClient) => Promise<T>): Promise<T> {

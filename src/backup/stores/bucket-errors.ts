@@ -20,6 +20,13 @@ export class ResponseError extends Error {
   }
 }
 
+export const UNCONFIRMED = "the store did not confirm the request";
+
+/** Returns an error that is retried like a lost connection. */
+export function interruption(message: string, options?: ErrorOptions): Error {
+  return Object.assign(new Error(message, options), { code: "ECONNRESET" });
+}
+
 const KEY_FILE = "GOOGLE_APPLICATION_CREDENTIALS";
 
 /** Keeps no cause: the libraries' errors contain requests, and can quote the key. */
@@ -29,7 +36,9 @@ export class TokenError extends Error {
 
   constructor(cause: unknown) {
     const isKeyBad = cause instanceof SyntaxError || messageOf(cause).includes(KEY_FILE);
-    const reason = isKeyBad ? `${KEY_FILE} must name a JSON key, without a BOM` : messageOf(cause);
+    const reason = isKeyBad
+      ? `${KEY_FILE} must name a JSON key that is readable`
+      : messageOf(cause);
     super(`no access token: ${hideSecrets(reason).replaceAll("\n", " ")}`);
     const { status = 0 } = Object(cause) as { status?: number };
     const isRefused = isKeyBad || /\b(?:invalid|unauthorized)_(?:grant|client)\b/u.test(reason);

@@ -10,8 +10,10 @@ export interface Part {
   readonly isLast: boolean;
 }
 
+export type Parts = AsyncGenerator<Part>;
+
 /** Only the last part can be short, and it is empty only if the source is. */
-export async function* partsOf(source: Readable): AsyncGenerator<Part> {
+export async function* partsOf(source: Readable, onEnd: (size: number) => void): Parts {
   let chunks: Buffer[] = [];
   let [offset, end] = [0, 0];
   // A destroyed source would have an error that hides that of the upload.
@@ -24,5 +26,6 @@ export async function* partsOf(source: Readable): AsyncGenerator<Part> {
       chunks = [chunk.subarray(offset - end)];
     }
   }
+  onEnd(end);
   yield { bytes: Buffer.concat(chunks), offset, isLast: true };
 }

@@ -100,8 +100,7 @@ export class RetryPolicy {
     if (statusOf(error) !== undefined) this.#hasAnswered = true;
     const isUnreachable = isBusy(error) || (isNetworkError(error) && this.#hasAnswered);
     const leftMs = isUnreachable && !this.#hasGivenUp ? failures.sinceMs + patienceMs - nowMs : 0;
-    if (signal?.aborted === true || !(isUnreachable || isNetworkError(error) || isRetriable))
-      return null;
+    if (signal?.aborted === true || !(isOutage(error) || isRetriable)) return null;
     if (leftMs <= 0 && failures.count >= TRIES_MIN) {
       this.#hasGivenUp ||= isUnreachable;
       return null;
@@ -122,6 +121,10 @@ export class RetryPolicy {
     const problem = `${this.#title} is busy or unreachable (${reason})`;
     this.#waiting.onWait?.(`${problem}. Retrying for up to ${formatDuration(leftMs)}`);
   }
+}
+
+export function isOutage(error: unknown): boolean {
+  return isBusy(error) || isNetworkError(error);
 }
 
 /** Whether the store has answered that it cannot serve now. */

@@ -1,10 +1,16 @@
-/** The rules that all object stores share. A subclass sends the requests of one service. */
+/**
+ * The rules that all object stores share. A subclass sends the requests of one service.
+ * Only positive evidence counts: a gateway can send any status, so an unclear reply is checked
+ * against the object's metadata or a listing.
+ */
 import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
+import { toError } from "../../base/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { describeFailure, nameOf } from "./bucket-errors.ts";
+import { UNCONFIRMED, describeFailure, interruption } from "./bucket-errors.ts";
 import type { BucketLocation } from "./bucket-location.ts";
-import { RetryPolicy, type Failures, type RetryOptions } from "./bucket-retry-policy.ts";
+import { partsOf, type Parts } from "./bucket-parts.ts";
+import { RetryPolicy, isOutage, type Failures, type RetryOptions } from "./bucket-retry-policy.ts";
 import type { ArchiveStore, StoredObject } from "./store.ts";
 
 export interface Listing {
@@ -19,17 +25,23 @@ export interface Listing {
 export interface Page {
   readonly objects: readonly StoredObject[];
   readonly folders: readonly string[];
-  /** The token of the next page; undefined or empty on the last one. */
+  /** The token of the next page; empty if the store says that this is the last one. */
   readonly next: string | undefined;
 }
 
 export interface Download {
   readonly status: number | undefined;
   readonly body: Readable;
+  readonly length: number | undefined;
+  /** Whether the reply has the headers of a stored object. */
+  readonly isObject: boolean;
 }
 
-/** These prove that the name was taken. Status 412 does not: GCS also uses it for policies. */
-const TAKEN_ERRORS = ["PreconditionFailed", "conditionNotMet", "BlobAlreadyExists"];
+export interface Head {
+  /** Undefined if the reply does not say. */
+  readonly writer: string | undefined;
+  readonly bytes: number | undefined;
+}
 
 export abstract class BucketStore implements ArchiveStore {
   readonly title: string;
@@ -45,14 +57,12 @@ export abstract class BucketStore implements ArchiveStore {
   protected abstract listPage(listing: Listing, token?: string): Promise<Page>;
   /** Returns null only if the service confirms that the bucket lacks the object. */
   protected abstract download(key: string, offset: number): Promise<Download | null>;
-  /** Never overwrites: it rejects or returns false. `writer` goes into the object's metadata. */
-  protected abstract upload(key: string, source: Readable, writer: string): Promise<boolean>;
-  /** Whether an existing object can explain this failure of an upload. */
-  protected abstract mayBeTaken(error: unknown): boolean;
-  /** Returns who wrote an object; null if it does not exist. */
-  protected abstract writerOf(key: string): Promise<string | null>;
-  /** Succeeds for a missing object. */
-  protected abstract delete(key: string): Promise<unknown>;
+  /** Never overwrites. Returns whether the reply confirms the object. `writer` is its metadata. */
+  protected abstract upload(key: string, parts: Parts, writer: string): Promise<boolean>;
+  /** Returns null for a missing object. */
+  protected abstract head(key: string): Promise<Head | null>;
+  /** Returns whether the reply confirms that the object is deleted or missing. */
+  protected abstract delete(key: string): Promise<boolean>;
 
   async listFolders(): Promise<string[]> {
     return (await Array.fromAsync(this.#listPages("", { delimiter: "/" })))
@@ -79,18 +89,19 @@ export abstract class BucketStore implements ArchiveStore {
     let offset = 0;
     let breaks: Failures | null = null;
     for (;;) {
-      const body = await this.explain("read", name, this.#openAt(name, offset));
+      const { body, size } = await this.explain("read", name, this.#openAt(name, offset));
       try {
         for await (const chunk of body) {
           offset += (chunk as Buffer).length;
           breaks = null;
           yield chunk as Buffer;
         }
-        return;
+        if (offset >= size) return;
+        throw new Error(`the response ends at byte ${offset} of ${size}`);
       } catch (cause) {
         // Azure's library reports this as data corruption.
-        const error = new Error("the connection broke or stalled", { cause });
-        breaks = await this.retryPolicy.wait(Object.assign(error, { code: "ECONNRESET" }), breaks);
+        const error = interruption("the connection broke or stalled", { cause });
+        breaks = await this.retryPolicy.wait(error, breaks);
         if (breaks === null) throw this.#failure("read", name, error);
       }
     }
@@ -109,7 +120,18 @@ export abstract class BucketStore implements ArchiveStore {
   }
 
   async remove(name: string): Promise<void> {
-    await this.explain("remove", name, this.delete(this.#prefix + name));
+    const key = this.#prefix + name;
+    if (await this.explain("remove", name, this.delete(key))) return;
+    if ((await this.explain("remove", name, this.findListed(key))) === null) return;
+    throw this.#failure("remove", name, new Error(UNCONFIRMED));
+  }
+
+  protected async findListed(key: string): Promise<StoredObject | null> {
+    for await (const { objects } of this.#followTokens({ prefix: key })) {
+      const found = objects.find(({ name }) => name === key);
+      if (found !== undefined) return found;
+    }
+    return null;
   }
 
   /** Turns the failure of a request into a BackupError `unavailable`. */
@@ -119,35 +141,65 @@ export abstract class BucketStore implements ArchiveStore {
 
   async *#listPages(folder: string, options: Omit<Listing, "prefix">): AsyncGenerator<Page> {
     const listing = { prefix: `${this.#prefix}${folder === "" ? "" : `${folder}/`}`, ...options };
-    let page: Page | undefined;
-    do {
-      page = await this.explain("list", folder, this.listPage(listing, page?.next));
-      yield page;
-    } while ((page.next ?? "") !== "");
+    try {
+      yield* this.#followTokens(listing);
+    } catch (error) {
+      throw this.#failure("list", folder, error);
+    }
   }
 
-  /** Returns the content of an object from a byte on. */
-  async #openAt(name: string, offset: number): Promise<Readable> {
+  async *#followTokens(listing: Listing): AsyncGenerator<Page> {
+    const used = new Set<string | undefined>();
+    for (let token: string | undefined; token !== "";) {
+      const page = await this.listPage(listing, token);
+      if (used.add(token).has(page.next))
+        throw new Error("the response is not a complete listing, and has no new page token");
+      token = page.next;
+      yield page;
+    }
+  }
+
+  /** Returns the content of an object from a byte on, and its whole size. */
+  async #openAt(name: string, offset: number): Promise<{ body: Readable; size: number }> {
     const found = await this.download(this.#prefix + name, offset);
     if (found === null) {
       throw new BackupError("not-found", `The archive has no object '${this.title}${name}'`);
     }
-    if (offset === 0 || found.status === 206) return found.body;
-    found.body.destroy();
-    throw new Error("the connection was lost, and the store does not support range requests");
+    const { status, body, length = NaN, isObject } = found;
+    // The reader gets an error that occurs during the listing.
+    body.on("error", () => undefined);
+    try {
+      if (offset > 0 && status !== 206)
+        throw new Error("the connection was lost, and the store does not support range requests");
+      if (isObject && length > 0) return { body, size: offset + length };
+      const size = (await this.findListed(this.#prefix + name))?.bytes ?? -1;
+      if (size === offset + length || (isObject && size >= 0)) return { body, size };
+      throw new Error("the response is not the stored object");
+    } catch (error) {
+      body.destroy();
+      throw error;
+    }
   }
 
   async #write(key: string, source: Readable): Promise<boolean> {
     const own = randomUUID();
+    let size = NaN;
+    let refusal: Error | undefined;
     try {
-      return await this.upload(key, source, own);
+      const parts = partsOf(source, (total) => (size = total));
+      if (await this.upload(key, parts, own)) return true;
     } catch (error) {
-      if (!this.mayBeTaken(error)) throw error;
-      // The response to an earlier attempt may have been lost.
-      const writer = await this.writerOf(key);
-      if (writer === null && !TAKEN_ERRORS.includes(nameOf(error))) throw error;
-      return writer === own;
+      if (source.errored !== null || error instanceof BackupError || isOutage(error)) throw error;
+      refusal = toError(error);
     }
+    // A refusal can mean another writer, a bucket policy, or an attempt whose reply was lost.
+    const fail = (error: unknown): Promise<never> => Promise.reject(refusal ?? toError(error));
+    const head = await this.head(key).catch(fail);
+    const writer = head?.writer;
+    const seen = head && writer === undefined ? await this.findListed(key).catch(fail) : head;
+    if (seen === null || (writer === own && seen.bytes !== size)) return fail(UNCONFIRMED);
+    // Some stores drop metadata.
+    return writer === undefined ? refusal === undefined && seen.bytes === size : writer === own;
   }
 
   #failure(action: string, name: string, error: unknown): BackupError {

@@ -1,13 +1,12 @@
 /** An archive in Google Cloud Storage. With `ifGenerationMatch=0`, an upload never overwrites. */
 import { createHash } from "node:crypto";
-import type { Readable } from "node:stream";
 import * as v from "valibot";
 import { parseRecord } from "../../base/index.ts";
-import { statusOf } from "./bucket-errors.ts";
+import { UNCONFIRMED, interruption, statusOf } from "./bucket-errors.ts";
 import { parseBucketLocation } from "./bucket-location.ts";
-import { partsOf, type Part } from "./bucket-parts.ts";
+import type { Part, Parts } from "./bucket-parts.ts";
 import type { RetryOptions } from "./bucket-retry-policy.ts";
-import { BucketStore, type Download, type Listing, type Page } from "./bucket-store.ts";
+import { BucketStore, type Download, type Head, type Listing, type Page } from "./bucket-store.ts";
 import { BucketTransport, readText } from "./bucket-transport.ts";
 import type { Reply, RequestLimits, Sending } from "./bucket-transport.ts";
 import { GcsClient } from "./gcs-client.ts";
@@ -18,13 +17,10 @@ const PAGE = v.object({
   kind: v.literal("storage#objects"),
   items: v.nullish(v.array(v.object({ name: v.string(), size: v.optional(v.string(), "0") })), []),
   prefixes: v.nullish(v.array(v.string()), []),
-  nextPageToken: v.optional(v.string()),
+  nextPageToken: v.optional(v.string(), ""),
 });
 const PAGE_FIELDS = "kind,items(name,size),prefixes,nextPageToken";
-const OBJECT = v.object({
-  name: v.string(),
-  metadata: v.nullish(v.record(v.string(), v.string())),
-});
+const WRITTEN = v.object({ metadata: v.object({ writer: v.string() }) });
 
 export class GcsStore extends BucketStore {
   readonly #client: GcsClient;
@@ -51,42 +47,41 @@ export class GcsStore extends BucketStore {
     return { objects, folders: page.prefixes, next: page.nextPageToken };
   }
 
-  protected download(key: string, offset: number): Promise<Download | null> {
+  protected async download(key: string, offset: number): Promise<Download | null> {
     const request = { method: "GET", headers: offset > 0 ? { range: `bytes=${offset}-` } : {} };
-    return this.#ifExists(key, (url) =>
+    const found = await this.#ifExists(key, (url) =>
       this.retryPolicy.run(() => this.#client.send(`${url}?alt=media`, request)),
     );
+    const { "content-length": length, "x-goog-generation": generation } = found?.headers ?? {};
+    return found && { ...found, length: Number(length), isObject: generation !== undefined };
   }
 
-  protected async upload(name: string, source: Readable, writer: string): Promise<boolean> {
+  protected async upload(name: string, parts: Parts, writer: string): Promise<boolean> {
     const object = { name, metadata: { writer } };
     const hash = createHash("md5");
     let session: string | undefined;
-    for await (const part of partsOf(source)) {
+    for await (const part of parts) {
       const md5Hash = hash.update(part.bytes).copy().digest("base64");
       if (!part.isLast) session ??= await this.#beginSession(object);
       const { json } = await (session === undefined
         ? this.#putWhole({ ...object, md5Hash }, part.bytes, writer)
         : this.#putPart(session, part, md5Hash));
-      if (part.isLast && Number(json["size"]) !== part.offset + part.bytes.length) {
-        throw new Error("the store did not confirm the size of the object");
-      }
+      const size = part.offset + part.bytes.length;
+      if (part.isLast) return json["name"] === name && Number(json["size"]) === size;
     }
-    return true;
+    return false;
   }
 
-  /** A finished session may be gone, and a writer that cannot delete may get 403. */
-  protected mayBeTaken(error: unknown): boolean {
-    return [403, 404, 410, 412].includes(statusOf(error) ?? 0);
-  }
-
-  protected async writerOf(key: string): Promise<string | null> {
+  protected async head(key: string): Promise<Head | null> {
     const found = await this.#ifExists(key, (url) => this.#call(url, { method: "GET" }));
-    return found && (v.parse(OBJECT, found.json).metadata?.["writer"] ?? "");
+    const json: unknown = found?.json;
+    const writer = v.is(WRITTEN, json) ? json.metadata.writer : undefined;
+    return found && { writer, bytes: Number(found.json["size"]) };
   }
 
-  protected delete(key: string): Promise<unknown> {
-    return this.#ifExists(key, (url) => this.#call(url, { method: "DELETE" }));
+  protected async delete(key: string): Promise<boolean> {
+    const reply = await this.#ifExists(key, (url) => this.#call(url, { method: "DELETE" }));
+    return reply === null || reply.status === 204;
   }
 
   /** A missing bucket has the same status and error code as a missing object: a listing decides. */
@@ -94,8 +89,7 @@ export class GcsStore extends BucketStore {
     const url = `${this.#objects}/${encodeURIComponent(key)}`;
     return request(url).catch(async (error: unknown) => {
       if (statusOf(error) !== 404) throw error;
-      const { objects } = await this.listPage({ prefix: key });
-      return objects.some(({ name }) => name === key) ? request(url) : null;
+      return (await this.findListed(key)) && request(url);
     });
   }
 
@@ -116,26 +110,43 @@ export class GcsStore extends BucketStore {
     return location;
   }
 
-  /** GCS ignores bytes that it already has, and may keep fewer than it was sent. */
-  async #putPart(session: string, part: Part, md5Hash: string): Promise<JsonReply> {
-    const { bytes, offset, isLast } = part;
+  /** GCS may keep fewer bytes than it was sent. A request without bytes asks how many it has. */
+  #putPart(session: string, { bytes, offset, isLast }: Part, md5: string): Promise<JsonReply> {
     const end = offset + bytes.length;
-    const headers = {
-      "content-range": `bytes ${offset}-${end - 1}/${isLast ? end : "*"}`,
-      ...(isLast && { "x-goog-hash": `md5=${md5Hash}` }),
+    let next = offset;
+    const attempt = async (): Promise<JsonReply> => {
+      const from = next;
+      // After a lost or unclear reply, the next request asks.
+      next = end;
+      const headers = {
+        "content-range": `bytes ${from < end ? `${from}-${end - 1}` : "*"}/${isLast ? end : "*"}`,
+        ...(isLast && { "x-goog-hash": `md5=${md5}` }),
+      };
+      const request = { method: "PUT", headers, body: bytes.subarray(from - offset) };
+      const reply = await this.#send(session, request).catch((error: unknown) => {
+        // A refused request is repeated: GCS ignores the bytes that it already has.
+        if (statusOf(error) !== undefined) next = from;
+        throw error;
+      });
+      if (isLast && reply.status !== 308 && "size" in reply.json) return reply;
+      if (reply.status !== 308) throw interruption(UNCONFIRMED);
+      const kept = Number(/^bytes=0-(\d+)$/u.exec(reply.headers["range"] ?? "")?.[1] ?? -1) + 1;
+      if (kept === end && !isLast) return reply;
+      const progress = `the store kept ${kept} of ${end} bytes`;
+      if (kept > end || (from === end && kept < offset)) throw new Error(progress);
+      if (kept === end || (from < end && kept <= from)) throw interruption(progress);
+      next = kept;
+      return attempt();
     };
-    const reply = await this.#call(session, { method: "PUT", headers, body: bytes });
-    const kept = Number(/^bytes=0-(\d+)$/u.exec(reply.headers["range"] ?? "")?.[1] ?? -1) + 1;
-    if (reply.status !== 308 || kept >= end) return reply;
-    if (kept <= offset) throw new Error(`the store kept only ${kept} of ${end} bytes`);
-    const rest = { bytes: bytes.subarray(kept - offset), offset: kept, isLast };
-    return this.#putPart(session, rest, md5Hash);
+    return this.retryPolicy.run(attempt);
   }
 
   #call(url: string, request: Sending): Promise<JsonReply> {
-    return this.retryPolicy.run(async () => {
-      const reply = await this.#client.send(url, request);
-      return { ...reply, json: parseRecord(await readText(reply)) };
-    });
+    return this.retryPolicy.run(() => this.#send(url, request));
+  }
+
+  async #send(url: string, request: Sending): Promise<JsonReply> {
+    const reply = await this.#client.send(url, request);
+    return { ...reply, json: parseRecord(await readText(reply)) };
   }
 }

@@ -1,12 +1,12 @@
 /** The connection to S3, or to a store with the same protocol. */
 import { createHash } from "node:crypto";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
-import { statusOf } from "./bucket-errors.ts";
+import { BackupError } from "../backup-error.ts";
+import { TokenError, UNCONFIRMED, statusOf } from "./bucket-errors.ts";
 import type { Failures, RetryPolicy } from "./bucket-retry-policy.ts";
 import type { S3Settings } from "./s3-settings.ts";
-import type { BucketTransport, Reply } from "./bucket-transport.ts";
+import type { BucketTransport } from "./bucket-transport.ts";
 
-type RawResponse = Pick<Reply, "headers" | "body"> & { readonly statusCode: number };
 type RetryStrategy = Extract<S3ClientConfig["retryStrategy"], { recordSuccess: unknown }>;
 type RetryToken = Parameters<RetryStrategy["recordSuccess"]>[0];
 
@@ -30,35 +30,23 @@ export function createS3Client(
     retryStrategy: strategyOf(retryPolicy),
   });
   client.middlewareStack.add(
-    (next) => (args) =>
-      withKeyRotation(client, () => next({ ...args, input: withMd5(args.input) })),
-    {
-      step: "initialize",
+    (next) => (args) => {
+      // After an empty reply to the start of an upload, a part would be stored as the object.
+      if ("UploadId" in args.input && args.input.UploadId === undefined)
+        throw new Error(UNCONFIRMED);
+      return withKeyRotation(client, () => next({ ...args, input: withMd5(args.input) }));
     },
-  );
-  client.middlewareStack.add(
-    (next) => async (args) => {
-      const result = await next(args);
-      rejectWebPage(result.response as RawResponse);
-      return result;
-    },
-    { step: "deserialize", priority: "low" },
+    { step: "initialize" },
   );
   return client;
 }
 
-/** The SDK takes a gateway's login page for a success. Some stores also label replies as HTML. */
-function rejectWebPage({ statusCode, headers, body }: RawResponse): void {
-  if (statusCode !== 200 || headers["content-type"]?.startsWith("text/html") !== true) return;
-  const isFromStore = Object.keys(headers).some((name) => /^x-(amz|goog|guploader)/u.test(name));
-  if (isFromStore || headers["content-length"] === "0") return;
-  body.destroy();
-  throw new Error("the response is not from S3, but a web page");
-}
-
 /** Retries a rejected request if its key was rotated. The SDK refreshes only keys that expire. */
 async function withKeyRotation<T>({ config }: S3Client, send: () => Promise<T>): Promise<T> {
-  const used = await config.credentials();
+  const used = await config.credentials().catch((error: unknown) => {
+    const isRefused = error instanceof BackupError || (statusOf(error) ?? 500) < 500;
+    throw isRefused ? error : new TokenError(error);
+  });
   return send().catch(async (error: unknown) => {
     // The response to HEAD has a status, but no error code.
     if (used.expiration !== undefined || ![400, 403].includes(statusOf(error) ?? 0)) throw error;

@@ -10,18 +10,18 @@ import {
   HeadObjectCommand,
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
-  PutObjectCommand,
   type S3Client,
 } from "@aws-sdk/client-s3";
 import { BackupError } from "../backup-error.ts";
-import { nameOf, statusOf } from "./bucket-errors.ts";
+import { UNCONFIRMED, nameOf, statusOf } from "./bucket-errors.ts";
 import { parseS3Location } from "./bucket-location.ts";
+import type { Parts } from "./bucket-parts.ts";
 import type { RetryOptions } from "./bucket-retry-policy.ts";
-import { BucketStore, type Download, type Listing, type Page } from "./bucket-store.ts";
+import { BucketStore, type Download, type Head, type Listing, type Page } from "./bucket-store.ts";
 import { BucketTransport, type RequestLimits } from "./bucket-transport.ts";
 import { createS3Client } from "./s3-client.ts";
 import { readS3Settings, type S3Settings } from "./s3-settings.ts";
-import { uploadObject } from "./s3-upload.ts";
+import { putObject, uploadObject } from "./s3-upload.ts";
 
 /** An object that shows whether the store refuses to overwrite. */
 const PROBE_NAME = ".refuses-overwrites";
@@ -57,10 +57,8 @@ export class S3Store extends BucketStore {
     const below = { Bucket: this.#location.bucket, Prefix: prefix, Delimiter: delimiter };
     const request = { ...below, StartAfter: after, ContinuationToken: token };
     const page = await this.#client.send(new ListObjectsV2Command(request));
-    // The library reads any XML or HTML document as an empty listing.
-    if ((page.IsTruncated ?? page.Name ?? page.KeyCount ?? page.Contents) === undefined)
-      throw new Error("the response is not an S3 listing");
-    const { Contents = [], CommonPrefixes = [], NextContinuationToken: next } = page;
+    const { Contents = [], CommonPrefixes = [], NextContinuationToken: given = "" } = page;
+    const next = given !== "" || page.IsTruncated === false ? given : undefined;
     const objects = Contents.map(({ Key = "", Size = null }) => ({ name: Key, bytes: Size }));
     return { objects, folders: CommonPrefixes.map(({ Prefix = "" }) => Prefix), next };
   }
@@ -68,29 +66,24 @@ export class S3Store extends BucketStore {
   protected async download(key: string, offset: number): Promise<Download | null> {
     const request = { ...this.#keyOf(key), ...(offset > 0 && { Range: `bytes=${offset}-` }) };
     const found = await this.#client.send(new GetObjectCommand(request)).catch(nullIfMissing);
-    return found && { status: found.$metadata.httpStatusCode, body: found.Body as Readable };
+    if (found === null) return null;
+    const { httpStatusCode: status, requestId } = found.$metadata;
+    const isObject = (found.Metadata?.["writer"] ?? requestId) !== undefined;
+    return { status, body: found.Body as Readable, length: found.ContentLength, isObject };
   }
 
-  protected async upload(key: string, source: Readable, writer: string): Promise<boolean> {
-    this.#isConditional ??= await this.#probe();
-    if (!this.#isConditional && (await this.writerOf(key)) !== null) return false;
+  protected async upload(key: string, parts: Parts, writer: string): Promise<boolean> {
+    this.#isConditional ??= await this.#probe(writer);
+    if (!this.#isConditional && (await this.head(key)) !== null) return false;
     const object = { ...this.#keyOf(key), Metadata: { writer } };
     const condition = this.#isConditional ? ({ IfNoneMatch: "*" } as const) : {};
-    const etag = await uploadObject(this.#client, { ...object, ...condition }, source);
-    if (isObjectTag(etag) || (await this.writerOf(key)) === writer) return true;
-    throw new Error("the store did not confirm the upload");
+    return uploadObject(this.#client, { ...object, ...condition }, parts);
   }
 
-  protected mayBeTaken(error: unknown): boolean {
-    return statusOf(error) === 412 || nameOf(error) === "NoSuchUpload";
-  }
-
-  protected async writerOf(key: string): Promise<string | null> {
+  protected async head(key: string): Promise<Head | null> {
     try {
-      const { Metadata, ETag } = await this.#client.send(new HeadObjectCommand(this.#keyOf(key)));
-      const writer = Metadata?.["writer"] ?? "";
-      if (writer !== "" || isObjectTag(ETag)) return writer;
-      throw new Error("the response does not describe an S3 object");
+      const found = await this.#client.send(new HeadObjectCommand(this.#keyOf(key)));
+      return { writer: found.Metadata?.["writer"], bytes: found.ContentLength };
     } catch (error) {
       if (statusOf(error) === 404) return null;
       throw error;
@@ -98,8 +91,10 @@ export class S3Store extends BucketStore {
   }
 
   /** Unlike S3, GCS rejects the deletion of a missing object, as after a lost response. */
-  protected delete(key: string): Promise<unknown> {
-    return this.#client.send(new DeleteObjectCommand(this.#keyOf(key))).catch(nullIfMissing);
+  protected async delete(key: string): Promise<boolean> {
+    const request = new DeleteObjectCommand(this.#keyOf(key));
+    const reply = await this.#client.send(request).catch(nullIfMissing);
+    return reply === null || reply.$metadata.httpStatusCode === 204;
   }
 
   async #abortUploads(folder: string, untilMs: number): Promise<number> {
@@ -115,16 +110,20 @@ export class S3Store extends BucketStore {
   }
 
   /** Returns whether to use conditional writes. @throws BackupError if needed but unsupported. */
-  async #probe(): Promise<boolean> {
+  async #probe(id: string): Promise<boolean> {
     if (this.#location.singleWriter) return false;
-    const object = { ...this.#keyOf(this.#location.prefix + PROBE_NAME), IfNoneMatch: "*" };
+    const key = this.#location.prefix + PROBE_NAME;
     try {
+      let storedCount = 0;
       // The first archiver creates the object, and only its second request shows anything.
-      for (let tries = 0; tries < 2; tries++) {
-        await this.#client.send(new PutObjectCommand({ ...object, Body: PROBE_TEXT }));
+      for (const writer of [`${id}-1`, `${id}-2`]) {
+        const object = { ...this.#keyOf(key), Metadata: { writer }, IfNoneMatch: "*" } as const;
+        const isConfirmed = await putObject(this.#client, object, Buffer.from(PROBE_TEXT));
+        if (isConfirmed || (await this.head(key))?.writer === writer) storedCount += 1;
       }
+      if (storedCount < 2) throw new Error(UNCONFIRMED);
     } catch (error) {
-      if (statusOf(error) === 412) return true;
+      if (statusOf(error) === 412 && (await this.head(key)) !== null) return true;
       if (statusOf(error) !== 501) throw error;
     }
     throw new BackupError(
@@ -137,11 +136,6 @@ export class S3Store extends BucketStore {
   #keyOf(key: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#location.bucket, Key: key };
   }
-}
-
-/** The SDK takes any status 200 for a success. That of a gateway has no ETag, or a weak one. */
-function isObjectTag(etag: string | undefined): boolean {
-  return etag !== undefined && !etag.startsWith("W/");
 }
 
 function nullIfMissing(error: unknown): null {

@@ -1,10 +1,11 @@
 /** Writes one object to S3: a small one in one request, a large one in parts. */
+import { hash } from "node:crypto";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PutObjectCommand, type S3Client } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { statusOf } from "./bucket-errors.ts";
-import { PART_BYTES, partsOf, type Part } from "./bucket-parts.ts";
+import { PART_BYTES, type Part, type Parts } from "./bucket-parts.ts";
 
 /** Retries after a conflict with a concurrent write (HTTP 409). */
 const CONFLICTS_MAX = 5;
@@ -19,26 +20,27 @@ export interface NewObject {
   readonly IfNoneMatch?: "*";
 }
 
-/**
- * Returns the ETag of the response, if it has one.
- * Rejects with the error of `source` or of the SDK; no part stays in the bucket then.
- */
+/** Returns whether the reply confirms the object. After a failure, no part stays in the bucket. */
 export async function uploadObject(
   client: S3Client,
   object: NewObject,
-  source: Readable,
-): Promise<string | undefined> {
-  const parts = partsOf(source);
+  parts: Parts,
+): Promise<boolean> {
   const first = (await parts.next()).value as Part;
-  if (first.isLast) return put(client, object, first.bytes);
+  if (first.isLast) return putObject(client, object, first.bytes);
   const params = { ...object, Body: Readable.from(join(first, parts), { highWaterMark: 1 }) };
-  return (await new Upload({ client, params, queueSize: 2, partSize: PART_BYTES }).done()).ETag;
+  const { ETag } = await new Upload({ client, params, queueSize: 2, partSize: PART_BYTES }).done();
+  // This ETag is from the store's XML result, and not from a header.
+  return ETag !== undefined;
 }
 
-async function put(client: S3Client, object: NewObject, Body: Buffer): Promise<string | undefined> {
+export async function putObject(client: S3Client, to: NewObject, Body: Buffer): Promise<boolean> {
   for (let conflicts = 0; ; conflicts++) {
     try {
-      return (await client.send(new PutObjectCommand({ ...object, Body }))).ETag;
+      const reply = await client.send(new PutObjectCommand({ ...to, Body }));
+      // With SSE-KMS, the ETag is no MD5 of the content.
+      const isKms = reply.ServerSideEncryption?.startsWith("aws:kms") === true;
+      return isKms || reply.ETag?.toLowerCase().includes(hash("md5", Body)) === true;
     } catch (error) {
       if (statusOf(error) !== 409 || conflicts === CONFLICTS_MAX) throw error;
       await sleep(CONFLICT_MS);

@@ -166,6 +166,8 @@ export class SmallS3 {
     } else if (request.method === "DELETE") {
       this.uploads.delete(upload);
       response.writeHead(204).end();
+    } else if (body.toString().split("<Part>").length - 1 > started.parts.size) {
+      refuse(response, 400, "InvalidPart");
     } else {
       const ordered = [...started.parts].sort(([left], [right]) => left - right);
       const content = Buffer.concat(ordered.map(([, part]) => part));

@@ -21,12 +21,16 @@ export class StoreProxy {
       const { method, url = "", headers } = request;
       this.requests.push(`${method} ${url}`);
       if (this.fault(request, response)) return;
-      const onward = send(target, { method, headers, path: rewrite(url) }, (reply) => {
-        const kept = Object.entries(reply.headers).filter(([name]) => name !== this.dropped);
-        response.writeHead(reply.statusCode ?? 502, Object.fromEntries(kept));
-        response.once("close", () => reply.destroy());
-        if (!this.intercept(reply, response)) reply.pipe(response);
-      });
+      const onward = send(
+        target,
+        { method, headers, path: rewrite(request.url ?? "") },
+        (reply) => {
+          const kept = Object.entries(reply.headers).filter(([name]) => name !== this.dropped);
+          response.writeHead(reply.statusCode ?? 502, Object.fromEntries(kept));
+          response.once("close", () => reply.destroy());
+          if (!this.intercept(reply, response)) reply.pipe(response);
+        },
+      );
       request.pipe(onward).on("error", () => response.destroy());
     });
     await once(this.#server.listen(0, "127.0.0.1"), "listening");
