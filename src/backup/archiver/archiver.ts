@@ -12,7 +12,7 @@ import { describeGap, pointOfBase } from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
 import { FailedBaseError } from "./archive-link.ts";
 import { joinHistory, type ArchiverOptions, type Joined } from "./join-history.ts";
-import { isPermanent } from "./permanent-error.ts";
+import { isPermanent, isUnanswered } from "./permanent-error.ts";
 import { LinkRecorder } from "./link-recorder.ts";
 import { LostLinkError } from "./tail-link.ts";
 
@@ -20,6 +20,8 @@ import { LostLinkError } from "./tail-link.ts";
 const SEGMENT_MS = 1000;
 const CATCH_UP_MS = 50;
 const RETRY_MS = 1000;
+/** A flush is reported after this long, in ms. Its requests can take minutes to time out. */
+const STALL_MS = 40_000;
 /** Maximum backoff after failed base backups, in ms. Each costs the leader a full snapshot. */
 const BASE_RETRY_MS_MAX = 300_000;
 
@@ -49,7 +51,7 @@ export interface CreatedBase {
 
 /**
  * Writes one base.
- * @param waitMs how long to try again while no member lets the archiver follow.
+ * @param waitMs how long to try again while the store or the members are unreachable.
  * @throws BackupError
  */
 export async function createBase(
@@ -135,8 +137,12 @@ async function follow(
     await sleep(isBehind ? CATCH_UP_MS : SEGMENT_MS, undefined, wake).catch(() => undefined);
     const [hasEnded, isStopped] = [end.signal.aborted, signal.aborted];
     const liveMs = link.isLive ? clock.wallMs() : null;
+    const stall = setTimeout(() => {
+      isUnreachable = true;
+      onEvent({ kind: "lost", reason: `Still waiting for the store after ${STALL_MS / 1000} s` });
+    }, STALL_MS);
     try {
-      await recorder.flush();
+      await recorder.flush().finally(() => clearTimeout(stall));
     } catch (error) {
       [isUnreachable, isBehind] = [true, false];
       fail(toError(error));
@@ -156,7 +162,7 @@ async function follow(
   throw await link.ended;
 }
 
-/** Tries again for `waitMs` while no member lets the archiver follow. */
+/** Tries again for `waitMs` while the store or the members are unreachable. */
 async function joinWithin(
   options: ArchiverOptions,
   waitMs: number,
@@ -172,7 +178,8 @@ async function joinWithin(
       // During an election, servers accept no session either.
       const isRetriable =
         (error instanceof BackupError && error.code === "refused") ||
-        (error instanceof ZkError && error.code === "connectionLoss");
+        (error instanceof ZkError && error.code === "connectionLoss") ||
+        isUnanswered(error);
       if (!isRetriable || options.clock.monotonicMs() >= untilMs) throw error;
     }
     await sleep(RETRY_MS);

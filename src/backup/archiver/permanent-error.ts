@@ -3,7 +3,7 @@ import { errnoOf } from "../../base/index.ts";
 import { hasCode } from "../../client/index.ts";
 import { isStoreFull } from "../archive/store-failures.ts";
 import { BackupError } from "../backup-error.ts";
-import { isDenied, statusOf } from "../stores/bucket-errors.ts";
+import { TokenError, isDenied, statusOf } from "../stores/bucket-errors.ts";
 
 const FILE_ERRORS = ["EACCES", "EEXIST", "ENOTDIR", "EPERM", "EROFS"];
 /** Wrong region, credentials or bucket. */
@@ -20,4 +20,14 @@ export function isPermanent(error: unknown): boolean {
     isDenied(error) ||
     isPermanent(error.cause)
   );
+}
+
+/** Whether a store or its token service has given no clear answer, as in a new pod. */
+export function isUnanswered(error: unknown): error is BackupError {
+  if (!(error instanceof BackupError) || error.code !== "unavailable") return false;
+  return statusOf(error.cause) === undefined && !isPermanent(error);
+}
+
+export function isTokenLate(error: unknown): error is BackupError {
+  return isUnanswered(error) && error.cause instanceof TokenError;
 }

@@ -75,7 +75,11 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
     );
   const create = following("create", "take a base backup")
     .option("--report <file>", "write a JSON report to this file")
-    .option("--wait <duration>", "how long to retry while no server accepts the connection", "0s")
+    .option(
+      "--wait <duration>",
+      "how long to retry an unreachable ensemble, store or token service",
+      "0s",
+    )
     .option(...STALL_OPTION)
     .action(async (archive: string, flags: CreateFlags) => {
       const { runCreate } = await import("./run-archive.ts");

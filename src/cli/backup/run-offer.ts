@@ -20,7 +20,7 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 import { chooseEnsemble } from "./choose-ensemble.ts";
-import { openArchiveStore } from "./open-archive-store.ts";
+import { awaitCredentials, openArchiveStore } from "./open-archive-store.ts";
 import { readPort, readZxid } from "../shared/option-values.ts";
 import { readTarget, type RecoveryTargetFlags } from "./read-target.ts";
 import { watchStore } from "./watch-store.ts";
@@ -87,6 +87,7 @@ export async function runOffer(
   };
   const watch = <Result>(work: (watched: ArchiveStore) => Promise<Result>): Promise<Result> =>
     watchStore(store, output, work, flags.stallTimeout);
+  await watch(() => awaitCredentials(store, stop.signal));
   const wanted = await watch((watched) => findWanted(watched, flags, target)).catch(refuse(null));
   // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
   const choice = chooseEnsemble(store, wanted, output, { isStrict: target.kind !== "zxid" });
@@ -112,13 +113,12 @@ export async function runOffer(
     const restored = await output.progress.during("Restoring", restoring);
     const { nodeCount, warnings } = restored;
     for (const warning of warnings) output.remark(`warning: ${warning}`);
-    const { token } = flags;
     const server = await offerRestored({
       dataDir,
       restored,
       footprintBytes,
       archive: ensemble,
-      token,
+      token: flags.token,
       port,
     });
     output.result({ ensemble, nodeCount, port: portOf(server), warnings }, (offer) => [

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { summariseHistories, type ArchiveStore } from "../../backup/index.ts";
 import { formatListing, type PodRefusal } from "../../operator/index.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
-import { openArchiveStore } from "./open-archive-store.ts";
+import { awaitCredentials, openArchiveStore } from "./open-archive-store.ts";
 
 export interface ReportFlags {
   readonly report: string;
@@ -17,7 +17,9 @@ export async function runSummary(
   flags: SummaryFlags,
   output: Output,
 ): Promise<void> {
-  const count = await writeSummary(await openArchiveStore(archive, {}, output), flags);
+  const store = await openArchiveStore(archive, {}, output);
+  await awaitCredentials(store);
+  const count = await writeSummary(store, flags);
   output.result({ count }, () => [`Histories: ${count}`]);
 }
 

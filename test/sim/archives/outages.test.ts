@@ -74,6 +74,34 @@ test("buffered transactions are stored after an outage that the ensemble did not
   expect(await latest()).toBe(source.last.zxid);
 });
 
+test("a write that hangs is reported within a minute, until it completes", async () => {
+  const { store, source, options, latest } = setUp();
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const [status, stop] = [new ArchiverStatus(store, options.clock), new AbortController()];
+  const create = store.create.bind(store);
+  let during: object | undefined;
+  await runArchiver(options, stop.signal, (event) => {
+    status.receive(event);
+    if (event.kind !== "archived") return;
+    if (during !== undefined) {
+      stop.abort();
+      return;
+    }
+    source.write(0);
+    vi.spyOn(store, "create").mockImplementationOnce((name, content) => {
+      vi.advanceTimersByTime(45_000);
+      during = status.report();
+      return create(name, content);
+    });
+  });
+  expect(during).toMatchObject({
+    following: false,
+    problems: [expect.stringContaining("Still waiting")],
+  });
+  expect([status.isFollowing, await latest()]).toEqual([true, source.last.zxid]);
+});
+
 test.each([true, false])(
   "a stop warns only of unstored transactions (outage: %s)",
   async (isDown) => {
