@@ -15,7 +15,9 @@ import { MemoryCgroup, whyNoMemoryCgroup } from "../support/memory-cgroup.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
-const [DAY, WEEK] = [86_400, 604_800];
+const WEEK = 604_800;
+/** The last base backup is near the end, because a restore reads all that follows it. */
+const SECONDS_PER_BASE = 100_000;
 const LONG = { timeout: 1_200_000 };
 const PRUNE = ["--keep-daily", "1", "--grace"];
 
@@ -87,7 +89,7 @@ async function serveLockedBucket(): Promise<string> {
 
 describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
   beforeAll(async () => {
-    history = await unmergedArchive(WEEK, DAY);
+    history = await unmergedArchive(WEEK, SECONDS_PER_BASE);
   }, LONG.timeout);
 
   test("costs the archiver's periodic check no longer listing than an hour", async () => {
@@ -106,12 +108,12 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
     expect(await run("backup", "list", url)).toMatch(
       new RegExp(`^0 demo: .*${formatHex(history.zxid)}.*\n$`, "u"),
     );
-    const back = 3 * DAY - 5000;
+    const back = 3000;
     const time = new Date(history.timeMs - 1000 * back).toISOString();
     const restored = await run("restore", url, temporaryFolder(), "--time", time);
     expect(restored).toMatch(new RegExp(`^0 .*${formatHex(history.zxid - BigInt(back))}`, "u"));
     expect(await run("backup", "prune", url, ...PRUNE, "0s")).toMatch(
-      /^1 .* 518406 expired objects remain/su,
+      /^1 .* 600006 expired objects remain/su,
     );
   });
 
@@ -126,10 +128,10 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
       new RegExp(`^0 .*${formatHex(history.zxid)}`, "u"),
     );
     expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
-      "0 demo: 0 objects removed, 518412 removable after 1s\n",
+      "0 demo: 0 objects removed, 600012 removable after 1s\n",
     );
     expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
-      "0 demo: 518412 objects removed\n",
+      "0 demo: 600012 objects removed\n",
     );
   });
 });

@@ -1,7 +1,10 @@
 /** An archive in a store that protects its objects, so that each second has left a segment. */
+import { pointOfTxn } from "../../../src/backup/archive/log-content.ts";
 import { BackupError } from "../../../src/backup/backup-error.ts";
+import { segmentName } from "../../../src/backup/names/object-names-format.ts";
 import { ResponseError } from "../../../src/backup/stores/bucket-errors.ts";
-import { OpCode } from "../../../src/wire/index.ts";
+import { encodeLogHeader } from "../../../src/storage/index.ts";
+import { OpCode, RECORD_OVERHEAD_BYTES, encodeRecord } from "../../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore } from "./archived-history.ts";
 
 export class ProtectingStore extends MemoryStore {
@@ -33,13 +36,25 @@ export async function unmergedArchive(seconds: number, secondsPerBase: number) {
   for (let second = 0; second < seconds; second++) {
     if (second % secondsPerBase === 0) await history.addBase();
     history.skewMs -= 59_000;
-    history.commit({
+    const payload = history.commit({
       type: OpCode.setData,
       path: "/a",
       data: Buffer.from("x"),
       version: second + 1,
     });
-    await history.addSegment(second + 2, second + 2);
+    const [point, content] = [pointOfTxn(payload), encodeSegment(payload)];
+    const segment = { first: point, last: point, previous: point.zxid - 1n, bytes: content.length };
+    history.store.objects.set(segmentName("demo", segment), content);
   }
   return history;
+}
+
+/** A Zstandard frame with one raw block below 256 bytes. Compressing a week would take minutes. */
+function encodeSegment(payload: Buffer): Buffer {
+  const record = Buffer.allocUnsafe(payload.length + RECORD_OVERHEAD_BYTES);
+  encodeRecord(record, 0, payload);
+  const log = Buffer.concat([encodeLogHeader(), record]);
+  const head = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x20, log.length, 0, 0, 0]);
+  head.writeUIntLE((log.length << 3) | 1, 6, 3);
+  return Buffer.concat([head, log]);
 }
