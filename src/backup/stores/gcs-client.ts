@@ -3,7 +3,7 @@
  * Its storage client is not used, because it has a transport and retry rules of its own.
  */
 import { Readable } from "node:stream";
-import { GoogleAuth, gcpMetadata, type JWT } from "google-auth-library";
+import { GoogleAuth, gcpMetadata } from "google-auth-library";
 import * as v from "valibot";
 import { parseRecord } from "../../base/index.ts";
 import { readUserText } from "../../system/files/index.ts";
@@ -25,11 +25,15 @@ const REFUSAL = v.object({
   errors: v.nullish(v.array(v.object({ reason: v.string() })), []),
 });
 
-/** Reads a key like any user's file. The library's public ways to pass a key are deprecated. */
+type Client = Awaited<ReturnType<GoogleAuth["_getApplicationCredentialsFromFilePath"]>>;
+
+/** Rereads a rejected key like any user's file. The public ways to pass a key are deprecated. */
 class DefaultCredentials extends GoogleAuth {
-  override _getApplicationCredentialsFromFilePath(file: string, options?: object): Promise<JWT> {
-    const parse = Reflect.get(this, "fromStreamAsync") as (...args: unknown[]) => Promise<JWT>;
-    return parse.call(this, Readable.from(readUserText(file)), options, true, false);
+  override _getApplicationCredentialsFromFilePath(file: string, options?: object): Promise<Client> {
+    const parse = Reflect.get(this, "fromStreamAsync") as (...args: unknown[]) => Promise<Client>;
+    return super
+      ._getApplicationCredentialsFromFilePath(file, options)
+      .catch(() => parse.call(this, Readable.from(readUserText(file)), options, true, false));
   }
 }
 
