@@ -342,6 +342,18 @@ groups:
             First step: Read the archiver's last error.
               curl -fsS http://{{ $labels.instance }}/status
             Runbook: ensemble runbook EnsembleNotArchived{{ with $labels.servers }} -s {{ . }}{{ end }}
+      - alert: EnsembleArchiveWritesFail
+        expr: ensemble_backup_lag_seconds{job="ensemble-archiver"} > 20 and ensemble_backup_write_failing{job="ensemble-archiver"} == 1
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: The store does not take the new transactions of {{ $labels.ensemble }}
+          description: |-
+            The RPO grows. After ten minutes, the critical alert `EnsembleNotArchived` follows.
+            First step: Read the archiver's last error.
+              curl -fsS http://{{ $labels.instance }}/status
+            Runbook: ensemble runbook EnsembleArchiveWritesFail{{ with $labels.servers }} -s {{ . }}{{ end }}
       - alert: EnsembleArchiveNotVerified
         expr: ensemble_backup_drill_age_seconds{job="ensemble-archiver"} > 8 * 86400
         for: 10m

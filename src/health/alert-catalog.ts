@@ -67,6 +67,7 @@ export const ALERT_CATALOG = {
     seenBy: "archiver",
     fix: "start it, or remove the cause of its last error",
   },
+  EnsembleArchiveWritesFail: { seenBy: "archiver", fix: "fix the store; do not stop the archiver" },
   EnsembleArchiveNotVerified: { seenBy: "archiver", fix: "run 'ensemble backup drill'" },
   EnsembleArchiveOrphaned: BY_CLUSTER,
 } as const satisfies Readonly<Record<string, AlertEntry>>;

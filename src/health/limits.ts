@@ -45,5 +45,6 @@ export const LIMITS = {
   revocationListHours: 6,
   newFindingDays: 1,
   archiveLagSeconds: 60,
+  archiveWriteSeconds: 20,
   drillDays: 8,
 } as const;

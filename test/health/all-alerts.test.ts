@@ -146,12 +146,14 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
     /kubectl ensemble move/u,
   ],
   EnsembleNotArchived: [schedule("NotArchiving", context.now), /Not archiving/u],
+  EnsembleArchiveWritesFail: [schedule("NotArchiving", context.now), /Not archiving/u],
   EnsembleArchiveNotVerified: [schedule("Archiving", null), /No restore test passed/u],
   EnsembleArchiveOrphaned: [schedule("Archiving", null, { orphan: "Why" }), /not restored/u],
 };
 
 const OF_AN_ARCHIVER: Record<string, readonly object[]> = {
   EnsembleNotArchived: [{ following: false }, { lagSeconds: 61 }, { following: "no page" }],
+  EnsembleArchiveWritesFail: [{ writeFailing: true }],
   EnsembleArchiveNotVerified: [{ drillAgeSeconds: 8 * 86_400 + 1 }],
 };
 

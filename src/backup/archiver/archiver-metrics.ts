@@ -16,6 +16,9 @@ export function createArchiverRegistry(status: ArchiverStatus): Registry {
   gauge("following", "1 while the archiver is streaming from the ensemble", () => {
     return Number(status.isFollowing);
   });
+  gauge("write_failing", "1 while the store does not take the buffered transactions", () => {
+    return Number(status.isWriteFailing);
+  });
   gauge("lag_seconds", "Time since the archive was last known to be complete", () => {
     return status.lagSeconds;
   });

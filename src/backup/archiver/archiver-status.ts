@@ -34,6 +34,8 @@ import type { ArchiverTask, MaintenanceEvent } from "./maintenance-event.ts";
 export interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
+  /** Present while the store does not take the buffered transactions. */
+  readonly writeFailing?: true;
   /** The oldest and the latest recovery point that can be restored. */
   readonly from: string | null;
   readonly to: string | null;
@@ -68,6 +70,7 @@ export class ArchiverStatus {
   readonly #errors = new Map<ArchiverTask, Streak>();
   #ensemble: string | null = null;
   #isFollowing = false;
+  #isWriteFailing = false;
   #isOutdated = false;
   #ranges: readonly RecoveryRange[] = [];
   #gaps: readonly RecoveryRange[] = [];
@@ -99,6 +102,10 @@ export class ArchiverStatus {
 
   get isFollowing(): boolean {
     return this.#isFollowing;
+  }
+
+  get isWriteFailing(): boolean {
+    return this.#isWriteFailing;
   }
 
   /** Whether the archive has changed since `refresh`. */
@@ -172,6 +179,7 @@ export class ArchiverStatus {
           this.#completeMs = this.#clock.monotonicMs() - ageMs;
         }
         this.#errors.delete("archive");
+        this.#isWriteFailing = false;
         this.#streamedTo = event.zxid;
         if (event.zxid !== null && event.timeMs !== null) {
           this.#advance({ zxid: event.zxid, timeMs: event.timeMs });
@@ -182,6 +190,7 @@ export class ArchiverStatus {
         this.#isOutdated ||= event.ensemble !== undefined;
         this.#isFollowing = false;
         this.#streamedTo = null;
+        this.#isWriteFailing = event.isWrite === true;
         this.#fail("archive", event.reason);
         break;
       case "base":
@@ -250,6 +259,7 @@ export class ArchiverStatus {
     return {
       ensemble: this.#ensemble,
       following: this.#isFollowing,
+      ...(this.#isWriteFailing && { writeFailing: true }),
       from: first === undefined ? null : toIso(first.from.timeMs),
       to: this.#end === null ? null : toIso(this.#end.timeMs),
       lagSeconds: this.lagSeconds,

@@ -30,7 +30,13 @@ export type ArchiverEvent =
   | { readonly kind: "base"; readonly ensemble: string; readonly manifest: Manifest }
   | ArchivedEvent
   | { readonly kind: "notice" | "warning"; readonly message: string }
-  | { readonly kind: "lost"; readonly reason: string; readonly ensemble?: string | undefined };
+  | ({ readonly kind: "lost"; readonly reason: string } & LossFacts);
+
+interface LossFacts {
+  readonly ensemble?: string | undefined;
+  /** Whether the store does not take the buffered transactions. */
+  readonly isWrite?: true;
+}
 
 /** Emitted about once a second, when everything received so far is archived. */
 export interface ArchivedEvent {
@@ -86,10 +92,10 @@ export async function runArchiver(
     hasWorked ||= event.kind === "archived" || event.kind === "base";
     onEvent(event);
   };
-  const fail = (error: Error, ensemble?: string): void => {
+  const fail = (error: Error, facts?: LossFacts): void => {
     failures = extendStreak(failures, error.message, options.clock.monotonicMs());
     if (!hasWorked && !signal.aborted && (isPermanent(error) || hasTimedOut(failures))) throw error;
-    onEvent({ kind: "lost", reason: error.message, ensemble });
+    onEvent({ kind: "lost", reason: error.message, ...facts });
   };
   while (!signal.aborted) {
     try {
@@ -101,7 +107,7 @@ export async function runArchiver(
       if (!(error instanceof Error)) throw error;
       if (signal.aborted) return;
       const isBase = error instanceof FailedBaseError;
-      if (isBase) fail(toError(error.cause), error.ensemble);
+      if (isBase) fail(toError(error.cause), { ensemble: error.ensemble });
       else fail(error);
       pauseMs = isBase ? Math.min(2 * pauseMs, BASE_RETRY_MS_MAX) : RETRY_MS;
     }
@@ -117,7 +123,7 @@ async function follow(
   { link, base, notices, formerEnd }: Joined,
   { clock, signal }: ArchiverOptions & { readonly signal: AbortSignal },
   onEvent: (event: ArchiverEvent) => void,
-  fail: (error: Error) => void,
+  fail: (error: Error, facts: LossFacts) => void,
 ): Promise<never> {
   const { ensemble } = link.place;
   const notify = (message: string): void => onEvent({ kind: "notice", message });
@@ -139,13 +145,17 @@ async function follow(
     const liveMs = link.isLive ? clock.wallMs() : null;
     const stall = setTimeout(() => {
       isUnreachable = true;
-      onEvent({ kind: "lost", reason: `Still waiting for the store after ${STALL_MS / 1000} s` });
+      onEvent({
+        kind: "lost",
+        reason: `Still waiting for the store after ${STALL_MS / 1000} s`,
+        isWrite: true,
+      });
     }, STALL_MS);
     try {
       await recorder.flush().finally(() => clearTimeout(stall));
     } catch (error) {
       [isUnreachable, isBehind] = [true, false];
-      fail(toError(error));
+      fail(toError(error), { isWrite: true });
       if (!isStopped) continue;
       const last = formatHex(link.segments.archivedTo);
       const lost = `the transactions after ${last} could not be stored`;

@@ -8,6 +8,7 @@ import type { MemberAlert } from "./status-result.ts";
 
 const page = v.object({
   following: v.boolean(),
+  writeFailing: v.optional(v.boolean(), false),
   lagSeconds: v.nullable(v.number()),
   drillAgeSeconds: v.optional(v.number(), 0),
   lastError: v.nullable(v.string()),
@@ -40,6 +41,8 @@ export async function askArchiver(
     const lag = formatDuration(lagSeconds * 1000);
     alerts.push(found("EnsembleNotArchived", `is ${lag} behind${why}`));
   } else if (problem !== undefined) alerts.push(found("EnsembleNotArchived", `is not ready${why}`));
+  if (output.writeFailing && (lagSeconds ?? 0) > LIMITS.archiveWriteSeconds)
+    alerts.push(found("EnsembleArchiveWritesFail", "holds transactions that it cannot store"));
   if (drillAgeSeconds > LIMITS.drillDays * 86_400) {
     const age = formatDuration(drillAgeSeconds * 1000);
     alerts.push(found("EnsembleArchiveNotVerified", `has not passed a restore test for ${age}`));

@@ -1,4 +1,5 @@
 /** Alerts about archivers. */
+import { LIMITS } from "../../health/index.ts";
 import type { Alert, Step } from "../alert.ts";
 import { status } from "./steps.ts";
 
@@ -35,6 +36,26 @@ const notArchived: Alert = {
         "port requires read access to all znodes, and the quorum port `reconfigEnabled=true` or " +
         "`ensemble.joiners=true`.",
     },
+  ],
+  pages: ["operate/backup.md", "kubernetes/backup.md"],
+};
+
+const writesFail: Alert = {
+  name: "EnsembleArchiveWritesFail",
+  source: "archiver",
+  severity: "warning",
+  expression:
+    `ensemble_backup_lag_seconds{$scope} > ${LIMITS.archiveWriteSeconds} and ` +
+    "ensemble_backup_write_failing{$scope} == 1",
+  minutes: 0,
+  condition: "the store fails an archiver's writes, and the archive is more than 20 s behind",
+  summary: "The store does not take the new transactions of $ensemble",
+  meaning: "The store refuses an upload, or does not confirm it. The archiver keeps retrying.",
+  impact: "The RPO grows. After ten minutes, the critical alert `EnsembleNotArchived` follows.",
+  diagnosis: [lastError],
+  mitigation: [
+    { text: "Remove the cause that the store names: a bucket policy, credentials or space." },
+    { text: "Keep the archiver running. It stores its buffer as soon as it can." },
   ],
   pages: ["operate/backup.md", "kubernetes/backup.md"],
 };
@@ -95,4 +116,4 @@ const archiveOrphaned: Alert = {
   pages: ["kubernetes/backup.md"],
 };
 
-export const backupAlerts = [notArchived, archiveNotVerified, archiveOrphaned];
+export const backupAlerts = [notArchived, writesFail, archiveNotVerified, archiveOrphaned];

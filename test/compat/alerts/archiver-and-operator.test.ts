@@ -1,5 +1,5 @@
 /** Alerts about the processes beside the servers. */
-import { writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { onTestFinished, test } from "vitest";
 import { FakeApiServer } from "../../kube/support/fake-api-server.ts";
@@ -81,6 +81,38 @@ describeWithPrometheus("Alerts beside the servers", () => {
     recording.expectFiring(["EnsembleNotArchived", 1]);
     recording.loseTargets(11);
     recording.expectFiringOnKubernetes("EnsembleNotArchived");
+    await recording.replay();
+  });
+
+  test("report within a minute a store that refuses writes", async () => {
+    const servers = await WatchedServers.start(1);
+    const [port] = (await findFreePorts(1)) as [number];
+    const archive = path.join(temporaryFolder(), "archive");
+    const args = [
+      ENTRY_POINT,
+      "backup",
+      "archive",
+      archive,
+      "-s",
+      servers.ensemble.connectString(),
+    ];
+    const { until } = await start(port, [...args, "--health-port", String(port)]);
+    await until("ensemble_backup_lag_seconds", (seconds) => seconds < 10);
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "archiver" });
+    const client = await servers.connect();
+    const log = `${archive}/zookeeper/log`;
+    await eventually("a segment is stored", () => existsSync(log));
+    renameSync(log, `${archive}-log`);
+    writeFileSync(log, "");
+    await client.create("/refused");
+    await until("ensemble_backup_lag_seconds", (seconds) => seconds > 20);
+    await recording.hold(1);
+    recording.expectFiring(["EnsembleArchiveWritesFail", 1]);
+
+    rmSync(log);
+    await until("ensemble_backup_write_failing", (isFailing) => isFailing === 0);
+    await recording.hold(1);
+    recording.expectFiring();
     await recording.replay();
   });
 
