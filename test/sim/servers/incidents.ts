@@ -69,7 +69,8 @@ function outrun(stage: Stage, slow: Server, behind: readonly Server[]): void {
 /** Keeps a follower 11 s behind. Watch events reach its client, which so never times out. */
 function lagSteadily(stage: Stage): void {
   const { world, leader, others } = stage;
-  const [writer, watcher] = [clientsAt(stage, leader)[0]!, clientsAt(stage, others[0]!)[0]!];
+  const writer = clientsAt(stage, leader)[0]!;
+  const watcher = clientsAt(stage, others[0]!).find(({ watches }) => !watches.isPersistent)!;
   const paths = Array.from({ length: 300 }, (_, index) => `/watched-${index}`);
   const node = { data: "x".repeat(100_000), isEphemeral: false, isSequential: false };
   throttle(world, [others[0]!], 1_000, 30_000);
@@ -303,8 +304,9 @@ const table = {
   },
   "a bulk writer saturates all links of 100 Mbit/s": {
     options: { ...bulk, faultyMs: 16_000, observers: 0, preAllocKb: 65_536 },
+    // This fills the queues. Above 64 MiB, the leader drops a learner by another rule.
     begin: (stage) =>
-      saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 9_000, bytesPerMs: 12_500 }),
+      saturate(stage, stage.world.servers, stage.clients[0]!, { forMs: 5_000, bytesPerMs: 12_500 }),
   },
   "a follower's link is too slow for a bulk write": {
     costs: "connections",
