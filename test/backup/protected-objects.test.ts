@@ -7,7 +7,11 @@ import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
 import { mergeSegments } from "../../src/backup/maintenance/merge-segments.ts";
 import { ProtectedError, prune } from "../../src/backup/maintenance/prune.ts";
 import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
-import { markName, parseSegmentName } from "../../src/backup/names/object-names-format.ts";
+import {
+  markName,
+  parseSegmentName,
+  segmentName,
+} from "../../src/backup/names/object-names-format.ts";
 import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { SLOW } from "../support/scale.ts";
 import { START_MS } from "./support/archived-history.ts";
@@ -29,7 +33,7 @@ describe("with a few holds", () => {
     await pruneAt(store, 0);
     for (const hour of [1, 2]) {
       await expect(pruneAt(store, hour)).rejects.toMatchObject({
-        message: `Cannot remove '${held[0]}'. 2 expired objects remain`,
+        message: `Cannot remove '${held[0]}'. 2 expired objects are protected`,
         pruned: { removedCount: hour === 1 ? 41 : 0, warnings: [`Cannot remove '${held[1]}'`] },
       });
     }
@@ -47,6 +51,19 @@ describe("with a few holds", () => {
     expect(store.counts.removed).toBe(16);
   });
 
+  test("neither are credentials that expire meanwhile", async () => {
+    const { store } = await unmergedArchive(50, 20);
+    store.protects = () =>
+      Boolean((store.listFolders = () => Promise.reject(new Error("ExpiredToken"))));
+    await expect(pruneAt(store, 0, { graceMs: 0 })).rejects.toThrow("ExpiredToken");
+  });
+
+  test("a mark of format 2 also covers segments that are no longer packed", async () => {
+    const { store } = await unmergedArchive(50, 20);
+    await store.create(markName("demo", NOW_MS), [Buffer.from('["demo/log/000000010000000b"]')]);
+    expect(await pruneAt(store, 1)).toMatchObject({ removedCount: 10 });
+  });
+
   test("an expired history with a held manifest still restores its end", async () => {
     const { store, zxid } = await unmergedArchive(50, 20);
     const [held] = store.named("manifest");
@@ -59,7 +76,7 @@ describe("with a few holds", () => {
   test("restore tests and the archiver keep merging", async () => {
     const history = await unmergedArchive(50, 20);
     const { store } = history;
-    const held = store.named("/log/").slice(0, 1);
+    const held = store.named("/log/").slice(0, 17);
     store.protects = (name) => held.includes(name);
     for (let run = 0; run < 2; run++) await mergeSegments(store, "demo");
     const writer = new SegmentWriter(store, "demo", history.zxid);
@@ -129,12 +146,43 @@ describe("with 12,000 unmerged segments", SLOW, () => {
     ).toMatchObject({ zxid: previous });
   });
 
+  test("a fork among them stops later restores, and pruning", async () => {
+    const { store, log } = await copy();
+    const segment = parseSegmentName(log[1500]!)!;
+    const point = { ...segment.first, timeMs: segment.first.timeMs + 300 };
+    await store.create(segmentName("demo", { ...segment, first: point, last: point }), [
+      store.objects.get(segment.name)!,
+    ]);
+    const fork = "Two ensembles have written";
+    await expect(
+      readTreeAt(store, "demo", { kind: "time", timeMs: point.timeMs + 5000 }),
+    ).rejects.toThrow(fork);
+    expect(await pruneAt(store, 0, { graceMs: 0 })).toMatchObject({
+      removedCount: 0,
+      warnings: [expect.stringContaining(fork)],
+    });
+  });
+
+  test("those of a second archiver are packed too", async () => {
+    const { store, log } = await copy();
+    for (let at = 0; at < log.length; at += 3) {
+      const { last } = parseSegmentName(log[at + 1]!)!;
+      store.objects.set(
+        segmentName("demo", { ...parseSegmentName(log[at]!)!, last }),
+        Buffer.alloc(200),
+      );
+    }
+    const { segments } = await openArchive(store, "demo");
+    expect(segments.filter(({ pack }) => pack).length).toBeLessThan(20);
+    expect(segments.length).toBeLessThan(4030);
+  });
+
   test("prune samples what a policy protects, and deletes what it has released", async () => {
     const { store, log } = await copy();
     store.protects = (name) => name.includes("/log/") && name >= log[1234]!;
     expect(await pruneAt(store, 0)).toMatchObject({ removedCount: 0, waitingCount: 11_004 });
     expect(await pruneAt(store, 0.5)).toMatchObject({ removedCount: 0 });
-    await expect(pruneAt(store, 1)).rejects.toThrow("9766 expired objects remain");
+    await expect(pruneAt(store, 1)).rejects.toThrow("9766 expired objects are protected");
     expect(store.named("/log/")).toEqual(log.slice(1234));
     expect(store.counts.removed).toBeLessThan(4200);
     store.protects = () => false;

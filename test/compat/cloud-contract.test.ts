@@ -18,6 +18,7 @@ import { askArchiver } from "../../src/diagnose/status/ask-archiver.ts";
 import { serveStatus } from "../../src/system/http/index.ts";
 import { systemTimers } from "../../src/system/index.ts";
 import { ModelEnsemble } from "../sim/archives/model-ensemble.ts";
+import { ArchivedHistory } from "../backup/support/archived-history.ts";
 import { testStoreContract } from "../backup/support/store-contract.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { stubCloudEnvironment, type Emulator } from "./support/cloud-emulators.ts";
@@ -206,6 +207,21 @@ function testObjectStore({ open, commit }: Service): void {
     stop.abort();
     await running;
     expect((await readTreeAt(store, "zk", { kind: "latest" })).zxid).toBe(source.last.zxid);
+  });
+
+  test("replaces a truncated segment, and fails while it cannot", async () => {
+    const history = new ArchivedHistory(store);
+    history.create("/a", 1);
+    await history.addSegment(1, 1);
+    const whole = await store.list("demo");
+    await store.remove(whole[0]!.name);
+    await store.create(whole[0]!.name, [Buffer.from("cut")]);
+    proxy.fault = ({ method }, response) =>
+      method === "DELETE" && Boolean(response.writeHead(403).end());
+    await expect(history.addSegment(1, 1)).rejects.toThrow("it has 3 bytes");
+    proxy.fault = () => false;
+    await history.addSegment(1, 1);
+    expect(await store.list("demo")).toEqual(whole);
   });
 
   test("needs one request for a confirmed upload or download", async () => {

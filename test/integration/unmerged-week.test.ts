@@ -113,7 +113,7 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
     const restored = await run("restore", url, temporaryFolder(), "--time", time);
     expect(restored).toMatch(new RegExp(`^0 .*${formatHex(history.zxid - BigInt(back))}`, "u"));
     expect(await run("backup", "prune", url, ...PRUNE, "0s")).toMatch(
-      /^1 .* 600006 expired objects remain/su,
+      /^1 .* 600006 expired objects are protected/su,
     );
   });
 

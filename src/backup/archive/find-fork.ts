@@ -33,7 +33,11 @@ function contradicts({ previous, first, last }: Segment, { zxid, timeMs }: Recov
   return timeMs < first.timeMs || timeMs > last.timeMs;
 }
 
-function findContradiction({ bases, segments, notes }: Archive): Fork | null {
+export function findContradiction({
+  bases,
+  segments,
+  notes,
+}: Pick<Archive, "bases" | "segments" | "notes">): Fork | null {
   const named = segments.filter(({ old }) => old === undefined);
   const others = [...bases.filter((base) => base.isLeaderTime).map(pointOfBase), ...notes];
   // Newest first. Notes accumulate where the archiver may not delete.

@@ -3,6 +3,7 @@ import type { BackupError } from "../backup-error.ts";
 import { parseSegmentName, type Segment } from "../names/object-names-format.ts";
 import { corruptObject, pagesOf, type ArchiveStore, type StoredObject } from "../stores/store.ts";
 import type { BadObject } from "./archive.ts";
+import { findContradiction } from "./find-fork.ts";
 import { PACKING, packSegments } from "./segment-packs.ts";
 
 export interface Listed {
@@ -31,7 +32,10 @@ export async function listObjects(
       const error = checkSize(store, segment, object.bytes);
       if (error !== null) damage.push({ name: segment.name, zxid: segment.first.zxid, error });
       if (loose.push(segment) <= PACKING.looseMax) continue;
-      packed.push(...packSegments(loose.splice(0, PACKING.looseMax - PACKING.looseMin)));
+      // A pack would hide the times that prove a fork.
+      const isForked = findContradiction({ bases: [], notes: [], segments: loose }) !== null;
+      if (isForked) packed.push(...loose.splice(0));
+      else packed.push(...packSegments(loose.splice(0, PACKING.looseMax - PACKING.looseMin)));
     }
   }
   return { segments: [...packed, ...loose], damage, others: others.sort(byName) };

@@ -35,5 +35,8 @@ export async function removeOldProgress(
 ): Promise<void> {
   // Names sort by zxid, and then by time.
   const earlier = (await listProgress(store, ensemble)).filter((other) => other.name < name);
-  await inBatches(earlier, (other) => store.remove(other.name));
+  // The newest go first, so that holds on old ones do not make them accumulate.
+  await inBatches([...earlier.slice(-2), ...earlier.slice(0, -2)], (other) =>
+    store.remove(other.name),
+  );
 }

@@ -8,6 +8,7 @@ import type { Archive } from "./archive.ts";
 import { isKeyMissing, scanLog } from "./log-content.ts";
 import { readSegments } from "./read-logs.ts";
 import { chainFrom } from "./recovery-ranges.ts";
+import { objectsBetween } from "./segment-packs.ts";
 
 export interface ArchivedTxn {
   readonly payload: Buffer;
@@ -25,7 +26,8 @@ export async function* readTransactions(
     isDone = true;
     const logs = await withBaseLogs(reader, reached);
     reader.requireAvailable(reached + 1n);
-    for await (const read of readSegments(reader.store, chainFrom(logs, reached, true))) {
+    const wanted = objectsBetween(chainFrom(logs, reached, true), reached);
+    for await (const read of readSegments(reader.store, wanted)) {
       const { segment, payloads, error } = read;
       if (error !== null) {
         await reader.reject({ name: segment.name, zxid: segment.first.zxid, error });

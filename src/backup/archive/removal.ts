@@ -39,8 +39,11 @@ export class Removal {
     }
   }
 
-  /** Deletes objects of about one age. Under a retention policy, that costs only a sample. */
-  async removeGroup(names: readonly string[]): Promise<void> {
+  /**
+   * Deletes objects of about one age. Under a retention policy, that costs only a sample.
+   * Returns the first refusal so far if all of them stay.
+   */
+  async removeGroup(names: readonly string[]): Promise<Error | undefined> {
     const step = (names.length - 1) / (SAMPLE_COUNT - 1);
     const sample = new Set(
       Array.from({ length: SAMPLE_COUNT }, (_, at) => names[Math.round(at * step)] ?? []).flat(),
@@ -48,8 +51,10 @@ export class Removal {
     const rest = names.filter((name) => !sample.has(name));
     const { removedCount } = this;
     await inBatches([...sample], (name) => this.#try(name));
-    if (this.removedCount === removedCount) this.keptCount += rest.length;
+    const isProtected = sample.size > 0 && this.removedCount === removedCount;
+    if (isProtected) this.keptCount += rest.length;
     else await inBatches(rest, (name) => this.#try(name));
+    return isProtected ? this.refusals[0] : undefined;
   }
 
   async #try(name: string): Promise<boolean> {
@@ -64,19 +69,4 @@ export class Removal {
       return false;
     }
   }
-}
-
-/**
- * Deletes superseded objects, and leaves those with a hold to `prune`.
- *
- * @throws the first refusal, if more than `tolerated` stay and none was deleted.
- */
-export async function removeSuperseded(
-  store: ArchiveStore,
-  names: readonly string[],
-  tolerated = 0,
-): Promise<void> {
-  const removal = new Removal(store);
-  await removal.removeGroup(names);
-  if (removal.removedCount === 0 && removal.keptCount > tolerated) throw removal.refusals[0]!;
 }

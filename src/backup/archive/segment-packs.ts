@@ -6,10 +6,15 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { assertDefined } from "../../base/index.ts";
 import { parseSegmentName, segmentName, type Segment } from "../names/object-names-format.ts";
-import { compareZxids } from "../names/recovery-point.ts";
+import { compareZxids, type RecoveryPoint } from "../names/recovery-point.ts";
 
 /** A listing is packed above `looseMax` segments, except for its newest `looseMin`. */
 export const PACKING = { looseMax: 4000, looseMin: 1000, size: 1000 };
+
+interface Run {
+  readonly parts: Segment[];
+  last: RecoveryPoint;
+}
 
 export function compareSegments(left: Segment, right: Segment): number {
   return (
@@ -17,24 +22,36 @@ export function compareSegments(left: Segment, right: Segment): number {
   );
 }
 
-/** @param objects of format 2, in the order of their names. */
+/** @param objects of format 2 and without a fork, in the order of their names. */
 export function packSegments(objects: readonly Segment[]): Segment[] {
-  const runs: Segment[][] = [];
-  // The segments of two archivers interleave.
-  const byEnd = new Map<bigint, Segment[]>();
+  const runs: Run[] = [];
   for (const segment of objects) {
-    let run = byEnd.get(segment.previous);
-    byEnd.delete(segment.previous);
-    if (
-      !run ||
-      run.length === PACKING.size ||
-      segment.first.timeMs < run[run.length - 1]!.last.timeMs
-    )
-      runs.push((run = []));
-    run.push(segment);
-    byEnd.set(segment.last.zxid, run);
+    const run = runs.at(-1);
+    if (run === undefined || !fits(run, segment)) {
+      runs.push({ parts: [segment], last: segment.last });
+      continue;
+    }
+    run.parts.push(segment);
+    if (segment.last.zxid > run.last.zxid) run.last = segment.last;
   }
-  return runs.map((run) => (run.length === 1 ? run[0]! : packOf(run)));
+  return runs.map((run) => (run.parts.length === 1 ? run.parts[0]! : packOf(run)));
+}
+
+/** A pack has no hole, and its times never go back. The segments of two archivers may overlap. */
+function fits({ parts, last }: Run, { previous, first }: Segment): boolean {
+  if (parts.length === PACKING.size || previous < parts[0]!.previous) return false;
+  return previous < last.zxid || (previous === last.zxid && first.timeMs >= last.timeMs);
+}
+
+/** Yields the objects of a chain that hold transactions after `from`, and up to `to`. */
+export function objectsBetween(
+  chain: readonly Segment[],
+  from: bigint,
+  to?: bigint,
+): Iterable<Segment> {
+  const isWanted = ({ previous, last }: Segment): boolean =>
+    last.zxid > from && previous < (to ?? Infinity);
+  return chain.values().filter(isWanted).flatMap(unpack).filter(isWanted);
 }
 
 /** Returns the objects that a segment or pack stands for, in order. */
@@ -83,11 +100,11 @@ function spans({ previous, last }: Segment, zxid: bigint): boolean {
   return previous < zxid && zxid <= last.zxid;
 }
 
-function packOf(run: readonly Segment[]): Segment {
-  const [{ first, previous }, { last }] = [run[0]!, run[run.length - 1]!];
-  const whole = { first, last, previous, bytes: run.reduce((sum, { bytes }) => sum + bytes, 0) };
-  const text = run.map(({ name }) => name).join("\n");
+function packOf({ parts, last }: Run): Segment {
+  const { first, previous } = parts[0]!;
+  const whole = { first, last, previous, bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0) };
+  const text = parts.map(({ name }) => name).join("\n");
   // A copy, because zlib returns a view of a larger buffer.
   const names = new Uint8Array(deflateRawSync(text, { level: 1 }));
-  return { name: segmentName("", whole), ...whole, pack: { count: run.length, names } };
+  return { name: segmentName("", whole), ...whole, pack: { count: parts.length, names } };
 }

@@ -1,4 +1,5 @@
 /** Transactions that become one segment: they follow each other, and their times never go back. */
+import { BackupError } from "../backup-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import { segmentName, type Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
@@ -46,13 +47,32 @@ export class SegmentRun {
   /**
    * Writes the segment, which must not be empty. `isNew` is false if its name was taken: another
    * writer has the same transactions.
+   *
+   * @param damaged the names of segments that it may replace. It also replaces a truncated one.
    */
-  async write(store: ArchiveStore, ensemble: string): Promise<Segment & { isNew: boolean }> {
+  async write(
+    store: ArchiveStore,
+    ensemble: string,
+    damaged?: ReadonlySet<string>,
+  ): Promise<Segment & { isNew: boolean }> {
     const { payloads, previous } = this;
     const content = await encodeLog(payloads);
     const [first, last] = [pointOfTxn(payloads[0]!), lastPointOf(payloads)];
     const segment = { first, last, previous, bytes: content.length };
     const name = segmentName(ensemble, segment);
-    return { name, ...segment, isNew: await store.create(name, [content], last) };
+    const create = (): Promise<boolean> => store.create(name, [content], last);
+    const isReported = damaged?.has(name) === true;
+    let isNew = await create().catch(nullIfTruncated);
+    if (isNew === null || (!isNew && isReported)) {
+      await store.remove(name).catch(() => undefined);
+      // If known corruption cannot be deleted, the next restore test triggers a new base backup.
+      isNew = await (isReported ? create().catch(nullIfTruncated) : create());
+    }
+    return { name, ...segment, isNew: isNew === true };
   }
+}
+
+function nullIfTruncated(error: unknown): null {
+  if (error instanceof BackupError && error.code === "damaged") return null;
+  throw error;
 }

@@ -20,7 +20,7 @@ import { LostLinkError } from "./tail-link.ts";
 const SEGMENT_MS = 1000;
 const CATCH_UP_MS = 50;
 const RETRY_MS = 1000;
-/** A flush is reported after this long, in ms. Its requests can take minutes to time out. */
+/** A buffer without progress is reported after this long, in ms. A request can take minutes. */
 const STALL_MS = 40_000;
 /** Maximum backoff after failed base backups, in ms. Each costs the leader a full snapshot. */
 const BASE_RETRY_MS_MAX = 300_000;
@@ -143,7 +143,15 @@ async function follow(
     await sleep(isBehind ? CATCH_UP_MS : SEGMENT_MS, undefined, wake).catch(() => undefined);
     const [hasEnded, isStopped] = [end.signal.aborted, signal.aborted];
     const liveMs = link.isLive ? clock.wallMs() : null;
+    let storedZxid = link.segments.archivedTo;
     const stall = setTimeout(() => {
+      const { archivedTo, waitingBytes } = link.segments;
+      const isStalled = archivedTo === storedZxid && waitingBytes > 0;
+      storedZxid = archivedTo;
+      if (!isStalled) {
+        stall.refresh();
+        return;
+      }
       isUnreachable = true;
       onEvent({
         kind: "lost",

@@ -2,7 +2,7 @@
  * Merges the segments that an archiver has written, from its memory. So it needs no private key,
  * and the number of objects grows with the data and not with the time.
  */
-import { removeSuperseded } from "../archive/removal.ts";
+import { Removal } from "../archive/removal.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import type { ArchiveStore } from "../stores/store.ts";
@@ -53,7 +53,9 @@ export class RecentSegments {
 
   /** Removes the segments that were replaced before the last call. */
   async removeReplaced(): Promise<void> {
-    await removeSuperseded(this.#store, this.#due);
+    // Those with a hold are left to `prune`.
+    const refusal = await new Removal(this.#store).removeGroup(this.#due);
+    if (refusal !== undefined) throw refusal;
     this.#due = this.#replaced;
     this.#replaced = [];
   }

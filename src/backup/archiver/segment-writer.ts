@@ -59,12 +59,7 @@ export class SegmentWriter {
   async flush(): Promise<void> {
     for (const run of [...this.#runs]) {
       this.#writing = run;
-      let segment = await run.write(this.#store, this.#ensemble);
-      if (!segment.isNew && this.#damaged.has(segment.name)) {
-        // If it cannot be deleted, the next restore test fails and triggers a new base backup.
-        await this.#store.remove(segment.name).catch(() => undefined);
-        segment = await run.write(this.#store, this.#ensemble);
-      }
+      const segment = await run.write(this.#store, this.#ensemble, this.#damaged);
       this.#runs.shift();
       this.waitingBytes -= run.bytes;
       this.#archivedTo = segment.last.zxid;

@@ -19,8 +19,9 @@ const MARK_BYTES_MAX = 8 * 1024 * 1024;
 export interface Unneeded {
   readonly ensemble: string;
   readonly names: readonly string[];
-  /** All segments, if there is a pack. They are marked by zxid: each listing packs differently. */
-  readonly ranged: readonly Segment[];
+  readonly segments: readonly Segment[];
+  /** Segments are then marked by zxid, because each listing packs them differently. */
+  readonly hasPacks: boolean;
 }
 
 export interface Marks {
@@ -33,11 +34,11 @@ export interface Marks {
 
 export async function writeMark(
   store: ArchiveStore,
-  { ensemble, names, ranged }: Unneeded,
+  { ensemble, names, segments, hasPacks }: Unneeded,
   nowMs: number,
 ): Promise<void> {
   const entries = new Set(names);
-  const ends = ranged
+  const ends = (hasPacks ? segments : [])
     .filter(({ name }) => entries.delete(name))
     .map(({ last }) => segmentsFrom(ensemble, last.zxid));
   const content = JSON.stringify([...entries, ...ends.sort().slice(-1)], null, 2);
@@ -74,13 +75,13 @@ export async function readMarks(
 async function readMark(
   store: ArchiveStore,
   mark: string,
-  { ensemble, names, ranged }: Unneeded,
+  { ensemble, names, segments, hasPacks }: Unneeded,
 ): Promise<string[]> {
-  const content = await readWhole(store, mark, ranged.length > 0 ? MARK_BYTES_MAX : undefined);
+  const content = await readWhole(store, mark, hasPacks ? MARK_BYTES_MAX : undefined);
   const entries = JSON.parse(content.toString("utf8")) as string[];
   const covered = new Set(entries);
   const end = entries.find((entry) => /\/log\/[0-9a-f]{16}$/u.test(entry)) ?? "";
-  for (const { name, last } of ranged)
+  for (const { name, last } of segments)
     if (segmentsFrom(ensemble, last.zxid) <= end) covered.add(name);
   return names.filter((name) => covered.has(name));
 }

@@ -8,7 +8,7 @@ import { findFork } from "../archive/find-fork.ts";
 import { findClockSteps, lastPointOf, pointOfTxn } from "../archive/log-content.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readSegments, type ReadSegment } from "../archive/read-logs.ts";
-import { removeSuperseded } from "../archive/removal.ts";
+import { Removal } from "../archive/removal.ts";
 import { unpackAll } from "../archive/segment-packs.ts";
 import { SegmentRun } from "../archive/segment-run.ts";
 import type { Segment } from "../names/object-names-format.ts";
@@ -19,8 +19,6 @@ const LARGE_BYTES = 256 * 1024;
 
 /** Bounds the memory of a merge, and the copy that it leaves where nothing can be deleted. */
 const GROUP_MAX = 3600;
-/** So many leftovers of an earlier merge have holds. More show a policy, which ends the merging. */
-const HELD_MAX = 16;
 
 /** Transactions for one segment, and the segments that they came from. */
 interface Merger {
@@ -32,16 +30,17 @@ interface Merger {
 export async function mergeSegments(store: ArchiveStore, ensemble: string): Promise<void> {
   const archive = await openArchive(store, ensemble);
   if (findFork(archive) !== null) return;
+  const removal = new Removal(store);
   for (const group of findGroups(archive)) {
     let merger: Merger | null = null;
     for await (const read of readSegments(store, group)) {
       if (!(await isMergeable(store, read))) continue;
       if (merger !== null && extend(merger, read)) continue;
-      await replace(store, ensemble, merger);
+      await replace(store, ensemble, merger, removal);
       merger = { run: new SegmentRun(read.segment.previous), parts: [] };
       extend(merger, read);
     }
-    await replace(store, ensemble, merger);
+    await replace(store, ensemble, merger, removal);
   }
 }
 
@@ -98,6 +97,7 @@ async function replace(
   store: ArchiveStore,
   ensemble: string,
   merger: Merger | null,
+  removal: Removal,
 ): Promise<void> {
   if (merger === null || merger.parts.length < 2) return;
   const { run, parts } = merger;
@@ -107,5 +107,7 @@ async function replace(
   );
   if (shorter.length === parts.length && !(await run.write(store, ensemble)).isNew) return;
   const names = shorter.map(({ name }) => name);
-  await removeSuperseded(store, names, shorter.length === parts.length ? 0 : HELD_MAX);
+  const refusal = await removal.removeGroup(names);
+  // Some leftovers of earlier merges have holds. Anything more shows a policy.
+  if (refusal && (shorter.length === parts.length || removal.keptCount >= GROUP_MAX)) throw refusal;
 }

@@ -47,10 +47,12 @@ export interface Pruned {
 export class ProtectedError extends BackupError {
   /** Its warnings name the further objects. */
   readonly pruned: Pruned;
+  readonly protectedCount: number;
 
   constructor({ refusals: [cause, ...others], keptCount }: Removal, pruned: Pruned) {
-    const more = keptCount > 1 ? `. ${keptCount} expired objects remain` : "";
+    const more = keptCount > 1 ? `. ${keptCount} expired objects are protected` : "";
     super("unavailable", `${cause?.message}${more}`, { cause });
+    this.protectedCount = keptCount;
     this.pruned = {
       ...pruned,
       warnings: [...pruned.warnings, ...others.map(({ message }) => message)],
@@ -84,7 +86,7 @@ export async function prune(
     ? await listContent(store, ensemble)
     : { names: plan?.names ?? [], segments: archive.segments };
   const packs: Packs = new Map(segments.filter(({ pack }) => pack).map((one) => [one.name, one]));
-  const toMark = { ensemble, names: unneeded, ranged: packs.size > 0 ? segments : [] };
+  const toMark = { ensemble, names: unneeded, segments, hasPacks: packs.size > 0 };
   const { due, waiting, dueMarks } = await readMarks(store, toMark, options);
   let left = graceMs === 0 ? [] : unneeded.filter((name) => !due.has(name));
   const unmarked = left.filter((name) => !waiting.has(name));
@@ -96,17 +98,19 @@ export async function prune(
     left = [];
   }
   const removal = new Removal(store);
-  const finish = (waits: readonly string[]): Pruned => {
+  const finish = async (waits: readonly string[]): Promise<Pruned> => {
     const waitingCount = waits.reduce((sum, name) => sum + (packs.get(name)?.pack?.count ?? 1), 0);
     const pruned = { removedCount: removal.removedCount + leftoverCount, waitingCount, warnings };
-    if (removal.keptCount > 0) throw new ProtectedError(removal, pruned);
-    return pruned;
+    if (removal.keptCount === 0) return pruned;
+    // Expired credentials get the same statuses, but fail here too.
+    await store.listFolders();
+    throw new ProtectedError(removal, pruned);
   };
   if (isAllExpired) {
     // All or nothing: a partly deleted history could appear to have ended earlier.
     if (left.length > 0) return finish(unneeded);
     await removeHistory(removal, unneeded, packs);
-    const pruned = finish([]);
+    const pruned = await finish([]);
     const marks = (await listNames(store, `${ensemble}/unneeded`)).filter(isObjectName);
     await inBatches(marks, (mark) => store.remove(mark));
     return pruned;

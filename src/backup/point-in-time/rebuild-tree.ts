@@ -13,6 +13,7 @@ import type { Manifest } from "../archive/manifest-format.ts";
 import { readBaseLog, readSnapshot } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
 import { chainFrom, pointOfBase } from "../archive/recovery-ranges.ts";
+import { objectsBetween } from "../archive/segment-packs.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { Segment } from "../names/object-names-format.ts";
 import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
@@ -95,14 +96,21 @@ export class Replay {
   ): Promise<void> {
     this.recovery.nextZxid = null;
     if (this.point.zxid >= limit) return;
-    const chain = chainFrom(archive, this.point.zxid).filter(({ previous }) => previous < limit);
-    let at = 0;
-    for await (const { segment, payloads, error } of readSegments(this.#store, chain)) {
+    const from = this.point.zxid;
+    const chain = chainFrom(archive, from);
+    const loose = new Set(chain);
+    let readTo = limit;
+    for await (const read of readSegments(this.#store, objectsBetween(chain, from, limit))) {
+      const { segment, payloads, error } = read;
       const { name, first } = segment;
       if (error !== null) throw new UnusableObject({ name, zxid: first.zxid, error });
-      if (segment.last.zxid === chain[at]?.last.zxid) this.readNames.add(chain[at++]!.name);
-      if (!this.#apply(segment, payloads, target)) return;
+      if (loose.has(segment)) this.readNames.add(name);
+      if (this.#apply(segment, payloads, target)) continue;
+      readTo = segment.previous;
+      break;
     }
+    for (const { name, previous, last } of chain)
+      if (previous >= from && last.zxid <= readTo) this.readNames.add(name);
   }
 
   /** Returns whether more transactions are wanted. */

@@ -7,11 +7,12 @@ import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
 import { toError } from "../../base/index.ts";
 import { BackupError } from "../backup-error.ts";
+import { parseSegmentName } from "../names/object-names-format.ts";
 import { UNCONFIRMED, describeFailure, interruption } from "./bucket-errors.ts";
 import type { BucketLocation } from "./bucket-location.ts";
 import { partsOf, type Parts } from "./bucket-parts.ts";
 import { RetryPolicy, isOutage, type Failures, type RetryOptions } from "./bucket-retry-policy.ts";
-import type { ArchiveStore, StoredObject } from "./store.ts";
+import { corruptObject, type ArchiveStore, type StoredObject } from "./store.ts";
 
 export interface Listing {
   readonly prefix: string;
@@ -153,7 +154,9 @@ export abstract class BucketStore implements ArchiveStore {
     for (let token: string | undefined; token !== "";) {
       const page = await this.listPage(listing, token);
       if (used.add(token).has(page.next))
-        throw new Error("the response is not a complete listing, and has no new page token");
+        throw new Error(
+          "the response is not a complete listing, and has no new page token. Check the endpoint",
+        );
       token = page.next;
       yield page;
     }
@@ -197,7 +200,13 @@ export abstract class BucketStore implements ArchiveStore {
     const head = await this.head(key).catch(fail);
     const writer = head?.writer;
     const seen = head && writer === undefined ? await this.findListed(key).catch(fail) : head;
-    if (seen === null || (writer === own && seen.bytes !== size)) return fail(UNCONFIRMED);
+    if (seen === null) return fail(UNCONFIRMED);
+    // The caller discards its transactions if their segment exists. Its name states its size.
+    const name = key.slice(this.#prefix.length);
+    const bytesMin = parseSegmentName(name)?.bytes ?? 0;
+    if ((seen.bytes ?? bytesMin) < bytesMin)
+      throw corruptObject(this, name, `it has ${seen.bytes} bytes: expected ${bytesMin}`);
+    if (writer === own && seen.bytes !== size) return fail(UNCONFIRMED);
     // Some stores drop metadata.
     return writer === undefined ? refusal === undefined && seen.bytes === size : writer === own;
   }

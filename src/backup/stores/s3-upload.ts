@@ -40,7 +40,9 @@ export async function putObject(client: S3Client, to: NewObject, Body: Buffer): 
       const reply = await client.send(new PutObjectCommand({ ...to, Body }));
       // With SSE-KMS, the ETag is no MD5 of the content.
       const isKms = reply.ServerSideEncryption?.startsWith("aws:kms") === true;
-      return isKms || reply.ETag?.toLowerCase().includes(hash("md5", Body)) === true;
+      return (
+        reply.ETag !== undefined && (isKms || reply.ETag.toLowerCase().includes(hash("md5", Body)))
+      );
     } catch (error) {
       if (statusOf(error) !== 409 || conflicts === CONFLICTS_MAX) throw error;
       await sleep(CONFLICT_MS);
