@@ -65,7 +65,7 @@ export const ALERT_CATALOG = {
   EnsembleLeftOpen: own("read it with the admin command 'safety'"),
   EnsembleNotArchived: {
     seenBy: "archiver",
-    fix: "start it, or remove the cause of its last error",
+    fix: "remove the cause of its last error, or start it if it is down",
   },
   EnsembleArchiveWritesFail: { seenBy: "archiver", fix: "fix the store; do not stop the archiver" },
   EnsembleArchiveNotVerified: { seenBy: "archiver", fix: "run 'ensemble backup drill'" },

@@ -67,7 +67,8 @@ export async function runPrune(
     const { removedCount, waitingCount, warnings } =
       outcome instanceof Error ? outcome.pruned : outcome;
     const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
-    output.result({ ensemble, removedCount, waitingCount, graceMs }, () => [
+    const held = outcome instanceof Error && { protectedCount: outcome.protectedCount };
+    output.result({ ensemble, removedCount, waitingCount, graceMs, ...held }, () => [
       `${ensemble}: ${removedCount} objects removed${later}`,
     ]);
     if (!(outcome instanceof Error)) return warnings;

@@ -36,7 +36,8 @@ export async function askArchiver(
   } = output;
   const alerts: MemberAlert[] = [];
   const why = (problem ?? lastError) === null ? "" : ` (${problem ?? lastError})`;
-  if (!following) alerts.push(found("EnsembleNotArchived", `is not following the ensemble${why}`));
+  const state = output.writeFailing ? "cannot write" : "is not following the ensemble";
+  if (!following) alerts.push(found("EnsembleNotArchived", `${state}${why}`));
   else if (lagSeconds !== null && lagSeconds > LIMITS.archiveLagSeconds) {
     const lag = formatDuration(lagSeconds * 1000);
     alerts.push(found("EnsembleNotArchived", `is ${lag} behind${why}`));

@@ -29,7 +29,11 @@ const notArchived: Alert = {
   diagnosis: [lastError, { text: "Check that the ensemble has a leader.", ...status }],
   mitigation: [
     { text: "The archiver is down: start it. It continues where the archive ends." },
-    { text: "The store rejects writes: free up space, or renew the bucket credentials." },
+    {
+      text:
+        "The store rejects writes: keep the archiver running, and fix " +
+        "the space, credentials or bucket policy.",
+    },
     {
       text:
         "All servers reject the archiver: its error gives the reason for each port. The client " +
