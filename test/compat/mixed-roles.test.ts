@@ -125,8 +125,9 @@ await describeWithPeers("Voters and observers of Apache 3.8, 3.9 and ours", inst
     const [path, quota] = [`/quota-${number}`, `/zookeeper/quota/quota-${number}`];
     await client.create(path, "12345");
     await client.create(quota);
-    await client.create(`${quota}/zookeeper_limits`, "count=-1,bytes=-1=;countHardLimit=3");
+    // ZooKeeper warns when it loads a snapshot that has only the limits.
     await client.create(`${quota}/zookeeper_stats`, "count=1,bytes=5");
+    await client.create(`${quota}/zookeeper_limits`, "count=-1,bytes=-1=;countHardLimit=3");
     await whenLeaderHasApplied();
     await client.create(`${path}/kid`, "123");
     await client.create(`${path}/other`, "");
