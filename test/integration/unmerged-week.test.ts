@@ -123,7 +123,9 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
     for (const folder of new Set(objects.keys().map((name) => path.dirname(name))))
       mkdirSync(`${root}/${folder}`, { recursive: true });
     for (const [name, content] of objects) writeFileSync(`${root}/${name}`, content);
-    expect(await run("backup", "verify", root)).toMatch(/^0 (?:.*: good\n){7}$/u);
+    expect(await run("backup", "verify", root)).toMatch(
+      /^0 (?:.*: good\n){7}(?:.* objects read, .*\n)*$/u,
+    );
     expect(await run("restore", root, temporaryFolder())).toMatch(
       new RegExp(`^0 .*${formatHex(history.zxid)}`, "u"),
     );
