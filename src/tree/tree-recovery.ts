@@ -4,7 +4,7 @@
  */
 import type { Logger } from "../base/index.ts";
 import { hasNotServed, type VolumeRecord } from "../wire/index.ts";
-import { TxnView, isClientWrite, type SnapshotSink, zxidCounter } from "../wire/index.ts";
+import { OpCode, TxnView, isClientWrite, type SnapshotSink, zxidCounter } from "../wire/index.ts";
 import { DataTree } from "./data-tree.ts";
 import { DigestCheck, newestChange } from "./digest-check.ts";
 
@@ -117,7 +117,9 @@ export class TreeRecovery {
     this.replayedBytes += end - start;
     const isRight = this.#check.accepts(txn) || this.isSettling;
     if (wasFuzzy || !isRight) this.tree.results.exactAfterZxid = txn.zxid;
-    this.#isPastSnapshot ||= isRight || (this.replayedCount > 1 && zxidCounter(txn.zxid) === 1);
+    // A failed request is logged without a digest, so it proves nothing about the tree.
+    const isProof = this.isSettling || (isRight && txn.type !== OpCode.error);
+    this.#isPastSnapshot ||= isProof || (this.replayedCount > 1 && zxidCounter(txn.zxid) === 1);
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
     if (isRight) this.gapBeforeZxid = undefined;
     else if (this.mismatchCount === 1 && zxidCounter(txn.zxid) === 1) this.gapBeforeZxid = txn.zxid;

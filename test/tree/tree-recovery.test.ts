@@ -86,6 +86,16 @@ test.each([0n, 1n])(
   },
 );
 
+test("a failed request does not prove that the log has passed a leader's snapshot", () => {
+  const writer = new JuteWriter();
+  const header = { clientId: 1n, cxid: 2, zxid: 2n, timeMs: 0, type: OpCode.error };
+  writeTxn(writer, header, { type: OpCode.error, err: -101 }, null);
+  const [fuzzy, exact] = [recoverySince1(history(3).tree, 0n), recoverySince1(history(1).tree, 1n)];
+  const payload = writer.takeCopy();
+  for (const recovery of [fuzzy, exact]) recovery.replay(payload);
+  expect([fuzzy.mayBeFuzzy(), exact.mayBeFuzzy()]).toEqual([true, false]);
+});
+
 test("a gap after an exact snapshot is not taken for fuzziness", () => {
   const recovery = recoverySince1(history(1).tree, 1n);
   recovery.replay(history(3).log[2]!);
