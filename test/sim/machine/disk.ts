@@ -37,6 +37,8 @@ export class Disk {
   stalledUntilMs = 0;
   /** The error code that the next operation fails with. */
   nextError: "EIO" | undefined;
+  /** Names of `mkdtemp` never repeat: an unsynced rename would also move the later folder. */
+  temporaryCount = 0;
 
   find(path: string): Node | undefined {
     return this.#live.get(path);
@@ -138,6 +140,7 @@ export class Disk {
     const copyAll = (names: Map<string, Node>) =>
       new Map([...names].map(([path, node]) => [path, copyOf(node)]));
     const copy = new Disk();
+    copy.temporaryCount = this.temporaryCount;
     [copy.#live, copy.#durable] = [copyAll(this.#live), copyAll(this.#durable)];
     copy.#pending = this.#pending.map((one) =>
       one.kind === "link" ? { ...one, node: copyOf(one.node) } : one,

@@ -180,7 +180,7 @@ export function statfs(path: string): Promise<never> {
 }
 
 export async function mkdtemp(prefix: string): Promise<string> {
-  const path = `${prefix}${operations().disk.namesIn(dirname(prefix)).length}`;
+  const path = `${prefix}${operations().disk.temporaryCount++}`;
   await mkdir(path);
   return path;
 }
