@@ -17,6 +17,8 @@ export class Workload {
   readonly clients: SimClient[] = [];
   readonly recovering: RecoveringClient[] = [];
   readonly acknowledged: Acknowledged = { zxid: 0n };
+  /** While true, clients skip their requests. */
+  isPaused = false;
   readonly #world: World;
   #isOn = true;
   #nextId = 1;
@@ -65,6 +67,7 @@ export class Workload {
     client.process.later(randomInt(random, 1, options.requestEveryMs * 2), () => {
       if (!this.#isOn) return;
       this.#askLater(client);
+      if (this.isPaused) return;
       const count = randomInt(random, 1, options.burstMax + 1);
       for (let index = 0; index < count; index++) {
         const isFull = client.pendingCount >= options.outstandingMax;

@@ -16,6 +16,9 @@ const FAULT_AT_MS = 5_500;
 /** Each client pings within this time, and so notices a dead connection. */
 const AFTERMATH_MS = 10_500;
 
+/** A leader whose disk stalls steps down after `syncLimit`, with or without election timeout. */
+const STEP_DOWN_AT_MS = FAULT_AT_MS + 10_000;
+
 /** Even seeds have `observerMasterPort`. */
 export function withCell(cell: Cell, seed: number, electionTimeoutMs?: 0): SimOptions {
   return {
@@ -57,6 +60,11 @@ export function stageCell(cell: Cell, seed: number, world: World, workload: Work
       }
     }
   });
+  if (cell.fault === "disk-stall" && cell.victim === "leader") {
+    // Whether a request is in flight at that instant would be a matter of chance.
+    scheduler.after(STEP_DOWN_AT_MS - 50, () => (workload.isPaused = true));
+    scheduler.after(STEP_DOWN_AT_MS + 250, () => (workload.isPaused = false));
+  }
   scheduler.after(FAULT_AT_MS, () => {
     const isPlaced = workload.clients.every(
       ({ serverHost }, index) => serverHost === servers[index % servers.length]!.host,
