@@ -1,6 +1,5 @@
 /** Replaces `node:fs/promises` in simulated processes. Has only the functions that are used. */
 import { constants } from "node:fs";
-import { dirname } from "node:path";
 import { systemError } from "./disk.ts";
 import { operations, type FileOperations } from "./file-operations.ts";
 import {
