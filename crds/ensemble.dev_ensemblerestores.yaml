@@ -178,10 +178,28 @@ spec:
                   type: string
                   maxLength: 1024
                   description: The checksum of the restored data.
+                archiveEnds:
+                  type: object
+                  maxProperties: 64
+                  description: >-
+                    The last transaction of each archive that the restored data supersedes, by
+                    archive name. An archive that has grown past it is another line.
+                  additionalProperties:
+                    type: string
+                    maxLength: 18
+                firstId:
+                  type: integer
+                  description: 'For a bootstrap: the id of the first voting member in the archive.'
+                  format: int64
                 refusedFor:
                   type: string
                   maxLength: 1024
                   description: A digest of the last attempt that the archive could not satisfy.
+                refusedTime:
+                  type: string
+                  maxLength: 64
+                  description: When that attempt was refused.
+                  format: date-time
                 memberResources:
                   type: boolean
                   description: True once its pods get the members' resources, as less has failed.

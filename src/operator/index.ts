@@ -6,7 +6,7 @@ export type { Ensemble } from "./api/ensemble.ts";
 export { defaultSpec, parseEnsemble, readEnsemble } from "./api/parse-ensemble.ts";
 export { readStatus as readBackupStatus } from "./backup/backup-object.ts";
 export { BACKUP, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
-export { findNewestOf } from "./backup/archive-lines.ts";
+export { describeBootstrap, findNewestOf } from "./backup/archive-lines.ts";
 export { formatListing, type PodRefusal } from "./backup/store-listing.ts";
 export { archiverName } from "./desired/backup-children.ts";
 export { BACKUP_CONTAINER, backupLabels, locationOf } from "./desired/backup-pods.ts";

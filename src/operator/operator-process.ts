@@ -15,7 +15,7 @@ import {
   findLivenessProblems,
   findReadinessProblems,
 } from "../kube/index.ts";
-import type { KubeAccess, LeaderElectionOptions } from "../kube/index.ts";
+import type { KubeAccess, KubeObject, LeaderElectionOptions, ResourceType } from "../kube/index.ts";
 import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { BackupController } from "./backup/index.ts";
@@ -25,7 +25,9 @@ import type { MemberAccess } from "./members/member-access.ts";
 import { ENSEMBLE } from "./objects/resources.ts";
 import { OperatorError } from "./operator-error.ts";
 import { Controller, WORKERS_MAX } from "./reconcile/controller.ts";
-import { NAMESPACES } from "./reconcile/observe/other-operators.ts";
+import { hasFinalizer } from "./objects/finalizer.ts";
+import { NAMESPACES, OtherOperators } from "./objects/other-operators.ts";
+import { releaseWithNamespace } from "./objects/terminating-namespace.ts";
 import { addConditionMetric } from "./reconcile/status/condition-metric.ts";
 
 export interface OperatorProcessOptions {
@@ -61,6 +63,7 @@ const LEASE_REQUEST_MS = 5_000;
 export class OperatorProcess {
   readonly #options: OperatorProcessOptions;
   readonly #connection: KubeConnection;
+  readonly #client: KubeClient;
   readonly #metrics: RuntimeMetrics;
   readonly #controller: Controller;
   readonly #backups: BackupController;
@@ -94,7 +97,10 @@ export class OperatorProcess {
       controller: CONTROLLER,
       instance: host,
     });
-    const tools = { client, timers, mayAct: () => this.isLeader };
+    const lease = leaseNamespace === null ? null : `${leaseNamespace}/${leaseName}`;
+    const others = new OtherOperators({ client, timers, lease });
+    const tools = { client, timers, others, mayAct: () => this.isLeader };
+    this.#client = client;
     this.#controller = new Controller({
       ...options,
       ...tools,
@@ -103,7 +109,7 @@ export class OperatorProcess {
       observer: this.#metrics,
       defaultImage: options.image,
       makeUid: randomUUID,
-      lease: leaseNamespace === null ? null : `${leaseNamespace}/${leaseName}`,
+      lease,
     });
     this.#backups = new BackupController({
       ...options,
@@ -168,12 +174,24 @@ export class OperatorProcess {
 
   /** Stops all work, releases the lease, and closes everything. */
   async stop(): Promise<void> {
+    const held = this.#findHeld();
     await this.#backups.stop();
     await this.#controller.stop();
+    for (const [type, object] of held) await releaseWithNamespace(this.#client, type, object);
     await this.#events.flush();
     await this.#election?.stop();
     for (const { server } of this.#servers) await server.close();
     this.#connection.close();
+  }
+
+  /** Returns the objects whose finalizer nobody could remove if the operator's namespace goes. */
+  #findHeld(): (readonly [ResourceType, KubeObject])[] {
+    const all = [
+      ...this.#controller.cache.all(ENSEMBLE).map((one) => [ENSEMBLE, one] as const),
+      ...this.#backups.cache.all(RESTORE).map((one) => [RESTORE, one] as const),
+    ];
+    const { leaseNamespace } = this.#options;
+    return all.filter(([, one]) => one.metadata.namespace === leaseNamespace && hasFinalizer(one));
   }
 
   #startWork(): void {

@@ -1,5 +1,5 @@
 /** What the operator's pods report about a store, and what a user then reads in a status. */
-import { existsSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 import { recordSuccession } from "../../src/backup/archive/succession.ts";
@@ -150,6 +150,56 @@ test("a new Ensemble gets the newest archive of its name, or learns that there i
   await offer(folder, "--newest-of", "zk", "--own-only").exit;
   const listing = parseListing(readFileSync(path.join(folder, "report"), "utf8"));
   expect(listing?.refusal?.isAbsent).toBe(true);
+});
+
+/** Starts the pod of a bootstrap. Returns how the operator and a member ask it. */
+async function bootstrap(folder: string, ...options: string[]) {
+  const run = offer(folder, "--own-only", "--allow-empty", "--newest-of", ...options);
+  const port = /port (\d+)/u.exec(String(await run.match(/^Offering .* port \d+/mu)))![1];
+  const get = (at: string, headers = {}) => fetch(`http://127.0.0.1:${port}${at}`, { headers });
+  const observe = async (recorded = "none") =>
+    (await get("/t/", { "ensemble-recorded": recorded })).json();
+  return { run, observe, ask: async (at = "/t/") => (await get(at)).status };
+}
+
+test("a member that asks gets the archive's end at that time, once the operator knows it", async () => {
+  const { folder, newest } = await layOut();
+  const { observe, ask } = await bootstrap(folder, "zk-1");
+  const grow = async (count: number) => {
+    newest.create(`/later${count}`, count);
+    await newest.addSegment(count, count);
+  };
+  await grow(6);
+  expect(await observe()).toMatchObject({ zxid: "0x100000005", isConfirmed: false });
+  expect(await ask()).toBe(503);
+  const confirmed = { zxid: "0x100000006", ends: { after: "0x100000006" }, isConfirmed: true };
+  await expect.poll(observe).toMatchObject(confirmed);
+  await grow(7);
+  expect(await observe((await observe()).checksum)).toMatchObject(confirmed);
+  expect([await ask(), await ask("/empty")]).toEqual([200, 503]);
+});
+
+test("the verdict that a store is empty holds only until it has an archive", async () => {
+  const [{ folder: source }, folder] = [await layOut(), temporaryFolder()];
+  mkdirSync(path.join(folder, "archive"));
+  const [empty, late] = [await bootstrap(folder, "zk-1"), await bootstrap(folder, "zk-1")];
+  await expect.poll(() => empty.ask("/empty")).toBe(200);
+  cpSync(source, folder, { recursive: true });
+  expect(await late.ask("/empty")).toBe(503);
+  await expect.poll(late.observe).toMatchObject({ archive: "after", isConfirmed: true });
+  expect(await late.ask("/empty")).toBe(503);
+});
+
+test("a second line that appears before a member asks makes the bootstrap ask", async () => {
+  const { folder, newest } = await layOut();
+  const { run, ask } = await bootstrap(folder, "zk-1");
+  const rival = new ArchivedHistory(newest.store, "rival");
+  rival.origin = newest.origin;
+  rival.skewMs = newest.skewMs;
+  await rival.addBase();
+  expect(await ask()).toBe(503);
+  expect(await run.exit).not.toBe(0);
+  expect(readFileSync(path.join(folder, "report"), "utf8")).toContain("2 separate lines");
 });
 
 test("an unreadable, corrupt or anonymous archive never counts as none", () => {

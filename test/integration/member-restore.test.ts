@@ -6,7 +6,13 @@ import { randomBytes } from "node:crypto";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { offerRestored, portOf, type Offer } from "../../src/backup/index.ts";
+import {
+  describeOffer,
+  fixedOffer,
+  offerRestored,
+  portOf,
+  type Offer,
+} from "../../src/backup/index.ts";
 import { askAdminJson } from "../support/clients/admin-client.ts";
 import { form, layOutPods } from "../support/ensemble/pods.ts";
 import { eventually } from "../support/eventually.ts";
@@ -35,14 +41,8 @@ async function prepare(settings: Record<string, string> = {}, footprintBytes = 0
   await client.setData("/value", "later");
   const restored = { zxid: 1n, timeMs: 0, nodeCount: 1, warnings: [] };
   const dataDir = path.join(folder, "restored");
-  const server = await offerRestored({
-    dataDir,
-    restored,
-    footprintBytes,
-    archive: "a",
-    token: "t",
-    port: 0,
-  });
+  const data = await describeOffer({ dataDir, restored, footprintBytes, archive: "a" });
+  const server = await offerRestored(fixedOffer(data), "t", 0);
   const withdraw = (): void => server.close().closeAllConnections();
   onTestFinished(withdraw);
   const source = `http://127.0.0.1:${portOf(server)}/t/`;

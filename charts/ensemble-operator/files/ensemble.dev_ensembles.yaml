@@ -1452,6 +1452,15 @@ spec:
                       maxLength: 1024
                       minLength: 1
                       description: The URL of the restored data, if the ensemble was restored.
+                    archiveEnds:
+                      type: object
+                      maxProperties: 64
+                      description: >-
+                        The last transaction of each archive that the restored data supersedes, by
+                        archive name. An archive that has grown past it is another line.
+                      additionalProperties:
+                        type: string
+                        maxLength: 18
                     staged:
                       type: object
                       properties:
@@ -1618,6 +1627,32 @@ spec:
                   type: integer
                   description: Voting members that are ready.
                   format: int32
+                updatedReplicas:
+                  type: integer
+                  description: Voting members that are ready, and run with the accepted spec.
+                  format: int32
+                quorumLostTime:
+                  type: string
+                  maxLength: 64
+                  description: Since when no quorum has served; absent while one serves, or none should.
+                  format: date-time
+                spreading:
+                  type: object
+                  properties:
+                    moves:
+                      type: integer
+                      description: The moves to new volumes that it has requested.
+                      format: int32
+                    restarts:
+                      type: integer
+                      description: Its restarts of a voter since the voters were last spread.
+                      format: int32
+                    restartTime:
+                      type: string
+                      maxLength: 64
+                      description: The time of the last such restart.
+                      format: date-time
+                  description: What the operator has done by itself to spread the voters over nodes.
                 memberSummary:
                   type: string
                   maxLength: 512

@@ -3,7 +3,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "ensemble-operator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}

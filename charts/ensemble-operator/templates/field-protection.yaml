@@ -60,6 +60,6 @@ spec:
   policyName: {{ $name }}
   paramRef:
     name: {{ include "ensemble-operator.name" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ quote .Release.Namespace }}
     parameterNotFoundAction: Allow
   validationActions: [Deny]

@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "ensemble-operator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "ensemble-operator.labels" . | nindent 4 }}
 spec:
   selector: {{- include "ensemble-operator.selector" . | nindent 4 }}
@@ -16,7 +16,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "ensemble-operator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- toYaml $selected | nindent 4 }}
 spec:
   selector:
@@ -31,7 +31,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "ensemble-operator.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- toYaml $selected | nindent 4 }}
 {{- $own := printf "{namespace=%q,service=%q," .Release.Namespace (include "ensemble-operator.name" .) }}
 spec: {{- .Files.Get "rules/operator.yaml" | replace "{controller=" (print $own "controller=") | nindent 2 }}

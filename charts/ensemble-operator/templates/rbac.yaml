@@ -56,7 +56,7 @@
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
-  verbs: [create, patch, delete]
+  verbs: [get, create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/status
@@ -136,6 +136,10 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
 {{ include "ensemble-operator.rules" . }}
+- apiGroups: [""]
+  resources: [namespaces]
+  resourceNames: {{ toJson (list .Release.Namespace) }}
+  verbs: [get]
 {{ include "ensemble-operator.otherLeases" . }}
 {{ include "ensemble-operator.nodes" . }}
 {{ include "ensemble-operator.volumes" . }}
@@ -151,7 +155,7 @@ subjects:
 ---
 {{- end }}
 {{- if .Values.watchNamespaces }}
-# To remove an Ensemble's finalizer during namespace deletion: the role below may be deleted first.
+# To remove finalizers during namespace deletion: the role below may be deleted first.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -159,7 +163,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
 - apiGroups: [ensemble.dev]
-  resources: [ensembles]
+  resources: [ensembles, ensemblerestores]
   verbs: [get, patch]
 - apiGroups: [""]
   resources: [namespaces]
@@ -188,7 +192,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
-  namespace: {{ . }}
+  namespace: {{ quote . }}
   labels: {{- $labels | nindent 4 }}
 rules:
 {{ include "ensemble-operator.rules" $ }}
@@ -197,7 +201,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
-  namespace: {{ . }}
+  namespace: {{ quote . }}
   labels: {{- $labels | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
@@ -211,7 +215,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-leader-election
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -232,7 +236,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-leader-election
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-leader-election}
 subjects:

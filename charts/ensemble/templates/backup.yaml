@@ -10,8 +10,8 @@
 apiVersion: ensemble.dev/v1
 kind: {{ $kind }}
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ quote $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     helm.sh/chart: {{ $.Chart.Name }}-{{ $.Chart.Version }}
     {{- with $.Values.labels }}{{ toYaml . | nindent 4 }}{{ end }}

@@ -1,8 +1,8 @@
 apiVersion: ensemble.dev/v1
 kind: Ensemble
 metadata:
-  name: {{ default .Release.Name .Values.name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ default .Release.Name .Values.name | quote }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
     {{- with .Values.labels }}{{ toYaml . | nindent 4 }}{{ end }}

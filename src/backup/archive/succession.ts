@@ -3,11 +3,16 @@ import { successionName } from "../names/object-names-format.ts";
 import { readWhole, type ArchiveStore } from "../stores/store.ts";
 import { isTransient, isUnavailable } from "./store-failures.ts";
 
-/**
- * When each earlier history was taken over, in ms, by its directory. One that went on after that
- * time has diverged. The key `*` stands for all histories of the same ensemble.
- */
-export type Succession = Readonly<Record<string, number>>;
+/** An earlier history that went on after its time or its end has diverged. */
+export interface Succession {
+  /**
+   * When each earlier history was taken over, in ms, by its directory. The key `*` stands for all
+   * histories of the same ensemble.
+   */
+  readonly continues: Readonly<Record<string, number>>;
+  /** The last transaction of each when it was restored, in hexadecimal. None up to 0.5.0. */
+  readonly ends: Readonly<Record<string, string>>;
+}
 
 const FORMAT = 1;
 
@@ -18,8 +23,12 @@ export async function readSuccession(
 ): Promise<Succession | null> {
   try {
     const text = (await readWhole(store, successionName(folder))).toString("utf8");
-    const { format, continues } = JSON.parse(text) as { format: unknown; continues: Succession };
-    return format === FORMAT && Object.values(continues).every(Number.isFinite) ? continues : null;
+    const stored = JSON.parse(text) as Omit<Succession, "ends"> & Partial<Succession>;
+    const { continues, ends = {} } = stored;
+    const isValid =
+      Object.values(continues).every(Number.isFinite) &&
+      Object.values(ends).every((zxid) => /^0x[0-9a-f]{1,16}$/u.test(zxid));
+    return Reflect.get(stored, "format") === FORMAT && isValid ? { continues, ends } : null;
   } catch (error) {
     if (isUnavailable(error)) throw error;
     return null;
@@ -32,18 +41,27 @@ export async function recordSuccession(
   folder: string,
   earlier: readonly string[],
   nowMs: number,
+  restoredTo: Succession["ends"] = {},
 ): Promise<void> {
   if ((await readSuccession(store, folder)) !== null) return;
-  const continues = Object.fromEntries(earlier.map((name) => [name, nowMs]));
+  const continues: Record<string, number> = {};
+  const ends = new Map<string, string | undefined>();
+  // The latest takeover of a history decides, also about whether it has an end.
+  const add = (name: string, ms: number, end: string | undefined): void => {
+    if (ms <= (continues[name] ?? -Infinity)) return;
+    continues[name] = ms;
+    ends.set(name, end);
+  };
+  for (const name of earlier) add(name, nowMs, restoredTo[name]);
   for (const parent of earlier.filter((name) => name !== "*")) {
     // It may have been given up because it is unreadable.
     const inherited = await readSuccession(store, parent).catch((error: unknown) => {
       if (isTransient(error)) throw error;
       return null;
     });
-    for (const [name, ms] of Object.entries(inherited ?? {}))
-      continues[name] = Math.max(ms, continues[name] ?? 0);
+    for (const [name, ms] of Object.entries(inherited?.continues ?? {}))
+      add(name, ms, inherited?.ends[name]);
   }
-  const text = `${JSON.stringify({ format: FORMAT, continues })}\n`;
-  await store.create(successionName(folder), [Buffer.from(text)]);
+  const text = JSON.stringify({ format: FORMAT, continues, ends: Object.fromEntries(ends) });
+  await store.create(successionName(folder), [Buffer.from(`${text}\n`)]);
 }

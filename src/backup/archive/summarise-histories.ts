@@ -7,7 +7,7 @@ import { findOrigin } from "./find-origin.ts";
 import { listHistories, membersOfFamily } from "./histories.ts";
 import { beginOf, partsOf } from "./manifest-format.ts";
 import { openArchive } from "./open-archive.ts";
-import { chainFrom, findKnownPoints, findRanges } from "./recovery-ranges.ts";
+import { chainFrom, findKnownEnd, findKnownPoints, findRanges } from "./recovery-ranges.ts";
 import type { Stamps } from "./stamps.ts";
 import { readSuccession, type Succession } from "./succession.ts";
 
@@ -20,11 +20,14 @@ export interface HistorySummary {
   readonly spans: readonly (readonly [number, number])[];
   /** The time of its last known transaction, restorable or not. */
   readonly endMs?: number | undefined;
+  /** The zxid of that transaction. */
+  readonly endZxid?: bigint;
   /** When its oldest base backup was begun, and the first zxid that can be restored from that. */
   readonly begin?: RecoveryPoint | undefined;
   /** The stored size of its newest base backup and the log after it. */
   readonly bytes?: number;
-  readonly succession?: Succession | null;
+  readonly succession?: Succession["continues"] | null;
+  readonly restoredTo?: Succession["ends"] | undefined;
   /** Those of its base backups, oldest first. */
   readonly stamps?: readonly Stamps[];
 }
@@ -44,11 +47,13 @@ export async function summariseHistories(
       const endMs = findKnownPoints(archive).at(-1)?.timeMs;
       const [first, last] = [archive.bases[0], archive.bases.at(-1)];
       const needed = last ? [...partsOf(last), ...chainFrom(archive, last.exactFrom)] : [];
+      const record = await readSuccession(store, folder);
       histories.push({
-        ...{ name, members, spans: findSpans(archive), endMs },
+        ...{ name, members, spans: findSpans(archive), endMs, endZxid: findKnownEnd(archive) },
         begin: first && { zxid: first.exactFrom, timeMs: beginOf(first) },
         bytes: needed.reduce((sum, { bytes }) => sum + bytes, 0),
-        succession: await readSuccession(store, folder),
+        succession: record?.continues ?? null,
+        restoredTo: record?.ends,
         stamps: archive.bases.flatMap(({ stamps }) => stamps ?? []),
       });
     } catch (error) {

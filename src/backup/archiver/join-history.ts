@@ -16,7 +16,7 @@ import { readSegments } from "../archive/read-logs.ts";
 import { chainFrom, findRanges, usableBases } from "../archive/recovery-ranges.ts";
 import { lastObjects } from "../archive/segment-packs.ts";
 import { isUnavailable, requireAvailable } from "../archive/store-failures.ts";
-import { recordSuccession } from "../archive/succession.ts";
+import { recordSuccession, type Succession } from "../archive/succession.ts";
 import { BackupError } from "../backup-error.ts";
 import { describeBadObjects } from "../point-in-time/unrestorable-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
@@ -35,6 +35,8 @@ export interface ArchiverOptions {
   readonly clock: Clock;
   /** A history, and then those that it continues. Ignored while another history is written. */
   readonly continues?: readonly string[] | undefined;
+  /** The last transaction that some of those had when they were restored. */
+  readonly restoredTo?: Succession["ends"];
 }
 
 export interface Joined {
@@ -78,8 +80,9 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   ): Promise<Joined> => {
     const [successor, ...earlier] = options.continues ?? [];
     if (successor === place.ensemble) {
-      await recordSuccession(store, successor, earlier, clock.wallMs()).catch((error: unknown) =>
-        notices.push(`Cannot record what '${successor}' continues: ${messageOf(error)}`),
+      await recordSuccession(store, successor, earlier, clock.wallMs(), options.restoredTo).catch(
+        (error: unknown) =>
+          notices.push(`Cannot record what '${successor}' continues: ${messageOf(error)}`),
       );
     }
     const tools = { clock, touch: () => source.touch() };

@@ -60,6 +60,23 @@ export async function fetchRestored(
   }
 }
 
+/** Whether `fetchRestored` has failed because the offering pod still reads the archive. */
+export function isAskedToWait(error: unknown): boolean {
+  return error instanceof BackupError && error.cause instanceof NotYetError;
+}
+
+/** Asks the pod of a bootstrap whether its store is still empty. Returns why not, or else null. */
+export async function whyNotEmpty(url: string): Promise<string | null> {
+  try {
+    (await ask(url, undefined)).resume();
+    return null;
+  } catch (error) {
+    return toError(error).message;
+  }
+}
+
+class NotYetError extends Error {}
+
 async function* checked(body: IncomingMessage, file: OfferedFile): AsyncGenerator<Buffer> {
   const sum = createHash("sha256");
   for await (const chunk of body as AsyncIterable<Buffer>) {
@@ -73,6 +90,8 @@ function ask(url: string, signal: AbortSignal | undefined): Promise<IncomingMess
   return new Promise((resolve, reject) => {
     const request = get(url, { signal, agent: false, timeout: IDLE_MS_MAX }, (answer) => {
       if (answer.statusCode === 200) resolve(answer);
+      else if (answer.statusCode === 503)
+        request.destroy(new NotYetError("the store is being read"));
       else request.destroy(new Error(`HTTP status ${answer.statusCode ?? 0}`));
     });
     request.on("error", reject).on("timeout", () => {

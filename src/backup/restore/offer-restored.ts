@@ -34,22 +34,46 @@ export interface Offer {
   readonly files: readonly OfferedFile[];
   /** Covers all files. It differs between two restores of the same recovery point. */
   readonly checksum: string;
+  /** The last transaction of each history that the data supersedes, in hexadecimal. */
+  readonly ends?: Readonly<Record<string, string>> | undefined;
+  /** The id of the first voter, if the data is of the ensemble that it is for. */
+  readonly firstId?: number | undefined;
 }
 
-export interface OfferOptions {
+export interface RestoredFolder extends Pick<
+  Offer,
+  "footprintBytes" | "archive" | "ends" | "firstId"
+> {
   /** The `dataDir` with the restored data. */
   readonly dataDir: string;
   readonly restored: Restored;
-  readonly footprintBytes: number;
-  readonly archive: string;
-  readonly token: string;
-  /** 0 for any free port. */
-  readonly port: number;
 }
 
-/** Serves the data until the server is closed. */
-export async function offerRestored(options: OfferOptions): Promise<Server> {
-  const { dataDir, restored, footprintBytes, archive, token, port } = options;
+/** An offer, and the directory with its files. */
+export interface OfferedData {
+  readonly offer: Offer;
+  readonly folder: string;
+}
+
+/** Decides what is served. */
+export interface OfferSource {
+  /** Returns the data for a member; `empty` if there is none; null if the member must wait. */
+  take(): OfferedData | "empty" | null;
+  /** Returns the page for the operator, which has recorded the offer with this checksum. */
+  observe(recorded: string): object;
+}
+
+/** The operator sends this header, so that it is not taken for a member. */
+export const RECORDED_HEADER = "ensemble-recorded";
+
+/** The path at which a founder asks whether it may start empty. It reveals no data. */
+export const VERDICT_PATH = "/empty";
+
+export async function describeOffer({
+  dataDir,
+  restored,
+  ...facts
+}: RestoredFolder): Promise<OfferedData> {
   const folder = path.join(dataDir, VERSION_FOLDER);
   const files: OfferedFile[] = [];
   for (const name of await readdir(folder)) files.push(await describe(folder, name));
@@ -57,17 +81,38 @@ export async function offerRestored(options: OfferOptions): Promise<Server> {
     zxid: formatHex(restored.zxid),
     time: new Date(restored.timeMs).toISOString(),
     nodeCount: restored.nodeCount,
-    footprintBytes,
-    archive,
+    ...facts,
     files,
     checksum: createHash("sha256").update(JSON.stringify(files)).digest("hex"),
   };
-  const answer = withoutBody(({ url = "/" }, response) => {
+  return { offer, folder };
+}
+
+/** Returns the source of data that never changes. */
+export function fixedOffer(data: OfferedData): OfferSource {
+  return { take: () => data, observe: () => data.offer };
+}
+
+/** Serves until the server is closed. `port` is 0 for any free one. */
+export async function offerRestored(
+  source: OfferSource,
+  token: string,
+  port: number,
+): Promise<Server> {
+  let taken: OfferedData | undefined;
+  const answer = withoutBody(({ url = "/", headers }, response) => {
     const name = url.startsWith(`/${token}/`) ? url.slice(token.length + 2) : null;
+    const recorded = headers[RECORDED_HEADER];
     if (url === "/readyz") response.end("ok\n");
-    else if (name === "") response.end(JSON.stringify(offer));
-    else if (files.some((file) => file.name === name)) {
-      void send(path.join(folder, name ?? ""), response);
+    else if (url === VERDICT_PATH) response.writeHead(source.take() === "empty" ? 200 : 503).end();
+    else if (name === "" && typeof recorded === "string") {
+      response.end(JSON.stringify(source.observe(recorded)));
+    } else if (name === "") {
+      const data = source.take();
+      if (data === null || data === "empty") response.writeHead(503).end("Not yet\n");
+      else response.end(JSON.stringify((taken = data).offer));
+    } else if (taken?.offer.files.some((file) => file.name === name)) {
+      void send(path.join(taken.folder, name ?? ""), response);
     } else response.writeHead(404).end("Not found\n");
   });
   const server = createServer(answer).listen(port);

@@ -70,6 +70,7 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
         .addOption(serverOption("host:port,host:port of members"))
         .option("--name <name>", "name in the archive, for servers without an ensemble id", UNNAMED)
         .option("--continues <new=old,...>", "record which earlier histories a history continues")
+        .option("--restored-to <old=zxid,...>", "with --continues, where they ended at the restore")
         .option("--id <id>", "server id for a quorum port (default: a free one)")
         .option("--observer-port <port>", "the members' observerMasterPort, to use a follower"),
     );
@@ -185,6 +186,7 @@ function registerServing(backup: Command, deps: CommandDeps): void {
     .option("--newest-of <name>", "prefer the newest history of this Ensemble in the namespace")
     .option("--supersedes <names>", "with --newest-of, the latest histories that may be given up")
     .option("--own-only", "with --newest-of, never read another Ensemble's history")
+    .option("--allow-empty", "with --own-only, let members start empty while there is no history")
     .option("--report <file>", "write the cause of a permanent failure to this file")
     .option(...STALL_OPTION)
     .option(...NAMESPACE_OPTION)

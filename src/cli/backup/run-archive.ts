@@ -33,6 +33,7 @@ import { watchStore } from "./watch-store.ts";
 interface FollowFlags extends SourceFlags, StoreKeys, OutputFlags {
   readonly name: string;
   readonly continues?: string;
+  readonly restoredTo?: string;
 }
 
 export interface CreateFlags extends FollowFlags {
@@ -164,7 +165,14 @@ async function readOptions(
     const expected = "expected names of histories, such as new=old,older";
     throw new BackupError("usage", `--continues is '${continues}': ${expected}`);
   }
+  const ends = (flags.restoredTo?.split(",") ?? []).map((end) => {
+    const [, history, zxid] = /^(\w[\w.~-]*)=(0x[0-9a-f]{1,16})$/u.exec(end) ?? [];
+    if (history !== undefined && zxid !== undefined) return [history, zxid] as const;
+    const expected = "expected a history and a zxid, such as old=0x100000015";
+    throw new BackupError("usage", `--restored-to has '${end}': ${expected}`);
+  });
   const source = await readSource(flags, deps, output);
   const store = await openArchiveStore(archive, flags, output, waiting);
-  return { store, name, source, clock: deps.clock, continues: continues?.split(/[=,]/u) };
+  const lineage = { continues: continues?.split(/[=,]/u), restoredTo: Object.fromEntries(ends) };
+  return { store, name, source, clock: deps.clock, ...lineage };
 }

@@ -4,18 +4,13 @@
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
-import {
-  BackupError,
-  awaitTarget,
-  isPermanent,
-  offerRestored,
-  portOf,
-  readForRestore,
-  restore,
-  summariseHistories,
-  type ArchiveStore,
-  type RecoveryTarget,
-} from "../../backup/index.ts";
+import { isDeepStrictEqual } from "node:util";
+import { BackupError, BootstrapOffer, awaitTarget, describeOffer } from "../../backup/index.ts";
+import { findKnownEnd, fixedOffer, isPermanent, offerRestored } from "../../backup/index.ts";
+import { openArchive, portOf, readForRestore, restore } from "../../backup/index.ts";
+import { summariseHistories } from "../../backup/index.ts";
+import type { ArchiveStore, Offer, Reading, RecoveryTarget } from "../../backup/index.ts";
+import { formatHex } from "../../wire/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
@@ -32,6 +27,7 @@ export interface OfferFlags extends RecoveryTargetFlags {
   readonly newestOf?: string;
   readonly supersedes?: string;
   readonly ownOnly?: boolean;
+  readonly allowEmpty?: boolean;
   readonly report?: string;
   readonly stallTimeout?: string;
   readonly namespace: string;
@@ -39,18 +35,34 @@ export interface OfferFlags extends RecoveryTargetFlags {
 
 class NoOwnArchiveError extends BackupError {}
 
-/** Returns the history that the flags select; undefined for the only one. @throws BackupError */
-async function findWanted(
+/** A history, and what its restore means for a new ensemble. */
+type Choice = Pick<Offer, "archive" | "ends" | "firstId">;
+
+/** Returns the history that the flags select; null if there may be none. @throws BackupError */
+async function choose(
   store: ArchiveStore,
-  { ensemble, namespace, newestOf, ownOnly, supersedes }: OfferFlags,
+  flags: OfferFlags,
   target: RecoveryTarget,
-): Promise<string | undefined> {
-  if (newestOf === undefined) return ensemble;
-  const { findNewestOf } = await import("../../operator/index.ts");
-  const home = `${namespace}/${newestOf}`;
-  const choice = { archive: ensemble, supersedes: supersedes?.split(",") };
-  const newest = findNewestOf(home, await summariseHistories(store), target, choice);
-  if (typeof newest === "string" || ownOnly !== true) return newest ?? undefined;
+  output: Output,
+): Promise<Choice | null> {
+  const { ensemble, namespace, newestOf, ownOnly, supersedes } = flags;
+  // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
+  const resolve = (name: string | undefined) =>
+    chooseEnsemble(store, name, output, { isStrict: target.kind !== "zxid" });
+  if (newestOf === undefined) {
+    const archive = await resolve(ensemble);
+    const end = findKnownEnd(await openArchive(store, archive, { from: { kind: "latest" } }));
+    return { archive, ends: { [archive]: formatHex(end) } };
+  }
+  const { describeBootstrap, findNewestOf } = await import("../../operator/index.ts");
+  const [home, found] = [`${namespace}/${newestOf}`, await summariseHistories(store)];
+  const named = { archive: ensemble, supersedes: supersedes?.split(",") };
+  const newest = findNewestOf(home, found, target, named);
+  if (typeof newest === "string" || ownOnly !== true) {
+    const archive = await resolve(newest ?? undefined);
+    return { archive, ...describeBootstrap(home, found, archive, ensemble !== undefined) };
+  }
+  if (newest === null && flags.allowEmpty === true) return null;
   throw newest === null
     ? new NoOwnArchiveError("not-found", `The store has no archive of ${home}`)
     : new BackupError(
@@ -88,45 +100,55 @@ export async function runOffer(
   const watch = <Result>(work: (watched: ArchiveStore) => Promise<Result>): Promise<Result> =>
     watchStore(store, output, work, flags.stallTimeout);
   await watch(() => awaitCredentials(store, stop.signal));
-  const wanted = await watch((watched) => findWanted(watched, flags, target)).catch(refuse(null));
-  // Reject an ambiguous name: under the operator, nobody sees a warning before data is replaced.
-  const choice = chooseEnsemble(store, wanted, output, { isStrict: target.kind !== "zxid" });
-  const ensemble = await watch(() => choice).catch(refuse(null));
+  const look = () => watch((watched) => choose(watched, flags, target, output)).catch(refuse(null));
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
+  const { clock } = deps;
+  let warnings: readonly string[] = [];
   const dataDir = await mkdtemp(path.join(folder, "restored-"));
-  try {
-    const logger = printingLogger(output);
-    const { clock } = deps;
+
+  const readChoice = async (choice: Choice | null): Promise<Reading> => {
+    if (choice === null) return "empty";
+    const { archive: ensemble } = choice;
     const readOnce = () => watch((watched) => readForRestore(watched, ensemble, target));
     const onWait = () => output.remark("The archive has not reached the recovery target yet");
     let footprintBytes = 0;
     const read = async (): ReturnType<typeof readForRestore> => {
-      const input = await awaitTarget(
-        { store, ensemble, target },
-        { clock, onWait },
-        readOnce,
-      ).catch(refuse(ensemble));
+      const place = { store, ensemble, target };
+      const input = await awaitTarget(place, { clock, onWait }, readOnce).catch(refuse(ensemble));
       ({ footprintBytes } = input.tree);
       return input;
     };
-    const restoring = restore({ read, dataDir, logger, clock, lastZxid });
+    await rm(dataDir, { recursive: true, force: true });
+    const restoring = restore({ read, dataDir, logger: printingLogger(output), clock, lastZxid });
     const restored = await output.progress.during("Restoring", restoring);
-    const { nodeCount, warnings } = restored;
+    ({ warnings } = restored);
     for (const warning of warnings) output.remark(`warning: ${warning}`);
-    const server = await offerRestored({
-      dataDir,
-      restored,
-      footprintBytes,
-      archive: ensemble,
-      token: flags.token,
-      port,
-    });
+    // The history may have grown since it was chosen.
+    const isLater = restored.zxid > BigInt(choice.ends?.[ensemble] ?? 0);
+    const ends = { ...choice.ends, ...(isLater && { [ensemble]: formatHex(restored.zxid) }) };
+    return describeOffer({ dataDir, restored, footprintBytes, ...choice, ends });
+  };
+  const refresh = async (last: Reading): Promise<Reading> => {
+    const choice = await look();
+    const { archive: before, ends } = last === "empty" ? {} : last.offer;
+    if (choice?.archive === before && isDeepStrictEqual(choice?.ends, ends)) return last;
+    output.remark("The store has changed since it was read: reading it again");
+    return readChoice(choice);
+  };
+
+  try {
+    const first = await readChoice(await look());
+    const isFixed = flags.newestOf === undefined && first !== "empty";
+    const source = isFixed ? fixedOffer(first) : new BootstrapOffer(first, refresh, clock);
+    const server = await offerRestored(source, flags.token, port);
+    const { archive: ensemble = null, nodeCount = 0 } = first === "empty" ? {} : first.offer;
     output.result({ ensemble, nodeCount, port: portOf(server), warnings }, (offer) => [
-      `Offering ${offer.nodeCount} nodes of ${ensemble} at port ${offer.port}`,
+      `Offering ${nodeCount} nodes${ensemble ? ` of ${ensemble}` : ""} at port ${offer.port}`,
     ]);
-    await stopped.promise;
-    server.close();
-    server.closeAllConnections();
+    const failure = source instanceof BootstrapOffer ? [source.failure] : [];
+    await Promise.race([stopped.promise, ...failure]).finally(() => {
+      server.close().closeAllConnections();
+    });
   } finally {
     await rm(dataDir, { recursive: true, force: true });
   }

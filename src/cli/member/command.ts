@@ -19,6 +19,7 @@ import {
   rereadMember,
   settingsFileOf,
 } from "../../operator/in-pod/index.ts";
+import type { RecoveryOptions } from "../../operator/in-pod/prepare-for-recovery.ts";
 import { OperatorError, componentOf, memberIdOf } from "../../operator/index.ts";
 import { isEnsembleId } from "../../wire/index.ts";
 import { addExamples } from "../shared/examples.ts";
@@ -78,13 +79,17 @@ async function runMember(
   const stopWanted = whenStopRequested(flags, deps);
   const logger = deps.createLogger({ file: flags.logFile ?? null, level: flags.logLevel });
   const home = await findHome(flags.config, { id, pod: flags.name });
-  const order = await openMounted(flags.config).readText("recovery", TEXT_BYTES_MAX);
-  if (flags.recovery !== undefined || order !== null) {
-    // Loaded only here: it contains the code that reads a server's data, and recoveries are rare.
-    const { prepareForRecovery } = await import("../../operator/in-pod/prepare-for-recovery.ts");
-    const { answerProbesDuring } = await import("../../operator/in-pod/answer-probes.ts");
-    const preparing = prepareForRecovery(flags.config, { id, ensembleUid: flags.recovery, logger });
-    await (deps.podName === null ? preparing : answerProbesDuring(preparing));
+  const stopping = new AbortController();
+  void stopWanted.then(() => stopping.abort());
+  try {
+    await followOrders(
+      { id, ensembleUid: flags.recovery, logger, signal: stopping.signal },
+      flags,
+      deps,
+    );
+  } catch (error) {
+    if (stopping.signal.aborted) return;
+    throw error;
   }
   const { file, settings, isFounding } = await prepareMember(
     flags.config,
@@ -134,6 +139,23 @@ async function runMember(
     },
     deps,
   );
+}
+
+/** Does what the operator has ordered for the time before the server starts. */
+async function followOrders(
+  options: RecoveryOptions,
+  { config, recovery }: MemberFlags,
+  { podName }: MemberDeps,
+): Promise<void> {
+  const has = async (name: string) =>
+    (await openMounted(config).readText(name, TEXT_BYTES_MAX)) !== null;
+  if (recovery === undefined && !(await has("recovery")) && !(await has("verdict"))) return;
+  // Loaded only here: it contains the code that reads a server's data, and orders are rare.
+  const { prepareForRecovery } = await import("../../operator/in-pod/prepare-for-recovery.ts");
+  const { awaitVerdict } = await import("../../operator/in-pod/await-verdict.ts");
+  const { answerProbesDuring } = await import("../../operator/in-pod/answer-probes.ts");
+  const preparing = awaitVerdict(config, options).then(() => prepareForRecovery(config, options));
+  await (podName === null ? preparing : answerProbesDuring(preparing));
 }
 
 function adminPortTaken({ admin: { address, port } }: ServerConfig): OperatorError {

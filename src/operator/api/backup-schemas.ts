@@ -95,6 +95,9 @@ export const RECOVERY_TARGET_RULES = [
   },
 ];
 
+/** Server-side apply keeps the null of a key without entries. */
+type Resources = Partial<Record<"requests" | "limits", Record<string, string | number> | null>>;
+
 const STORE_SPEC = strictObject(
   "The storage location: exactly one of s3, gcs, azure, volume and nfs.",
   {
@@ -149,7 +152,9 @@ const STORE_SPEC = strictObject(
     }),
     serviceAccountName: objectName("The service account of the pods that use the store."),
     podTemplate: STORE_POD_SCHEMA,
-    resources: passThrough("Resources of its pods. By default they derive from the members'."),
+    resources: passThrough<Resources>(
+      "Resources of its pods. By default they derive from the members'.",
+    ),
     commonMetadata: COMMON_METADATA_SCHEMA,
     recipients: list(
       "Public keys for which new backups are encrypted. If empty, archives are not encrypted.",

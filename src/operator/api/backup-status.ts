@@ -10,6 +10,7 @@ import {
   text,
   time,
   optionalList,
+  optionalStringMap,
   keyedList,
 } from "./fields.ts";
 import type { Entries, Field, Value } from "./fields.ts";
@@ -55,6 +56,15 @@ const RECOVERY_POINT = {
   nodeCount: int64("The number of znodes."),
 };
 
+/** The most entries of a string map. */
+export const ARCHIVE_ENDS_MAX = 64;
+
+export const ARCHIVE_ENDS = optionalStringMap(
+  "The last transaction of each archive that the restored data supersedes, by archive name. " +
+    "An archive that has grown past it is another line.",
+  18,
+);
+
 export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
   archives: listOf("The archives: those of this namespace first, and then the newest first.", {
     archive: longLine("Its name, for spec.archive of a restore."),
@@ -92,7 +102,10 @@ export const RESTORE_STATUS = statusOf(
   {
     ...RECOVERY_POINT,
     checksum: longLine("The checksum of the restored data."),
+    archiveEnds: ARCHIVE_ENDS,
+    firstId: int64("For a bootstrap: the id of the first voting member in the archive."),
     refusedFor: longLine("A digest of the last attempt that the archive could not satisfy."),
+    refusedTime: time("When that attempt was refused."),
   },
 );
 

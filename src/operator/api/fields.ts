@@ -266,8 +266,10 @@ export function keyedList<Item>(
   return array(description, item, maxItems, keywords);
 }
 
-/** An object that Kubernetes gets unchanged, and validates there. */
-export function passThrough(description: string): Field<Readonly<Record<string, unknown>>> {
+/** An object that Kubernetes gets unchanged, and validates there. Its reader must check `Of`. */
+export function passThrough<Of = Readonly<Record<string, unknown>>>(
+  description: string,
+): Field<NoInfer<Of>> {
   const keywords = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-  return describe(description, v.custom<Record<string, unknown>>(isRecord, "an object"), keywords);
+  return describe(description, v.custom<Of>(isRecord, "an object"), keywords);
 }

@@ -16,6 +16,7 @@ import { SPEC_FIELDS, type EnsembleSpec } from "./spec-schema.ts";
 import type { EnsembleStatus } from "./status-schema.ts";
 import { findKeyProblems } from "./member-keys.ts";
 import { SECRETS_FOLDER } from "./pod-additions.ts";
+import { findPlacementIssues } from "./pod-placement.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -86,17 +87,29 @@ function findInvisible(text: string, file: string): string[] {
  * @throws OperatorError INVALID_OBJECT with one line for each problem.
  */
 export function readEnsemble(object: object, source: string, typed?: Texts): Ensemble {
-  const ensemble = readFields(object, source);
-  const { config } = ensemble.spec;
-  const problems = checkSettings(config, typed, findKeyProblems(config)).map(
-    (problem) => `${source}: spec.config.${problem}`,
-  );
+  const ensemble = readSchema(object, source);
+  const { config, podTemplate } = ensemble.spec;
+  const problems = [
+    ...checkSettings(config, typed, findKeyProblems(config)).map((one) => `config.${one}`),
+    ...findPlacementIssues(podTemplate).map((issue) => `podTemplate.${describe(issue)}`),
+  ].map((problem) => `${source}: spec.${problem}`);
   if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
   return ensemble;
 }
 
-/** Like `readEnsemble`, without a check of `spec.config`: for members that will not start again. */
+/**
+ * Like `readEnsemble`, for repairs and deletion under a spec that was never accepted. It does not
+ * check `spec.config`, and leaves out a malformed placement.
+ */
 export function readFields(object: object, source: string): Ensemble {
+  const ensemble = readSchema(object, source);
+  const { spec } = ensemble;
+  if (findPlacementIssues(spec.podTemplate).length === 0) return ensemble;
+  const podTemplate = { ...spec.podTemplate, affinity: {}, topologySpreadConstraints: [] };
+  return { ...ensemble, spec: { ...spec, podTemplate } };
+}
+
+function readSchema(object: object, source: string): Ensemble {
   checkKind(object, source);
   // The result must not share parts with an object of the cache.
   const parsed = safeParse(ENSEMBLE_SCHEMA, structuredClone(object));

@@ -24,6 +24,7 @@ import {
   type Rule,
   type Value,
 } from "./fields.ts";
+import type { Affinity, Term } from "./pod-placement.ts";
 
 /** The longest value of a label. */
 const LABEL_LENGTH_MAX = 63;
@@ -133,13 +134,13 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   annotations: withDefault(POD_METADATA.annotations, {}),
   nodeSelector: stringMap("The node selector of the members.", LABEL_LENGTH_MAX),
   tolerations: list("Tolerations of the members.", TOLERATION, 32),
-  affinity: passThrough(
+  affinity: passThrough<Affinity>(
     "Affinity, as in a pod. Without podAntiAffinity, members prefer different nodes.",
   ),
   topologySpreadConstraints: list(
     "How members spread over zones or other domains. Without a labelSelector, a " +
       "constraint selects the members of this ensemble.",
-    passThrough("A constraint as in a pod."),
+    passThrough<Term>("A constraint as in a pod."),
     8,
   ),
   priorityClassName: objectName("The priority class of the pods."),

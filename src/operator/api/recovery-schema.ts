@@ -4,6 +4,7 @@
  * valid for one loss only. A recovered ensemble has another identity, and an ensemble that serves
  * has later transactions.
  */
+import { ARCHIVE_ENDS } from "./backup-status.ts";
 import {
   required,
   withDefault,
@@ -53,6 +54,7 @@ export const RECOVERY_STATUS = open(
     ),
     zxid: required(text("The survivor's last transaction. Everything after it may be lost.", 18)),
     source: text("The URL of the restored data, if the ensemble was restored.", 1024),
+    archiveEnds: ARCHIVE_ENDS,
     staged: open("Present if the voters switched to the archived data together.", {
       voters: required(optionalList("Their ids.", int64("A server id."), 99)),
       epoch: required(int64("The highest epoch before the restore.")),

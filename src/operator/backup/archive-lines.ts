@@ -3,8 +3,10 @@
  * never chooses between two lines: a rehearsal looks like a recovery beside a partitioned cluster.
  */
 import { BackupError, familyOf, folderOf, isReached, shareStamps } from "../../backup/index.ts";
-import type { HistorySummary as History, RecoveryTarget } from "../../backup/index.ts";
-import { ensembleOfHost } from "../desired/member-names.ts";
+import type { HistorySummary as History, Offer, RecoveryTarget } from "../../backup/index.ts";
+import { formatHex } from "../../wire/index.ts";
+import { ARCHIVE_ENDS_MAX } from "../api/backup-status.ts";
+import { ensembleOfHost, memberIdOfHost } from "../desired/member-names.ts";
 
 export interface Found {
   readonly histories: readonly History[];
@@ -23,6 +25,7 @@ export function findLatest(home: string, histories: readonly History[]): History
   const own = histories.filter((one) => homeOf(one) === home).sort((a, b) => endOf(b) - endOf(a));
   const isContinued = (old: History, index: number): boolean =>
     own.some((next) => {
+      if (hasOutgrown(old, next)) return false;
       const takenMs = takeoverOf(old, next, next === own[index - 1]);
       const untilMs = Math.max(takenMs, next.succession?.["*"] ?? 0);
       return endOf(old) < Math.min(untilMs, next.begin?.timeMs ?? 0);
@@ -43,11 +46,19 @@ export function describeStart(one: History, histories: readonly History[]): stri
   return earlier.length > 0 && isUnrelated ? "started without a restore" : undefined;
 }
 
+/** Whether `next` was restored from the family of `old`, and lacks transactions of `old`. */
+function hasOutgrown({ name, endZxid = 0n }: History, { restoredTo = {} }: History): boolean {
+  const end = restoredTo[folderOf(name)];
+  return end === undefined ? familyOf(name) in restoredTo : endZxid > BigInt(end);
+}
+
 /** Returns when `next` took over from `old`, in ms; 0 if it did not. */
 function takeoverOf(old: History, next: History, isAdjacent: boolean): number {
   const { succession, begin, stamps: [first] = [] } = next;
   const recordedMs = succession?.[folderOf(old.name)] ?? succession?.[familyOf(old.name)];
   if (recordedMs !== undefined || (succession && old.succession)) return recordedMs ?? 0;
+  // An archiver begins another history of one identity because the ensemble has diverged.
+  if (familyOf(old.name) === familyOf(next.name)) return 0;
   if (!first || !begin || begin.timeMs <= (old.begin?.timeMs ?? 0)) return 0;
   // Up to 0.4.0 there was no record. Common znodes prove descent, unless `old` has no sample yet.
   const sampled = old.stamps?.filter(({ sample }) => sample.length > 0) ?? [];
@@ -104,4 +115,25 @@ export function findNewestOf(
   if (begin && !isReached(target, { ...begin, exactFrom: begin.zxid }))
     throw ask(`The recovery target precedes the latest archive of ${home}. ${rollBack}`);
   return newest?.name ?? null;
+}
+
+/**
+ * Returns where the archives end that a bootstrap from `folder` supersedes, and its first member.
+ *
+ * @param isNamed whether a user has named it, and so decided against all others of this Ensemble.
+ */
+export function describeBootstrap(
+  home: string,
+  { histories }: Found,
+  folder: string,
+  isNamed: boolean,
+): Pick<Offer, "ends" | "firstId"> {
+  const chosen = histories.filter(({ name }) => folderOf(name) === folder);
+  const own = histories.filter((one) => homeOf(one) === home).sort((a, b) => endOf(b) - endOf(a));
+  const ends = [...new Set([...chosen, ...(isNamed ? own : [])])]
+    .slice(0, ARCHIVE_ENDS_MAX)
+    .map(({ name, endZxid = 0n }) => [folderOf(name), formatHex(endZxid)] as const);
+  const hosts = chosen.flatMap((one) => (own.includes(one) ? one.members : []));
+  const ids = hosts.filter(ensembleOfHost).flatMap((host) => memberIdOfHost(host) ?? []);
+  return { ends: Object.fromEntries(ends), firstId: ids.length > 0 ? Math.min(...ids) : undefined };
 }

@@ -1,8 +1,10 @@
 /** What the reconcilers of backup objects share: their tools, and the objects that they name. */
-import { folderOf } from "../../backup/index.ts";
+import { familyOf, folderOf } from "../../backup/index.ts";
 import { JOB, type KubeObject, type Manifest, type ObjectCache } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
+import { formatHex } from "../../wire/index.ts";
 import type { BackupSpec, RestoreSpec, StoreSpec } from "../api/backup-schemas.ts";
+import type { RecoveryPointStatus } from "../api/backup-status.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import type { PodAdditions } from "../api/pod-additions.ts";
 import type { RecoveryTargetSpec } from "../api/spec-schema.ts";
@@ -14,8 +16,9 @@ import { readAddedSources, type AddedSources } from "../objects/added-sources.ts
 import { deleteChild, isOurs, putChild, type WriterTools } from "../objects/child-writer.ts";
 import { FreshReader, annotationsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE, childType } from "../objects/resources.ts";
-import { NO_IDENTITY, readRecord } from "../plan/record.ts";
+import { formerUidsOf, readRecord, sourceOf } from "../plan/record.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
+import type { askPod } from "./backup-pods.ts";
 import { BACKUP, RESTORE, STORE } from "./resources.ts";
 
 export interface BackupTools extends WriterTools {
@@ -27,7 +30,7 @@ export interface BackupTools extends WriterTools {
   /** The operator's own image. */
   readonly image: string;
   /** Fetches JSON from a pod; rejects on a timeout. */
-  readonly ask: (pod: KubeObject | undefined, path: string) => Promise<unknown>;
+  readonly ask: typeof askPod;
   /** Queues an ensemble for reconciliation. */
   readonly wake: (ensemble: string) => void;
 }
@@ -126,20 +129,42 @@ export function resolveTarget(
   return { store: findStore(tools, spec.store, namespace), archive: name, zxid };
 }
 
-/** Returns the value of `--continues`; undefined if the ensemble continues no known archive. */
+/** Returns the options that tell a writer which archives the ensemble continues, and from where. */
 export function findContinued(
   { cache }: BackupTools,
   { ensemble, store }: BackupContext,
-): string | undefined {
+): string[] {
   const { ensembleUid, recovery } = readRecord(ensemble);
-  if (ensembleUid === null || recovery === null) return undefined;
-  const { source, lostUid, earlierUids = [] } = recovery;
-  const restore = cache.all(RESTORE).find((one) => offerAddress(readOwner(one)) === source);
-  const choice = restore && lostUid === NO_IDENTITY ? readOwner<RestoreSpec>(restore).spec : null;
-  const replaced = [lostUid, ...earlierUids, ...(choice?.supersedes ?? []).map(folderOf)];
-  const names = new Set([restore && readStatus(restore).archive, ...replaced]);
-  const earlier = [...names].filter((name) => name !== undefined && name !== NO_IDENTITY);
-  // Whoever names the archive of a bootstrap has decided against all others in that store.
-  const rest = choice?.archive !== undefined && choice.store === store.name ? ",*" : "";
-  return earlier.length === 0 ? undefined : `${ensembleUid}=${earlier.join()}${rest}`;
+  if (ensembleUid === null || recovery === null) return [];
+  const restore = cache
+    .all(RESTORE)
+    .find((one) => offerAddress(readOwner(one)) === sourceOf(recovery));
+  const { archive }: RecoveryPointStatus = restore ? readStatus(restore) : {};
+  const choice =
+    restore && recovery.operation === "bootstrap" && readOwner<RestoreSpec>(restore).spec;
+  const former = formerUidsOf(recovery);
+  let { archiveEnds: ends } = recovery;
+  let rest: string[] = [];
+  // Up to 0.5.0, only the restore knew the archive.
+  if (choice && ends === undefined) {
+    if (archive !== undefined && !hasTarget(choice)) ends = { [archive]: formatHex(recovery.zxid) };
+    // Whoever names the archive of a bootstrap has decided against all others in that store.
+    if (choice.archive !== undefined && choice.store === store.name) rest = ["*"];
+  }
+  const givenUp = (choice ? (choice.supersedes ?? []) : []).map(folderOf);
+  const names = [archive ?? [], Object.keys(ends ?? {}), former, givenUp, rest].flat();
+  // The ensemble's own archives went on until it was replaced.
+  const restored = Object.entries(ends ?? {}).filter(([name]) => !former.includes(familyOf(name)));
+  return [
+    ...(names.length === 0 ? [] : [CONTINUES, `${ensembleUid}=${[...new Set(names)].join()}`]),
+    ...(restored.length === 0 ? [] : [RESTORED_TO, restored.map((end) => end.join("=")).join()]),
+  ];
+}
+
+export const CONTINUES = "--continues";
+export const RESTORED_TO = "--restored-to";
+
+/** Whether a restore asks for anything but the latest state of its archive. */
+export function hasTarget({ backup, time, zxid, before }: RestoreSpec): boolean {
+  return (backup ?? time ?? zxid ?? before) !== undefined;
 }

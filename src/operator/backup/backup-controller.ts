@@ -2,16 +2,19 @@
  * The controller of the backup resources. It is separate from the ensemble controller, so that
  * ensembles are still managed if its CRDs or permissions are missing.
  */
+import { messageOf } from "../../base/index.ts";
 import { ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
 import type { ControllerDependencies, EventRecorder, KubeObject } from "../../kube/index.ts";
 import type { ObjectName, ResourceType, WorkResult } from "../../kube/index.ts";
 import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import type { OtherOperators } from "../objects/other-operators.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
+import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
 import { OperatorError } from "../operator-error.ts";
-import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
+import type { OfferedRestore, RefusedRestore } from "../plan/ensemble-wanted.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
 import { readOwner, repeatedReport, report, warningOf, type Report } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
@@ -20,7 +23,7 @@ import { abandonLostPods, replaceStrandedPods } from "./lost-pods.ts";
 import { reconcileBackup } from "./reconcile-backup.ts";
 import { syncFinalizer, reconcileRestore } from "./reconcile-restore.ts";
 import { reconcileSchedule } from "./reconcile-schedule.ts";
-import { reconcileStore } from "./reconcile-store.ts";
+import { findUser, reconcileStore } from "./reconcile-store.ts";
 import { BACKUP, CACHED_TYPES, RESTORE, SCHEDULE, STORE, ownerOf } from "./resources.ts";
 import { trackAges } from "./timestamp-ages.ts";
 import { findWantedRestore } from "./wanted-restore.ts";
@@ -28,6 +31,8 @@ import { findWantedRestore } from "./wanted-restore.ts";
 const WORKERS_MAX = 4;
 /** Delay after something that the user must change, and that no watch reports. */
 const REFUSED_MS = 10_000;
+
+const OBJECT_REFUSED = { type: "Warning", reason: "ObjectRefused", action: "Reconcile" } as const;
 
 type Reconcile = (
   object: KubeObject,
@@ -48,6 +53,7 @@ export interface BackupControllerOptions
   /** How to ask pods. @default over HTTP */
   readonly ask?: BackupTools["ask"];
   readonly events: Pick<EventRecorder, "record">;
+  readonly others: Pick<OtherOperators, "find">;
   readonly mayAct: () => boolean;
 }
 
@@ -55,6 +61,8 @@ export class BackupController extends ControllerBase {
   readonly #options: BackupControllerOptions;
   readonly #tools: BackupTools;
   readonly #failingSinceMs = new WeakMap<KubeObject, number>();
+  /** Why the bootstrap restore of an `Ensemble` cannot be created or replaced, by its key. */
+  readonly #bootstrapProblems = new Map<string, RefusedRestore>();
 
   constructor(options: BackupControllerOptions) {
     super(options, CACHED_TYPES, WORKERS_MAX);
@@ -68,7 +76,9 @@ export class BackupController extends ControllerBase {
   async restoreOf(
     ensemble: KubeObject,
     isFresh: boolean,
-  ): Promise<OfferedRestore | "empty" | "refused" | null> {
+  ): Promise<OfferedRestore | RefusedRestore | "empty" | null> {
+    const problem = this.#bootstrapProblems.get(keyOf(ensemble.metadata));
+    if (problem !== undefined) return problem;
     if (!isFresh) return findWantedRestore(ensemble, this.cache.all(RESTORE));
     const { namespace = "" } = ensemble.metadata;
     try {
@@ -122,18 +132,56 @@ export class BackupController extends ControllerBase {
   protected override async work(key: string): Promise<WorkResult> {
     const [type, name] = parseKey(key);
     const object = this.cache.get(type, name);
+    if (type === ENSEMBLE && object === undefined) this.#bootstrapProblems.delete(keyOf(name));
     if (object === undefined || !this.#options.mayAct()) return {};
-    const warn = (error: unknown): number => this.#warn(object, error);
-    if (type === ENSEMBLE) {
-      const retryMs = await syncBootstrapRestore(object, this.#tools).then(() => null, warn);
-      return retryMs === null ? {} : { requeueAfterMs: retryMs };
-    }
+    const ensemble = type === ENSEMBLE ? object : findUser(object, this.#tools);
+    if (ensemble && (await this.#options.others.find(ensemble)) !== null)
+      return { requeueAfterMs: REFUSED_MS };
     const reconcile = RECONCILERS.get(type);
-    if (type === RESTORE) await syncFinalizer(object, this.#tools);
-    if (reconcile === undefined || isBeingDeleted(object)) return {};
-    const dueInMs = await abandonLostPods(this.#tools, name.namespace ?? "").catch(warn);
-    await replaceStrandedPods(this.#tools, name.namespace ?? "").catch(warn);
-    const { report: next, ...result } = await this.#try(reconcile, object);
+    if (reconcile === undefined) return this.#syncBootstrap(object);
+    try {
+      return await this.#reconcile(type, object, reconcile);
+    } catch (error) {
+      const hasLostRole = error instanceof KubeError && error.code === "FORBIDDEN";
+      if (type !== RESTORE || !hasLostRole) throw error;
+      if (await releaseWithNamespace(this.#options.client, RESTORE, object)) return {};
+      throw error;
+    }
+  }
+
+  async #syncBootstrap(ensemble: KubeObject): Promise<WorkResult> {
+    const key = keyOf(ensemble.metadata);
+    const { report: failure } = await this.#try(async (_, tools) => {
+      await syncBootstrapRestore(ensemble, tools);
+      return { report: null };
+    }, ensemble);
+    const problem = failure && `Cannot create the bootstrap restore. ${failure.message}`;
+    const hasChanged = problem !== (this.#bootstrapProblems.get(key)?.problem ?? null);
+    if (problem === null) this.#bootstrapProblems.delete(key);
+    else this.#bootstrapProblems.set(key, { problem });
+    if (hasChanged) this.#options.wake(key);
+    if (problem === null) return {};
+    if (hasChanged)
+      recordEvent(this.#options.events, ensemble, { ...OBJECT_REFUSED, note: problem });
+    return { requeueAfterMs: REFUSED_MS };
+  }
+
+  async #reconcile(
+    type: ResourceType,
+    object: KubeObject,
+    reconcile: Reconcile,
+  ): Promise<WorkResult> {
+    const { namespace = "" } = object.metadata;
+    const warn = (error: unknown): number => this.#warn(object, error);
+    let dueInMs = Infinity;
+    const { report: next, ...result } = await this.#try(async (_, tools) => {
+      if (type === RESTORE) await syncFinalizer(object, tools);
+      if (isBeingDeleted(object)) return { report: null };
+      dueInMs = await abandonLostPods(tools, namespace).catch(warn);
+      await replaceStrandedPods(tools, namespace).catch(warn);
+      return reconcile(object, tools);
+    }, object);
+    if (next === null && isBeingDeleted(object)) return {};
     const { client, events, timers } = this.#options;
     const current = repeatedReport(object) ?? next;
     try {
@@ -150,8 +198,7 @@ export class BackupController extends ControllerBase {
   /** Quotes a rejected write in an Event, and returns the delay before its retry. */
   #warn(object: KubeObject, error: unknown): number {
     if (!isRejection(error)) throw error;
-    const event = { type: "Warning", reason: "ObjectRefused", action: "Reconcile" } as const;
-    recordEvent(this.#options.events, object, { ...event, note: error.said });
+    recordEvent(this.#options.events, object, { ...OBJECT_REFUSED, note: error.said });
     return REFUSED_MS;
   }
 
@@ -162,16 +209,22 @@ export class BackupController extends ControllerBase {
     try {
       return await reconcile(object, this.#tools);
     } catch (error) {
-      if (isRejection(error)) {
+      if (error instanceof KubeError) {
         this.#failingSinceMs.set(object, sinceMs);
-        if (error.retriable && nowMs - sinceMs < REFUSED_MS) throw error;
-        const message = `Kubernetes rejected an object: ${error.said}`;
-        return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
+        const isTransient = error.retriable || !isRejection(error);
+        if (error.code === "CANCELLED" || (isTransient && nowMs - sinceMs < REFUSED_MS))
+          throw error;
       }
-      if (!(error instanceof Refusal || error instanceof OperatorError)) throw error;
-      const { message } = error;
+      const message = this.#explain(error, object);
       return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
     }
+  }
+
+  #explain(error: unknown, { kind, metadata }: KubeObject): string {
+    if (isRejection(error)) return `Kubernetes rejected an object: ${error.said}`;
+    if (error instanceof Refusal || error instanceof OperatorError) return error.message;
+    this.#options.logger.warn("Reconcile failed", { kind, object: keyOf(metadata), error });
+    return `The operator has failed: ${messageOf(error)}`;
   }
 }
 

@@ -124,6 +124,11 @@ export async function report(
     const archives = (next as StoreStatus).archives?.map((one) => {
       return { ...one, sizeBytes: undefined, latest: undefined };
     });
-    return apply({ ...next, archives, memberResources: undefined });
+    const added = ["memberResources", "archiveEnds", "firstId", "refusedTime"];
+    return apply({
+      ...next,
+      archives,
+      ...Object.fromEntries(added.map((name) => [name, undefined])),
+    });
   });
 }

@@ -1,4 +1,5 @@
 /** What the pods of backups report: through their status, or at their port. */
+import { RECORDED_HEADER } from "../../backup/index.ts";
 import { formatHost } from "../../base/index.ts";
 import { POD, conditionOf, containerOf, nodeNameOf, statusOf } from "../../kube/index.ts";
 import {
@@ -112,12 +113,18 @@ export function isUnschedulable(pod: KubeObject | undefined): boolean {
 /**
  * Fetches JSON from a pod.
  *
+ * @param recorded - for the pod of a bootstrap: the checksum of the offer that is on record.
  * @throws Error when the pod does not answer in time.
  */
-export async function askPod(pod: KubeObject | undefined, path: string): Promise<unknown> {
+export async function askPod(
+  pod: KubeObject | undefined,
+  path: string,
+  recorded = "none",
+): Promise<unknown> {
   const host = formatHost(statusOf(pod).podIP ?? "");
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
-  const answer = await fetch(`http://${host}:${BACKUP_PORT}${path}`, { signal, redirect: "error" });
+  const options = { signal, redirect: "error", headers: { [RECORDED_HEADER]: recorded } } as const;
+  const answer = await fetch(`http://${host}:${BACKUP_PORT}${path}`, options);
   if (answer.status !== 200) throw new Error(`HTTP status ${answer.status}`);
   return JSON.parse(await readAnswer(answer.body));
 }

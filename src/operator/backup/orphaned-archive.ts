@@ -1,10 +1,13 @@
-/** Detects an Ensemble that has started beside an archive of its name instead of restoring it. */
-import { familyOf } from "../../backup/index.ts";
+/**
+ * Detects an archive of an Ensemble's name with data that the Ensemble lacks. The listing has marked
+ * the latest archives by the rule of a bootstrap (`archive-lines.ts`).
+ */
+import { familyOf, folderOf } from "../../backup/index.ts";
 import type { KubeObject, ObjectCache } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { StoreStatus } from "../api/backup-status.ts";
 import type { Ensemble } from "../api/index.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
+import { isBootstrapping, readRecord, sourceOf } from "../plan/record.ts";
 import { readOwner, readStatus, type ReportedCondition } from "./backup-object.ts";
 import { STORE } from "./resources.ts";
 
@@ -20,20 +23,23 @@ export function describeOrphanedArchive(
   const named = archives?.filter(
     (one) => one.namespace === namespace && one.ensemble === spec.ensemble,
   );
-  const recorded = readRecord(ensemble);
-  const { ensembleUid, recovery } = recorded;
-  const earlier = named?.filter(({ archive }) => familyOf(archive) !== ensembleUid) ?? [];
+  const { ensembleUid, recovery } = readRecord(ensemble);
+  // After a volume snapshot was restored, one identity has several archives.
+  const { archive: written = "" } = readStatus(schedule);
+  const own = familyOf(written) === ensembleUid ? written : ensembleUid;
+  const earlier = named?.filter(({ archive }) => folderOf(archive) !== own) ?? [];
   // Only its own archive tells what a restored Ensemble continues.
   const isListed = named !== undefined && (recovery === null || earlier.length < named.length);
-  if (!isListed || awaitsFirstData(recorded) || earlier.some((one) => one.latest === undefined)) {
+  if (!isListed || isBootstrapping(ensemble) || earlier.some((one) => one.latest === undefined)) {
     const message = "Waiting for the store's listing and the Ensemble's start";
     return { type, status: "Unknown", reason: "Pending", message };
   }
+  const expiring = spec.retention.formerArchives?.map(folderOf) ?? [];
   const orphans = earlier.flatMap(({ archive, latest }) =>
-    latest === true && spec.retention.formerArchives?.includes(archive) !== true ? archive : [],
+    latest === true && !expiring.includes(folderOf(archive)) ? archive : [],
   );
   if (orphans[0] === undefined) {
-    const reason = earlier.length > 0 && recovery?.source !== undefined ? "Restored" : "None";
+    const reason = earlier.length > 0 && sourceOf(recovery) !== null ? "Restored" : "None";
     return { type, status: "False", reason, message: "No archive is left behind" };
   }
   const message =

@@ -4,7 +4,7 @@
  * ensembles to let the members take the data (`plan/restore.ts`). So a corrupt archive stops
  * nothing.
  */
-import type { Offer } from "../../backup/index.ts";
+import type { BootstrapState, Offer } from "../../backup/index.ts";
 import { DEPLOYMENT, NETWORK_POLICY, SERVICE } from "../../kube/index.ts";
 import { conditionOf, isPodReady, statusOf } from "../../kube/index.ts";
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
@@ -16,19 +16,19 @@ import { haveMembersMoreMemory } from "../desired/backup-pods.ts";
 import { metadataOf, serviceName } from "../desired/backup-children.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
-import { isFormer } from "../desired/member-orders.ts";
+import { canonicalJson } from "../objects/canonical-json.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
-import type { Recorded } from "../plan/ensemble-observed.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
+import { awaitsFirstData, formerUidsOf, isBootstrapping } from "../plan/record.ts";
+import { readRecord, sourceOf } from "../plan/record.ts";
 import { findEnsemble, resolveTarget, isBeingListed, syncChild } from "./backup-context.ts";
 import { readSources, type BackupTools } from "./backup-context.ts";
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findPods, isRunning, keepsFailing, problemOf, ranOutOfMemory } from "./backup-pods.ts";
-import { allowsEmpty, bootstrappedBy } from "./bootstrap-restore.ts";
+import { allowsEmpty, bootstrappedBy, isLeftOver } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
@@ -53,10 +53,10 @@ export async function syncFinalizer(object: KubeObject, tools: BackupTools): Pro
   const { namespace, spec } = owner;
   const found = tools.cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
   const recorded = found && !isBeingDeleted(found) && readRecord(readAccepted(found));
+  const running = recorded && recorded.phase === "Recovering" ? recorded.recovery : null;
   // The restore of a new ensemble is created again instead.
-  const isWaiting = recorded && recorded.phase === "Recovering" && !awaitsFirstData(recorded);
-  const { source, staged } = isWaiting ? (recorded.recovery ?? {}) : {};
-  const isNeeded = source === offerAddress(owner) && staged === undefined;
+  const isNeeded =
+    running?.operation === "unstagedRestore" && running.source === offerAddress(owner);
   if (isNeeded === hasFinalizer(object)) return;
   if (!isNeeded) await removeFinalizer(tools.client, object, RESTORE);
   else if (!isBeingDeleted(object)) await addFinalizer(tools.client, object, RESTORE);
@@ -69,39 +69,44 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   // A reconcile on a stale cache may have created the children again.
   if (ENDED.includes(phase)) return withdraw(owner, tools).then(() => ({ report: null }));
   const { object: ensembleObject, ensemble } = findEnsemble(tools, owner);
-  const address = offerAddress(owner);
-  const { status } = ensemble;
-  const isBootstrap = isOwnedBy(object, ensembleObject.metadata.uid);
-  if (status?.recovery?.source === address) {
-    if (status.phase === "Recovering") {
-      const message = progressOf(ensemble) ?? "The members are loading the restored data";
-      return { report: { phase: "Restoring", message }, requeueAfterMs: POLL_MS };
-    }
-    await withdraw(owner, tools);
-    const message = `${titleOf(ensemble)} was restored from the archive`;
-    return { report: { phase: "Complete", message } };
-  }
+  const { uid } = ensembleObject.metadata;
   const recorded = readRecord(ensemble);
-  if (isBootstrap && !awaitsFirstData(recorded)) {
+  const isFirst = isBootstrapping(ensemble);
+  const stop = async (next: string, message: string): Promise<Result> => {
     await withdraw(owner, tools);
-    const message = `${titleOf(ensemble)} was not restored: it resumed from its existing volumes`;
-    return { report: { phase: "Failed", message } };
+    return { report: { phase: next, message } };
+  };
+  const title = `Ensemble ${ensemble.metadata.name}`;
+  // The pod of a bootstrap is looked after until its member has started.
+  if (sourceOf(recorded.recovery) === offerAddress(owner) && !isFirst) {
+    if (recorded.phase !== "Recovering")
+      return stop("Complete", `${title} was restored from the archive`);
+    const message = progressOf(ensemble) ?? "The members are loading the restored data";
+    return { report: { phase: "Restoring", message }, requeueAfterMs: POLL_MS };
   }
+  if (isLeftOver(object, uid)) return stop("Failed", `It was created for an earlier ${title}`);
+  if (!isFirst && phase === "Restoring" && readStatus(object).zxid === undefined)
+    return stop("Complete", describeEmpty(owner));
+  if (!isFirst && isOwnedBy(object, uid))
+    return stop(
+      "Failed",
+      `${title} was not restored: it resumed from its existing volumes, or had formed already`,
+    );
   const { ensembleUid: consent } = owner.spec;
-  if (consent !== undefined && recorded.recovery && isFormer(recorded.recovery, consent)) {
-    await withdraw(owner, tools);
+  if (consent !== undefined && formerUidsOf(recorded.recovery).includes(consent)) {
     const message =
-      `${titleOf(ensemble)} has been restored or recovered since spec.ensembleUid was set. To ` +
+      `${title} has been restored or recovered since spec.ensembleUid was set. To ` +
       `replace all data again, set it to ${recorded.ensembleUid ?? ""}, not ${consent}`;
-    return { report: { phase: "AwaitsConsent", message } };
+    return stop("AwaitsConsent", message);
   }
-  if (consent === undefined && awaitsFirstData(recorded) && !hasConsent(owner, ensemble)) {
-    await withdraw(owner, tools);
-    const message = `${titleOf(ensemble)} runs its bootstrap.restore first, then needs consent`;
-    return { report: { phase: "AwaitsConsent", message } };
-  }
+  if (consent === undefined && isFirst && !hasConsent(owner, ensemble))
+    return stop("AwaitsConsent", `${title} runs its bootstrap.restore first, then needs consent`);
   checkRecoveryTarget(owner.spec, Date.parse(String(object.metadata["creationTimestamp"])));
   return prepare(owner, { ensemble, object }, tools);
+}
+
+function describeEmpty({ namespace, spec }: BackupOwner<RestoreSpec>): string {
+  return `The store has no archive of ${namespace}/${spec.ensemble}, so the Ensemble starts empty`;
 }
 
 /** Returns what the controller of ensembles does or waits for; null if it has nothing to do. */
@@ -121,12 +126,10 @@ async function prepare(
   const { namespace, spec, name } = owner;
   const { cache, image, timers } = tools;
   const { store, archive, zxid } = resolveTarget(tools, spec, namespace);
-  const recorded = readRecord(ensemble);
-  const facts = { archive: archive ?? archiveOf(recorded), zxid, lastZxid: lastEpochOf(ensemble) };
+  const facts = { archive: archive ?? archiveOf(ensemble), zxid, lastZxid: lastEpochOf(ensemble) };
   const isOwnOnly = allowsEmpty(spec, ensemble);
-  const mayBeEmpty = isOwnOnly && recorded.phase === null;
   const { digest: keyDigest } = await readSources(tools, namespace, spec.identitySecretName);
-  const attempt = { object, store, archive: facts.archive, keyDigest, mayBeEmpty };
+  const attempt = { object, store, archive: facts.archive, keyDigest };
   if (isRefused(attempt, timers.wallMs())) {
     await withdraw(owner, tools);
     return { report: null, requeueAfterMs: KEY_POLL_MS };
@@ -144,7 +147,7 @@ async function prepare(
   const pods = findPods(cache, { namespace, instance });
   const pod = isOutdated(pods[0], offer[0]) ? undefined : pods[0];
   if (!isPodReady(pod)) {
-    const refusal = findRefusal(attempt, pod);
+    const refusal = findRefusal(attempt, pod, timers.wallMs());
     if (refusal !== null) return { report: refusal };
     const deployment = cache.get(DEPLOYMENT, { namespace, name: instance });
     const message =
@@ -159,7 +162,7 @@ async function prepare(
     const unreadySince = conditionOf(statusOf(pod), "Ready")?.lastTransitionTime;
     const since = unreadySince ?? (pod ?? began)?.metadata["creationTimestamp"];
     const ageMs = tools.ageMsOf(Date.parse(String(since)));
-    if (ageMs > deadlineMsOf(owner, recorded, pod) && (isFirst || pod !== undefined)) {
+    if (ageMs > deadlineMsOf(owner, ensemble, pod) && (isFirst || pod !== undefined)) {
       await withdraw(owner, tools);
       return { report: { phase: "Failed", message: `Deadline exceeded: ${message}` } };
     }
@@ -168,44 +171,49 @@ async function prepare(
     const size = mayGrow ? { memberResources: true } : {};
     return { report: { phase: "Preparing", message, facts: size }, requeueAfterMs: POLL_MS };
   }
-  return pollOffer(owner, ensemble, pod, tools);
+  return pollOffer(object, ensemble, pod, tools);
 }
 
 /** A bootstrap has no deadline: after a disaster, its store may appear at any time. */
 function deadlineMsOf(
   { name, spec }: BackupOwner<RestoreSpec>,
-  recorded: Recorded,
+  ensemble: Ensemble,
   pod: KubeObject | undefined,
 ): number {
-  const isBootstrap = bootstrappedBy(name) === spec.ensemble && awaitsFirstData(recorded);
+  const isBootstrap = bootstrappedBy(name) === spec.ensemble && isBootstrapping(ensemble);
   const isWorking = isRunning(pod) && !keepsFailing(pod);
   return isBootstrap ? Infinity : (isWorking ? totalSecondsOf(spec) : spec.deadlineSeconds) * 1000;
 }
 
 async function pollOffer(
-  owner: BackupOwner<RestoreSpec>,
+  object: KubeObject,
   ensemble: Ensemble,
   pod: KubeObject | undefined,
   { ask }: BackupTools,
 ): Promise<Result> {
-  const read = (await ask(pod, `/${owner.uid}/`).catch(() => null)) as Offer | null;
-  if (read === null) {
-    const message = "The operator cannot reach the restore pod";
-    return { report: { phase: "Preparing", message }, requeueAfterMs: POLL_MS };
-  }
-  const point = {
-    archive: read.archive,
-    zxid: read.zxid,
-    time: read.time,
-    nodeCount: read.nodeCount,
-    checksum: read.checksum,
+  const owner = readOwner<RestoreSpec>(object);
+  const poll = (phase: string, message: string, facts = {}): Result => {
+    return { report: { phase, message, facts }, requeueAfterMs: POLL_MS };
   };
-  if (!hasConsent(owner, ensemble)) {
-    const message = describeConsent(owner.spec, readRecord(ensemble), read);
-    return { report: { phase: "AwaitsConsent", message, facts: point }, requeueAfterMs: POLL_MS };
+  const { zxid, checksum, archiveEnds } = readStatus(object);
+  const { recovery } = ensemble.status ?? {};
+  const isRecorded =
+    canonicalJson([recovery?.zxid, recovery?.archiveEnds]) === canonicalJson([zxid, archiveEnds]);
+  const asked = ask(pod, `/${owner.uid}/`, archiveEnds && isRecorded ? checksum : undefined);
+  const read = (await asked.catch(() => null)) as BootstrapState | null;
+  if (read === null) return poll("Preparing", "The operator cannot reach the restore pod");
+  if ("isEmpty" in read) {
+    if (zxid === undefined) return poll("Restoring", describeEmpty(owner));
+    return poll("Preparing", "The archive that was read has disappeared: check the store");
   }
-  const message = progressOf(ensemble) ?? "The data is ready for the members";
-  return { report: { phase: "Restoring", message, facts: point }, requeueAfterMs: POLL_MS };
+  const { archive, time, nodeCount, firstId, isConfirmed = true } = read;
+  const point = { archive, zxid: read.zxid, time, nodeCount, checksum: read.checksum, firstId };
+  // A member may have the recorded data already, so only one that asks replaces it.
+  const isTaken = !isConfirmed && recovery?.source === offerAddress(owner);
+  const facts = isTaken ? {} : { ...point, archiveEnds: isConfirmed ? read.ends : undefined };
+  if (!hasConsent(owner, ensemble))
+    return poll("AwaitsConsent", describeConsent(owner.spec, ensemble, read), facts);
+  return poll("Restoring", progressOf(ensemble) ?? "The data is ready for the members", facts);
 }
 
 async function withdraw(owner: BackupOwner<RestoreSpec>, tools: BackupTools): Promise<void> {
@@ -217,27 +225,24 @@ async function withdraw(owner: BackupOwner<RestoreSpec>, tools: BackupTools): Pr
 }
 
 /** Returns the archive of the data that an ensemble served last; null if it has served none. */
-function archiveOf(recorded: Recorded): string | null {
-  if (awaitsFirstData(recorded)) return null;
-  return recorded.phase === "Recovering"
-    ? (recorded.recovery?.lostUid ?? null)
-    : recorded.ensembleUid;
+function archiveOf(ensemble: Ensemble): string | null {
+  if (isBootstrapping(ensemble)) return null;
+  const { phase, recovery, ensembleUid } = readRecord(ensemble);
+  return phase === "Recovering" ? (formerUidsOf(recovery)[0] ?? null) : ensembleUid;
 }
 
 /** Returns a zxid whose epoch is not below the ensemble's. Restores need no more. */
-function lastEpochOf({ status }: Ensemble): string {
-  const epochs = (status?.members ?? []).map(({ zxid = "0x0" }) => zxidEpoch(BigInt(zxid)));
+function lastEpochOf(ensemble: Ensemble): string {
+  const members = isBootstrapping(ensemble) ? [] : (ensemble.status?.members ?? []);
+  const epochs = members.map(({ zxid = "0x0" }) => zxidEpoch(BigInt(zxid)));
   return formatHex(makeZxid(Math.ceil(Math.max(0, ...epochs) / EPOCH_STEP) * EPOCH_STEP, 0));
 }
 
-function describeConsent(spec: RestoreSpec, recorded: Recorded, { zxid, time }: Offer): string {
+function describeConsent(spec: RestoreSpec, ensemble: Ensemble, { zxid, time }: Offer): string {
+  const recorded = readRecord(ensemble);
   const ensembleUid = awaitsFirstData(recorded) ? null : recorded.ensembleUid;
   if (ensembleUid === null) return "The Ensemble has no data to replace: remove spec.ensembleUid";
   const consent = `To replace all data with that of ${time} (${zxid}), set spec.ensembleUid to`;
   const isOld = spec.ensembleUid !== undefined;
   return `${consent} ${ensembleUid}${isOld ? `, not ${spec.ensembleUid}` : ""}`;
-}
-
-function titleOf({ metadata }: Ensemble): string {
-  return `Ensemble ${metadata.name}`;
 }

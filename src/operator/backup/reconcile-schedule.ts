@@ -3,17 +3,29 @@ import { DEPLOYMENT, KubeError, isPodReady, podSpecOf, templateOf } from "../../
 import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/index.ts";
-import { SIZED_BY, SOURCES_DIGEST, type BackupContext } from "../desired/backup-children.ts";
+import {
+  INHERITED,
+  SIZED_BY,
+  SOURCES_DIGEST,
+  type BackupContext,
+} from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
+import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { OperatorError } from "../operator-error.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
+import { isBootstrapping } from "../plan/record.ts";
 import { findEnsemble, findStore, isBeingListed, syncChild } from "./backup-context.ts";
-import { findContinued, readSources, type BackupTools } from "./backup-context.ts";
+import {
+  CONTINUES,
+  RESTORED_TO,
+  findContinued,
+  readSources,
+  type BackupTools,
+} from "./backup-context.ts";
 import { readOwner, type Report } from "./backup-object.ts";
 import { findPods, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "./backup-pods.ts";
 import { isRunning, ranOutOfMemory } from "./backup-pods.ts";
@@ -29,6 +41,10 @@ const POLL_MS = 15_000;
 const NO_RESTORE_TESTS =
   ". No restore tests run, because the archive is encrypted: " +
   "run 'ensemble backup drill' where the private key is";
+
+const NOT_FORMED: Report = { phase: "Starting", message: "The Ensemble has not formed yet" };
+
+const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 
 /** The part of the archiver's own report that the status has, too. */
 interface ArchiverReport {
@@ -53,7 +69,7 @@ export async function reconcileSchedule(
     await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
   checkSchedule(spec);
-  const { ensemble } = findEnsemble(tools, schedule);
+  const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
@@ -65,39 +81,62 @@ export async function reconcileSchedule(
   const { metadata } = templateOf(live);
   const digest =
     sources.problems.length > 0 ? metadata?.annotations?.[SOURCES_DIGEST] : sources.digest;
-  const { continues = findContinued(tools, context), resources } = findKept(live, ensemble, tools);
-  await syncChild(tools, buildArchiver(owner, { ...context, continues }, digest, resources));
+  const { continues = findContinued(tools, context), ...kept } = findKept(live, ensemble, tools);
+  const resting = describeRest(ensembleObject, ensemble, live);
+  const rests = resting !== null;
+  const options = { ...kept, sourcesDigest: digest, rests };
+  await syncChild(tools, buildArchiver(owner, { ...context, continues }, options));
   await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
-  for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble)) {
+  for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble, rests)) {
     await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
   const report = spec.suspended
     ? { phase: "Suspended", message: "spec.suspended is true" }
-    : await inspectArchiver(name, context, tools);
+    : (resting ?? (await inspectArchiver(name, context, tools)));
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
   return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
 }
 
+/** Returns why the archiver is to rest; null if it is to run. A bootstrap needs its quota. */
+function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject): Report | null {
+  const { spec, status } = ensemble;
+  // A paused ensemble may serve, whatever its spec and its phase say.
+  if (status?.leader !== undefined || (status?.readyReplicas ?? 0) > 0) return null;
+  if (isBeingDeleted(object))
+    return { phase: "Suspended", message: "The Ensemble is being deleted" };
+  if (spec.hibernated) return { phase: "Suspended", message: "The Ensemble is hibernated" };
+  if (isBootstrapping(ensemble)) return NOT_FORMED;
+  const { replicas } = (live?.["spec"] ?? {}) as { readonly replicas?: number };
+  return replicas === 0 ? { phase: "Starting", message: "The Ensemble does not serve yet" } : null;
+}
+
 /**
  * Returns what an archiver keeps, because any change stops it before its successor is admitted.
- * Derived resources stay until they fail. `--continues` outlives the EnsembleRestore.
+ * Derived resources stay until they fail, and so do pod settings until a member runs with new ones.
+ * `--continues` outlives the EnsembleRestore.
  */
 function findKept(live: KubeObject | undefined, ensemble: Ensemble, { cache }: BackupTools) {
   if (live === undefined) return {};
   const template = templateOf(live);
   const { containers } = podSpecOf(template);
-  const { args, resources } = containers.find(({ name }) => name === BACKUP_CONTAINER) ?? {};
+  const { args = [], resources } = containers.find(({ name }) => name === BACKUP_CONTAINER) ?? {};
   const [pod] = findPods(cache, { ...ensemble.metadata, instance: live.metadata.name });
   // A full heap ends the process before the kernel does.
   const hasCrashed = ranOutOfMemory(pod) || (keepsFailing(pod) && !isRunning(pod));
   const hasFailed = refusalOfDeployment(live) !== null || isUnschedulable(pod) || hasCrashed;
   const isDerived = template.metadata?.annotations?.[SIZED_BY] === undefined;
-  const isCurrent = (arg: string) => arg.startsWith(`${ensemble.status?.ensembleUid ?? ""}=`);
+  const mayKeep = isPodReady(pod) || !hasFailed;
+  const { ensembleUid = "", updatedReplicas = 0 } = ensemble.status ?? {};
+  const continues = args.filter(
+    (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
+  );
+  const isCurrent = continues[1]?.startsWith(`${ensembleUid}=`) === true;
   return {
-    continues: awaitsFirstData(readRecord(ensemble)) ? undefined : args?.find(isCurrent),
-    resources: isDerived && (isPodReady(pod) || !hasFailed) ? resources : undefined,
+    continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
+    keptResources: isDerived && mayKeep ? resources : undefined,
+    keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };
 }
 
@@ -113,8 +152,7 @@ async function inspectArchiver(
       ? refusalOfDeployment(tools.cache.get(DEPLOYMENT, { namespace, name }))
       : await findMountFailure(tools.client, pod, tools.timers.wallMs());
   if (failure !== null) return { phase: "NotArchiving", message: failure, isWarning: true };
-  const recorded = readRecord(ensemble);
-  const isForming = recorded.phase === "Forming" || awaitsFirstData(recorded);
+  const isForming = ensemble.status?.phase === "Forming" || isBootstrapping(ensemble);
   return pollArchiver(pod, tools, isForming, store.spec.recipients.length > 0);
 }
 
@@ -157,7 +195,7 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  if (isForming) return { phase: "Starting", message: "The Ensemble has not formed yet", facts };
+  if (isForming) return { ...NOT_FORMED, facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;
   const message = `${end}${seen.lastError ?? "The archiver is connecting"}`;

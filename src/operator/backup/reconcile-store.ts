@@ -18,7 +18,7 @@ import { findStore, isBeingListed, syncChild, type BackupTools } from "./backup-
 import { readOwner, readStatus, type Report } from "./backup-object.ts";
 import { findJobPod, finishedAtOf, resultOf } from "./backup-pods.ts";
 import { inspectJob } from "./job-progress.ts";
-import { BACKUP, RESTORE, SCHEDULE } from "./resources.ts";
+import { BACKUP, RESTORE, SCHEDULE, STORE } from "./resources.ts";
 import { parseListing, type StoreListing } from "./store-listing.ts";
 
 /** Intervals between listings: without changes, after a failure, and the minimum. */
@@ -51,11 +51,7 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   const listing = { phase: "Listing", message: "The archives are being listed" };
   if (status.phase === undefined) return { report: listing };
   const users = findUsers(object, tools);
-  const user = users
-    .map((one) => readOwner<{ ensemble: string }>(one).spec.ensemble)
-    .sort()
-    .map((ensemble) => cache.get(ENSEMBLE, { namespace, name: ensemble }))
-    .find((found) => found !== undefined);
+  const user = findUser(object, tools);
   const triggers = users.flatMap(relistTriggersOf).sort();
   const digest = hashOf([store.spec, user?.metadata.uid, triggers, owner.memberResources]);
   const ensemble = user ? readAccepted(user) : placeholderEnsemble(owner);
@@ -117,6 +113,16 @@ async function follow(
   if (problem !== null && triedFor !== digest) return remove();
   const report = problem === null ? null : { phase: "NotListed", message: problem };
   return { report, requeueAfterMs: POLL_MS };
+}
+
+/** Returns the `Ensemble` that an object is for. Of those that use a store, that is the first. */
+export function findUser(object: KubeObject, tools: BackupTools): KubeObject | undefined {
+  const { namespace = "" } = object.metadata;
+  return (object.kind === STORE.kind ? findUsers(object, tools) : [object])
+    .map((one) => readOwner<{ ensemble: string }>(one).spec.ensemble)
+    .sort()
+    .map((name) => tools.cache.get(ENSEMBLE, { namespace, name }))
+    .find((found) => found !== undefined);
 }
 
 function findUsers({ metadata }: KubeObject, { cache }: BackupTools): KubeObject[] {

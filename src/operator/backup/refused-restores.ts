@@ -22,8 +22,6 @@ export interface Attempt {
   readonly archive: string | null;
   /** A digest of the Secret with the private key. */
   readonly keyDigest?: string | undefined;
-  /** Whether the absence of an archive completes the restore. */
-  readonly mayBeEmpty?: boolean;
 }
 
 /** Translates command-line flags in a message to spec fields. */
@@ -39,15 +37,15 @@ const LISTED_MAX = 10;
 
 /** Whether this very attempt was refused before. */
 export function isRefused(attempt: Attempt, wallMs: number): boolean {
-  const { phase, refusedFor = "", conditions } = readStatus(attempt.object);
+  const { phase, refusedFor = "", refusedTime = "" } = readStatus(attempt.object);
   const keyless = digestOf({ ...attempt, keyDigest: undefined });
   if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
   const { spec } = readOwner<RestoreSpec>(attempt.object);
   const windowMs = spec.deadlineSeconds * 1000;
-  const since = conditions?.find(({ type }) => type === "Stalled")?.lastTransitionTime ?? "";
-  const distanceMs = Math.abs(wallMs - Date.parse(since));
+  // Up to 0.5.0 there was no such time.
+  const isRecent = Math.abs(wallMs - Date.parse(refusedTime)) <= windowMs;
   // A key rotation must not let a forgotten or misdated restore replace live data.
-  if (spec.ensembleUid !== undefined && distanceMs > windowMs) return true;
+  if (spec.ensembleUid !== undefined && !isRecent) return true;
   // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
   return refusedFor === keyless || refusedFor === digestOf(attempt);
 }
@@ -67,15 +65,15 @@ export function isOutdated(pod: KubeObject | undefined, deployment: Manifest | u
 }
 
 /** Returns null unless the pod has refused the attempt. */
-export function findRefusal(attempt: Attempt, pod: KubeObject | undefined): Report | null {
+export function findRefusal(
+  attempt: Attempt,
+  pod: KubeObject | undefined,
+  wallMs = 0,
+): Report | null {
   const listing = parseListing(failureOf(pod) ?? "");
   if (listing?.refusal === undefined) return null;
   const { name, namespace, spec } = readOwner<RestoreSpec>(attempt.object);
   const { refusal } = listing;
-  const hadData = readStatus(attempt.object).zxid !== undefined;
-  if (refusal.isAbsent === true && attempt.mayBeEmpty === true && !hadData) {
-    return { phase: "Complete", message: `${refusal.message}, so the Ensemble starts empty` };
-  }
   const lines = [
     ...(refusal.archive === null
       ? explainChoice(attempt, listing)
@@ -84,7 +82,8 @@ export function findRefusal(attempt: Attempt, pod: KubeObject | undefined): Repo
     ...(spec.backup === undefined ? [] : ["For another target, replace spec.backup by spec.store"]),
     `To retry, edit the spec: kubectl edit ensemblerestore/${name} -n ${namespace}`,
   ];
-  return { phase: "Refused", message: lines.join("\n"), facts: { refusedFor: digestOf(attempt) } };
+  const facts = { refusedFor: digestOf(attempt), refusedTime: new Date(wallMs).toISOString() };
+  return { phase: "Refused", message: lines.join("\n"), facts };
 }
 
 function explainChoice(

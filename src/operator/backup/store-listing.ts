@@ -1,6 +1,7 @@
 /**
  * What a pod tells the operator about the histories in a store. It travels as the pod's termination
- * message, of which Kubernetes keeps only 4096 bytes.
+ * message, of which Kubernetes keeps the first 4096 bytes, or fewer in a pod with many containers.
+ * So it has one JSON value per line, in the order of importance, and may end anywhere.
  */
 import type { HistorySummary } from "../../backup/index.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
@@ -33,12 +34,15 @@ export interface StoreListing {
 /** The name, the Ensemble as `namespace/name` or "", ranges in ms, 1 if latest, bytes, start. */
 type Entry = readonly [string, string, HistorySummary["spans"], number?, number?, string?];
 
-type Message = Omit<StoreListing, "archives"> & { readonly entries: readonly Entry[] };
+/** The first line. Up to 0.5.0 it was the only one, and had the entries and the texts too. */
+type Head = Omit<StoreListing, "archives"> & { readonly entries: readonly Entry[] };
 
 const MESSAGE_BYTES_MAX = 4096;
 /** Even if each character takes three bytes, a refusal and a warning fit. */
 const REFUSAL_LENGTH_MAX = 1000;
 const WARNING_LENGTH_MAX = 250;
+
+const CUT_OFF = "The reason does not fit into the status: see the log of the restore pod";
 
 /** The most ranges of one history; these are the newest. */
 const RANGES_MAX = 10;
@@ -53,24 +57,40 @@ export function formatListing(found: Found, namespace: string, refusal?: PodRefu
       toEntry(one, latest.includes(one), refusal && describeStart(one, found.histories)),
     )
     .sort((left, right) => isNear(right) - isNear(left) || endOf(right) - endOf(left));
-  const words = {
-    warning: found.warnings[0]?.slice(0, WARNING_LENGTH_MAX),
-    refusal: refusal && { ...refusal, message: refusal.message.slice(0, REFUSAL_LENGTH_MAX) },
+  const message = refusal?.message.slice(0, REFUSAL_LENGTH_MAX) ?? "";
+  const head: Head = {
+    entries: [],
+    omitted: all.length,
+    refusal: refusal && { ...refusal, message: "" },
   };
-  for (let count = all.length; ; count -= 1) {
-    const message: Message = { entries: all.slice(0, count), omitted: all.length - count };
-    const text = JSON.stringify({ ...message, ...words });
-    if (count === 0 || Buffer.byteLength(text) <= MESSAGE_BYTES_MAX) return text;
-  }
+  const warning = found.warnings[0]?.slice(0, WARNING_LENGTH_MAX) ?? "";
+  const text = [head, message, warning, ...all].map((line) => `${JSON.stringify(line)}\n`).join("");
+  const kept = Buffer.from(text).subarray(0, MESSAGE_BYTES_MAX);
+  return kept.subarray(0, kept.lastIndexOf("\n")).toString();
 }
 
 /** Returns null for any other text, such as the end of a log. */
 export function parseListing(text: string): StoreListing | null {
+  const [head, message, warning, ...rest] = text.split("\n").map(parseLine);
   try {
-    const { entries, ...rest } = JSON.parse(text) as Message;
-    return { ...rest, archives: entries.map(toStatus) };
+    const { entries, omitted, refusal, ...old } = head as Head;
+    const more = rest.filter((entry) => entry !== undefined) as Entry[];
+    const words = typeof message === "string" ? message : CUT_OFF;
+    return {
+      ...{ ...old, omitted: omitted - more.length, archives: [...entries, ...more].map(toStatus) },
+      ...(refusal && { refusal: { ...refusal, message: refusal.message || words } }),
+      ...(typeof warning === "string" && warning !== "" && { warning }),
+    };
   } catch {
     return null;
+  }
+}
+
+function parseLine(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return undefined;
   }
 }
 

@@ -7,21 +7,25 @@ import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { readAccepted, type Ensemble } from "../api/index.ts";
 import { offerAddress, type BackupOwner } from "../desired/backup-children.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
-import { isBeingDeleted, ownersOf } from "../objects/cluster-reader.ts";
-import type { OfferedRestore } from "../plan/ensemble-wanted.ts";
-import { awaitsFirstData, readRecord } from "../plan/record.ts";
-import { readOwner, readStatus } from "./backup-object.ts";
-import { bootstrappedBy, isSuperseded } from "./bootstrap-restore.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import type { OfferedRestore, RefusedRestore } from "../plan/ensemble-wanted.ts";
+import { isBootstrapping } from "../plan/record.ts";
+import { readOwner, readStatus, repeatedReport } from "./backup-object.ts";
+import { bootstrappedBy, isLeftOver, isSuperseded } from "./bootstrap-restore.ts";
+
+const REJECTED = {
+  problem: "The bootstrap restore was rejected: see this ensemble's EnsembleRestore",
+};
 
 /**
  * Returns the data of the oldest restore that has read its archive and has the user's consent;
- * `empty` if the bootstrap restore of a new ensemble has completed without finding an archive;
- * `refused` if its pod has refused it. A store that is missing or unavailable may still appear.
+ * `empty` if the bootstrap restore of a new ensemble has found no archive so far; a problem if its
+ * pod has refused it. A store that is missing or unavailable may still appear.
  */
 export function findWantedRestore(
   object: KubeObject,
   restores: readonly KubeObject[],
-): OfferedRestore | "empty" | "refused" | null {
+): OfferedRestore | RefusedRestore | "empty" | null {
   const { name, namespace, uid } = object.metadata;
   const ensemble = readAccepted(object);
   const age = ({ metadata }: KubeObject): string =>
@@ -29,18 +33,23 @@ export function findWantedRestore(
   for (const restore of restores.toSorted((a, b) => (age(a) < age(b) ? -1 : 1))) {
     const owner = readOwner<RestoreSpec>(restore);
     if (owner.namespace !== namespace || owner.spec.ensemble !== name) continue;
-    const { phase, observedGeneration, zxid, checksum, refusedFor } = readStatus(restore);
+    const { phase, observedGeneration, zxid, checksum, ...status } = readStatus(restore);
+    if (isLeftOver(restore, uid)) continue;
     const isOwn = isOwnedBy(restore, uid);
     if (isOwn && isSuperseded(restore, ensemble)) continue;
-    const isNew = ensemble.status?.phase === undefined;
-    if (isOwn && isNew && phase === "Complete" && zxid === undefined) return "empty";
+    const isFirst = bootstrappedBy(owner.name) === name && isBootstrapping(ensemble);
+    if (isFirst && !isOwn && repeatedReport(restore) !== null && ensemble.spec.bootstrap.restore)
+      return {
+        problem: `EnsembleRestore ${owner.name} has ended, and is not this Ensemble's: delete it`,
+      };
     if (observedGeneration !== generationOf(restore)) continue;
-    if (isOwn && isNew && phase === "Refused" && refusedFor !== undefined) return "refused";
-    if (phase !== "Restoring" || zxid === undefined || checksum === undefined) continue;
-    if (isBeingDeleted(restore) || isOfFormerObject(restore, uid)) continue;
-    if (!hasConsent(owner, ensemble)) continue;
+    if (isFirst && phase === "Refused" && status.refusedFor !== undefined) return REJECTED;
+    if (phase !== "Restoring" || isBeingDeleted(restore) || !hasConsent(owner, ensemble)) continue;
+    if (isFirst && zxid === undefined) return "empty";
+    if (zxid === undefined || checksum === undefined) continue;
     const { ensembleUid = null } = owner.spec;
-    return { source: offerAddress(owner), checksum, zxid: BigInt(zxid), ensembleUid };
+    const lineage = { archiveEnds: status.archiveEnds, firstSid: status.firstId };
+    return { source: offerAddress(owner), checksum, zxid: BigInt(zxid), ensembleUid, ...lineage };
   }
   return null;
 }
@@ -49,14 +58,8 @@ export function findWantedRestore(
 export function hasConsent({ name, spec }: BackupOwner<RestoreSpec>, ensemble: Ensemble): boolean {
   const { ensembleUid } = spec;
   const isRival = ensemble.spec.bootstrap.restore && bootstrappedBy(name) !== spec.ensemble;
-  if (ensembleUid === undefined) return isRival !== true && awaitsFirstData(readRecord(ensemble));
+  if (ensembleUid === undefined) return isRival !== true && isBootstrapping(ensemble);
   return ensembleUid === ensemble.status?.ensembleUid;
-}
-
-/** Whether a restore is left over from a deleted `Ensemble` of this name. */
-function isOfFormerObject(restore: KubeObject, ensembleUid: string): boolean {
-  const isOfEnsemble = ownersOf(restore).some(({ kind }) => kind === "Ensemble");
-  return isOfEnsemble && !isOwnedBy(restore, ensembleUid);
 }
 
 function generationOf({ metadata }: KubeObject): unknown {

@@ -2,13 +2,16 @@
  * The objects behind the backup resources: a Deployment that archives, a Job for a single backup,
  * and a Deployment with a Service that offers restored data to members.
  */
+import { VERDICT_PATH } from "../../backup/index.ts";
 import { hashText } from "../../base/index.ts";
 import { stallSecondsOf, totalSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
+import { ADDITION_FIELDS } from "../api/pod-additions.ts";
+import type { EnsembleSpec } from "../api/spec-schema.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
 import { observerPortOf } from "../member-settings.ts";
-import { NO_IDENTITY, awaitsFirstData, readRecord } from "../plan/record.ts";
+import { formerUidsOf, isBootstrapping, readRecord } from "../plan/record.ts";
 import {
   BACKUP_PORT,
   REPORT_ARGS,
@@ -31,6 +34,12 @@ export const SOURCES_DIGEST = "ensemble.dev/sources-digest";
 /** Annotation that says who has set the resources, unless they are derived: `spec` or `members`. */
 export const SIZED_BY = "ensemble.dev/sized-by";
 
+/** Annotation of an archiver's Deployment with the pod settings that it has from its ensemble. */
+export const INHERITED = "ensemble.dev/inherited-settings";
+
+/** The restore of an ensemble's `spec.bootstrap.restore` has its name with this suffix. */
+export const BOOTSTRAP_SUFFIX = "-bootstrap";
+
 /** An object for backups that owns others. */
 export interface BackupOwner<Spec> extends Parent {
   readonly spec: Spec;
@@ -43,8 +52,8 @@ export interface BackupContext {
   readonly store: { readonly name: string; readonly spec: StoreSpec };
   /** The operator's own image. */
   readonly image: string;
-  /** The value of `--continues`, for pods that write. */
-  readonly continues?: string | undefined;
+  /** For pods that write: the options that say which archives theirs continues. */
+  readonly continues?: readonly string[];
 }
 
 /** Returns the owner with the `commonMetadata` of its ensemble and its store. */
@@ -63,13 +72,24 @@ export function archiverName(schedule: string): string {
   return `${schedule}-archiver`;
 }
 
-/** Returns the Deployment that archives an ensemble. `keptResources` replace derived ones. */
+export interface ArchiverOptions {
+  readonly sourcesDigest?: string | undefined;
+  /** They replace derived ones. */
+  readonly keptResources?: object | undefined;
+  /** An earlier value of `INHERITED`, which replaces the ensemble's settings. */
+  readonly keptSettings?: string | undefined;
+  /** Whether the ensemble has no member to follow. @default false */
+  readonly rests?: boolean;
+}
+
+/** Returns the Deployment that archives an ensemble. */
 export function buildArchiver(
   owner: BackupOwner<ScheduleSpec>,
-  { ensemble, store, image, continues }: BackupContext,
-  sourcesDigest?: string,
-  keptResources?: object,
+  { ensemble: latest, store, image, continues = [] }: BackupContext,
+  { sourcesDigest, keptResources, keptSettings, rests = false }: ArchiverOptions = {},
 ): object {
+  const settings = keptSettings ?? formatInherited(latest);
+  const ensemble = withInherited(latest, settings);
   const { spec } = owner;
   const { all, daily, weekly, monthly } = spec.retention;
   const instance = archiverName(owner.name);
@@ -89,38 +109,52 @@ export function buildArchiver(
     ...option("--keep-weekly", weekly),
     ...option("--keep-monthly", monthly),
     ...formerArchives(spec, ensemble).flatMap((archive) => ["--former", archive]),
-    ...option("--continues", continues),
+    ...continues,
     ...recipientArgs(store.spec),
   ];
   const given = spec.resources ?? store.spec.resources;
   const resources = given ?? keptResources;
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
-  const replicas = spec.suspended ? 0 : 1;
-  return buildDeployment(owner, instance, replicas, {
-    ...pod,
-    annotations: {
-      [LOCAL_VOLUMES]: WORK.name,
-      ...store.spec.podTemplate?.annotations,
-      ...(given && { [SIZED_BY]: "spec" }),
-      ...(sourcesDigest !== undefined && { [SOURCES_DIGEST]: sourcesDigest }),
+  const replicas = spec.suspended || rests ? 0 : 1;
+  return buildDeployment(
+    owner,
+    { replicas, annotations: { [INHERITED]: settings } },
+    {
+      ...pod,
+      annotations: {
+        [LOCAL_VOLUMES]: WORK.name,
+        ...store.spec.podTemplate?.annotations,
+        ...(given && { [SIZED_BY]: "spec" }),
+        ...(sourcesDigest !== undefined && { [SOURCES_DIGEST]: sourcesDigest }),
+      },
+      restartPolicy: "Always",
+      isServing: true,
     },
-    restartPolicy: "Always",
-    isServing: true,
-  });
+  );
+}
+
+type Inherited = EnsembleSpec["podTemplate"] & Pick<EnsembleSpec["image"], "pullSecrets">;
+
+/** Leaves out the additions, which only members get. */
+function formatInherited({ spec: { podTemplate, image } }: Ensemble): string {
+  const shared = Object.entries(podTemplate).filter(([field]) => !(field in ADDITION_FIELDS));
+  return JSON.stringify({ ...Object.fromEntries(shared), pullSecrets: image.pullSecrets });
+}
+
+function withInherited(ensemble: Ensemble, settings: string): Ensemble {
+  const { pullSecrets, ...podTemplate } = JSON.parse(settings) as Inherited;
+  const image = { ...ensemble.spec.image, pullSecrets };
+  return { ...ensemble, spec: { ...ensemble.spec, podTemplate, image } };
 }
 
 /**
  * Returns the archives that have ended, and that the retention of a schedule covers. Those from
  * before a copy are its source's, and so is the list in a copied schedule.
  */
-function formerArchives({ retention }: ScheduleSpec, { status }: Ensemble): string[] {
+function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
   if (retention.all === undefined) return [];
-  const {
-    lostEnsembleUid = NO_IDENTITY,
-    earlierEnsembleUids = [],
-    copiedFrom,
-  } = status?.recovery ?? {};
-  const own = [lostEnsembleUid, ...earlierEnsembleUids].filter((uid) => uid !== NO_IDENTITY);
+  const { recovery } = readRecord(ensemble);
+  const [own, copiedFrom] = [formerUidsOf(recovery), recovery?.copiedFrom];
   if (copiedFrom === undefined) return [...own, ...(retention.formerArchives ?? [])];
   const count = own.indexOf(copiedFrom.ensembleUid);
   return count === -1 ? own : own.slice(0, count);
@@ -133,7 +167,7 @@ export function backupJobName(backup: string): string {
 /** Returns the Job that takes a single backup. */
 export function buildBackupJob(
   owner: BackupOwner<BackupSpec>,
-  { ensemble, store, image, continues }: BackupContext,
+  { ensemble, store, image, continues = [] }: BackupContext,
 ): object {
   const instance = backupJobName(owner.name);
   const { deadlineSeconds, resources } = owner.spec;
@@ -147,7 +181,7 @@ export function buildBackupJob(
     // before the deadline.
     ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
     ...stallArgs(owner.spec),
-    ...option("--continues", continues),
+    ...continues,
     ...recipientArgs(store.spec),
   ];
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
@@ -177,7 +211,7 @@ function stallArgs(spec: BackupSpec | RestoreSpec): string[] {
 export interface RestoreFacts {
   /** The archive's name in the store; null for the ensemble's newest, or else the only one. */
   readonly archive: string | null;
-  /** Whether the only archive is ignored if it is another ensemble's. */
+  /** Whether the ensemble starts empty unless it has an archive of its own. */
   readonly isOwnOnly: boolean;
   /** The transaction up to which to restore, if the spec names a backup. */
   readonly zxid: string | null;
@@ -193,14 +227,14 @@ export function buildOffer(
 ): object[] {
   const { spec } = owner;
   const instance = offerName(owner.name);
-  const isFirst = awaitsFirstData(readRecord(ensemble));
+  const isFirst = isBootstrapping(ensemble);
   const args = (location: string): string[] => [
     ...["backup", "offer", location, WORK_FOLDER],
     ...["--port", String(BACKUP_PORT), "--token", owner.uid, "--last-zxid", lastZxid],
     ...(archive === null || isFirst ? ["--newest-of", spec.ensemble] : []),
     ...option("--ensemble", archive ?? undefined),
     ...option("--supersedes", spec.supersedes?.join()),
-    ...(isOwnOnly ? ["--own-only"] : []),
+    ...(isOwnOnly ? ["--own-only", "--allow-empty"] : []),
     ...option("--time", spec.time),
     ...option("--before", spec.before),
     ...option("--zxid", zxid ?? spec.zxid),
@@ -211,7 +245,7 @@ export function buildOffer(
   const { identitySecretName, resources } = spec;
   const pod = { ensemble, image, instance, store, args, identitySecretName, resources };
   return [
-    buildDeployment(owner, instance, 1, { ...pod, restartPolicy: "Always", isServing: true }),
+    buildDeployment(owner, { replicas: 1 }, { ...pod, restartPolicy: "Always", isServing: true }),
     {
       apiVersion: "v1",
       kind: "Service",
@@ -235,8 +269,17 @@ export function offerName(restore: string): string {
 }
 
 /** Returns the address at which members get the data of a restore. */
-export function offerAddress({ name, namespace, uid }: BackupOwner<unknown>): string {
-  return `http://${serviceName(offerName(name))}.${namespace}.svc:${BACKUP_PORT}/${uid}/`;
+export function offerAddress(restore: BackupOwner<unknown>): string {
+  return `${offerOrigin(restore.name, restore.namespace)}/${restore.uid}/`;
+}
+
+/** Returns the address at which founders ask whether they may start empty. */
+export function verdictAddress({ metadata: { name, namespace } }: Ensemble): string {
+  return offerOrigin(name + BOOTSTRAP_SUFFIX, namespace) + VERDICT_PATH;
+}
+
+function offerOrigin(restore: string, namespace: string): string {
+  return `http://${serviceName(offerName(restore))}.${namespace}.svc:${BACKUP_PORT}`;
 }
 
 /**
@@ -260,14 +303,14 @@ function clientAddress({ metadata, spec }: Ensemble): string {
 
 function buildDeployment(
   owner: BackupOwner<unknown>,
-  instance: string,
-  replicas: number,
+  { replicas, annotations = {} }: { readonly replicas: number; readonly annotations?: Labels },
   pod: Parameters<typeof buildBackupPod>[0],
 ): object {
+  const { instance } = pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: metadataOf(owner, instance),
+    metadata: metadataOf(owner, instance, { annotations }),
     spec: {
       replicas,
       // The new pod may be unable to mount the volume while the old one runs.

@@ -35,6 +35,7 @@ export interface OptionalObject {
 export function buildArchiverMonitoring(
   owner: BackupOwner<ScheduleSpec>,
   { spec: { metrics, hibernated } }: Ensemble,
+  rests = false,
 ): OptionalObject[] {
   const name = archiverName(owner.name);
   const { serviceMonitor, rules } = metrics;
@@ -48,7 +49,7 @@ export function buildArchiverMonitoring(
     return { manifest, isWanted: enabled };
   };
   // What was stopped on purpose is no reason for an alarm.
-  const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated;
+  const isAlarming = rules.enabled && !owner.spec.suspended && !hibernated && !rests;
   const scope = serviceScope(
     { namespace: owner.namespace, name: owner.spec.ensemble },
     serviceName(name),

@@ -5,6 +5,7 @@
 import type { StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import { SECRETS_FOLDER, type PodAdditions } from "../api/pod-additions.ts";
+import { requiredNodesOf } from "../api/pod-placement.ts";
 import type { ReservedNames } from "./addition-problems.ts";
 import { MANAGED_BY, type Labels } from "./child.ts";
 import { OPERATOR_USER, adminSecretName } from "./identity.ts";
@@ -230,13 +231,12 @@ export function recipientArgs({ recipients }: StoreSpec): string[] {
 
 /** Requests and limits get one cap, so that a policy on their ratio still admits the pod. */
 function storeResources({ store, bounds, memberResources }: BackupPodOptions): object | undefined {
-  const resources: Partial<Record<"requests" | "limits", Amounts>> | undefined =
-    store.spec.resources;
+  const { resources } = store.spec;
   if (resources === undefined || bounds === undefined || memberResources === true) return resources;
   const max: Amounts = { ...bounds.limits, "ephemeral-storage": "1Gi" };
-  const cap = (amounts: Amounts = {}): Amounts =>
+  const cap = (amounts: Amounts): Amounts =>
     Object.fromEntries(Object.keys(amounts).map((name) => [name, least(name, amounts, max)]));
-  return { requests: cap(resources.requests), limits: cap(resources.limits) };
+  return { requests: cap(resources.requests ?? {}), limits: cap(resources.limits ?? {}) };
 }
 
 /** Whether the members' resources give a pod more memory than the derived ones. */
@@ -305,7 +305,7 @@ function placement({ ensemble, store }: BackupPodOptions): object {
     return present({ nodeSelector: own.nodeSelector, affinity });
   }
   const { nodeSelector, affinity } = ensemble.spec.podTemplate;
-  const ofMembers = affinity?.["nodeAffinity"] as NodeAffinity | undefined;
+  const ofMembers = affinity?.nodeAffinity;
   const matchExpressions = Object.entries(nodeSelector).map(([key, value]) => {
     return { key, operator: "In", values: [value] };
   });
@@ -317,18 +317,12 @@ function placement({ ensemble, store }: BackupPodOptions): object {
   }
   const required = [
     ...(matchExpressions.length === 0 ? [] : [{ matchExpressions }]),
-    ...[ofMembers?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []].flat(),
+    ...(requiredNodesOf(affinity) ?? []),
   ];
   const preferred = required.map((preference) => ({ weight: 100, preference }));
   const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: preferred };
   return {
     affinity: { ...storeAffinity(store.name), ...(required.length === 0 ? {} : { nodeAffinity }) },
-  };
-}
-
-interface NodeAffinity {
-  readonly requiredDuringSchedulingIgnoredDuringExecution?: {
-    readonly nodeSelectorTerms?: readonly object[];
   };
 }
 

@@ -102,6 +102,8 @@ export interface ConfigMapOptions {
   readonly staging?: StagingOrder | null;
   /** During the switch to staged data: the highest epoch before it. */
   readonly switchEpoch?: number | undefined;
+  /** The URL at which founders ask whether the store is still empty. @default they do not ask */
+  readonly verdict?: string | null | undefined;
 }
 
 export function buildConfigMap(
@@ -110,7 +112,7 @@ export function buildConfigMap(
 ): KubeObject & { readonly data: Readonly<Record<string, string>> } {
   const { ensemble } = owner;
   const { settings, members, clientPort, importedLines, founders, recovery } = options;
-  const { staging = null, switchEpoch } = options;
+  const { staging = null, switchEpoch, verdict } = options;
   const lines = [...members]
     .sort(([left], [right]) => left - right)
     .map(([id, role]) => `${serverLine(ensemble, id, role, clientPort)}\n`);
@@ -123,6 +125,7 @@ export function buildConfigMap(
         "zoo.cfg": settings.text,
         members: [...importedLines.map((line) => `${line}\n`), ...lines].join(""),
         ...(founders === null ? {} : { founders: founders.join(",") }),
+        ...(verdict && { verdict }),
         ...(recovery === null ? {} : { recovery: formatRecoveryOrder(recovery) }),
         ...(staging === null ? {} : { staging: formatStagingOrder(staging) }),
         ...(switchEpoch === undefined ? {} : { switch: formatSwitchOrder(switchEpoch) }),

@@ -25,6 +25,11 @@ export function memberIdOf(podName: string): number | null {
   return Number(ordinal) + (set.endsWith(OBSERVERS_SUFFIX) ? OBSERVER_ID_MIN : 1);
 }
 
+/** Returns the server id of a `memberHost`, which may have a port. */
+export function memberIdOfHost(host: string): number | null {
+  return memberIdOf(host.replace(/\..*/u, ""));
+}
+
 /** Returns the name of the pod with a server id. */
 export function podName({ metadata }: Pick<Ensemble, "metadata">, id: number): string {
   return id < OBSERVER_ID_MIN

@@ -1,5 +1,5 @@
 /** The parts of a member's pod that let it spread over zones, and be fenced on a lost node. */
-import { isRecord } from "../../base/index.ts";
+import { requiredApartOf } from "../api/pod-placement.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
 import type { Labels } from "./child.ts";
 
@@ -26,18 +26,10 @@ export function zoneSpread(matchLabels: Labels): Readonly<Record<string, unknown
   };
 }
 
-interface AntiAffinity {
-  readonly requiredDuringSchedulingIgnoredDuringExecution?: unknown;
-}
-
-/**
- * Whether the user's anti-affinity or spread constraints make separate zones mandatory.
- * The terms may be malformed: deletion and repairs also use a spec that was never accepted.
- */
+/** Whether the user's anti-affinity or spread constraints make separate zones mandatory. */
 export function requiresZoneSpread(pod: EnsembleSpec["podTemplate"]): boolean {
-  const antiAffinity = pod.affinity?.["podAntiAffinity"] as AntiAffinity | undefined;
   return [
-    ...[antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution].flat().filter(isRecord),
+    ...requiredApartOf(pod.affinity),
     ...pod.topologySpreadConstraints.filter((one) => one["whenUnsatisfiable"] === "DoNotSchedule"),
   ].some((term) => term["topologyKey"] === ZONE_LABEL);
 }

@@ -2,6 +2,7 @@
 import type { Ensemble } from "../api/ensemble.ts";
 import type { ProbeSpec } from "../api/spec-schema.ts";
 import type { PodAdditions } from "../api/pod-additions.ts";
+import type { Placement } from "../api/pod-placement.ts";
 import { spreadsOverZones } from "../api/placement.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import type { ReservedNames } from "./addition-problems.ts";
@@ -31,7 +32,12 @@ export interface PodOptions {
   readonly startupPath?: string | undefined;
   /** The port at which members listen for clients. @default `CLIENT_PORT` */
   readonly clientPort?: number;
+  /** The value of `RESTARTED_AT`. @default none */
+  readonly restartedAt?: string | undefined;
 }
+
+/** The annotation by which `kubectl rollout restart` changes a pod template. */
+export const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
 
 /** The member's container. Webhooks may have added others. */
 export const MEMBER_CONTAINER = "ensemble";
@@ -69,6 +75,7 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
     annotations: {
       ...(options.releasesNodes === false ? {} : { [LOCAL_VOLUMES]: "tmp" }),
       ...podTemplate.annotations,
+      ...(options.restartedAt !== undefined && { [RESTARTED_AT]: options.restartedAt }),
       "ensemble.dev/config-hash": options.configHash,
     },
     spec: {
@@ -165,7 +172,7 @@ export const STARTED_OR_LOADING = "/startupz?allow=loading";
 export function placement(
   ensemble: Ensemble,
   { component }: Pick<PodOptions, "component">,
-): object {
+): Placement {
   const { affinity, nodeSelector, topologySpreadConstraints } = ensemble.spec.podTemplate;
   const labelSelector = { matchLabels: memberLabels(ensemble) };
   const apart = { weight: 100, podAffinityTerm: { labelSelector, topologyKey: HOST } };

@@ -103,6 +103,6 @@ export function nonEmpty<T>(items: readonly T[]): readonly T[] | undefined {
 }
 
 /** Returns the fields that are set. Kubernetes chooses the values of all others. */
-export function present(fields: Fields): object {
+export function present(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

@@ -1,5 +1,7 @@
 /** The Job whose pod finds out whether a node can run a member. It prints its version, and ends. */
 import type { PodAdditions } from "../api/pod-additions.ts";
+import { REQUIRED, requiredApartOf, requiredNodesOf } from "../api/pod-placement.ts";
+import type { Placement, Selector, Term } from "../api/pod-placement.ts";
 import { MANAGED_BY, SCHEDULED_LABEL, buildChild, type Owner, type SpecObject } from "./child.ts";
 import { serviceAccountName } from "./identity.ts";
 import { ZONE_LABEL } from "./placement.ts";
@@ -25,26 +27,11 @@ export interface ProbeOptions extends Pick<PodOptions, "component" | "image"> {
   /** The members' pods that have `SCHEDULED_LABEL`. */
   readonly scheduled: readonly string[];
   readonly additions?: PodAdditions;
-}
-
-interface Selector {
-  readonly matchExpressions?: readonly object[];
-}
-
-interface Term {
-  readonly labelSelector?: Selector;
+  /** That of the members' next pods. @default that of the spec */
+  readonly placement?: Placement | undefined;
 }
 
 const POD_NAME = "statefulset.kubernetes.io/pod-name";
-const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
-
-interface Placement {
-  readonly affinity?: {
-    readonly nodeAffinity?: { readonly [REQUIRED]?: { readonly nodeSelectorTerms: Selector[] } };
-    readonly podAntiAffinity?: { readonly [REQUIRED]?: readonly Term[] };
-  };
-  readonly topologySpreadConstraints?: readonly Term[];
-}
 
 export function probeName(pod: string): string {
   return `${pod}-probe`;
@@ -77,7 +64,7 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
       serviceAccountName: serviceAccountName(ensemble),
       restartPolicy: "Never",
       terminationGracePeriodSeconds: 1,
-      ...narrow(placement(ensemble, options), { ...options, apartFrom }),
+      ...narrow(options.placement ?? placement(ensemble, options), { ...options, apartFrom }),
     },
     container: { ...container, imagePullPolicy: image.pullPolicy, env: [], volumeMounts: [] },
     volumes: [],
@@ -97,12 +84,12 @@ function narrow(given: Placement, options: ProbeOptions): Placement {
   const { pod, apartFrom, zones, requiredZone, scheduled } = options;
   const { affinity = {}, topologySpreadConstraints: spread } = given;
   const { nodeAffinity, podAntiAffinity } = affinity;
-  const match = (key: string, operator: string, values: readonly string[]): object[] =>
+  const match = (key: string, operator: string, values: readonly string[]): Selector[] =>
     values.length === 0 ? [] : [{ key, operator, values }];
-  const extend = (selector: Selector, added: readonly object[]): Selector => {
+  const extend = (selector: Selector, added: readonly Selector[]): Selector => {
     return { ...selector, matchExpressions: [...(selector.matchExpressions ?? []), ...added] };
   };
-  const only = (term: Term, added: readonly object[]): Term =>
+  const only = (term: Term, added: readonly Selector[]): Term =>
     term.labelSelector ? { ...term, labelSelector: extend(term.labelSelector, added) } : term;
   const withoutOwn = (term: Term): Term => only(term, match(POD_NAME, "NotIn", [pod]));
   const oneWay = (term: Term): Term[] => [
@@ -111,11 +98,11 @@ function narrow(given: Placement, options: ProbeOptions): Placement {
   ];
   const within = match(ZONE_LABEL, "In", requiredZone ? [requiredZone] : []);
   const zonal = [...match(ZONE_LABEL, "NotIn", zones), ...within];
-  const terms = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms ?? [{}];
+  const terms = requiredNodesOf(affinity) ?? [{}];
   const required = { nodeSelectorTerms: terms.map((term) => extend(term, zonal)) };
   const labelSelector = { matchExpressions: match(POD_NAME, "In", apartFrom) };
   const own = apartFrom.length === 0 ? [] : [{ labelSelector, topologyKey: HOST }];
-  const apart = [...(podAntiAffinity?.[REQUIRED] ?? []).map(withoutOwn), ...own];
+  const apart = [...requiredApartOf(affinity).map(withoutOwn), ...own];
   return {
     ...given,
     affinity: {

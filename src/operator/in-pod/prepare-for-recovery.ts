@@ -50,6 +50,8 @@ export interface RecoveryOptions {
   /** The identity of the recovery for which the pod was created; undefined if there was none. */
   readonly ensembleUid: string | undefined;
   readonly logger: Logger;
+  /** Ends the wait for restored data. */
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -74,7 +76,7 @@ export async function prepareForRecovery(
   const { ensembleId: uid = null, fenced } = (await peekVolume(settings)) ?? {};
   // A volume of another ensemble holds somebody's data and stays as it is; the server refuses it.
   if (uid !== null && !isFormer(order, uid)) return;
-  const restoring = { settings, ensembleUid, logger };
+  const restoring = { settings, ensembleUid, logger, signal: options.signal };
   const { survivor } = order;
   const epoch = parseSwitchOrder((await mounted.readText("switch", TEXT_BYTES_MAX)) ?? "");
   const staged = await findStaged(settings.dataDir, ensembleUid);

@@ -36,6 +36,8 @@ export interface Restoring {
   /** The identity that the restore gives the ensemble. */
   readonly ensembleUid: string;
   readonly logger: Logger;
+  /** Ends the wait for the data. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -70,13 +72,14 @@ export async function switchToStaged(
 export async function takeRestored(source: string, restoring: Restoring): Promise<void> {
   const { settings, ensembleUid, logger } = restoring;
   logger.warn("Downloading the restored data", { folder: settings.dataDir });
-  for (let attempt = 1; ; attempt += 1) {
+  const { isAskedToWait } = await import("../../backup/index.ts");
+  for (let failures = 0; ;) {
     const staged = await stage(settings, { ensembleUid, source }).catch((error: unknown) => {
-      if (attempt === ATTEMPTS_MAX) throw error;
+      if (!isAskedToWait(error) && ++failures === ATTEMPTS_MAX) throw error;
       return null;
     });
     if (staged !== null) return putInUse(staged, restoring);
-    await sleep(PAUSE_MS);
+    await sleep(PAUSE_MS, null, { signal: restoring.signal });
   }
 }
 

@@ -8,7 +8,6 @@
  * A recovery or a restore is marked on all claims before any volume changes. So the claims say
  * which identity is the newest, and what is left to do.
  */
-import { isFormer } from "../desired/member-orders.ts";
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
 import type {
   ObservedClaim,
@@ -18,6 +17,7 @@ import type {
   Sizes,
 } from "./ensemble-observed.ts";
 import { isCaughtUp, nameMembers, sizesCovering, type EnsembleView } from "./ensemble-view.ts";
+import { formerUidsOf, sourceOf } from "./record.ts";
 
 type MarkClaim = Extract<EnsembleAction, { readonly kind: "markClaim" }>;
 
@@ -27,7 +27,8 @@ export function planAdoption(view: EnsembleView): EnsembleStep | null {
   const claims = observed.members.flatMap((member) => member.claims);
   const renewals = claims.flatMap(({ renewal }) => renewal ?? []);
   const marks = [...claims, ...renewals].flatMap(({ ensembleUid }) => ensembleUid ?? []);
-  const uids = new Set(marks.filter((uid) => !renewals.some((one) => isFormer(one.recovery, uid))));
+  const former = renewals.flatMap(({ recovery }) => formerUidsOf(recovery));
+  const uids = new Set(marks.filter((uid) => !former.includes(uid)));
   const [ensembleUid] = uids;
   if (ensembleUid === undefined) return null;
   if (uids.size > 1) {
@@ -92,14 +93,14 @@ export function planRenewalMark({ observed }: EnsembleView): EnsembleStep | null
   const { ensembleUid, recovery } = recorded;
   if (recovery === null) return null;
   const isOurs = ({ ensembleUid: mark }: ObservedClaim): boolean =>
-    mark === null || mark === ensembleUid || isFormer(recovery, mark);
+    mark === null || mark === ensembleUid || formerUidsOf(recovery).includes(mark);
   for (const member of members) {
     const claim = member.claims.find(
       (each) => each.state !== "terminating" && isOurs(each) && lacksRenewal(each, recorded),
     );
     if (claim === undefined) continue;
     const reason = "Recording the new identity on the claims before any volume changes";
-    const progress = recovery.source === undefined ? "Recovering" : "Restoring";
+    const progress = sourceOf(recovery) === null ? "Recovering" : "Restoring";
     return { action: markOf(member, claim, recorded), reason, progress };
   }
   return null;

@@ -7,6 +7,7 @@ import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Component } from "./ensemble-observed.ts";
 import { isCommitted, isToHibernate, lastSid, nameMembers } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
+import { sourceOf } from "./record.ts";
 
 const COMPONENTS: readonly Component[] = ["members", "observers"];
 
@@ -34,7 +35,7 @@ export function planChildren(view: EnsembleView): EnsembleStep | null {
 
 function progressOf(view: EnsembleView): EnsembleStep["progress"] {
   const { phase, recovery, staging } = view.observed.recorded;
-  if (staging || (phase === "Recovering" && recovery?.source !== undefined)) return "Restoring";
+  if (staging || (phase === "Recovering" && sourceOf(recovery) !== null)) return "Restoring";
   if (phase === "Forming" || phase === "Importing" || phase === "Recovering") return phase;
   return isToHibernate(view) ? "Hibernating" : "Rolling";
 }

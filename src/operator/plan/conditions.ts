@@ -32,6 +32,7 @@ import { planVolumes } from "./grow-volumes.ts";
 import { describeHold, planHold } from "./hold.ts";
 import { describeImport } from "./import-condition.ts";
 import { describeLostNodes } from "./node-conditions.ts";
+import { sourceOf } from "./record.ts";
 import { describeRecovery } from "./recover.ts";
 import { outdatedMembers } from "./roll.ts";
 import { planSaslStep } from "./sasl-steps.ts";
@@ -91,6 +92,11 @@ function describeCommon(view: EnsembleView): Common | null {
   return isSilent ? NOT_OBSERVED : null;
 }
 
+/** Whether a quorum should serve, and is known not to. */
+export function lacksQuorum(view: EnsembleView): boolean {
+  return describeCommon(view) === null && !hasQuorum(view);
+}
+
 function describeReady(view: EnsembleView): ConditionFact<"Ready"> {
   const common = describeCommon(view);
   if (common !== null) return common;
@@ -133,14 +139,14 @@ function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact
   if (common === NOT_OBSERVED) return NOT_OBSERVED;
   const { phase, recovery, staging } = view.observed.recorded;
   // The members were stopped on purpose, for a restore.
-  const isRestoring = phase === "Recovering" && recovery?.source !== undefined;
+  const isRestoring = phase === "Recovering" && sourceOf(recovery) !== null;
   const lost = describeLostNodes(view);
   if (common === null && !hasQuorum(view) && !isRestoring) {
     return { reason: "QuorumLost", message: lost === null ? NO_QUORUM : `${NO_QUORUM}. ${lost}` };
   }
   if (lost !== null) return { reason: "NodeLost", message: lost };
   // Until all have switched, members see each other as belonging to different ensembles.
-  if (isRestoring && recovery.staged !== undefined && !hasQuorum(view)) {
+  if (isRestoring && recovery?.operation === "stagedRestore" && !hasQuorum(view)) {
     return { reason: "Starting", message: "The members are switching to the restored data" };
   }
   const broken = describeHold(view) ?? findBroken(view);

@@ -16,16 +16,15 @@ import { waitForSecrets } from "./tls-stages.ts";
 export function planCopy(view: EnsembleView): EnsembleStep | null {
   const copiedFrom = findSource(view);
   if (copiedFrom === undefined) return null;
-  const { members, recorded } = view.observed;
+  const { members } = view.observed;
   const progress = "Recovering";
   const filling = members.filter(({ pod }) => pod?.isBeingFilled === true).map(({ sid }) => sid);
   if (filling.length > 0) {
     const reason = `${nameMembers(view, filling)} must wait for the volume restore to finish`;
     return { action: { kind: "wait" }, reason, progress };
   }
-  const unused = { survivor: recorded.firstSid, zxid: 0n, others: [] };
   const lostUid = copiedFrom.ensembleUid;
-  const action = { kind: "recordRecovery", ...unused, lostUid, copiedFrom } as const;
+  const action = { kind: "recordRecovery", operation: "copy", lostUid, copiedFrom } as const;
   return { action, reason: describeCopy(copiedFrom), progress };
 }
 

@@ -97,8 +97,9 @@ export type EnsembleAction =
    */
   | (RecordedRecovery & {
       readonly kind: "recordRecovery";
-      /** The sizes of a new ensemble; absent if it keeps those that it has. */
+      /** The sizes and the first id of a new ensemble; absent if it keeps those that it has. */
       readonly sizes?: Sizes;
+      readonly firstSid?: number;
     })
   /** Record that a quorum has served. From then on no empty volume can found an ensemble. */
   | { readonly kind: "recordRunning" }

@@ -11,6 +11,7 @@
 import type { ReasonOf } from "../api/conditions.ts";
 import type { TlsStatus } from "../api/status-schema.ts";
 import type { CopySource, StagingOrder } from "../desired/member-orders.ts";
+import type { EnsembleAction } from "./ensemble-action.ts";
 import type { ObservedCertificates, ReportedTls } from "./tls-observed.ts";
 import type { SessionKeyIds } from "../../wire/index.ts";
 
@@ -38,29 +39,66 @@ export type ImportReading =
   /** The ensemble cannot be imported in its present state. */
   | { readonly kind: "problem"; readonly reason: ReasonOf<"Imported">; readonly message: string };
 
-/** A recovery from the loss of a quorum, a restore or a copy, as it was recorded. */
-export interface RecordedRecovery {
-  /** Present if the ensemble began as a copy. Later recoveries and restores keep it. */
+/** The last transaction of each archive that a restore has superseded, in hexadecimal, by name. */
+export type ArchiveEnds = Readonly<Record<string, string>>;
+
+/** What later operations keep of the earlier ones. */
+interface Lineage {
+  /** Present if the ensemble began as a copy. */
   readonly copiedFrom?: CopySource;
-  /** Where the survivor gets archived data; absent if it continues with its own. */
-  readonly source?: string;
-  /** Present if the voters had the archived data on their volumes, and switch to it together. */
-  readonly staged?: {
-    readonly voters: readonly number[];
-    /** The highest epoch before the restore. */
-    readonly epoch: number;
-  };
-  /** The member whose data the ensemble continues with; after a switch, the first voter. */
-  readonly survivor: number;
-  /** The ensemble's identity before the recovery. Members whose volumes have it start empty. */
-  readonly lostUid: string;
-  /** The identities that it had before earlier recoveries, the newest first; absent if none. */
+  /** The identities that it had before earlier operations, the newest first; absent if none. */
   readonly earlierUids?: readonly string[];
-  /** The zxid of the survivor's last transaction. */
+  /** Absent until a member has asked for its first data, and for restores up to 0.5.0. */
+  readonly archiveEnds?: ArchiveEnds;
+}
+
+/** An operation that gives up data of a running ensemble. */
+interface Replacement extends Lineage {
+  /** The ensemble's identity before. Members whose volumes have it start empty. */
+  readonly lostUid: string;
+  /** The last transaction of the data that the ensemble continues with. */
   readonly zxid: bigint;
   /** The last known zxids of the other members, by ascending id; null if a zxid is unknown. */
   readonly others: readonly { readonly sid: number; readonly zxid: bigint | null }[];
 }
+
+/** The ensemble continues with the data of one member. */
+export interface QuorumRecovery extends Replacement {
+  readonly operation: "quorumRecovery";
+  readonly survivor: number;
+}
+
+/** The voters have archived data from `source` on their volumes, and switch to it together. */
+interface StagedRestore extends Replacement {
+  readonly operation: "stagedRestore";
+  readonly source: string;
+  /** The voters, and the highest epoch before the restore. */
+  readonly staged: { readonly voters: readonly number[]; readonly epoch: number };
+}
+
+/** All members stop, and `survivor` gets archived data from `source` when it starts. */
+interface UnstagedRestore extends Replacement {
+  readonly operation: "unstagedRestore";
+  readonly source: string;
+  readonly survivor: number;
+}
+
+/** The first member of a new ensemble gets archived data from `source` when it starts. */
+interface Bootstrap extends Lineage {
+  readonly operation: "bootstrap";
+  readonly source: string;
+  readonly zxid: bigint;
+}
+
+/** Volumes with the identity `lostUid` of another `Ensemble` keep their data under a new one. */
+interface Copy extends Lineage {
+  readonly operation: "copy";
+  readonly lostUid: string;
+  readonly copiedFrom: CopySource;
+}
+
+/** The operation that gave an ensemble a new identity, as it was recorded. */
+export type RecordedRecovery = QuorumRecovery | StagedRestore | UnstagedRestore | Bootstrap | Copy;
 
 /** A recovery or a restore, and the identity that it gave the ensemble. */
 export interface Renewal {
@@ -353,13 +391,6 @@ export interface ObservedMember {
   readonly settingsDigest?: string | undefined;
 }
 
-/** What identifies an action across retries. */
-export interface ActionName {
-  readonly kind: string;
-  readonly sid?: number;
-  readonly reason?: string;
-}
-
 export interface EnsembleObserved {
   readonly recorded: Recorded;
   readonly children: ObservedChildren;
@@ -374,12 +405,12 @@ export interface EnsembleObserved {
   readonly isDownForLong?: boolean;
   /** Leadership transfers that failed in a row under the present leader. */
   readonly failedHandOvers: number;
-  /** The moves that this operator has asked for by itself. @default 0 */
+  /** The moves that the operator has asked for by itself. @default 0 */
   readonly ownMoves?: number;
   /** Whether a voter was restarted lately to spread the voters. @default false */
   readonly hasJustSpread?: boolean;
   /** Whether an action cannot be taken now, usually because it has just failed. @default none */
-  readonly isBlocked?: (action: ActionName) => boolean;
+  readonly isBlocked?: (action: EnsembleAction) => boolean;
   /** What can be imported; null once anything was created, or if no import is requested. */
   readonly importable: ImportReading | null;
   /** Absent if the ensemble neither has TLS nor will get it. */

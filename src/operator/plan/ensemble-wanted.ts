@@ -3,6 +3,7 @@
  * one of them: the adapter builds the pods, and reports which of them are out of date.
  */
 import type { ClientTlsRules } from "../api/spec-schema.ts";
+import type { ArchiveEnds } from "./ensemble-observed.ts";
 
 /** The policy for volumes that no member uses any more. */
 export type Retention = "Retain" | "Delete";
@@ -28,6 +29,21 @@ export interface OfferedRestore {
   readonly zxid: bigint;
   /** The identity of the ensemble whose data it replaces; null for a new ensemble. */
   readonly ensembleUid: string | null;
+  /** For a new ensemble, absent until a member has asked for this data. */
+  readonly archiveEnds?: ArchiveEnds | undefined;
+  /** The id of the first voter in the archive, if that is of this `Ensemble`. @default 1 */
+  readonly firstSid?: number | undefined;
+}
+
+/** Why a new ensemble gets no first data until the user acts. */
+export interface RefusedRestore {
+  readonly problem: string;
+}
+
+export function isOffered(
+  restore: OfferedRestore | RefusedRestore | string | null | undefined,
+): restore is OfferedRestore {
+  return typeof restore === "object" && restore !== null && "source" in restore;
 }
 
 export interface WantedTls {
@@ -63,8 +79,8 @@ export interface EnsembleWanted {
     /** Whether those servers leave once all members have joined. */
     readonly takesOver: boolean;
   } | null;
-  /** `awaited` or `refused` while a new ensemble lacks its first data. @default null, for none */
-  readonly restore?: OfferedRestore | "awaited" | "refused" | null;
+  /** `awaited` while a new ensemble lacks its first data. @default null, for none */
+  readonly restore?: OfferedRestore | RefusedRestore | "awaited" | null;
   /** Null while there is nothing to recover. */
   readonly recovery: RecoveryConsent | null;
   /** The time after which a member on a lost node is replaced. @default null, for never */

@@ -7,8 +7,8 @@
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Sizes } from "./ensemble-observed.ts";
 import { planAdoption, planMarking } from "./adopt.ts";
+import { planRestoreBootstrap } from "./bootstrap.ts";
 import { hasQuorum, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
-import { planRestoreBootstrap } from "./restore.ts";
 
 const FIRST_SID = 1;
 

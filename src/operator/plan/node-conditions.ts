@@ -51,11 +51,20 @@ function describeOutlook(
   }
 }
 
+/** Whether the quorum depends on one node or zone. */
+export function isCrowded(view: EnsembleView): boolean {
+  return findCriticalDomain(view, knownVoters(view)) !== null;
+}
+
+function knownVoters({ observed }: EnsembleView): ObservedMember[] {
+  const sids = observed.committed?.voters ?? recordedVoters(observed.recorded);
+  return sids.map((sid) => memberOf(observed, sid));
+}
+
 /** Returns the fact for the condition FaultTolerant. */
 export function describeTolerance(view: EnsembleView): ConditionFact<"FaultTolerant"> {
-  const { observed, wanted } = view;
-  const sids = observed.committed?.voters ?? recordedVoters(observed.recorded);
-  const voters = sids.map((sid) => memberOf(observed, sid));
+  const { wanted } = view;
+  const voters = knownVoters(view);
   if (voters.length < VOTERS_MIN) {
     return { reason: "TooFewVoters", message: "Fewer than three voters tolerate no failure" };
   }

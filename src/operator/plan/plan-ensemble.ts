@@ -27,6 +27,7 @@
  * 12. An action that keeps failing holds up only the steps that depend on it.
  */
 import { findUnmarked, planRenewalMark } from "./adopt.ts";
+import { planFirstData, planLateArchive, planRefusal } from "./bootstrap.ts";
 import { planCertificates } from "./certificates.ts";
 import { planChildren, planSizes } from "./children.ts";
 import { planCopy, planCopyCertificates } from "./copy.ts";
@@ -67,6 +68,7 @@ type Part = (view: EnsembleView) => EnsembleStep | null;
 /** The parts for each phase, in the order of their priority: the first step is the one to take. */
 const FORMING: readonly Part[] = [
   planFormed,
+  planLateArchive,
   planChildren,
   planClaimGrowth,
   planClaimTemplates,
@@ -74,6 +76,7 @@ const FORMING: readonly Part[] = [
   planHibernation,
   planSizes,
   planReplacement,
+  planRefusal,
   planFormation,
 ];
 const IMPORTING: readonly Part[] = [
@@ -97,6 +100,7 @@ const IMPORTING: readonly Part[] = [
 const RECOVERING: readonly Part[] = [
   planRecovered,
   planRestore,
+  planFirstData,
   planRecovery,
   planRenewalMark,
   planStop,
@@ -108,6 +112,7 @@ const RECOVERING: readonly Part[] = [
   planUnboundClaims,
   planFailedPod,
   planFencedPod,
+  planRefusal,
   planSurvivor,
 ];
 const RUNNING: readonly Part[] = [

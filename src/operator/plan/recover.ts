@@ -13,7 +13,8 @@ import type { ReasonOf } from "../api/conditions.ts";
 import { planMarking } from "./adopt.ts";
 import { describeCopy } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
+import type { ObservedMember, QuorumRecovery, Recorded } from "./ensemble-observed.ts";
+import type { RecordedRecovery } from "./ensemble-observed.ts";
 import {
   hasQuorum,
   isToHibernate,
@@ -25,7 +26,7 @@ import {
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { RecoveryConsent } from "./ensemble-wanted.ts";
 import { isKnown, lastZxidOf } from "./last-zxid.ts";
-import { isCopy, isCopying } from "./record.ts";
+import { isCopying, lostUidOf, sourceOf, survivorOf } from "./record.ts";
 import { describeRestore } from "./restore.ts";
 
 /** The reason and message of the condition Recovered. */
@@ -43,7 +44,7 @@ export function describeRecovery(view: EnsembleView): RecoveryFact | null {
   if (phase === "Recovering" && recovery !== null && !isAsked) {
     return { reason: "Recovering", message: describeLoss(recovery) };
   }
-  if (recovery !== null && (consent === null || consent.ensembleUid === recovery.lostUid)) {
+  if (recovery !== null && (consent === null || consent.ensembleUid === lostUidOf(recovery))) {
     return { reason: "Recovered", message: describeLoss(recovery) };
   }
   return consent === null ? null : (findObstacle(view, consent) ?? describeOffer(view, consent));
@@ -61,7 +62,7 @@ export function planRecovery(view: EnsembleView): EnsembleStep | null {
 /** Stops all pods from before the recovery; null when none is left, or members only switch. */
 export function planStop({ observed }: EnsembleView): EnsembleStep | null {
   const { children, members, recorded } = observed;
-  if (recorded.recovery?.staged !== undefined) return null;
+  if (recorded.recovery?.operation === "stagedRestore") return null;
   const progress = progressOf(recorded);
   const isStopped = children.sizes.members === 0 && children.sizes.observers === 0;
   const next = isCopying(recorded) ? "the copy starts" : "one restarts as the only voter";
@@ -88,12 +89,14 @@ export function planStop({ observed }: EnsembleView): EnsembleStep | null {
 /** Waits for the survivor to serve, or for the members that switch to restored data. */
 export function planSurvivor({ observed }: EnsembleView): EnsembleStep {
   const { recorded } = observed;
-  const { survivor = "none", staged } = recorded.recovery ?? {};
+  const { recovery, firstSid } = recorded;
   const awaited = isCopying(recorded)
     ? "a quorum of the copied volumes"
-    : `member ${survivor} to start as the only voter`;
+    : `member ${recovery ? survivorOf(recovery, firstSid) : firstSid} to start as the only voter`;
   const reason =
-    staged === undefined ? `Waiting for ${awaited}` : describeSwitch(observed, staged.voters);
+    recovery?.operation === "stagedRestore"
+      ? describeSwitch(observed, recovery.staged.voters)
+      : `Waiting for ${awaited}`;
   return { action: { kind: "wait" }, reason, progress: progressOf(recorded) };
 }
 
@@ -113,20 +116,20 @@ function describeSwitch(observed: EnsembleView["observed"], voters: readonly num
 /** Records that the survivor serves. Its volume is marked with the new identity first. */
 export function planRecovered(view: EnsembleView): EnsembleStep | null {
   const { recorded } = view.observed;
-  const { ensembleUid, recovery } = recorded;
+  const { ensembleUid, recovery, firstSid } = recorded;
   if (!hasQuorum(view) || view.leader?.report?.ensembleUid !== ensembleUid) return null;
   const marking = planMarking(view, progressOf(recorded));
   if (marking !== null) return marking;
   const reason =
-    recovery?.staged === undefined && !isCopy(recovery)
-      ? `Member ${recovery?.survivor ?? "none"} is serving, and the others join it one by one`
-      : `A quorum is serving the ${isCopy(recovery) ? "copied" : "restored"} data`;
+    recovery === null || recovery.operation === "copy" || recovery.operation === "stagedRestore"
+      ? `A quorum is serving the ${isCopying(recorded) ? "copied" : "restored"} data`
+      : `Member ${survivorOf(recovery, firstSid)} is serving, and the others join it one by one`;
   return { action: { kind: "recordRunning" }, reason, progress: progressOf(recorded) };
 }
 
 /** Returns what the user sees while the ensemble gets the data of one member or of an archive. */
 function progressOf({ recovery }: Recorded): EnsembleStep["progress"] {
-  return recovery?.source === undefined ? "Recovering" : "Restoring";
+  return sourceOf(recovery) === null ? "Recovering" : "Restoring";
 }
 
 /** Returns why a consent cannot be followed; null if at most its acceptance of loss is missing. */
@@ -231,18 +234,18 @@ function describeOffer(view: EnsembleView, consent: RecoveryConsent): RecoveryFa
 function recoveryOf(
   { observed }: EnsembleView,
   { survivor, ensembleUid, zxid }: RecoveryConsent,
-): RecordedRecovery {
+): QuorumRecovery {
   const sids = sidsOf(observed.recorded.sizes, observed.recorded.firstSid);
   const others = sids
     .filter((sid) => sid !== survivor)
     .map((sid) => ({ sid, zxid: lastZxidOf(memberOf(observed, sid)) }));
-  return { survivor, lostUid: ensembleUid, zxid, others };
+  return { operation: "quorumRecovery", survivor, lostUid: ensembleUid, zxid, others };
 }
 
 function describeLoss(recovery: RecordedRecovery): string {
-  if (recovery.source !== undefined) return describeRestore(recovery);
-  const { survivor, zxid, others, copiedFrom } = recovery;
-  if (copiedFrom !== undefined && isCopy(recovery)) return describeCopy(copiedFrom);
+  if (recovery.operation === "copy") return describeCopy(recovery.copiedFrom);
+  if (recovery.operation !== "quorumRecovery") return describeRestore(recovery);
+  const { survivor, zxid, others } = recovery;
   const known = others.map(
     (other) => `member ${other.sid} ${other.zxid === null ? "unknown" : formatHex(other.zxid)}`,
   );

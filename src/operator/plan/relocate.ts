@@ -69,7 +69,7 @@ export function planUnboundClaims(view: EnsembleView): EnsembleStep | null {
 
 /** Ends the fenced pods that a switch to restored data would wait for in vain. */
 export function planFencedPod(view: EnsembleView): EnsembleStep | null {
-  if (view.observed.recorded.recovery?.staged === undefined) return null;
+  if (view.observed.recorded.recovery?.operation !== "stagedRestore") return null;
   for (const member of view.observed.members) {
     // The restored data is on the present volume, so a recall does not matter any more.
     const step = isVolumeTerminating(member) ? null : planReturn(view, member);

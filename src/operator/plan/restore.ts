@@ -1,6 +1,5 @@
 /**
- * Restores an ensemble to a point in time, or bootstraps a new ensemble from one
- * (decision 0018).
+ * Restores an ensemble to a point in time (decision 0018).
  *
  * The voters first stage the data on their volumes, while they serve. Until a majority has it, the
  * restore can be cancelled. Then the ensemble gets a new identity, and each member switches by
@@ -10,7 +9,7 @@
 import { isMajority } from "../../base/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ObservedMember, Recorded, RecordedRecovery } from "./ensemble-observed.ts";
+import type { ObservedMember, RecordedRecovery } from "./ensemble-observed.ts";
 import {
   isCaughtUp,
   isHealthy,
@@ -22,9 +21,10 @@ import {
   sidsOf,
   type EnsembleView,
 } from "./ensemble-view.ts";
-import type { OfferedRestore } from "./ensemble-wanted.ts";
+import { isOffered, type OfferedRestore } from "./ensemble-wanted.ts";
 import { lastZxidOf } from "./last-zxid.ts";
-import { NO_IDENTITY, awaitsFirstData } from "./record.ts";
+
+type AcceptedRestore = OfferedRestore & { readonly ensembleUid: string };
 
 /** Returns the next step of a restore; null if there is none, or it waits for members. */
 export function planRestore(view: EnsembleView): EnsembleStep | null {
@@ -32,7 +32,7 @@ export function planRestore(view: EnsembleView): EnsembleStep | null {
   const { staging = null } = recorded;
   const restore = acceptedRestore(view);
   if (restore === null) {
-    if (staging === null) return planOtherSource(view);
+    if (staging === null) return null;
     const reason = "The restore was cancelled, or its data is no longer offered";
     return { action: { kind: "recordStaging", offer: null }, reason, progress: "Restoring" };
   }
@@ -69,11 +69,11 @@ export function describeStaging(view: EnsembleView): string | null {
 }
 
 /** Returns the data that replaces this ensemble's; null without the user's consent. */
-function acceptedRestore(view: EnsembleView): OfferedRestore | null {
-  const { restore = null } = view.wanted;
+function acceptedRestore(view: EnsembleView): AcceptedRestore | null {
+  const { restore } = view.wanted;
   const { ensembleUid } = view.observed.recorded;
-  if (restore === null || typeof restore === "string" || isToHibernate(view)) return null;
-  return ensembleUid !== null && restore.ensembleUid === ensembleUid ? restore : null;
+  if (ensembleUid === null || !isOffered(restore) || isToHibernate(view)) return null;
+  return restore.ensembleUid === ensembleUid ? { ...restore, ensembleUid } : null;
 }
 
 /**
@@ -126,7 +126,7 @@ function hasTriedSettings({ report, settingsDigest }: ObservedMember): boolean {
 
 function switchOver(
   view: EnsembleView,
-  restore: OfferedRestore,
+  restore: AcceptedRestore,
   members: readonly ObservedMember[],
 ): EnsembleStep {
   const voters = members.map(({ sid }) => sid);
@@ -136,14 +136,20 @@ function switchOver(
     zxidEpoch(lastZxidOf(member) ?? 0n),
   ]);
   const staged = { voters, epoch: Math.max(0, ...epochs) };
-  return replaceData({ ...recoveryOf(view, restore, Math.min(...voters)), staged });
+  const loss = lossOf(view, restore, Math.min(...voters));
+  return replaceData({ operation: "stagedRestore", ...loss, staged });
 }
 
-function beginAlone(view: EnsembleView, restore: OfferedRestore): EnsembleStep {
+function beginAlone(view: EnsembleView, restore: AcceptedRestore): EnsembleStep {
   const { observed } = view;
   const { recorded } = observed;
   const first = recordedVoters(recorded).find((sid) => canBegin(memberOf(observed, sid)));
-  return replaceData(recoveryOf(view, restore, first ?? recorded.firstSid));
+  const survivor = first ?? recorded.firstSid;
+  return replaceData({
+    operation: "unstagedRestore",
+    survivor,
+    ...lossOf(view, restore, survivor),
+  });
 }
 
 /** Whether a member runs and has a volume, so that its pod will probably start again. */
@@ -152,45 +158,17 @@ function canBegin({ pod, claims }: ObservedMember): boolean {
   return isRunning && claims.every(({ state }) => state === "bound");
 }
 
-function recoveryOf(
-  { observed }: EnsembleView,
-  { source, zxid, ensembleUid }: OfferedRestore,
-  survivor: number,
-): RecordedRecovery {
+function lossOf({ observed }: EnsembleView, restore: AcceptedRestore, first: number) {
+  const { source, zxid, ensembleUid: lostUid, archiveEnds } = restore;
   const { sizes, firstSid } = observed.recorded;
-  const sids = sidsOf(sizes, firstSid).filter((sid) => sid !== survivor);
+  const sids = sidsOf(sizes, firstSid).filter((sid) => sid !== first);
   const others = sids.map((sid) => ({ sid, zxid: lastZxidOf(memberOf(observed, sid)) }));
-  return { survivor, lostUid: ensembleUid ?? NO_IDENTITY, zxid, others, source };
+  return { lostUid, zxid, others, source, ...(archiveEnds && { archiveEnds }) };
 }
 
-function replaceData(recovery: RecordedRecovery, sizes?: Recorded["sizes"]): EnsembleStep {
-  const action = { kind: "recordRecovery", ...recovery, ...(sizes && { sizes }) } as const;
+function replaceData(recovery: Extract<RecordedRecovery, { source: string }>): EnsembleStep {
+  const action = { kind: "recordRecovery", ...recovery } as const;
   return { action, reason: describeRestore(recovery), progress: "Restoring" };
-}
-
-/** Returns the first step of a new ensemble that begins with a backup; null for any other. */
-export function planRestoreBootstrap(view: EnsembleView): EnsembleStep | null {
-  const { restore = null, replicas, isHibernated } = view.wanted;
-  if (restore === null || isHibernated) return null;
-  if (restore === "refused") {
-    const reason = "The bootstrap restore was rejected: see this ensemble's EnsembleRestore";
-    return { action: { kind: "wait" }, reason, progress: "RestoreRefused" };
-  }
-  if (restore === "awaited") {
-    const reason = "Waiting for the backup data: see this ensemble's EnsembleRestore";
-    return { action: { kind: "wait" }, reason, progress: "Restoring" };
-  }
-  if (restore.ensembleUid !== null) return null;
-  return replaceData(recoveryOf(view, restore, 1), { members: replicas, observers: 0 });
-}
-
-/** Points the first member of a new ensemble to the restore that has replaced a deleted one. */
-function planOtherSource(view: EnsembleView): EnsembleStep | null {
-  const { restore = null } = view.wanted;
-  const { recorded } = view.observed;
-  if (restore === null || typeof restore === "string" || restore.ensembleUid !== null) return null;
-  if (!awaitsFirstData(recorded) || restore.source === recorded.recovery?.source) return null;
-  return replaceData(recoveryOf(view, restore, 1));
 }
 
 /** Replaces a pod that cannot take part in a switch, if the spec has changed since. */
@@ -211,6 +189,6 @@ export function planFailedPod(view: EnsembleView): EnsembleStep | null {
 }
 
 /** Describes the data that the members get. */
-export function describeRestore({ zxid }: Pick<RecordedRecovery, "zxid">): string {
+export function describeRestore({ zxid }: { readonly zxid: bigint }): string {
   return `All members are restored from an archive to ${formatHex(zxid)}`;
 }

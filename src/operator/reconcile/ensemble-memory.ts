@@ -3,11 +3,13 @@
  * moment: it only saves calls and counts failures, and safety never depends on it.
  */
 import type { KubeObject } from "../../kube/index.ts";
+import type { EnsembleStatus } from "../api/status-schema.ts";
 import { SecretCache } from "../certificates/secret-cache.ts";
 import { FailedHandOvers, MembershipCache } from "../members/index.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import type { DeferredChild } from "./children/child-error.ts";
+import type { Subject } from "./children/live-children.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import { KeptVolumes } from "./children/kept-volumes.ts";
 import { FailedActions } from "./failed-actions.ts";
@@ -34,8 +36,6 @@ export interface EnsembleMemory {
   /** The members whose alerts the condition Healthy reports. */
   alertingSids: readonly number[];
   readonly failedHandOvers: FailedHandOvers;
-  /** The moves that the operator has asked for by itself. */
-  ownMoves: number;
   readonly keptVolumes: KeptVolumes;
   readonly membership: MembershipCache;
   /** Since when no quorum has served, by the monotonic clock; null while a quorum serves. */
@@ -56,10 +56,10 @@ export interface EnsembleMemory {
   readonly failedActions: FailedActions;
   /** The generation that was last reconciled. */
   generation: unknown;
-  /** The last restart to spread the voters, and the pause after it; null once they are spread. */
-  spread: { readonly atMs: number; readonly pauseMs: number } | null;
   /** How many releases the installed CRD is assumed to be behind, and until when. */
   oldCrd: { readonly age: number; readonly untilMs: number };
+  /** The records that such a CRD has no fields for. */
+  unstored: EnsembleStatus;
 }
 
 /** The memories of all ensembles, by key. */
@@ -82,7 +82,6 @@ export class EnsembleMemories {
       failingSinceMs: null,
       alertingSids: [],
       failedHandOvers: new FailedHandOvers(),
-      ownMoves: 0,
       keptVolumes: new KeptVolumes(),
       membership: new MembershipCache(),
       quorumMissedSinceMs: null,
@@ -95,7 +94,7 @@ export class EnsembleMemories {
       gate: new SpecGate(),
       failedActions: new FailedActions(),
       generation: null,
-      spread: null,
+      unstored: {},
       oldCrd: { age: 0, untilMs: -Infinity },
     };
     this.#byKey.set(key, memory);
@@ -119,6 +118,13 @@ export function newestOf(cached: KubeObject, memory: EnsembleMemory): KubeObject
   if (written.older.has(cached.metadata.resourceVersion)) return written.object;
   memory.written = null;
   return cached;
+}
+
+/** Returns the subject as if its status had the records that the CRD could not store. */
+export function withUnstored(subject: Subject, { unstored }: EnsembleMemory): Subject {
+  const { status } = subject.ensemble;
+  const ensemble = { ...subject.ensemble, status: status && { ...unstored, ...status } };
+  return { ...subject, ensemble };
 }
 
 /** Remembers that a write of this operator turned `before` into `after`. */

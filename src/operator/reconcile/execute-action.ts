@@ -12,6 +12,7 @@ import type { AppliedChildren } from "../objects/applied-children.ts";
 import { putChild } from "../objects/child-writer.ts";
 import { removeFinalizer } from "../objects/finalizer.ts";
 import { MARK_MANAGER, MOVE } from "../objects/resources.ts";
+import { isSpreading, type RecordAction } from "../plan/action-traits.ts";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
 import type { Component, Sizes } from "../plan/ensemble-observed.ts";
 import { memberOf } from "../plan/ensemble-view.ts";
@@ -45,7 +46,7 @@ export interface ExecuteOptions {
 /** Actions that are carried out here. The others only record something, or do nothing. */
 export type ExternalAction = Exclude<
   EnsembleAction,
-  { readonly kind: `record${string}` | "wait" | "none" }
+  RecordAction | { readonly kind: "wait" | "none" }
 >;
 
 /**
@@ -162,10 +163,6 @@ async function resize(
       await putChild(child, live.configMap, options);
     }
   }
-}
-
-export function isSpreading(action: EnsembleAction): boolean {
-  return action.kind === "deletePod" && action.reason === "VotersColocated";
 }
 
 /** Only the disruption budget orders this restart with a concurrent drain. */

@@ -1,8 +1,7 @@
 /** Backs off from each failing action separately, so that the planner can take other steps. */
+import { isAuxiliary } from "../plan/action-traits.ts";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
-import type { ActionName } from "../plan/ensemble-observed.ts";
 import type { ChildError } from "./children/child-error.ts";
-import { isSpreading } from "./execute-action.ts";
 
 /** By consecutive failures. Single conflicts are normal, so the first retries are immediate. */
 const BACKOFFS_MS = [0, 0, 3000, 6000, 12_000];
@@ -10,9 +9,6 @@ const BACKOFF_MS_MAX = 30_000;
 
 /** Consecutive failures after which a retriable error is reported in the status. */
 const PERSISTENT_FAILURES = 6;
-
-/** The ensemble can match its spec without these, so their failures only cause Events. */
-const AUXILIARY: readonly EnsembleAction["kind"][] = ["placeProbe", "markClaim"];
 
 export class FailedActions {
   readonly #byKey = new Map<string, { count: number; untilMs: number; error: ChildError | null }>();
@@ -22,15 +18,14 @@ export class FailedActions {
     return [...this.#byKey.values()].find(({ error }) => error !== null)?.error ?? null;
   }
 
-  isBlocked(action: ActionName, nowMs: number): boolean {
+  isBlocked(action: EnsembleAction, nowMs: number): boolean {
     return nowMs < (this.#byKey.get(keyOf(action))?.untilMs ?? -Infinity);
   }
 
   add(action: EnsembleAction, error: ChildError | null, isRetriable: boolean, nowMs: number): void {
     const count = (this.#byKey.get(keyOf(action))?.count ?? 0) + 1;
     const untilMs = nowMs + (BACKOFFS_MS[count - 1] ?? BACKOFF_MS_MAX);
-    const isAuxiliary = AUXILIARY.includes(action.kind) || isSpreading(action);
-    const isQuiet = isAuxiliary || (isRetriable && count < PERSISTENT_FAILURES);
+    const isQuiet = isAuxiliary(action) || (isRetriable && count < PERSISTENT_FAILURES);
     this.#byKey.set(keyOf(action), { count, untilMs, error: isQuiet ? null : error });
   }
 
@@ -44,6 +39,6 @@ export class FailedActions {
   }
 }
 
-function keyOf({ kind, sid = 0 }: ActionName): string {
-  return `${kind} ${sid}`;
+function keyOf(action: EnsembleAction): string {
+  return `${action.kind} ${"sid" in action ? action.sid : 0}`;
 }

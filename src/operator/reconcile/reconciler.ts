@@ -12,34 +12,34 @@ import type { Ensemble } from "../api/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
+import type { OtherOperators } from "../objects/other-operators.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
+import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
 import { OperatorError } from "../operator-error.ts";
-import type { EnsembleStep } from "../plan/ensemble-action.ts";
-import type { ActionName } from "../plan/ensemble-observed.ts";
+import { isRecording, needsSpec } from "../plan/action-traits.ts";
+import type { EnsembleAction, EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
 import { planEnsemble } from "../plan/index.ts";
-import { describeTolerance } from "../plan/node-conditions.ts";
-import { isCopy, readRecord } from "../plan/record.ts";
+import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
-import { executeAction, isSpreading, type ExternalAction } from "./execute-action.ts";
+import { executeAction, type ExternalAction } from "./execute-action.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
 import { syncOptional } from "./children/optional-children.ts";
 import { labelCopies } from "./children/volumes.ts";
-import { releaseWithNamespace } from "./terminating-namespace.ts";
 import {
   EnsembleMemories,
   isInFailoverGrace,
   newestOf,
   rememberWrite,
+  withUnstored,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
 import { NodeCache } from "./observe/node-cache.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
-import { OtherOperators } from "./observe/other-operators.ts";
 import { describeAction, describeFailure } from "./status/action-events.ts";
 import { StatusWriter } from "./status/status-writer.ts";
 import { wantedOf } from "./wanted.ts";
@@ -64,16 +64,6 @@ const FAST_POLL_WINDOW_MS = 120_000;
 /** Delay while everything is as wanted. Each check asks the members, but not the API server. */
 const IDLE_MS = 15_000;
 
-/** The scheduler may choose the same node again, so each attempt quadruples this pause. */
-const SPREAD_PAUSE_MS = 60_000;
-
-/** The actions, and reasons to delete a pod, that would put a spec into effect. */
-const SPEC_CHANGES: ReadonlySet<string> = new Set([
-  ...["applyChildren", "resizeStatefulSet", "orphanPods", "growClaim", "OutOfDate"],
-  ...["recordSizes", "recordTls", "recordSasl", "recordStaging", "recordRecovery"],
-  ...["addMember", "removeMember", "takeOver"],
-]);
-
 /** The dependencies and settings of a reconciler. */
 export interface ReconcilerOptions {
   readonly client: KubeClient;
@@ -93,6 +83,7 @@ export interface ReconcilerOptions {
   readonly namespaces: readonly string[];
   /** The lease for leader election, as `namespace/name`; null if there is no election. */
   readonly lease: string | null;
+  readonly others: OtherOperators;
   /** Whether this operator may write at this moment. */
   readonly mayAct: () => boolean;
   /** Returns the archived data that is ready for an `Ensemble`. @default none */
@@ -105,14 +96,12 @@ export class Reconciler {
   readonly #logger: Logger;
   readonly #statuses: StatusWriter;
   readonly #memories = new EnsembleMemories();
-  readonly #others: OtherOperators;
   readonly #nodes: NodeCache;
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#logger = options.logger;
     this.#statuses = new StatusWriter(options);
-    this.#others = new OtherOperators(options);
     this.#nodes = new NodeCache(options);
   }
 
@@ -128,7 +117,7 @@ export class Reconciler {
     const isReleased = isBeingDeleted(object) && !hasFinalizer(object);
     if (isReleased) return {};
     try {
-      const other = await this.#others.find(object);
+      const other = await this.#options.others.find(object);
       if (other !== null) return this.#leaveTo(other, object, memory);
       memory.managedBy = null;
       memory.gate.expire(this.#options.timers.monotonicMs());
@@ -138,10 +127,10 @@ export class Reconciler {
     } catch (error) {
       if (isTaken(error) || isRefused(error)) return this.#stall(object, error, memory);
       if (this.#mayHaveLostRole(error) && this.#options.mayAct()) {
-        if (await releaseWithNamespace(this.#options.client, object)) return {};
+        if (await releaseWithNamespace(this.#options.client, ENSEMBLE, object)) return {};
       }
       if (!isConflict(error)) {
-        await this.#statuses.noteFailure(newestOf(cached, memory), memory);
+        await this.#statuses.noteFailure(newestOf(cached, memory), error, memory);
         throw error;
       }
       this.#logger.debug("Conflicting change; retrying", { ensemble: key, error });
@@ -200,7 +189,7 @@ export class Reconciler {
   ): Promise<WorkResult> {
     const { object, ensemble } = observation;
     const isBeginning = observation.observed.recorded.phase === null;
-    if (isBeginning && step.action.kind.startsWith("record")) {
+    if (isBeginning && isRecording(step.action)) {
       const owner = { ensemble, uid: object.metadata.uid };
       await assertNamesFree(this.#options.client, owner);
     }
@@ -211,11 +200,9 @@ export class Reconciler {
       // This also happens while the leadership changes: no reason to act or to raise an alarm.
       return { requeueAfterMs: AFTER_CONFLICT_MS };
     }
-    const isCrowded = describeTolerance(view).reason.startsWith("Majority");
-    if (step.progress === "AsWanted" && !isCrowded) memory.spread = null;
     if (isManaged(observation)) {
       this.#assertLeader();
-      if (step.action.kind === "recordRecovery" && isCopy(step.action)) {
+      if (step.action.kind === "recordRecovery" && step.action.operation === "copy") {
         await labelCopies(ensemble, observation.observed.members, this.#options.client);
       }
       await syncOptional(observation, memory, this.#options);
@@ -281,16 +268,14 @@ export class Reconciler {
     signal: AbortSignal,
   ): Promise<Observation> {
     const { cached, fresh, timers } = this.#options;
-    const { failedHandOvers, applied, refusals, keptVolumes, ownMoves, spread } = memory;
-    const hasJustSpread = spread !== null && startMs - spread.atMs < spread.pauseMs;
+    const { failedHandOvers, applied, refusals, keptVolumes } = memory;
     const { allowsOnlyRepairs = false } = subject.rejection ?? {};
-    const isBlocked = (action: ActionName): boolean =>
-      memory.failedActions.isBlocked(action, startMs) ||
-      (allowsOnlyRepairs && SPEC_CHANGES.has(action.reason ?? action.kind));
+    const isBlocked = (action: EnsembleAction): boolean =>
+      memory.failedActions.isBlocked(action, startMs) || (allowsOnlyRepairs && needsSpec(action));
     const options: ObserveOptions = {
       ...this.#options,
       ...{ applied, refusals, keptVolumes },
-      history: { ownMoves, hasJustSpread, isBlocked },
+      isBlocked,
       reader: isFresh ? fresh : cached,
       nodes: this.#nodes,
       isFresh,
@@ -302,7 +287,7 @@ export class Reconciler {
       },
       wallMs: timers.wallMs(),
     };
-    const observation = await observe(subject, options, signal);
+    const observation = await observe(withUnstored(subject, memory), options, signal);
     memory.membership.note(observation.observed);
     return observation;
   }
@@ -314,6 +299,11 @@ export class Reconciler {
     signal: AbortSignal,
   ): Promise<WorkResult> {
     const { action } = step;
+    if (isRecording(action)) {
+      // The record was written with the status.
+      this.#record(observation.object, describeAction(observation.ensemble, step));
+      return { requeueAfterMs: AFTER_ACTION_MS };
+    }
     switch (action.kind) {
       case "none":
         memory.waitingSinceMs = null;
@@ -322,18 +312,6 @@ export class Reconciler {
         // The login may be the reason to wait, and may have changed by the next attempt.
         memory.importLogin = null;
         return { requeueAfterMs: this.#pollMs(memory) };
-      case "recordForming":
-      case "recordAdopted":
-      case "recordImporting":
-      case "recordStaging":
-      case "recordRecovery":
-      case "recordRunning":
-      case "recordSizes":
-      case "recordSasl":
-      case "recordTls":
-        // The record was written with the status.
-        this.#record(observation.object, describeAction(observation.ensemble, step));
-        return { requeueAfterMs: AFTER_ACTION_MS };
       default:
         memory.waitingSinceMs = null;
         return this.#execute(observation, { ...step, action }, memory, signal);
@@ -352,10 +330,6 @@ export class Reconciler {
     const logger = this.#logger.child({ ensemble: `${namespace}/${name}` });
     this.#assertLeader();
     logger.info("Action", { action, reason });
-    if (isSpreading(action)) {
-      const pauseMs = memory.spread === null ? SPREAD_PAUSE_MS : memory.spread.pauseMs * 4;
-      memory.spread = { atMs: timers.monotonicMs(), pauseMs };
-    }
     try {
       const options = { ...memory, client, members, wallMs: timers.wallMs() };
       await executeAction(action, observation, options, signal);
@@ -376,7 +350,6 @@ export class Reconciler {
       return { requeueAfterMs: AFTER_REFUSAL_MS };
     }
     memory.failedActions.delete(action);
-    if (action.kind === "requestMove") memory.ownMoves += 1;
     this.#record(observation.object, describeAction(observation.ensemble, step));
     return { requeueAfterMs: AFTER_ACTION_MS };
   }

@@ -1,5 +1,4 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
-import { isRecord } from "../../base/index.ts";
 import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
@@ -24,25 +23,12 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
       (problem) => `spec.podTemplate.${problem}`,
     ),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
-    ...findAffinityProblems(ensemble),
     ...findResourceProblems(ensemble),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),
   ];
-}
-
-/** Checks the lists that the operator reads before the API server has validated them. */
-function findAffinityProblems({ spec }: Ensemble): string[] {
-  const required = "requiredDuringSchedulingIgnoredDuringExecution";
-  const read = (value: unknown, key: string): unknown => (isRecord(value) ? value[key] : undefined);
-  return [`podAntiAffinity.${required}`, `nodeAffinity.${required}.nodeSelectorTerms`]
-    .filter((path) => {
-      const terms = path.split(".").reduce(read, spec.podTemplate.affinity) ?? [];
-      return !Array.isArray(terms) || !terms.every(isRecord);
-    })
-    .map((path) => `spec.podTemplate.affinity.${path}: must be a list of objects`);
 }
 
 function findResourceProblems({ spec }: Ensemble): string[] {
@@ -95,13 +81,12 @@ function findDomainProblems(ensemble: Ensemble, clusterDomain: string | null): s
 
 function findImportProblems(ensemble: Ensemble): string[] {
   const { bootstrap, config, replicas } = ensemble.spec;
-  if (bootstrap.import === undefined) return [];
   const problems: string[] = [];
   const { phase, firstSid } = readRecord(ensemble);
   if (!hasFreeIds(firstSid, replicas)) {
     problems.push(`spec.replicas: expected at most ${100 - firstSid}, because ids end at 99`);
   }
-  if (phase === "Running" || phase === "Recovering") return problems;
+  if (!bootstrap.import || phase === "Running" || phase === "Recovering") return problems;
   if (SESSION_KEY_FILE_KEY in readSettings(config))
     problems.push("spec.sessionKeySecret: must not be set before the old servers have left");
   // ClickHouse's operations are written to the log, and ZooKeeper servers could not read them.

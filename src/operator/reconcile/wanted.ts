@@ -9,7 +9,8 @@ import { askedTls, findTlsKeys } from "../desired/tls.ts";
 import { saslStepOf } from "../login-settings.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
-import type { EnsembleWanted, OfferedRestore, WantedTls } from "../plan/ensemble-wanted.ts";
+import { isOffered, type EnsembleWanted, type WantedTls } from "../plan/ensemble-wanted.ts";
+import { isBootstrapping } from "../plan/record.ts";
 import { imageOf } from "./children/desired-children.ts";
 import type { Subject } from "./children/live-children.ts";
 
@@ -49,12 +50,13 @@ function memberName(ensemble: Ensemble, sid: number): string {
 
 /** A new ensemble that begins with a backup waits for its data, whatever else is offered. */
 function wantedRestore(
-  { spec, status }: Ensemble,
+  ensemble: Ensemble,
   offered: Subject["restore"],
-): OfferedRestore | "awaited" | "refused" | null {
+): NonNullable<EnsembleWanted["restore"]> | null {
   if (offered === "empty") return null;
+  if (offered !== null && !isOffered(offered)) return isBootstrapping(ensemble) ? offered : null;
+  const { spec, status } = ensemble;
   const isBeginning = spec.bootstrap.restore !== undefined && status?.phase === undefined;
-  if (offered === "refused") return isBeginning ? offered : null;
   return !isBeginning || offered?.ensembleUid === null ? offered : "awaited";
 }
 

@@ -3,7 +3,12 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { Server } from "node:http";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
-import { offerRestored, portOf } from "../../../src/backup/restore/offer-restored.ts";
+import {
+  describeOffer,
+  fixedOffer,
+  offerRestored,
+  portOf,
+} from "../../../src/backup/restore/offer-restored.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 export const OFFERED = ["currentEpoch", "snapshot.1"];
@@ -19,14 +24,8 @@ export async function startOffer(): Promise<{ source: string; home: string }> {
     return this.listen(0, "127.0.0.1");
   });
   const restored = { zxid: 1n, timeMs: 0, nodeCount: 1 } as never;
-  const server = await offerRestored({
-    dataDir,
-    restored,
-    footprintBytes: 1,
-    archive: "zk",
-    token: "token",
-    port: 0,
-  });
+  const data = await describeOffer({ dataDir, restored, footprintBytes: 1, archive: "zk" });
+  const server = await offerRestored(fixedOffer(data), "token", 0);
   onTestFinished(() => void server.close());
   return { source: `http://127.0.0.1:${portOf(server)}/token/`, home };
 }

@@ -9,7 +9,7 @@ import {
 } from "../../../src/backup/index.ts";
 import type { RecoveryTarget } from "../../../src/backup/index.ts";
 import { prepareTree } from "../../../src/backup/restore/prepare-tree.ts";
-import { findNewestOf } from "../../../src/operator/backup/archive-lines.ts";
+import { describeBootstrap, findNewestOf } from "../../../src/operator/backup/archive-lines.ts";
 import { findRefusal, type Attempt } from "../../../src/operator/backup/refused-restores.ts";
 import { formatListing, parseListing } from "../../../src/operator/backup/store-listing.ts";
 import { decodeTxn } from "../../../src/wire/index.ts";
@@ -31,7 +31,7 @@ function setUp(hasRecords = true) {
     history.create(`/n${step}`, step);
     await history.addSegment(history.payloads.length - 1, history.payloads.length - 1);
   };
-  const start = async (name: string, continues: string[] = [], namespace = "shop") => {
+  const start = async (name: string, continues: string[] = [], namespace = "shop", ends = {}) => {
     const history = new ArchivedHistory(store, name);
     all.set(name, history);
     history.origin = {
@@ -45,7 +45,7 @@ function setUp(hasRecords = true) {
         history.tree.apply(header, txn);
       history.zxid = BigInt(step) << 32n;
       prepareTree(history.tree, history.zxid, []);
-      if (hasRecords) await recordSuccession(store, name, continues, history.timeMs);
+      if (hasRecords) await recordSuccession(store, name, continues, history.timeMs, ends);
     }
     await history.addBase();
     await write(name);
@@ -143,6 +143,82 @@ describe.each([
   });
 });
 
+describe("a recorded position", () => {
+  async function rehearsal(grows: boolean) {
+    const world = setUp();
+    await (await world.start("a")).addBase();
+    const { ends } = describeBootstrap(
+      "shop/zk",
+      await summariseHistories(world.store),
+      "a",
+      false,
+    );
+    if (grows) await world.write("a");
+    await world.start("promoted", ["a"], "shop", ends);
+    return world;
+  }
+
+  test("supersedes an archive that ends there", async () => {
+    expect(await (await rehearsal(false)).find()).toBe("promoted");
+  });
+
+  test("leaves an archive that has grown past it as another line, also for successors", async () => {
+    const { store, start, find } = await rehearsal(true);
+    await expect(find()).rejects.toThrow("[promoted, a]");
+    await start("next", ["promoted"]);
+    for (const { name } of await store.list("promoted")) await store.remove(name);
+    await expect(find()).rejects.toThrow("[next, a]");
+  });
+
+  test("is replaced by a later choice", async () => {
+    const { store, start, find } = await rehearsal(true);
+    const { ends } = describeBootstrap(
+      "shop/zk",
+      await summariseHistories(store),
+      "promoted",
+      true,
+    );
+    await start("chosen", Object.keys(ends!), "shop", ends);
+    expect(await find()).toBe("chosen");
+  });
+});
+
+test("volumes that were set back to a snapshot begin another line", async () => {
+  const { store, start, find } = setUp(false);
+  await (await start("a")).addBase();
+  await start("a~2", ["a"]);
+  await expect(find()).rejects.toThrow("[a~2, a~1]");
+  expect(describeBootstrap("shop/zk", await summariseHistories(store), "a", true).ends).toEqual({
+    a: expect.any(String) as string,
+    "a~2": expect.any(String) as string,
+  });
+});
+
+test("a bootstrap takes the first id only from an archive of its own name", async () => {
+  const members = [
+    "old:2888",
+    ...[4, 3].map((at) => `zk-${at}.zk-members.shop.svc.cluster.local:2888`),
+  ];
+  const found = { histories: [{ name: "a", members, spans: [] }], warnings: [] };
+  expect(describeBootstrap("shop/zk", found, "a", false).firstId).toBe(4);
+  expect(describeBootstrap("shop/clone", found, "a", false).firstId).toBeUndefined();
+});
+
+test("a listing that is cut off anywhere after its first line keeps its verdict", () => {
+  const histories = Array.from({ length: 36 }, (_, at) => ({
+    name: `${at}`,
+    members: [],
+    spans: [],
+  }));
+  const text = formatListing({ histories, warnings: [] }, "shop", { archive: null, message: "No" });
+  for (let length = text.indexOf("\n"); length <= text.length; length += 1) {
+    const { refusal, archives, omitted } = parseListing(text.slice(0, length))!;
+    expect([refusal?.archive, archives.length + omitted]).toEqual([null, 36]);
+  }
+  const released = '{"entries":[["a","",[]]],"omitted":1,"refusal":{"archive":"a","message":"No"}}';
+  expect(parseListing(released)).toMatchObject({ omitted: 1, refusal: { message: "No" } });
+});
+
 test("a choice is remembered, also after retention has deleted the archive it began", async () => {
   const { store, start, find } = setUp();
   await start("a");
@@ -218,7 +294,10 @@ test("a writer records only the history that is named, once, and works without i
   store.create = create;
   await backUp("zk", "old");
   await backUp("zk", "other");
-  expect(await readSuccession(store, "zk")).toEqual({ old: expect.any(Number) as number });
+  expect(await readSuccession(store, "zk")).toEqual({
+    continues: { old: expect.any(Number) as number },
+    ends: {},
+  });
 });
 
 test("a record is written although access to an earlier history is denied", async () => {
@@ -230,5 +309,5 @@ test("a record is written although access to an earlier history is denied", asyn
     return read(name);
   };
   await recordSuccession(store, "b", ["a"], 5);
-  expect(await readSuccession(store, "b")).toEqual({ a: 5 });
+  expect(await readSuccession(store, "b")).toEqual({ continues: { a: 5 }, ends: {} });
 });

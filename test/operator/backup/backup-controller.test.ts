@@ -48,6 +48,7 @@ async function open(): Promise<FakeApiServer> {
     image: "ensemble:1.0.0",
     namespaces: [],
     mayAct: () => true,
+    others: { find: () => Promise.resolve(null) },
     wake: (ensemble) => woken.push(ensemble),
     ask: (_pod, path) =>
       path in answers ? Promise.resolve(answers[path]) : Promise.reject(new Error("silent")),
@@ -829,16 +830,24 @@ test("a refused restore is retried when its key changes", async () => {
 });
 
 test.each([
-  [{ allowEmpty: true }, true, "empty"],
-  [{ allowEmpty: true }, false, "refused"],
-  [{ allowEmpty: true, zxid: "0x5" }, true, "refused"],
-  [{}, true, "refused"],
-])("a bootstrap with %o, proven absence %s, gets %s", async (fields, isAbsent, expected) => {
-  await open();
-  create("Ensemble", "next", { bootstrap: { restore: { store: "offsite", ...fields } } });
-  await refuse("next-bootstrap", isAbsent);
-  expect(offerFor("next")).toBe(expected);
-});
+  [{ allowEmpty: true }, true],
+  [{ allowEmpty: true, zxid: "0x5" }, false],
+  [{}, false],
+])(
+  "a bootstrap with %o may start empty: %s, but not if its pod refuses",
+  async (fields, mayBeEmpty) => {
+    await open();
+    create("Ensemble", "next", { bootstrap: { restore: { store: "offsite", ...fields } } });
+    await until(() => phaseOf("ensemblerestores", "next-bootstrap") === "Preparing");
+    expect(textOf("deployments", "next-bootstrap-restored").includes("--allow-empty")).toBe(
+      mayBeEmpty,
+    );
+    await refuse("next-bootstrap", true);
+    expect(offerFor("next")).toEqual({
+      problem: expect.stringContaining("was rejected") as string,
+    });
+  },
+);
 
 test("bootstrap.restore can be corrected before the start, and has no effect after it", async () => {
   const server = await open();
@@ -917,6 +926,20 @@ test.each([
   server.remove("ensemblerestores", "undo");
   await pass(20);
   expect(textOf("deployments", "zk-archiver")).toContain(flag);
+});
+
+test("a schedule reports the earlier archive of its own identity as orphaned", async () => {
+  await open();
+  answers["/status"] = { ensemble: "uid-1~2", gaps: [], lastError: null };
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  const histories = ["uid-1~1", "uid-1~2"].map((name) => ({ ...OWN, name }));
+  await endListing(0, formatListing({ histories, warnings: [] }, "default"));
+  await pass(20);
+  const { conditions } = get("ensemblebackupschedules", "zk")["status"] as { conditions: Json[] };
+  expect(conditions.at(-1)).toMatchObject({
+    status: "True",
+    message: expect.stringContaining("--archive uid-1~1"),
+  });
 });
 
 test("a bootstrap from a backup looks for later archives, and a restore in place does not", async () => {

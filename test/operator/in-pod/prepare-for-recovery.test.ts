@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { offerRestored, portOf } from "../../../src/backup/index.ts";
+import { describeOffer, fixedOffer, offerRestored, portOf } from "../../../src/backup/index.ts";
 import { nullLogger } from "../../../src/base/index.ts";
 import { EnsembleError } from "../../../src/base/errors.ts";
 import { ConfigError } from "../../../src/config/index.ts";
@@ -141,8 +141,8 @@ describe("prepareForRecovery()", () => {
     const archived = temporaryFolder();
     cpSync(fixtureFolder, join(archived, "version-2"), { recursive: true });
     const restored = { zxid: 0x100000001n, timeMs: 0, nodeCount: 1, warnings: [] };
-    const offer = { dataDir: archived, restored, archive: "old-uid", token: "secret", port: 0 };
-    const server = await offerRestored(offer);
+    const data = await describeOffer({ dataDir: archived, restored, archive: "old-uid" });
+    const server = await offerRestored(fixedOffer(data), "secret", 0);
     const source = `http://127.0.0.1:${portOf(server)}/secret/`;
     const order = `${RECOVERING}source=${source}\nearlierUids=oldest-uid\n`;
     try {

@@ -218,7 +218,14 @@ test("a pod's own fence is no decision to replace its member", () => {
 test("a switch to restored data does not wait for a pod that has fenced itself", () => {
   const observed = observedWith(3, { 3: fencing("pod-3") });
   const staged = { voters: [1, 2, 3], epoch: 1001 };
-  const recovery = { survivor: 1, lostUid: "lost", zxid: 5n, others: [], source: "a", staged };
+  const recovery = {
+    operation: "stagedRestore",
+    lostUid: "lost",
+    zxid: 5n,
+    others: [],
+    source: "a",
+    staged,
+  };
   const recorded = { ...observed.recorded, phase: "Recovering", recovery } as const;
   const renewal = { ensembleUid: recorded.ensembleUid, recovery };
   const members = observed.members.map((member) => {

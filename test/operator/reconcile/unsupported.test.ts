@@ -43,11 +43,12 @@ test.each([
     metadata: { name: "zk" },
     spec: { podTemplate: { affinity } },
   };
-  const problems = [
-    `spec.podTemplate.affinity.podAntiAffinity.${REQUIRED}: must be a list of objects`,
-    `spec.podTemplate.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms: must be a list of objects`,
-  ];
-  expect(findUnsupported(readEnsemble(object, "test"), null)).toEqual(isAccepted ? [] : problems);
+  const read = () => readEnsemble(object, "test");
+  if (isAccepted) return expect(findUnsupported(read(), null)).toEqual([]);
+  expect(read).toThrow(
+    new RegExp(`spec.podTemplate.affinity.podAntiAffinity.${REQUIRED}.*: expected`, "u"),
+  );
+  expect(read).toThrow(/spec.podTemplate.affinity.nodeAffinity.\w+.nodeSelectorTerms.*: expected/u);
 });
 
 test.each([[{ topologyKey: "zone" }], [[null]], ["zone"], [1]])(

@@ -226,7 +226,8 @@ export class OperatorModel {
   ): void {
     const { kube } = this.#world;
     const { ensembleUid, firstSid, recovery } = recorded;
-    const { survivor, lostUid, earlierUids = [] } = recovery ?? {};
+    const { lostUid, earlierUids = [] } = recovery ?? {};
+    const survivor = recovery?.survivor ?? recovery?.staged?.voters[0];
     const { sizes: before, volumeSizes } = kube.children;
     kube.lacksConfigMap = false;
     kube.children = {

@@ -7,7 +7,7 @@ import type { Ensemble } from "../../api/index.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
 import { coversHost } from "../../certificates/stores.ts";
 import { buildChild, type Owner } from "../../desired/child.ts";
-import { memberHost, memberIdOf } from "../../desired/member-names.ts";
+import { memberHost, memberIdOfHost } from "../../desired/member-names.ts";
 import { dialsTls, requiredHost } from "../../desired/tls.ts";
 import type { TlsSecrets } from "../../certificates/read-secrets.ts";
 import type { Membership } from "../../plan/ensemble-observed.ts";
@@ -26,7 +26,7 @@ export function connectionOf(
   const { sizes, firstSid } = readRecord(ensemble);
   const { connectString: before = "", tlsConnectString: tlsBefore } = ensemble.status ?? {};
   // Only the ids are taken over: a restored status may have the names of another namespace.
-  const listed = before.split(",").map((server) => memberIdOf(server.replace(/\..*/u, "")));
+  const listed = before.split(",").map(memberIdOfHost);
   const all = sidsOf(sizes, firstSid);
   const joined = all.filter(
     (id) => listed.includes(id) || (committed && isCommitted(committed, id)),

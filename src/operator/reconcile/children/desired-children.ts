@@ -6,6 +6,7 @@ import { templateOf, type KubeObject, type Manifest } from "../../../kube/index.
 import type { Ensemble } from "../../api/index.ts";
 import { replaceAfterSecondsOf } from "../../api/placement.ts";
 import { buildAliases } from "../../desired/aliases.ts";
+import { verdictAddress } from "../../desired/backup-children.ts";
 import { buildEgressPolicies } from "../../desired/egress-policies.ts";
 import {
   buildConfigMap,
@@ -24,18 +25,20 @@ import type { Owner, RecoveryOrder, StagingOrder } from "../../desired/index.ts"
 import type { MemberRole } from "../../desired/member-names.ts";
 import { exposesPodUid } from "../../desired/placement.ts";
 import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
-import { LOCAL_VOLUMES, type PodOptions } from "../../desired/pod-template.ts";
+import { LOCAL_VOLUMES, RESTARTED_AT, type PodOptions } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
 import { hashOf } from "../../objects/applied-children.ts";
+import { annotationsOf } from "../../objects/cluster-reader.ts";
 import type {
+  Component,
   ImportedServer,
   Membership,
   RecordedRecovery,
   Sizes,
 } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
-import { isCopy } from "../../plan/record.ts";
+import { lostUidOf, survivorOf } from "../../plan/record.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import { claimTemplatesOf } from "./volumes.ts";
 
@@ -62,6 +65,7 @@ export interface ChildDecisions {
   /** The last recovery from the loss of a quorum, and whether it is still in progress. */
   readonly recovery: RecordedRecovery | null;
   readonly isRecovering: boolean;
+  readonly firstSid: number;
   /** The archived data that voters must stage; null if there is none. */
   readonly staging: StagingOrder | null;
   /** Servers of another ensemble that may be members while it is imported. */
@@ -75,6 +79,7 @@ export interface ChildDecisions {
     readonly configMap: KubeObject | undefined;
     readonly budget: KubeObject | undefined;
     readonly sets: LiveSets;
+    readonly pods: ReadonlyMap<number, KubeObject>;
   };
 }
 
@@ -98,6 +103,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
   const { founders, clientCas } = decisions;
   const members = rolesOf(decisions);
   const importedLines = importedLinesOf(decisions);
+  const isSwitching = decisions.isRecovering && recovery?.operation === "stagedRestore";
   const configMap = buildConfigMap(owner, {
     settings,
     members,
@@ -106,7 +112,8 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     founders,
     recovery: orderOf(decisions),
     staging: decisions.staging,
-    switchEpoch: decisions.isRecovering ? recovery?.staged?.epoch : undefined,
+    switchEpoch: isSwitching ? recovery.staged.epoch : undefined,
+    verdict: founders && ensemble.spec.bootstrap.restore && verdictAddress(ensemble),
   });
   const children: (object | null)[] = [
     ...buildServices(owner, clientPort),
@@ -124,6 +131,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
       replicas: sizes.members,
       ...laterParts(ensemble, decisions.live.sets.members, pods.image),
       ...claimTemplatesOf(decisions.live.sets.members),
+      restartedAt: restartedAtOf("members", decisions.live),
     }),
     buildStatefulSet(owner, {
       ...pods,
@@ -131,6 +139,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
       replicas: sizes.observers,
       ...laterParts(ensemble, decisions.live.sets.observers, pods.image),
       ...claimTemplatesOf(decisions.live.sets.observers),
+      restartedAt: restartedAtOf("observers", decisions.live),
     }),
   ];
   return children.filter((child) => child !== null).map((child) => child as Manifest);
@@ -153,6 +162,15 @@ function laterParts(
     releasesNodes: LOCAL_VOLUMES in (template.metadata?.annotations ?? {}),
     exposesPodUid: exposesPodUid(container) || replaceAfterSecondsOf(ensemble) !== null,
   };
+}
+
+/** A StatefulSet that is recreated must keep the last rollout restart, or its pods are outdated. */
+function restartedAtOf(component: Component, { sets, pods }: ChildDecisions["live"]) {
+  const set = sets[component];
+  if (set !== undefined) return templateOf(set).metadata?.annotations?.[RESTARTED_AT];
+  const own = [...pods].filter(([sid]) => componentOf(sid) === component);
+  const times = own.flatMap(([, pod]) => annotationsOf(pod)[RESTARTED_AT] ?? []);
+  return times.sort((left, right) => Date.parse(right) - Date.parse(left))[0];
 }
 
 /** Returns the objects for the Prometheus operator. */
@@ -185,13 +203,13 @@ function rolesOf(decisions: ChildDecisions): Map<number, MemberRole> {
   const { committed, founders, sids, imported, isRecovering, recovery } = decisions;
   const roles = new Map<number, MemberRole>();
   if (isRecovering && recovery !== null) {
-    for (const sid of [...recovery.others.map((other) => other.sid), ...sids]) {
-      roles.set(sid, "observer");
-    }
-    const voters = isCopy(recovery)
-      ? sids.filter((sid) => componentOf(sid) === "members")
-      : (recovery.staged?.voters ?? []);
-    for (const sid of voters.length > 0 ? voters : [recovery.survivor])
+    const others = "others" in recovery ? recovery.others : [];
+    for (const sid of [...others.map((other) => other.sid), ...sids]) roles.set(sid, "observer");
+    const copied = sids.filter(
+      (sid) => recovery.operation === "copy" && componentOf(sid) === "members",
+    );
+    const voters = recovery.operation === "stagedRestore" ? recovery.staged.voters : copied;
+    for (const sid of voters.length > 0 ? voters : [survivorOf(recovery, decisions.firstSid)])
       roles.set(sid, "participant");
     return roles;
   }
@@ -210,13 +228,20 @@ function rolesOf(decisions: ChildDecisions): Map<number, MemberRole> {
  * Returns the order that members follow after a recovery. The survivor continues only once: if its
  * old volume is restored later, it is as outdated as any other.
  */
-function orderOf({ isRecovering, recovery }: ChildDecisions): RecoveryOrder | null {
+function orderOf({ isRecovering, recovery, firstSid }: ChildDecisions): RecoveryOrder | null {
   if (recovery === null) return null;
-  const { survivor: sid, lostUid, zxid, source, earlierUids } = recovery;
-  const survivor = { sid, zxid, ...(source === undefined ? {} : { source }) };
-  const uids = { lostUid, ...(earlierUids === undefined ? {} : { earlierUids }) };
-  if (isCopy(recovery)) return { ...uids, survivor: null, isCopy: isRecovering };
-  return { ...uids, survivor: isRecovering && recovery.staged === undefined ? survivor : null };
+  const { earlierUids } = recovery;
+  const order = {
+    lostUid: lostUidOf(recovery),
+    ...(earlierUids && { earlierUids }),
+    survivor: null,
+  };
+  if (recovery.operation === "copy") return { ...order, isCopy: isRecovering };
+  if (!isRecovering || recovery.operation === "stagedRestore") return order;
+  // The data of a bootstrap changes until its member has started, and a new order would stop it.
+  const zxid = recovery.operation === "bootstrap" ? 0n : recovery.zxid;
+  const source = "source" in recovery && { source: recovery.source };
+  return { ...order, survivor: { sid: survivorOf(recovery, firstSid), zxid, ...source } };
 }
 
 /** Whether the membership is only known from the start of the import. */

@@ -20,7 +20,7 @@ import type { ClusterReader, FullName } from "../../objects/cluster-reader.ts";
 import { OPTIONAL_CHILDREN } from "../../objects/resources.ts";
 import type { Membership, Sizes } from "../../plan/ensemble-observed.ts";
 import { sidsOf } from "../../plan/ensemble-view.ts";
-import type { OfferedRestore } from "../../plan/ensemble-wanted.ts";
+import type { OfferedRestore, RefusedRestore } from "../../plan/ensemble-wanted.ts";
 import { readRecord } from "../../plan/record.ts";
 import { clientPortOf } from "../observe/client-port.ts";
 import type { FileCheck } from "../observe/file-check-cache.ts";
@@ -49,7 +49,7 @@ export interface Subject {
   /** The login for the servers of an imported ensemble; null if none is needed. */
   readonly importLogin: ImportLogin | null;
   /** Archived data that is ready for the members; `empty` if they may start without any. */
-  readonly restore: OfferedRestore | "empty" | "refused" | null;
+  readonly restore: OfferedRestore | RefusedRestore | "empty" | null;
   /** Absent until the ensemble is observed. */
   readonly files?: FileCheck;
   /** Null if the ensemble neither has TLS nor will get it. */
@@ -57,6 +57,9 @@ export interface Subject {
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
 }
+
+/** A subject with its pods, by server id. */
+export type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
 
 export interface LiveChildren {
   readonly sets: LiveSets;
@@ -132,7 +135,7 @@ export interface ComparedChildren {
 
 /** Compares the existing children with the wanted ones. */
 export function compareChildren(
-  subject: Subject,
+  subject: WithPods,
   { live, committed }: ChildContext,
   decisions: { readonly sizes: Sizes; readonly isFounding: boolean },
 ): ComparedChildren {
@@ -159,6 +162,7 @@ export function compareChildren(
     committed: phase === "Recovering" ? null : committed,
     clientPort,
     recovery,
+    firstSid,
     isRecovering: phase === "Recovering",
     staging,
     imported: phase === "Importing" ? imported : [],
@@ -167,6 +171,7 @@ export function compareChildren(
     live: {
       configMap: live.configMap,
       sets: live.sets,
+      pods: subject.pods,
       budget: live.optional.find(({ kind }) => kind === "PodDisruptionBudget"),
     },
   });
@@ -190,7 +195,7 @@ export function liveOf({ sets, configMap, optional }: LiveChildren, child: Manif
 }
 
 /** Compares the children for the present sizes and the present permission to found an ensemble. */
-export function compareAtRest(subject: Subject, context: ChildContext): ComparedChildren {
+export function compareAtRest(subject: WithPods, context: ChildContext): ComparedChildren {
   const { configMap, sets } = context.live;
   const sizeOf = (set: KubeObject | undefined): number =>
     set === undefined ? 0 : observeSet(set).replicas;

@@ -61,7 +61,7 @@ export async function refreshMounts(
 }
 
 function isSwitching({ phase, recovery }: Recorded): boolean {
-  return phase === "Recovering" && recovery?.staged !== undefined;
+  return phase === "Recovering" && recovery?.operation === "stagedRestore";
 }
 
 /** Returns the hash of the files that pods mount; undefined while there are none. */
@@ -72,8 +72,8 @@ function mountedSettings(
   const data = configMap?.["data"] as Readonly<Record<string, string>> | undefined;
   const text = data?.["zoo.cfg"];
   const certificates = tlsSecrets?.objects.members?.metadata.resourceVersion ?? "";
-  const staging = data?.["staging"] ?? "";
-  return text === undefined ? undefined : hashText(text + certificates + staging + nonce);
+  const orders = (data?.["staging"] ?? "") + (data?.["verdict"] ?? "");
+  return text === undefined ? undefined : hashText(text + certificates + orders + nonce);
 }
 
 /**

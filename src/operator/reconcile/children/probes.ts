@@ -1,11 +1,20 @@
 /** Creates and reads the scheduling probes for members. They are rare, so they are not watched. */
-import { JOB, POD, containerOf, statusOf, unscheduledOf } from "../../../kube/index.ts";
+import {
+  JOB,
+  POD,
+  containerOf,
+  podSpecOf,
+  statusOf,
+  templateOf,
+  unscheduledOf,
+} from "../../../kube/index.ts";
 import type { KubeClient, KubeObject, Manifest } from "../../../kube/index.ts";
 import type { PodAdditions } from "../../api/pod-additions.ts";
 import { SCHEDULED_LABEL } from "../../desired/child.ts";
 import { podName } from "../../desired/member-names.ts";
+import { present } from "../../desired/pod.ts";
 import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
-import { QUESTION, buildProbeJob, probeName } from "../../desired/probe-job.ts";
+import { QUESTION, buildProbeJob, probeName, type ProbeOptions } from "../../desired/probe-job.ts";
 import { deleteChild, isOurs, isOwnedBy, putChild } from "../../objects/child-writer.ts";
 import type { WriterTools } from "../../objects/child-writer.ts";
 import { INSTANCE_LABEL, annotationsOf, labelsOf } from "../../objects/cluster-reader.ts";
@@ -13,10 +22,9 @@ import { readEvents } from "../../objects/pod-failures.ts";
 import type { ObservedProbe } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import type { Probing } from "../../plan/capacity.ts";
+import type { Observation } from "../observe/observe.ts";
 import { imageOf } from "./desired-children.ts";
-import type { Subject } from "./live-children.ts";
-
-type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
+import type { Subject, WithPods } from "./live-children.ts";
 
 /** Returns undefined if a member has no probe. */
 export async function readProbe(
@@ -42,14 +50,20 @@ export async function readProbe(
 }
 
 /** Creates a probe in place of an earlier one. */
-export async function placeProbe(subject: WithPods, probing: Probing, tools: WriterTools) {
+export async function placeProbe(subject: Observation, probing: Probing, tools: WriterTools) {
   await deleteProbe(subject, probing.sid, tools);
-  await putChild(buildProbe(subject, probing), undefined, tools);
+  // Without a valid spec, the member's next pod comes from the StatefulSet as it is.
+  const set = subject.rejection?.allowsOnlyRepairs && subject.live.sets[componentOf(probing.sid)];
+  const { affinity, nodeSelector, topologySpreadConstraints }: Record<string, unknown> = {
+    ...(set && podSpecOf(templateOf(set))),
+  };
+  const live = set && { placement: present({ affinity, nodeSelector, topologySpreadConstraints }) };
+  await putChild(buildProbe(subject, { ...probing, ...live }), undefined, tools);
 }
 
 export function buildProbe(
   subject: WithPods,
-  probing: Omit<Probing, "kind">,
+  probing: Omit<Probing, "kind"> & Pick<ProbeOptions, "placement">,
   additions: PodAdditions = {},
 ): Manifest {
   const { ensemble, object, defaultImage } = subject;

@@ -29,7 +29,7 @@ export function formatMarks(
   { ensembleUid, firstSid, renewal }: Extract<EnsembleAction, { readonly kind: "markClaim" }>,
   home: string,
 ): Record<string, string> {
-  const record = renewal && { ...renewal, recovery: formatRecovery(renewal.recovery) };
+  const record = renewal && { ...renewal, recovery: formatRecovery(renewal.recovery, firstSid) };
   return {
     [HOME]: home,
     ...(ensembleUid === null ? {} : { [ENSEMBLE_UID]: ensembleUid }),

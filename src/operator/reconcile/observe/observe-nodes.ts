@@ -3,7 +3,10 @@ import { nodeNameOf, type KubeClient, type KubeObject } from "../../../kube/inde
 import { exposesPodUid } from "../../desired/placement.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
 import { annotationsOf, createdMsOf } from "../../objects/cluster-reader.ts";
-import type { ObservedMember, ObservedNode } from "../../plan/ensemble-observed.ts";
+import type { EnsembleObserved, ObservedMember } from "../../plan/ensemble-observed.ts";
+import type { ObservedNode } from "../../plan/ensemble-observed.ts";
+import type { EnsembleView } from "../../plan/ensemble-view.ts";
+import { isCrowded } from "../../plan/node-conditions.ts";
 import { isPinned, volumeNameOf } from "../children/kept-volumes.ts";
 import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
 import type { Subject } from "../children/live-children.ts";
@@ -46,9 +49,6 @@ export function withNodes(
   const fencing = members.filter(({ report }) => report?.fenced !== undefined);
   const images = new Set(fencing.map(({ sid }) => imageOf(sid)));
   const volumeCount = Object.keys(volumesOf(context.ensemble)).length;
-  const { conditions = [] } = context.ensemble.status ?? {};
-  const isCrowded = conditions.some(({ reason }) => reason.startsWith("Majority"));
-  const hasFences = members.some(({ report }) => report?.fenced?.length);
   // A member that has left may have nothing but a kept volume.
   const known = new Set(members.map(({ sid }) => sid));
   const gone = new Set(context.kept?.flatMap(({ sid }) => (known.has(sid) ? [] : sid)));
@@ -65,17 +65,30 @@ export function withNodes(
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
       const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);
-      const own = context.claims.filter((one) =>
-        claims.some(({ uid }) => uid === one.metadata.uid),
-      );
-      const canLeave = isCrowded ? await context.keptVolumes.mobilityOf(context.client, own) : [];
-      const mayHaveProbe =
-        node?.state === "lost" || canLeave.length > 0 || (isCrowded && hasFences);
-      const probe = mayHaveProbe ? await readProbe(context.client, context, sid) : undefined;
       const facts = { canBeFenced, lacksClaim, unplacedForMs };
-      return { ...member, pod: pod && { ...pod, ...facts }, node, probe, canLeave };
+      return { ...member, pod: pod && { ...pod, ...facts }, node };
     }),
   );
+}
+
+/** Adds the mobility of volumes and the probes, for the members that may have to move. */
+export async function withProbes(
+  view: EnsembleView,
+  context: NodeContext,
+): Promise<EnsembleObserved> {
+  const { observed } = view;
+  const { client, keptVolumes } = context;
+  const mustSpread = isCrowded(view);
+  const hasFences = observed.members.some(({ report }) => report?.fenced?.length);
+  const members = observed.members.map(async (member) => {
+    const { sid, node, claims } = member;
+    const own = context.claims.filter((one) => claims.some(({ uid }) => uid === one.metadata.uid));
+    const canLeave = mustSpread ? await keptVolumes.mobilityOf(client, own) : [];
+    const mayHaveProbe = node?.state === "lost" || canLeave.length > 0 || (mustSpread && hasFences);
+    const probe = mayHaveProbe ? await readProbe(client, context, sid) : undefined;
+    return { ...member, probe, canLeave };
+  });
+  return { ...observed, members: await Promise.all(members) };
 }
 
 async function withKept(member: ObservedMember, context: NodeContext): Promise<ObservedMember> {

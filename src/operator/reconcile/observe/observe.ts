@@ -22,7 +22,7 @@ import type {
   ObservedMember,
   ObservedReport,
 } from "../../plan/ensemble-observed.ts";
-import { componentOf } from "../../plan/ensemble-view.ts";
+import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
@@ -35,12 +35,13 @@ import {
 } from "../children/live-children.ts";
 import type { ComparedChildren, LiveChildren, Subject } from "../children/live-children.ts";
 import { hasStaleTemplates, isOutgrown, type GrowthContext } from "../children/volumes.ts";
-import { isDownForLong } from "../status/degraded.ts";
+import { readTimes } from "../status/timed-records.ts";
+import { wantedOf } from "../wanted.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
 import type { FileCheck } from "./file-check-cache.ts";
 import type { NodeCache } from "./node-cache.ts";
-import { withNodes } from "./observe-nodes.ts";
+import { withNodes, withProbes } from "./observe-nodes.ts";
 import {
   hasCertificates,
   observeClaim,
@@ -61,8 +62,7 @@ export interface ObserveOptions {
   readonly client: KubeClient;
   readonly nodes: NodeCache;
   readonly keptVolumes: KeptVolumes;
-  /** What the operator remembers of its own actions. */
-  readonly history: Pick<EnsembleObserved, "ownMoves" | "hasJustSpread" | "isBlocked">;
+  readonly isBlocked: NonNullable<EnsembleObserved["isBlocked"]>;
   readonly applied: AppliedChildren;
   /** Whether to read the current state of everything, and rely on nothing that is remembered. */
   readonly isFresh: boolean;
@@ -130,12 +130,13 @@ export async function observe(
   const mayLeave = joined.some(({ pod, claims: own }) => !pod?.isReady || own[0]?.isToMove);
   const isUrgent = options.isFresh && mayLeave && recorded.phase === "Running";
   const kept = await options.keptVolumes.read(options.client, ensemble, isUrgent);
-  const members = await withNodes(joined, { ...options, ...subject, pods, claims, kept });
+  const context = { ...options, ...subject, pods, claims, kept };
+  const members = await withNodes(joined, context);
   const files = isBeingDeleted(subject.object)
     ? { problems: [] }
     : await options.checkFiles(needsOf(recorded.saslStep, reports.values()));
-  const compared = compareAtRest({ ...subject, files }, { live, committed });
-  const observed: EnsembleObserved = {
+  const compared = compareAtRest({ ...subject, files, pods }, { live, committed });
+  const placed: EnsembleObserved = {
     recorded,
     children: {
       isCurrent: areCurrent(compared, live, ensemble, applied),
@@ -152,13 +153,14 @@ export async function observe(
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
-    isDownForLong: isDownForLong(ensemble.status, wallMs),
+    ...readTimes(ensemble.status, wallMs),
     failedHandOvers: options.failedHandOvers(leaderSidOf(reports)),
-    ...options.history,
+    isBlocked: options.isBlocked,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,
     fileProblems: files.problems,
   };
+  const observed = await withProbes(viewEnsemble(wantedOf(subject), placed), context);
   return { ...subject, files, observed, target, pods, claims, kept: kept ?? [], live, compared };
 }
 

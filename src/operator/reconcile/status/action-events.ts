@@ -5,7 +5,7 @@ import type { Ensemble } from "../../api/index.ts";
 import { podName } from "../../desired/member-names.ts";
 import { ownCaName } from "../../desired/tls.ts";
 import type { EnsembleAction, EnsembleStep } from "../../plan/ensemble-action.ts";
-import { isCopy, isCopying, readRecord } from "../../plan/record.ts";
+import { isCopying, readRecord } from "../../plan/record.ts";
 
 const STORE_EVENTS = {
   trust: ["AuthorityTrusted", "Added a CA to the members' trust store"],
@@ -125,8 +125,9 @@ function nameMove(
 }
 
 function nameRecovery(action: Extract<EnsembleAction, { kind: "recordRecovery" }>): Named {
-  if (isCopy(action)) return ["Copied", "The ensemble is a copy"];
-  if (action.source !== undefined) return ["Restoring", "Replacing all data with a backup"];
+  if (action.operation === "copy") return ["Copied", "The ensemble is a copy"];
+  if (action.operation !== "quorumRecovery")
+    return ["Restoring", "Replacing all data with a backup"];
   return ["Recovering", `Recovering ensemble ${action.lostUid} from quorum loss`];
 }
 

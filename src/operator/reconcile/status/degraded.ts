@@ -11,7 +11,7 @@ import type { ChildError } from "../children/child-error.ts";
 type Degraded = ConditionFact<"Degraded">;
 
 /** Time in which a pod normally comes back. A member that is down for longer is reported. */
-const OWN_STEP_SECONDS = 60;
+export const OWN_STEP_SECONDS = 60;
 
 /** Reasons of QuorumAvailable for which no quorum should serve. */
 const AT_REST: readonly string[] = ["Hibernated", "Forming"];
@@ -42,15 +42,6 @@ export function withoutOwnSteps(
   const wasAtRest = AT_REST.includes(conditionOf("QuorumAvailable")?.reason ?? "Forming");
   if (fact.reason !== "QuorumLost" || !(wasAtRest || reason === "Starting")) return fact;
   return { reason: "Starting", message: "The members are starting" };
-}
-
-/** Whether no quorum has served for longer than pods take to come back, and not on purpose. */
-export function isDownForLong(status: EnsembleStatus | null | undefined, wallMs: number): boolean {
-  const conditionOf = (type: ConditionType) =>
-    status?.conditions?.find((condition) => condition.type === type);
-  const quorum = conditionOf("QuorumAvailable");
-  if (quorum?.status !== "False" || conditionOf("Degraded")?.status !== "True") return false;
-  return wallMs - Date.parse(quorum.lastTransitionTime) > OWN_STEP_SECONDS * 1000;
 }
 
 /** Reports the fault of a member that serves, if nothing worse is known. */

@@ -3,6 +3,7 @@
  * condition that nobody else has changed the object. It records an Event when an ensemble becomes
  * ready or something breaks.
  */
+import { messageOf } from "../../../base/index.ts";
 import { KubeError } from "../../../kube/index.ts";
 import type { EventRecorder, KubeClient, KubeObject } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
@@ -36,6 +37,7 @@ const OLD_CRD_MS = 600_000;
 
 /** The status fields that each release has added, newest first. */
 const ADDED_FIELDS = [
+  ["updatedReplicas", "quorumLostTime", "spreading", "archiveEnds"],
   ["connectString", "tlsConnectString"],
   ["acceptedSpec", "resourceDefaults", "restoreMemoryMiB"],
 ];
@@ -43,11 +45,6 @@ const ADDED_FIELDS = [
 /** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
 const UNOBSERVED_MS = 30_000;
 const FAILING_MS = 300_000;
-
-const FAILS = {
-  reason: "OperatorFails",
-  message: "Reconciliation keeps failing. See 'ensemble runbook EnsembleOperatorFails'",
-} as const;
 
 /** The tools and settings to maintain statuses with. */
 export interface StatusWriterOptions {
@@ -97,14 +94,17 @@ export class StatusWriter {
   }
 
   /** Records a failed reconcile, and reports it once none has produced a status for a while. */
-  async noteFailure(object: KubeObject, memory: EnsembleMemory): Promise<void> {
+  async noteFailure(object: KubeObject, cause: unknown, memory: EnsembleMemory): Promise<void> {
     const nowMs = this.#options.timers.monotonicMs();
     memory.failingSinceMs ??= nowMs;
     if (nowMs - memory.failingSinceMs < UNOBSERVED_MS) return;
+    const [before, context] = [statusOf(object), this.#context(object)];
+    const problem = `Reconciliation keeps failing: ${messageOf(cause)}`;
+    const message = `${problem}. See 'ensemble runbook EnsembleOperatorFails'`;
     const next =
       nowMs - memory.failingSinceMs < FAILING_MS
-        ? buildUnobservedStatus(statusOf(object), this.#context(object), [])
-        : buildStalledStatus(statusOf(object), FAILS, this.#context(object));
+        ? buildUnobservedStatus(before, context, [], problem)
+        : buildStalledStatus(before, { reason: "OperatorFails", message }, context);
     await this.#save(object, next, memory).catch((error: unknown) => {
       // The caller reports the first failure, which may well be the cause of this one.
       if (!(error instanceof KubeError)) throw error;
@@ -129,9 +129,16 @@ export class StatusWriter {
     const nowMs = this.#options.timers.monotonicMs();
     const age = nowMs < memory.oldCrd.untilMs ? memory.oldCrd.age : 0;
     const unknown = ADDED_FIELDS.slice(0, age).flat();
-    const known = Object.entries(status).filter(([field]) => !unknown.includes(field));
+    const known = JSON.stringify(status, (field, value: unknown) =>
+      unknown.includes(field) ? undefined : value,
+    );
     try {
-      await this.#apply(object, Object.fromEntries(known), memory);
+      await this.#apply(object, JSON.parse(known) as EnsembleStatus, memory);
+      const { quorumLostTime, spreading } = age > 0 ? status : {};
+      memory.unstored = {
+        ...(quorumLostTime && { quorumLostTime }),
+        ...(spreading && { spreading }),
+      };
     } catch (error) {
       // Server-side apply does not prune unknown fields.
       const isTooNew = error instanceof KubeError && error.isSchemaViolation;

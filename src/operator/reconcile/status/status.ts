@@ -17,8 +17,8 @@ import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
-import type { Recorded } from "../../plan/ensemble-observed.ts";
-import { viewEnsemble } from "../../plan/ensemble-view.ts";
+import type { EnsembleObserved, Recorded } from "../../plan/ensemble-observed.ts";
+import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
 import type { EnsembleWanted } from "../../plan/ensemble-wanted.ts";
 import {
   describeConditions,
@@ -38,6 +38,7 @@ import { withCauses, type PodCause } from "../observe/pod-causes.ts";
 import { hasPlacementDefaults, hasResourceDefaults } from "../placement-defaults.ts";
 import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
+import { recordTimes } from "./timed-records.ts";
 
 export interface StatusParts {
   readonly observation: Observation;
@@ -60,6 +61,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const { observation, wanted, recorded, healthy, acceptedSpec, context } = parts;
   const { ensemble, observed, rejection } = observation;
   const { members, leaderSid, ...counts } = describeMembers(wanted, observed);
+  const view = viewEnsemble(wanted, observed);
   const facts = describeFacts(parts);
   const build = <T extends ConditionType>(type: T, fact: ConditionFact<T>): Condition =>
     buildCondition(type, fact.reason, fact.message, context);
@@ -89,6 +91,8 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...observation.compared.connection,
     ...counts,
+    updatedReplicas: countUpdated(observed),
+    ...recordTimes(ensemble.status, view, parts.step, context.now),
     selector: Object.entries(componentLabels(ensemble, "member"))
       .map(([key, value]) => `${key}=${value}`)
       .join(","),
@@ -110,7 +114,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       build("QuorumAvailable", facts.QuorumAvailable),
       build("ScaleAllowed", facts.ScaleAllowed),
       build("ConfigurationInSync", facts.ConfigurationInSync),
-      build("FaultTolerant", describeTolerance(viewEnsemble(wanted, observed))),
+      build("FaultTolerant", describeTolerance(view)),
       build("TlsInSync", facts.TlsInSync),
       ...(memory === null ? [] : [build("MemorySufficient", memory)]),
       ...(healthy === null ? [] : [build("Healthy", healthy)]),
@@ -118,6 +122,12 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),
   };
+}
+
+function countUpdated({ children, members }: EnsembleObserved): number {
+  if (!children.isCurrent || !children.isSettled) return 0;
+  const voters = members.filter(({ sid }) => componentOf(sid) === "members");
+  return voters.filter(({ pod }) => pod?.isCurrent === true && pod.isReady).length;
 }
 
 /** Returns the step to report. An ensemble is not at rest while its latest spec waits. */
@@ -157,8 +167,11 @@ function buildImported({
  * come back at any time.
  */
 function buildRecovery(recorded: Recorded): Pick<EnsembleStatus, "recovery" | "staging"> {
-  const { recovery, staging } = recorded;
-  return { ...(recovery && { recovery: formatRecovery(recovery) }), ...(staging && { staging }) };
+  const { recovery, staging, firstSid } = recorded;
+  return {
+    ...(recovery && { recovery: formatRecovery(recovery, firstSid) }),
+    ...(staging && { staging }),
+  };
 }
 
 /** Returns the status for a refused spec. */
@@ -191,10 +204,10 @@ export function buildUnobservedStatus(
   before: EnsembleStatus | null,
   context: ConditionContext,
   changed: readonly Condition[],
+  message = "The operator cannot reconcile the ensemble",
 ): EnsembleStatus {
   const conditions = before?.conditions ?? [];
   const others = conditions.filter(({ type }) => changed.every((one) => one.type !== type));
-  const message = "The operator cannot reconcile the ensemble";
   const unknown = others.map((one) =>
     Object.hasOwn(CONDITIONS, one.type) && "NotObserved" in CONDITIONS[one.type].reasons
       ? { ...buildCondition("Ready", "NotObserved", message, context), type: one.type }

@@ -230,14 +230,14 @@ function parseRecorded(words: readonly string[], rest: EnsembleObserved) {
   }
   if (words.includes("Recovering") || words.includes("recovered")) {
     const others = [2, 3].map((sid) => ({ sid, zxid: null }));
-    const recovery = {
-      ...{ survivor: 1, lostUid: "lost", zxid: 0x1_0000_0010n, others },
-      ...(words.includes("switching") && {
-        source: "gone",
-        staged: { voters: [1, 2, 3], epoch: 1 },
-      }),
-      ...(words.includes("beginning") && { source: "gone", lostUid: "none" }),
-    };
+    const [zxid, source] = [0x1_0000_0010n, "gone"];
+    const loss = { lostUid: "lost", zxid, others };
+    const staged = { voters: [1, 2, 3], epoch: 1 };
+    const recovery = words.includes("switching")
+      ? { operation: "stagedRestore", ...loss, source, staged }
+      : words.includes("beginning")
+        ? { operation: "bootstrap", source, zxid }
+        : { operation: "quorumRecovery", survivor: 1, ...loss };
     const phase = words.includes("recovered") ? ("Running" as const) : ("Recovering" as const);
     return { ...rest.recorded, sizes, phase, recovery };
   }
@@ -350,7 +350,13 @@ function changeMember(before: ObservedEnsembleMember, word: string): ObservedEns
       return withReport({ staged: value === "nothing" ? null : { ensembleUid, isWhole, problem } });
     }
     case "renewed": {
-      const recovery = { survivor: 1, lostUid: "ours", zxid: 5n, others: [] };
+      const recovery = {
+        operation: "quorumRecovery",
+        survivor: 1,
+        lostUid: "ours",
+        zxid: 5n,
+        others: [],
+      };
       const renewal = value === "none" ? null : { ensembleUid: value, recovery };
       return { ...before, claims: before.claims.map((claim) => ({ ...claim, renewal })) };
     }

@@ -211,7 +211,7 @@ function loseQuorum(observed: EnsembleObserved, loss: "lost" | "recovering"): En
   };
   if (loss === "lost") return lost;
   const { zxid } = report("none");
-  const recovery = { survivor: 1, lostUid: "ours", zxid, others: [] };
+  const recovery = { operation: "quorumRecovery", survivor: 1, lostUid: "ours", zxid, others: [] };
   const recorded = { ...lost.recorded, phase: "Recovering", ensembleUid: "new", recovery } as const;
   return { ...lost, recorded };
 }

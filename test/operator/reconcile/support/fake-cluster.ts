@@ -6,7 +6,9 @@
 
 import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
+import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
+import { MISSPELT, isForBackups } from "./fake-backups.ts";
 import type { FakeMembers } from "./fake-members.ts";
 import { loadTls } from "./fake-tls.ts";
 
@@ -26,6 +28,17 @@ const OWNED = [
   "servicemonitors",
   "prometheusrules",
   "pods",
+  "ensemblerestores",
+  "deployments",
+];
+
+const BACKUP_KINDS = ["backupstores", "backupschedules", "backups", "restores"];
+const OWNERS = [
+  "ensembles",
+  "statefulsets",
+  "jobs",
+  "deployments",
+  ...BACKUP_KINDS.map((kind) => `ensemble${kind}`),
 ];
 
 /** Creates the pods of StatefulSets, and starts a simulated member for each pod. */
@@ -44,6 +57,8 @@ export class FakeCluster {
   addressOf = (index: number): string => `10.0.0.${index}`;
   /** Returns the node of a new pod; null if no node takes it. @default pods run without a node */
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
+  /** Whether a member may start that must ask a restore pod for data, or for its verdict. */
+  admits: (url: string, wantsData: boolean) => boolean = () => true;
   /** True if a node takes the pod of a probe. */
   hasRoom = true;
   /** The node label that new volumes are tied to; null if they can follow their pods anywhere. */
@@ -69,8 +84,8 @@ export class FakeCluster {
     this.#collect();
     for (const set of this.#server.all("statefulsets")) this.#follow(set);
     this.#reap();
-    for (const job of this.#server.all("jobs")) this.#probe(job);
-    for (const pod of this.#server.all("pods")) this.#run(pod);
+    for (const job of this.#server.all("jobs")) if (!isForBackups(job)) this.#probe(job);
+    for (const pod of this.#server.all("pods")) if (!isForBackups(pod)) this.#run(pod);
     for (const claim of this.#server.all("persistentvolumeclaims")) this.#grow(claim);
   }
 
@@ -98,9 +113,7 @@ export class FakeCluster {
   /** Deletes the children of deleted objects. */
   #collect(): void {
     const uids = new Set(
-      ["ensembles", "statefulsets", "jobs"].flatMap((kind) =>
-        this.#server.all(kind).map(({ metadata }) => metadata.uid),
-      ),
+      OWNERS.flatMap((kind) => this.#server.all(kind).map(({ metadata }) => metadata.uid)),
     );
     for (const kind of OWNED) {
       for (const { metadata } of this.#server.all(kind)) {
@@ -118,7 +131,7 @@ export class FakeCluster {
       template: { metadata: Json } & Json;
     };
     const start = spec.ordinals?.start ?? 0;
-    const hash = createHash("sha256").update(JSON.stringify(spec.template)).digest("hex");
+    const hash = createHash("sha256").update(canonicalJson(spec.template)).digest("hex");
     const updateRevision = `${set.metadata.name}-${hash.slice(0, 10)}`;
     const observedGeneration = set.metadata["generation"];
     this.#server.patch("statefulsets", set, { status: { observedGeneration, updateRevision } });
@@ -129,7 +142,8 @@ export class FakeCluster {
         this.#adopt(pod, set);
         continue;
       }
-      const refusal = this.refusalOf(name);
+      const isMisspelt = spec.template["spec"].priorityClassName === MISSPELT;
+      const refusal = isMisspelt ? "no such PriorityClass" : this.refusalOf(name);
       if (refusal !== null) {
         this.#tellRefusal(set.metadata.name, name, refusal);
         continue;
@@ -141,8 +155,16 @@ export class FakeCluster {
       };
       const ownerReferences = [{ kind: "StatefulSet", uid: set.metadata.uid }];
       const creationTimestamp = this.#now();
+      const { annotations } = spec.template.metadata;
       this.#server.create("pods", {
-        metadata: { name, namespace: "default", labels, ownerReferences, creationTimestamp },
+        metadata: {
+          name,
+          namespace: "default",
+          labels,
+          ownerReferences,
+          creationTimestamp,
+          annotations,
+        },
         spec: spec.template["spec"],
         status: { phase: "Pending" },
       });
@@ -270,6 +292,12 @@ export class FakeCluster {
         this.#server.patch("pods", pod, { status: { ...status, conditions } });
         return;
       }
+      const settings = this.#settingsOf(ensemble, pod);
+      const { source, verdict } = settings;
+      const needsData = settings.survivor === sid && !members.hasData(sid, settings.ensembleUid);
+      if (source && needsData && !this.admits(source, true)) return;
+      if (verdict && !members.hasData(sid, settings.ensembleUid) && !this.admits(verdict, false))
+        return;
       this.#addresses += 1;
       const running = { phase: "Running", podIP: this.addressOf(this.#addresses) };
       this.#server.patch("pods", pod, {
@@ -277,7 +305,7 @@ export class FakeCluster {
         status: running,
       });
       this.#started.set(pod.metadata.uid, { ensemble, sid });
-      members.start(sid, this.#settingsOf(ensemble, pod));
+      members.start(sid, settings);
       return;
     }
     // Simulates a kubelet that updates volumes only when the pod has changed.
@@ -292,7 +320,7 @@ export class FakeCluster {
 
   #settingsOf(ensemble: string, pod: Stored) {
     const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
-      { "zoo.cfg": string; founders?: string; recovery?: string } | undefined;
+      { "zoo.cfg": string; founders?: string; recovery?: string; verdict?: string } | undefined;
     const uid = /^ensemble\.id=(.*)$/m.exec(data?.["zoo.cfg"] ?? "")?.[1] ?? "";
     const founders = data?.founders?.split(",").map(Number) ?? [];
     const { volumes = [] } = pod["spec"] as { volumes?: { secret?: { secretName: string } }[] };
@@ -302,6 +330,9 @@ export class FakeCluster {
     const saslStep = data?.["zoo.cfg"].match(/^quorum\.auth\.\w+Sasl=true$/gmu)?.length ?? 0;
     const copyOf = /^lostUid=(.*)\ncopy=true$/mu.exec(data?.recovery ?? "")?.[1];
     const digest = hashText(data?.["zoo.cfg"] ?? "");
-    return { ensembleUid: uid, founders, copyOf, tls, saslStep, digest };
+    const [, survivor, source] =
+      /^survivor=(\d+)\n.*\nsource=(.*)$/mu.exec(data?.recovery ?? "") ?? [];
+    const restore = { survivor: Number(survivor), source, verdict: data?.verdict };
+    return { ensembleUid: uid, founders, copyOf, tls, saslStep, digest, ...restore };
   }
 }

@@ -32,6 +32,8 @@ export interface MemberSettings {
   readonly founders: readonly number[];
   /** The identity of copied volumes, which keep their data. @default none */
   readonly copyOf?: string | undefined;
+  /** The member that begins alone with restored data. @default none */
+  readonly survivor?: number;
   /** The digest of the settings. */
   readonly digest: string;
   /** Whether changed settings wait for a restart of the member. @default false */
@@ -140,6 +142,20 @@ export class FakeMembers implements MemberAccess {
     const volume = this.#volumeOf(sid);
     if (volume.ensembleUid === settings.copyOf) volume.ensembleUid = settings.ensembleUid;
     volume.mayFound = volume.ensembleUid === null && settings.founders.includes(sid);
+    if (!settings.survivor || this.hasData(sid, settings.ensembleUid)) return;
+    for (const [other, { ensembleUid }] of this.#volumes)
+      if (ensembleUid !== settings.ensembleUid) this.wipe(other);
+    if (sid !== settings.survivor) return;
+    this.#volumes.set(sid, {
+      ensembleUid: settings.ensembleUid,
+      isComplete: true,
+      mayFound: false,
+    });
+    this.committed = { version: 1n, voters: [sid], observers: [] };
+  }
+
+  hasData(sid: number, ensembleUid: string): boolean {
+    return this.#volumes.get(sid)?.ensembleUid === ensembleUid;
   }
 
   /** Gives a running member other settings. */

@@ -4,15 +4,18 @@
  */
 
 import { deepStrictEqual } from "node:assert";
-import { seededRandom } from "../../../../src/base/index.ts";
+import { nullLogger, seededRandom } from "../../../../src/base/index.ts";
 import { EventRecorder, LeaderElection, type Manifest } from "../../../../src/kube/index.ts";
 import type { KubeObject } from "../../../../src/kube/index.ts";
+import { BackupController } from "../../../../src/operator/backup/index.ts";
 import { findWantedRestore } from "../../../../src/operator/backup/wanted-restore.ts";
+import { OtherOperators } from "../../../../src/operator/objects/other-operators.ts";
 import { Controller } from "../../../../src/operator/reconcile/controller.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { openFixture, type Fixture } from "../../../kube/support/fixture.ts";
 import { settle } from "../../../support/fake-timers.ts";
 import { unguardedWrites } from "../../../kube/support/preconditions.ts";
+import { FakeBackups } from "./fake-backups.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeMembers } from "./fake-members.ts";
 
@@ -35,6 +38,15 @@ export class World {
   namespaces: readonly string[] = [];
   /** The lease of the next operator that is started, or null. */
   lease: string | null = null;
+  /** The image of the backup pods of the next operator that is started. */
+  backupImage = "ensemble:1.0.0";
+  /** Set by `withBackups()`. */
+  backups: FakeBackups | undefined;
+  /** What the controllers have logged as a warning or an error. */
+  readonly complaints: string[] = [];
+  /** Whether each write of the operator is followed by its restart. */
+  restartsOperator = false;
+  #writes = 0;
   readonly #fixture: Fixture;
   readonly #members = new Map<string, FakeMembers>();
   readonly #operators = new Set<TestOperator>();
@@ -68,6 +80,15 @@ export class World {
     const fixture = await openFixture();
     fixture.server.honoursSelectors = true;
     return new World(fixture);
+  }
+
+  /** Lets operators run the controller of backups too, for the ensemble `zk`. */
+  withBackups(): FakeBackups {
+    const backups = new FakeBackups(this.server, this.members(), () =>
+      this.#fixture.timers.wallMs(),
+    );
+    this.cluster.admits = (url, wantsData) => backups.admits(url, wantsData);
+    return (this.backups = backups);
   }
 
   get server(): FakeApiServer {
@@ -129,12 +150,17 @@ export class World {
 
   /** Starts an operator. One with an identity acts only while it holds the lease. */
   startOperator(identity?: string): TestOperator {
-    const { client, dependencies, timers } = this.#fixture;
+    const { client, timers } = this.#fixture;
+    const complain = (text: string, fields: Json) =>
+      void this.complaints.push(`${text}: ${String(fields?.["error"])}`);
+    const logger = { ...nullLogger, warn: complain, error: complain, child: () => logger };
+    const dependencies = { ...this.#fixture.dependencies, logger };
     const events = new EventRecorder({
       ...dependencies,
       controller: "ensemble.dev/operator",
       instance: identity ?? "operator-0",
     });
+    const others = new OtherOperators({ client, timers, lease: this.lease });
     let election: LeaderElection | undefined;
     const controller = new Controller({
       ...dependencies,
@@ -161,12 +187,24 @@ export class World {
       defaultImage: "ensemble:1.0.0",
       makeUid: () => `uid-of-ensemble-${(this.#uids += 1)}`,
       lease: this.lease,
-      restoreOf: (ensemble) =>
+      others,
+      restoreOf: (ensemble, isFresh) =>
+        backups?.restoreOf(ensemble, isFresh) ??
         Promise.resolve(
           findWantedRestore(ensemble, this.server.all("ensemblerestores") as KubeObject[]),
         ),
       mayAct: () => election === undefined || election.isLeader,
     });
+    const backups =
+      this.backups &&
+      new BackupController({
+        ...{ ...dependencies, events, others, namespaces: this.namespaces, ask: this.backups.ask },
+        image: this.backupImage,
+        mayAct: () => true,
+        wake: (key) => controller.queue.add(key),
+      });
+    backups?.startCache();
+    backups?.startWork();
     if (identity !== undefined) {
       election = new LeaderElection(
         { client, timers, random: seededRandom(1), logger: dependencies.logger },
@@ -185,6 +223,7 @@ export class World {
       controller,
       stop: async () => {
         this.#operators.delete(operator);
+        await backups?.stop();
         await controller.stop();
         await events.flush();
         await election?.stop();
@@ -212,7 +251,13 @@ export class World {
   /** Lets the cluster run for one step of `STEP_MS`. */
   async step(): Promise<void> {
     await settle();
+    if (this.restartsOperator && this.server.writes !== this.#writes) {
+      await this.stopOperators();
+      this.#writes = this.server.writes;
+      this.startOperator();
+    }
     this.cluster.step();
+    this.backups?.step();
     for (const members of this.#members.values()) members.step();
     this.#fixture.timers.advanceSync(STEP_MS);
   }

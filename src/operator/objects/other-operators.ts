@@ -4,10 +4,10 @@
  * on the lease. These marks count only while somebody holds that lease, so that an ensemble can
  * pass to another release.
  */
-import { KubeError, ObservedLease, nameOf } from "../../../kube/index.ts";
-import type { KubeClient, KubeObject, ObjectName } from "../../../kube/index.ts";
-import type { Timers } from "../../../system/index.ts";
-import { annotationsOf } from "../../objects/cluster-reader.ts";
+import { KubeError, ObservedLease, nameOf } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, ObjectName } from "../../kube/index.ts";
+import type { Timers } from "../../system/index.ts";
+import { annotationsOf } from "./cluster-reader.ts";
 
 /** Annotation of leases: the operator's namespaces, separated by commas; empty for all. */
 export const NAMESPACES = "ensemble.dev/namespaces";

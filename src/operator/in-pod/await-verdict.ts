@@ -1,0 +1,24 @@
+/** Holds a founder back until the pod of its bootstrap restore confirms that the store is empty. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { whyNotEmpty } from "../../backup/index.ts";
+import { peekFolders } from "../../storage/index.ts";
+import { TEXT_BYTES_MAX, openMounted, readSettings } from "./mounted.ts";
+import type { RecoveryOptions } from "./prepare-for-recovery.ts";
+
+const PAUSE_MS = 500;
+
+/** Also resolves when the operator withdraws the question, because the others have formed. */
+export async function awaitVerdict(
+  configFolder: string,
+  { logger, signal }: RecoveryOptions,
+): Promise<void> {
+  const mounted = openMounted(configFolder);
+  if (!(await peekFolders(await readSettings(mounted))).isUnused) return;
+  for (let logged: string | null = null; ; await sleep(PAUSE_MS, null, { signal })) {
+    const url = await mounted.readText("verdict", TEXT_BYTES_MAX);
+    const reason = url === null ? null : await whyNotEmpty(url);
+    if (reason === null) return;
+    if (reason !== logged) logger.info("Waiting for the bootstrap restore", { reason });
+    logged = reason;
+  }
+}

@@ -1,0 +1,45 @@
+/** The records in the status that time or limit the operator's steps, also across its restarts. */
+import type { EnsembleStatus } from "../../api/status-schema.ts";
+import { isSpreading } from "../../plan/action-traits.ts";
+import { lacksQuorum } from "../../plan/conditions.ts";
+import type { EnsembleStep } from "../../plan/ensemble-action.ts";
+import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
+import type { EnsembleView } from "../../plan/ensemble-view.ts";
+import { isCrowded } from "../../plan/node-conditions.ts";
+import { OWN_STEP_SECONDS } from "./degraded.ts";
+
+/** The scheduler may choose the same node again, so each restart quadruples this pause. */
+const SPREAD_PAUSE_MS = 60_000;
+
+type Records = Pick<EnsembleStatus, "quorumLostTime" | "spreading">;
+
+/** Returns the records after `step`. They are written before it, so a failed attempt counts. */
+export function recordTimes(
+  before: Records | null,
+  view: EnsembleView,
+  { action, progress }: EnsembleStep,
+  now: string,
+): Records {
+  const { moves = 0, ...last } = before?.spreading ?? {};
+  const kept = progress === "AsWanted" && !isCrowded(view) ? {} : last;
+  const spreading = {
+    ...(isSpreading(action) ? { restarts: (last.restarts ?? 0) + 1, restartTime: now } : kept),
+    ...(action.kind === "requestMove" ? { moves: moves + 1 } : moves > 0 && { moves }),
+  };
+  return {
+    ...(lacksQuorum(view) && { quorumLostTime: before?.quorumLostTime ?? now }),
+    ...(Object.keys(spreading).length > 0 && { spreading }),
+  };
+}
+
+export function readTimes(
+  status: Records | null,
+  wallMs: number,
+): Pick<EnsembleObserved, "isDownForLong" | "ownMoves" | "hasJustSpread"> {
+  const { moves: ownMoves = 0, restarts = 0, restartTime = "" } = status?.spreading ?? {};
+  return {
+    isDownForLong: wallMs - Date.parse(status?.quorumLostTime ?? "") > OWN_STEP_SECONDS * 1000,
+    hasJustSpread: wallMs - Date.parse(restartTime) < SPREAD_PAUSE_MS * 4 ** (restarts - 1),
+    ownMoves,
+  };
+}

@@ -1,0 +1,88 @@
+/**
+ * What must survive a change of an Ensemble, or a restart of the operator.
+ * @module-tag slow
+ */
+import { expect, test } from "vitest";
+import { openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
+import { MISSPELT } from "./support/fake-backups.ts";
+
+async function archiving(spec = {}): Promise<BackupWorld> {
+  const rig = await openBackupWorld();
+  rig.want(spec);
+  rig.create("EnsembleBackupSchedule");
+  rig.world.startOperator();
+  await rig.whenReady();
+  await rig.whenPhase("backupschedule", "zk", "Archiving");
+  return rig;
+}
+
+const archiverOf = ({ backups }: BackupWorld) => backups.podOf("zk-archiver")?.spec;
+
+test("beside a stuck rolling restart, the archiver takes only the changes of its schedule", async () => {
+  const rig = await archiving();
+  rig.want({ podTemplate: { priorityClassName: MISSPELT } });
+  await rig.pass(10);
+  const schedule = rig.server.get("ensemblebackupschedules", "zk")!;
+  rig.server.patch("ensemblebackupschedules", schedule, {
+    spec: { ...schedule.spec, baseAfter: 7777 },
+  });
+  await rig.world.until(() => archiverOf(rig)?.containers[0].args.includes("7777"));
+  expect(archiverOf(rig).priorityClassName).toBeUndefined();
+  rig.want({ podTemplate: { priorityClassName: "high" } });
+  await rig.world.until(() => archiverOf(rig)?.priorityClassName === "high");
+  expect(rig.statusOf("").updatedReplicas).toBeGreaterThan(0);
+});
+
+test("the archiver outlasts the quorum in hibernation, and wakes with it", async () => {
+  const rig = await archiving();
+  rig.want({ hibernated: true });
+  await rig.world.until(() => archiverOf(rig) === undefined);
+  expect(rig.world.members().leader).toBeNull();
+  rig.want({ hibernated: false });
+  await rig.whenReady();
+  await rig.whenPhase("backupschedule", "zk", "Archiving");
+  expect(rig.world.events()).not.toContain("NotArchiving");
+});
+
+test("after a rollout restart, a new common label restarts no member", async () => {
+  const { world, server, want, whenReady, pass } = await archiving({ replicas: 1 });
+  const set = server.get("statefulsets", "zk")!;
+  const spec = structuredClone(set.spec);
+  spec.template.metadata.annotations["kubectl.kubernetes.io/restartedAt"] = world.now();
+  server.patch("statefulsets", set, { spec });
+  await world.until(() => world.members().starts === 2);
+  await whenReady();
+  want({ commonMetadata: { labels: { team: "a" } } });
+  await world.until(
+    () => ![undefined, set.metadata.uid].includes(server.get("statefulsets", "zk")?.metadata.uid),
+  );
+  await pass(10);
+  await whenReady();
+  expect(world.members().starts).toBe(2);
+});
+
+test("a store with empty limits is listed, and an unexpected error is in its status", async () => {
+  const rig = await openBackupWorld();
+  rig.create("EnsembleBackupStore", "empty", { resources: { requests: { cpu: 1 }, limits: null } });
+  rig.create("EnsembleBackupStore", "broken", { podTemplate: { imagePullSecrets: [null] } });
+  rig.world.startOperator();
+  await rig.whenPhase("backupstore", "empty", "Listed");
+  await rig.whenPhase("backupstore", "broken", "Refused");
+  expect(rig.statusOf("backupstore", "broken").conditions[0].message).toMatch(
+    /^The operator has failed: ./u,
+  );
+});
+
+test("the loss of a quorum keeps its time through a restart, until a quorum serves", async () => {
+  const { world, statusOf, pass, whenReady } = await archiving();
+  world.members().stuck.add(1).add(2);
+  await world.until(() => statusOf("").quorumLostTime !== undefined);
+  const { quorumLostTime } = statusOf("");
+  await world.stopOperators();
+  world.startOperator();
+  await pass(10);
+  expect(statusOf("").quorumLostTime).toBe(quorumLostTime);
+  world.members().stuck.clear();
+  await whenReady();
+  expect(statusOf("")).not.toHaveProperty("quorumLostTime");
+});

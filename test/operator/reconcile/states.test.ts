@@ -1,0 +1,153 @@
+/**
+ * Every controller in every state of its Ensemble, with and without a restart of the operator after
+ * each of its writes. In each cell the controllers come to rest, none fails, a working archiver
+ * keeps its pod, and each status says what is so.
+ * @module-tag slow
+ */
+import { describe, expect, test } from "vitest";
+import { BOOTSTRAP, openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
+import { MISSPELT } from "./support/fake-backups.ts";
+
+interface State {
+  /** The spec with which a new Ensemble gets into the state. Others start ready and archiving. */
+  readonly begins?: object;
+  readonly enter?: (rig: BackupWorld) => unknown;
+  /** The reason of the condition Progressing, and whether the Ensemble is ready. */
+  readonly ensemble: readonly [string, boolean];
+  /** `kept` is the pod from before the state. */
+  readonly archiver: "kept" | "running" | "none";
+  /** The phases. Each object but the schedule is created in the state; null means no status. */
+  readonly schedule: string;
+  readonly backup: string | null;
+  readonly restore: string | null;
+}
+
+const SERVING = {
+  archiver: "kept",
+  schedule: "Archiving",
+  backup: "Complete",
+  restore: "AwaitsConsent",
+} as const;
+const STOPPED = { archiver: "none", backup: "Running", restore: "AwaitsConsent" } as const;
+const IMPORT = { import: { servers: ["a:2181", "b:2181", "c:2181"], takeOver: false } };
+
+const STATES: Record<string, State> = {
+  running: { ensemble: ["AsWanted", true], ...SERVING },
+  paused: { enter: ({ want }) => want({ paused: true }), ensemble: ["Paused", true], ...SERVING },
+  "paused before its start": {
+    begins: { paused: true, ...BOOTSTRAP },
+    ...{ ensemble: ["Paused", false], ...STOPPED, schedule: "Starting" },
+  },
+  hibernated: {
+    enter: ({ want }) => want({ hibernated: true }),
+    ...{ ensemble: ["Hibernated", false], ...STOPPED, schedule: "Suspended" },
+  },
+  bootstrapping: {
+    begins: BOOTSTRAP,
+    enter: ({ backups }) => (backups.isCutOff = true),
+    ...{ ensemble: ["Restoring", false], ...STOPPED, schedule: "Starting" },
+  },
+  "bootstrapping from an empty store": {
+    begins: BOOTSTRAP,
+    enter: ({ backups }) => Object.assign(backups, { isCutOff: true, end: null }),
+    ...{ ensemble: ["Forming", false], ...STOPPED, schedule: "Starting" },
+  },
+  importing: {
+    begins: { bootstrap: IMPORT },
+    enter: ({ world }) => world.members().beginElsewhere(3),
+    ...{ ensemble: ["Importing", false], ...SERVING, archiver: "running" },
+  },
+  restoring: {
+    enter: ({ backups, create, statusOf }) => {
+      backups.isCutOff = true;
+      create("EnsembleRestore", "undo", { ensembleUid: statusOf("").ensembleUid });
+    },
+    ...{
+      ensemble: ["Restoring", false],
+      ...STOPPED,
+      archiver: "running",
+      schedule: "NotArchiving",
+    },
+  },
+  rolling: {
+    enter: ({ want }) => want({ podTemplate: { priorityClassName: MISSPELT } }),
+    ...{ ensemble: ["Rolling", false], ...SERVING, backup: "Running", restore: "Preparing" },
+  },
+  "without quorum": {
+    enter: ({ world }) => world.members().stuck.add(1).add(2),
+    ...{ ensemble: ["Waiting", false], ...STOPPED, archiver: "kept", schedule: "NotArchiving" },
+  },
+  "spec rejected": {
+    enter: ({ want }) => want({ podTemplate: { affinity: { podAntiAffinity: "zone" } } }),
+    ...{ ensemble: ["SpecRefused", true], ...SERVING },
+  },
+  foreign: {
+    enter: async ({ world, server }) => {
+      await world.stopOperators();
+      const spec = {
+        holderIdentity: "first-0",
+        leaseDurationSeconds: 86_400,
+        renewTime: world.now(),
+      };
+      server.create("leases", { metadata: { name: "first", namespace: "system" }, spec });
+      Object.assign(world, { lease: "system/second", backupImage: "ensemble:other" });
+      world.startOperator();
+    },
+    ...{ ensemble: ["AsWanted", true], ...SERVING, backup: null, restore: null },
+  },
+  "being deleted": {
+    enter: async ({ world, server, want }) => {
+      want({ storage: { retention: { whenDeleted: "Delete" } } });
+      await world.until(() => world.ensemble().metadata["finalizers"] !== undefined);
+      const claim = server.get("persistentvolumeclaims", "data-zk-0")!;
+      server.patch("persistentvolumeclaims", claim, {
+        metadata: { ...claim.metadata, finalizers: ["held"] },
+      });
+      server.delete("ensembles", "zk");
+    },
+    ...{ ensemble: ["Deleting", false], ...STOPPED, schedule: "Suspended" },
+  },
+};
+
+describe.each([false, true])("with restarts of the operator: %s", (restarts) => {
+  test.each(Object.entries(STATES))("%s", async (_, { begins, enter, ...expected }) => {
+    const rig = await openBackupWorld();
+    const { world, server, backups, create, statusOf } = rig;
+    world.lease = "system/first";
+    rig.want(begins);
+    create("EnsembleBackupSchedule");
+    if (begins) await enter?.(rig);
+    world.restartsOperator = restarts && begins !== undefined;
+    world.startOperator();
+    if (!begins)
+      await rig.whenReady().then(() => rig.whenPhase("backupschedule", "zk", "Archiving"));
+    const before = backups.podOf("zk-archiver")?.metadata.uid;
+    world.restartsOperator = restarts;
+    if (!begins) await enter?.(rig);
+    const isIn = () => world.condition("Progressing").endsWith(`/${expected.ensemble[0]}`);
+    await world.until(isIn, `Progressing is ${expected.ensemble[0]}`);
+    await rig.pass(15);
+    create("EnsembleBackup", "once");
+    create("EnsembleRestore", "later");
+    await rig.pass(30);
+
+    const { writes } = server;
+    await rig.pass(20);
+    expect(server.writes).toBe(writes);
+    expect(world.complaints).toEqual([]);
+    const now = backups.podOf("zk-archiver")?.metadata.uid;
+    expect({
+      ensemble: [
+        world.condition("Progressing").split("/")[1],
+        world.condition("Ready").startsWith("True"),
+      ],
+      archiver: now === undefined ? "none" : now === before ? "kept" : "running",
+      schedule: statusOf("backupschedule").phase,
+      backup: statusOf("backup", "once").phase ?? null,
+      restore: statusOf("restore", "later").phase ?? null,
+    }).toEqual(expected);
+    expect(statusOf("backupstore").phase).toBe("Listed");
+    const stalled = statusOf("backupschedule").conditions.find(({ type }) => type === "Stalled");
+    expect(stalled.status).toBe(expected.schedule === "NotArchiving" ? "True" : "False");
+  });
+});

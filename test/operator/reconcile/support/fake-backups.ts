@@ -1,0 +1,138 @@
+/**
+ * Simulates the Deployments and Jobs of backups, their pods, and a store with at most one archive.
+ * The pod of a bootstrap answers with the real `BootstrapOffer`.
+ */
+import { BootstrapOffer, fixedOffer } from "../../../../src/backup/index.ts";
+import type { KubeObject } from "../../../../src/kube/index.ts";
+import { formatListing } from "../../../../src/operator/backup/store-listing.ts";
+import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
+import type { FakeMembers } from "./fake-members.ts";
+
+/** Kubernetes admits no pod with this priority class. */
+export const MISSPELT = "misspelt";
+
+export const isForBackups = ({ metadata }: Stored): boolean =>
+  (metadata["labels"] as Json | undefined)?.["app.kubernetes.io/name"] === "ensemble-backup";
+
+const READY = { podIP: "10.0.1.1", conditions: [{ type: "Ready", status: "True" }] };
+
+export class FakeBackups {
+  /** The end of the archive `old`; null while the store is empty. */
+  end: string | null = "0x100000010";
+  /** The id of the first voter in that archive. */
+  firstId = 1;
+  /** Whether the archive grows between any two looks at it. */
+  isGrowing = false;
+  /** Whether members that wait for a restore pod cannot reach it. */
+  isCutOff = false;
+  readings = 0;
+  /** The end of the archive in the data that a member took. */
+  taken: string | undefined;
+  readonly #server: FakeApiServer;
+  readonly #members: FakeMembers;
+  readonly #nowMs: () => number;
+  readonly #offers = new Map<string, ReturnType<typeof fixedOffer>>();
+  #pods = 0;
+
+  constructor(server: FakeApiServer, members: FakeMembers, nowMs: () => number) {
+    this.#server = server;
+    this.#members = members;
+    this.#nowMs = nowMs;
+  }
+
+  /** Returns the pod of a Deployment or a Job. */
+  podOf(instance: string): Stored | undefined {
+    return this.#server.all("pods").find(({ metadata }) => metadata.name.startsWith(instance));
+  }
+
+  step(): void {
+    const server = this.#server;
+    const owners = [...server.all("deployments"), ...server.all("jobs").filter(isForBackups)];
+    for (const pod of server.all("pods").filter(isForBackups)) {
+      const owner = owners.find(({ metadata }) => pod.metadata.name.startsWith(metadata.name));
+      const isKept =
+        owner?.spec.replicas !== 0 && pod.template === JSON.stringify(owner?.spec.template);
+      if (!isKept) server.remove("pods", pod.metadata.name);
+    }
+    for (const owner of owners) this.#follow(owner);
+  }
+
+  ask = (pod: KubeObject | undefined, path: string, recorded = "none"): Promise<unknown> => {
+    if (pod === undefined) return Promise.reject(new Error("no pod"));
+    if (path !== "/status")
+      return Promise.resolve(this.#offers.get(pod.metadata.name)!.observe(recorded));
+    const lastError = this.#members.leader === null ? "Cannot connect" : null;
+    const times = { from: null, to: null, lastBaseTime: null, lastVerifiedTime: null };
+    return Promise.resolve({ ensemble: null, gaps: [], lastError, ...times });
+  };
+
+  /** Whether a member may start that the ConfigMap sends to a restore pod first. */
+  admits(url: string, wantsData: boolean): boolean {
+    const pod = this.podOf(new URL(url).hostname.replace(/\..*/u, ""));
+    const given = pod && !this.isCutOff ? this.#offers.get(pod.metadata.name)!.take() : null;
+    if (given === null || (given !== "empty") !== wantsData) return false;
+    this.taken = given === "empty" ? given : given.offer.zxid;
+    return true;
+  }
+
+  #follow(owner: Stored): void {
+    const { template, replicas } = owner.spec;
+    if (replicas === 0) return;
+    const isRefused = template.spec.priorityClassName === MISSPELT;
+    if (owner.kind === "Deployment") {
+      const failure = { type: "ReplicaFailure", status: "True", message: "no such PriorityClass" };
+      this.#server.patch("deployments", owner, {
+        status: { conditions: isRefused ? [failure] : [] },
+      });
+    }
+    if (isRefused) return;
+    const pod = this.podOf(owner.metadata.name) ?? this.#createPod(owner);
+    this.#server.patch("pods", pod, {
+      status: this.#statusOf(template.spec.containers[0].args[1]),
+    });
+  }
+
+  #createPod({ metadata: { name, uid }, spec: { template } }: Stored): Stored {
+    const creationTimestamp = new Date(this.#nowMs()).toISOString();
+    const own = { name: `${name}-${(this.#pods += 1)}`, namespace: "default", creationTimestamp };
+    const { args } = template.spec.containers[0];
+    if (args[1] === "offer") this.#offers.set(own.name, this.#offer(args.includes("--newest-of")));
+    return this.#server.create("pods", {
+      ...{ apiVersion: "v1", kind: "Pod", spec: template.spec, template: JSON.stringify(template) },
+      metadata: { ...template.metadata, ...own, ownerReferences: [{ uid }] },
+    });
+  }
+
+  #statusOf(command: string): Json {
+    const serves = this.#members.leader !== null;
+    const end = (message: string) => ({
+      containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
+    });
+    if (command === "summary")
+      return end(formatListing({ histories: [], warnings: [] }, "default"));
+    if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
+    if (command === "offer" || serves) return READY;
+    return { podIP: READY.podIP, containerStatuses: [{ name: "backup", state: { running: {} } }] };
+  }
+
+  #offer(isBootstrap: boolean) {
+    const look = () => {
+      if (this.isGrowing) this.end = `0x${(BigInt(this.end!) + 1n).toString(16)}`;
+      return this.end;
+    };
+    const read = (zxid: string | null) => {
+      this.readings += 1;
+      const point = { archive: "old", zxid, time: "2027-01-01T00:00:00Z", nodeCount: 1 };
+      const offer = { ...point, checksum: `sum${this.readings}`, ends: { old: zxid } };
+      return zxid === null ? "empty" : { offer: { ...offer, firstId: this.firstId } };
+    };
+    const refresh = (last) => {
+      const end = look();
+      return Promise.resolve(end === (last.offer?.zxid ?? null) ? last : read(end));
+    };
+    const clock = { monotonicMs: this.#nowMs };
+    return isBootstrap
+      ? new BootstrapOffer(read(look()), refresh, clock)
+      : fixedOffer(read(look()));
+  }
+}
