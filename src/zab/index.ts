@@ -26,5 +26,5 @@ export {
   type Send,
 } from "./ready.ts";
 export { COMPARISONS_MAX, DigestRequest } from "./tree-comparison.ts";
-export { resolveAdoption } from "./volume.ts";
+export { assertCommitKept, resolveAdoption } from "./volume.ts";
 export type { History } from "./history.ts";

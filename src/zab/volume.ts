@@ -6,8 +6,6 @@
  *     complete -- joinLate ------------------------> late
  *     short    -- acceptShortLog, voteForHolder ---> complete
  *     any      -- complete ------------------------> complete
- *
- * Invariant: the saved `committedZxid` decreases only where a history is given up.
  */
 import { assert } from "../base/index.ts";
 import { epochsUpTo, formatHex, plainVolume, volumeStateOf, withState } from "../wire/index.ts";
@@ -185,8 +183,7 @@ export class Volume {
   }
 
   #commit(next: VolumeRecord, givesUp = false): VolumeRecord {
-    const isKept = (next.committedZxid ?? 0n) >= (this.#record.committedZxid ?? 0n);
-    assert(isKept || givesUp, "the known commit decreases only where a history is given up");
+    assertCommitKept(this.#record, next, givesUp);
     const { writeZxid } = this;
     const asOf = this.#history.last;
     // The disk gets only epochs that have had a quorum.
@@ -194,6 +191,12 @@ export class Volume {
     const ancestry = epochs.length === 0 ? undefined : { epochs, writeZxid, asOf };
     return (this.#record = { ...next, ancestry });
   }
+}
+
+/** The invariant of each save, also at a start and by an offline command. */
+export function assertCommitKept(saved: VolumeRecord, next: VolumeRecord, givesUp: boolean): void {
+  const isKept = (next.committedZxid ?? 0n) >= (saved.committedZxid ?? 0n);
+  assert(isKept || givesUp, "the known commit decreases only where a history is given up");
 }
 
 /** Returns the record of a disk that ends at `lastZxid`, with or without the awaited snapshot. */

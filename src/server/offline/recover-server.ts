@@ -58,7 +58,8 @@ export async function recoverServer(
     const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };
     // The configuration comes first: if it cannot be written, the disk must stay a member's.
     const written = writeConfig(config.file, survivor);
-    member.saveVolume(recoveredVolume({ ...member.volume, wrongDigestZxid }, branch));
+    const record = recoveredVolume({ ...member.volume, wrongDigestZxid }, branch);
+    member.saveVolume(record, { givesUp: true });
     // A hot copy may name a log that it lacks, which would stop a sole voter.
     await forgetNewestLog(config);
     return { ...state, written };

@@ -6,6 +6,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { Storage, readServerKeys, volumeFileOf, type DiskKeys } from "../../storage/index.ts";
 import { writeAtomically } from "../../system/files/index.ts";
 import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
+import { assertCommitKept } from "../../zab/index.ts";
 
 export interface StoppedMember {
   readonly config: ServerConfig;
@@ -13,7 +14,7 @@ export interface StoppedMember {
   readonly keys: DiskKeys;
   readonly logger: Logger;
   readonly volume: VolumeRecord;
-  readonly saveVolume: (record: VolumeRecord) => void;
+  readonly saveVolume: (record: VolumeRecord, options?: { givesUp: boolean }) => void;
 }
 
 /**
@@ -46,7 +47,8 @@ export async function withStoppedMember<T>(
   const storage = await Storage.open({ ...folders, ...unused, logger, keys });
   try {
     const volume = (await storage.readVolume()) ?? plainVolume;
-    const saveVolume = (record: VolumeRecord): void => {
+    const saveVolume = (record: VolumeRecord, { givesUp } = { givesUp: false }): void => {
+      assertCommitKept(volume, record, givesUp);
       // The server's user must stay the owner, no matter who runs the command.
       const target = volumeFileOf(dataDir);
       const { mode, uid, gid } =

@@ -9,7 +9,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
 import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
 import { volumeStateOf, withState, zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
-import { resolveAdoption } from "../../zab/index.ts";
+import { assertCommitKept, resolveAdoption } from "../../zab/index.ts";
 import { readState } from "../reconfig/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
@@ -72,6 +72,9 @@ export async function settleVolume(
         "would not vote",
     );
   }
+  const isReplaced = former !== undefined || before?.adopting !== undefined;
+  const givesUp = isReplaced || found.isInitial || acceptsShortLog(config);
+  assertCommitKept(before ?? plainVolume, volume, givesUp);
   const isChanged = before === null || formatVolumeRecord(volume) !== formatVolumeRecord(before);
   if (isChanged) await storage.saveVolume(volume);
   return { volume, isTruncated: former !== undefined };
@@ -92,8 +95,7 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
   }
   if (storage.isQuarantined) return volume;
   if (found.isInitial) return { ...withState(volume, "complete"), committedZxid: undefined };
-  // Without fsync, a power failure may truncate the logs of all servers.
-  if (!hasOtherVoters(config) || !config.forceSync) return { ...volume, committedZxid: undefined };
+  if (acceptsShortLog(config)) return { ...volume, committedZxid: undefined };
   logger.error("Committed transactions are missing from the log: were files deleted?", {
     committedZxid: formatHex(volume.committedZxid ?? 0n),
     advice:
@@ -102,6 +104,11 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
   const isShort = !hasGap && zxidEpoch(committedZxid) === zxidEpoch(end);
   if (state !== "complete" && state !== "short") return volume;
   return withState(volume, isShort ? "short" : "lost");
+}
+
+/** Without fsync, a power failure may truncate the logs of all servers. */
+function acceptsShortLog(config: ServerConfig): boolean {
+  return !hasOtherVoters(config) || !config.forceSync;
 }
 
 /**

@@ -2,8 +2,9 @@
 import { expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
+import { withStoppedMember } from "../../../src/server/offline/stopped-member.ts";
 import { loadState } from "../../../src/server/replica/load-state.ts";
-import { settleVolume } from "../../../src/server/replica/volume.ts";
+import { settleVolume, type FoundDisk } from "../../../src/server/replica/volume.ts";
 import { OpCode, encodeSnapshotBody, plainVolume, runOf } from "../../../src/wire/index.ts";
 import type { VolumeRecord } from "../../../src/wire/index.ts";
 import { recoveredVolume } from "../../../src/zab/index.ts";
@@ -26,7 +27,11 @@ async function diskInEpoch2(startZxid?: bigint) {
   await storage.saveAcceptedEpoch(2);
   await storage.saveCurrentEpoch(2);
   history.zxid = 0x200000000n;
-  const restartWith = async (record: Partial<VolumeRecord> | null) => {
+  const restartWith = async (
+    record: Partial<VolumeRecord> | null,
+    more: Partial<FoundDisk> = {},
+    settings = "",
+  ) => {
     await storage.sync();
     if (record !== null) await storage.saveVolume({ ...plainVolume, ...record });
     await storage.close();
@@ -35,15 +40,16 @@ async function diskInEpoch2(startZxid?: bigint) {
       loaded: await loadState(reopened, load),
       mayBeginEmpty: false,
       isInitial: false,
+      ...more,
     };
     return settleVolume(
       reopened,
-      parseServerConfig(text, "zoo.cfg", () => "1"),
+      parseServerConfig(text + settings, "zoo.cfg", () => "1"),
       found,
       nullLogger,
     );
   };
-  return { storage, history, restartWith };
+  return { folder, storage, history, restartWith };
 }
 
 test.each([
@@ -99,4 +105,43 @@ test.each([
   const record = { ...plainVolume, historyId: "own", adopting };
   const volume = recoveredVolume(record, { name: "new", zxid, epoch: 3 });
   expect([volume.branch?.origin?.history, volume.adopting]).toEqual([history, undefined]);
+});
+
+test("a start that lowers the known commit for no reason is a bug", async () => {
+  const { restartWith } = await diskInEpoch2();
+  const memberRecord = { committedZxid: 1n } as never;
+  await expect(restartWith({ committedZxid: 0x100000001n }, { memberRecord })).rejects.toThrow(
+    "decreases only",
+  );
+});
+
+const alone = {
+  isSettled: true,
+  isAlone: true,
+  before: { currentEpoch: 1, lastZxid: 0x100000001n },
+};
+
+test.each<[string, Partial<VolumeRecord>, Partial<FoundDisk>, string]>([
+  ["the file initialize", {}, { isInitial: true }, ""],
+  ["forceSync=no", {}, {}, "forceSync=no\n"],
+  ["an adopted snapshot", { adopting: { currentEpoch: 2, lastZxid: 0x100000001n } }, {}, ""],
+  ["a rollback", { branch: alone }, {}, ""],
+])("%s gives up the known commit", async (_, record, found, settings) => {
+  const { restartWith } = await diskInEpoch2();
+  const { volume } = await restartWith({ ...record, committedZxid: 0x100000009n }, found, settings);
+  expect([volume.isIncomplete, volume.committedZxid]).toEqual([false, undefined]);
+});
+
+test("an offline command lowers the known commit only if it gives up the history", async () => {
+  const { folder, storage } = await diskInEpoch2();
+  await storage.saveVolume({ ...plainVolume, committedZxid: 0x100000001n });
+  await storage.close();
+  const config = parseServerConfig(text.replace("/data", folder), "zoo.cfg", () => "1");
+  const erase = (options?: { givesUp: boolean }) =>
+    withStoppedMember(config, "recover", nullLogger, ({ volume, saveVolume }) => {
+      saveVolume(plainVolume, options);
+      return Promise.resolve(volume.committedZxid);
+    });
+  await expect(erase()).rejects.toThrow("decreases only");
+  expect([await erase({ givesUp: true }), await erase()]).toEqual([0x100000001n, undefined]);
 });
