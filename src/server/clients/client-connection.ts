@@ -351,8 +351,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   /** Whether its last request is an unanswered closeSession. */
   #awaitsClose(): boolean {
-    // Only an answered handshake proves the session.
-    if (this.frames.isHeld(PauseReason.connecting)) return false;
+    // The id is set once the password is verified, even if the handshake is still unanswered.
+    if (this.sessionId === 0n) return false;
     const { lastHeld } = this.frames;
     const type =
       lastHeld?.length === 8 ? lastHeld.readInt32BE(4) : this.#pending.all().at(-1)?.type;

@@ -1,11 +1,11 @@
 /** A closeSession whose client does not wait for the reply. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { OpCode } from "../../../src/wire/index.ts";
 import { ScriptedServer, type ScriptedClient } from "../requests/scripted-server.ts";
 
-function start() {
+function start(lines = "") {
   let nowMs = 0;
-  const server = new ScriptedServer(() => nowMs);
+  const server = new ScriptedServer(() => nowMs, lines);
   const closesAfter = (ms: number) => {
     server.sent.length = 0;
     nowMs += ms;
@@ -36,8 +36,34 @@ test("is not repeated after its commit", () => {
   expect(closesAfter(1000)).toBe(0);
 });
 
-test("has no effect behind a handshake that was not answered", () => {
+test("ends the session also behind a handshake that the leader has not answered", () => {
   const { server, client, closesAfter } = start();
+  client.disconnect();
+  const other = server.client();
+  other.connect(client.sessionId);
+  leave(other);
+  expect([other.received, closesAfter(1000)]).toEqual([["closed"], 1]);
+});
+
+test.each([
+  ["that was refused", 0n],
+  ["whose answer waits for the leader", 1n],
+])("has no effect behind a handshake with a wrong password %s", (_, unapplied) => {
+  const { server, client, closesAfter } = start();
+  const { sessionKeys } = server.processor.authenticator;
+  sessionKeys.hasPeerFile = true;
+  vi.spyOn(sessionKeys, "accepts").mockReturnValue(false);
+  const other = server.client();
+  other.connect(client.sessionId + unapplied);
+  leave(other);
+  expect(server.clientWithSession().sessionId).toBe(client.sessionId + 1n);
+  expect(closesAfter(1000)).toBe(0);
+});
+
+test("has no effect behind a handshake if the server requires a login", () => {
+  const { server, client, closesAfter } = start(
+    "enforce.auth.enabled=true\nenforce.auth.schemes=digest\n",
+  );
   const other = server.client();
   other.connect(client.sessionId);
   leave(other);
