@@ -69,3 +69,18 @@ test("has no effect behind a handshake if the server requires a login", () => {
   leave(other);
   expect(closesAfter(1000)).toBe(0);
 });
+
+test("is not postponed when another session's is abandoned twice", () => {
+  const { server, client, closesAfter } = start();
+  const second = server.clientWithSession();
+  const end = vi.spyOn(server.processor.sessions, "end");
+  leave(client);
+  leave(second);
+  closesAfter(500);
+  const again = server.client();
+  again.connect(client.sessionId);
+  server.answerRevalidation(client.sessionId, true);
+  leave(again);
+  closesAfter(500);
+  expect(end).toHaveBeenCalledWith(second.sessionId);
+});
