@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { DigestMd5Acceptor } from "../../src/auth/index.ts";
 import { EnsembleClient, fixedSession, type SaslOptions } from "../../src/client/index.ts";
-import { ErrorCode, OpCode } from "../../src/wire/index.ts";
+import { ErrorCode, EventType, Keepalive, OpCode } from "../../src/wire/index.ts";
 import { kdcThat } from "../auth/kerberos/support/fake-kdc.ts";
 import { keytabOf, newEntry } from "../auth/kerberos/support/realm.ts";
 import { SLOW } from "../support/scale.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { FakeTimers } from "../support/fake-timers.ts";
 import { FakeTransport, type FakeConnection } from "./support/fake-transport.ts";
-import { expired, int, reply, text } from "./support/server-bytes.ts";
+import { expired, int, notification, reply, text } from "./support/server-bytes.ts";
 
 const bob: SaslOptions = { mechanism: "digest-md5", user: "bob", password: "green" };
 
@@ -27,7 +27,11 @@ async function start(sasl: SaslOptions = bob) {
 }
 
 /** Accepts a session and its login, byte by byte. Nothing else may be sent meanwhile. */
-function acceptLogin(connection: FakeConnection, client: EnsembleClient): void {
+function acceptLogin(
+  connection: FakeConnection,
+  client: EnsembleClient,
+  beforeReply?: Buffer,
+): void {
   const acceptor = new DigestMd5Acceptor(new Map([["bob", "green"]]), "nonce");
   connection.accept();
   for (let round = 0; round < 2; round += 1) {
@@ -37,6 +41,7 @@ function acceptLogin(connection: FakeConnection, client: EnsembleClient): void {
     const step = acceptor.step(requests[0]!.body.subarray(4));
     if (step.kind === "failed") throw new Error(step.reason);
     const answer = reply(requests[0]!.xid, { body: text(step.token!) });
+    if (beforeReply !== undefined) connection.handlers.received(beforeReply);
     for (const byte of answer) connection.handlers.received(Buffer.of(byte));
   }
 }
@@ -80,6 +85,13 @@ test.each<[string, (connection: FakeConnection) => void]>([
   act(transport.last);
   while (transport.connections.length === 1 && !client.hasEnded) await timers.advance(100);
   acceptLogin(transport.last, client);
+  expect(client.state).toBe("connected");
+});
+
+test("a keepalive for a slow upload does not end the login", async () => {
+  const { client, transport } = await start();
+  const keepalive = notification(EventType.none, "", Keepalive.request);
+  acceptLogin(transport.last, client, keepalive);
   expect(client.state).toBe("connected");
 });
 

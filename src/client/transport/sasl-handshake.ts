@@ -12,6 +12,7 @@ import {
   JuteWriter,
   OpCode,
   WireError,
+  Xid,
   readConnectResponse,
   readReplyHeader,
 } from "../../wire/index.ts";
@@ -63,6 +64,8 @@ export class SaslHandshake {
   #onReply(reader: JuteReader): void {
     const { initiator, description } = this.#login;
     const { xid, err } = readReplyHeader(reader);
+    // No watch is set yet, so this is a keepalive.
+    if (xid === Xid.notification) return;
     if (REFUSALS.includes(err)) {
       throw new SaslError(`the server rejected ${description}; check the server log`);
     }
