@@ -2,6 +2,7 @@
  * What happens around the clients, which begin at a follower. A condition prepares itself, and then
  * strikes once for each wave.
  */
+import { assert } from "../../../src/base/index.ts";
 import { clientPort } from "../servers/config-files.ts";
 import { sleep, times } from "./application.ts";
 import type { Site } from "./site.ts";
@@ -68,6 +69,20 @@ export const CONDITIONS = {
     victim.crash(wave === 0);
     site.scheduler.after(8_000, () => victim.start());
   }),
+
+  /** Between the first two waves, a neighbour takes all the room that the memory guard allows. */
+  "full-memory": (site) => (wave) => {
+    if (wave > 0) return;
+    const fill = async () => {
+      await using client = await site.neighbour.connect();
+      const create = (bytes: number) =>
+        client.create("/neighbour/n", Buffer.alloc(bytes), { mode: "persistentSequential" });
+      await Promise.allSettled(Array.from({ length: 20 }, (_, step) => create(2 ** (19 - step))));
+      const [last] = await Promise.allSettled([create(1000)]);
+      assert((last.status === "rejected") === site.on.includes("memoryGuard"), "the guard refuses");
+    };
+    site.scheduler.after(10_000, () => site.begin(fill));
+  },
 } satisfies Record<string, Condition>;
 
 export type ConditionName = keyof typeof CONDITIONS;

@@ -24,8 +24,11 @@ test("every two values of options, conditions and workloads meet in a row", () =
     return values.flatMap((one) => later.map((other) => [one, other]));
   });
   const unmet = pairs.filter((pair) => !rows.some((row) => pair.every((one) => row.includes(one))));
-  // This pair runs only as the off side of the comparison of rate limits.
-  expect(unmet).toEqual([["throttled-neighbour", "no rateLimits"]]);
+  // These pairs run only as the off side of the comparison of that option.
+  expect(unmet).toEqual([
+    ["throttled-neighbour", "no rateLimits"],
+    ["full-memory", "no memoryGuard"],
+  ]);
 });
 
 test("options set only keys that a server knows", () => {

@@ -15,6 +15,12 @@ export interface Row {
 
 const CANDIDATES = 20;
 
+/** Without its limit, such a condition has no effect. */
+const NEEDED: Partial<Record<ConditionName, OptionName>> = {
+  "throttled-neighbour": "rateLimits",
+  "full-memory": "memoryGuard",
+};
+
 export function nameOf({ condition, workload }: Row): string {
   return `${condition}/${workload}`;
 }
@@ -24,8 +30,7 @@ export function coveringArray(seed = 1): Row[] {
   const random = seededRandom(seed);
   const met = new Set<string>();
   const choose = (condition: ConditionName, workload: WorkloadName): Row => {
-    // Without a limit, nobody is throttled.
-    const needed = condition === "throttled-neighbour" ? "rateLimits" : undefined;
+    const needed = NEEDED[condition];
     const candidates = Array.from({ length: CANDIDATES }, () => {
       const on = OPTION_NAMES.filter((name) => name === needed || random.next() < 0.5);
       const row = { condition, workload, on };

@@ -24,7 +24,7 @@ export function runSimulation(request: {
   readonly override: Row;
   readonly print?: (line: string) => void;
 }): Outcome {
-  const site = new Site(request.override.on, request.print);
+  const site = new Site(request.override, request.print);
   try {
     return { costs: play(site, request.override), clients: site.app.clients.length };
   } catch (error) {

@@ -14,6 +14,7 @@ import { lan, manualSettings } from "../servers/stage.ts";
 import { Violation } from "../violation.ts";
 import { Application } from "./application.ts";
 import { KEY_FILE, PEM_FILE, settingsOf, type OptionName } from "./options.ts";
+import type { Row } from "./rows.ts";
 
 const CLIENT_LATENCY_MS = 10;
 const WAIT_MS_MAX = 300_000;
@@ -38,12 +39,16 @@ export class Site extends Stage {
   /** The clients whose losses count. */
   readonly app: Application;
   readonly neighbour: Application;
+  readonly on: readonly OptionName[];
   readonly #process = this.newProcess();
 
-  constructor(on: readonly OptionName[], print?: (line: string) => void) {
+  constructor({ condition, on }: Row, print?: (line: string) => void) {
     super(1, optionsOf(1), print);
+    this.on = on;
     const { server, client } = settingsOf(on);
-    const lines = formatZooCfg({ "ensemble.memoryLimitInMb": 8192, ...server });
+    // With 4 MiB, the guard allows 1 MiB of data.
+    const limitMiB = condition === "full-memory" ? 4 : 8192;
+    const lines = formatZooCfg({ "ensemble.memoryLimitInMb": limitMiB, ...server });
     for (const { disk } of this.servers) {
       disk.install(configFile, disk.file(configFile, "open").bytes.toString() + lines);
       disk.install(KEY_FILE, Buffer.alloc(32, 1).toString("base64"));
