@@ -145,3 +145,15 @@ test("a voter passes over a winner that it could not join for as long as that at
   }
   expect(peer.vote(3, own(3, 6)).vote(2, own(2, 6)).wait(300).peer.leaderSid).toBe(2n);
 });
+
+test("a voter gives each later win of a failed winner one try", () => {
+  const peer = disappointed();
+  const vote = { leader: 3n, zxid: z(1, 6), peerEpoch: 1n, config: null, isJoining: true };
+  const joins = (electionEpoch: bigint) =>
+    peer.step((core) =>
+      core.receiveNotification(3n, { ...vote, electionEpoch, state: PeerState.leading }),
+    ).peer.leaderSid;
+  expect([joins(1n), joins(2n)]).toEqual([undefined, 3n]);
+  peer.opened(3).closed(3);
+  expect([joins(2n), joins(3n)]).toEqual([undefined, 3n]);
+});

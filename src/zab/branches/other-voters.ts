@@ -71,6 +71,8 @@ export class OtherVoters {
     const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
     const heard = { standing, state, leader, isIncomplete: zxid === -1n, atMs: nowMs };
     if (configs.isMember(from)) this.#heard.set(from, heard);
+    if (state === PeerState.leading && vote.isJoining === true && configs.isMember(from))
+      this.failedWinners.noteWin(from, vote.electionEpoch);
     // The member votes again when it has learnt its address. A retired machine is displaced then.
     const isBehind = state === PeerState.looking && (told?.lastZxid ?? -1n) < version;
     if (isBehind && configs.hasMoved(from, vote.config)) this.doubt(from);

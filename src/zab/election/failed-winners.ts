@@ -12,6 +12,8 @@ const GIVES_WAY_MS = 2000;
 export class FailedWinners {
   /** The time that each has left. */
   readonly #leftMs = new Map<bigint, number>();
+  /** The newest round that each is known to have won. */
+  readonly #rounds = new Map<bigint, bigint>();
   #electionMs = 0;
 
   /** How long this server has been electing since its last role. */
@@ -27,11 +29,19 @@ export class FailedWinners {
     this.#leftMs.set(sid, this.#electionMs + GIVES_WAY_MS);
   }
 
+  /** Each win gets one try: the last one may have failed because only this server saw a quorum. */
+  noteWin(sid: bigint, round: bigint): void {
+    if (round <= (this.#rounds.get(sid) ?? -1n)) return;
+    this.#rounds.set(sid, round);
+    this.#leftMs.delete(sid);
+  }
+
   elapse(ms: number): void {
     this.#electionMs += ms;
   }
 
   roleEnded(hasServed: boolean): void {
+    if (hasServed) this.#rounds.clear();
     for (const [sid, ms] of this.#leftMs) {
       if (hasServed || !this.has(sid)) this.#leftMs.delete(sid);
       else this.#leftMs.set(sid, ms - this.#electionMs);

@@ -125,6 +125,7 @@ export class RoleSearch {
     const isUnjoined = !hasServed && hasVote(this.#context);
     const { failedWinners } = this.#others;
     failedWinners.roleEnded(hasServed);
+    if (isUnjoined) failedWinners.noteWin(leader, this.round);
     if (isUnjoined || electionTimeout.isDeposed(leader, nowMs)) failedWinners.add(leader);
     this.#others.clear();
     this.#designated = designated;

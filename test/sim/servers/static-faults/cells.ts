@@ -68,6 +68,8 @@ function byPeer(seed: number): StaticFault {
 export const cells: readonly StaticFault[] = [
   ...uniform,
   ...Array.from({ length: 120 }, (_, index) => byPeer(index + 1)),
+  // Here a healthy voter sees a quorum for another one, which does not see it.
+  byPeer(385),
 ];
 
 export function nameOf({ port, direction, failure, victim, voters, map }: StaticFault): string {
