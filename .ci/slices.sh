@@ -125,6 +125,7 @@ extended pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
 extended pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
 release pods-restores "${vitest[@]}" test/cluster/{restores,stores}.test.ts
 release pods-disasters "${vitest[@]}" test/cluster/disasters.test.ts
+extended pods-standby "${vitest[@]}" test/cluster/standby.test.ts
 extended pods-cloud-stores "${vitest[@]}" test/cluster/cloud-stores.test.ts
 extended pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 release pods-security "${vitest[@]}" test/cluster/{secrets,session-keys,tls}.test.ts
@@ -226,6 +227,7 @@ usual pods-platform 18m51s
 usual pods-ipv6 3m27s
 usual pods-restores 12m23s
 usual pods-disasters 7m46s
+usual pods-standby not measured
 usual pods-cloud-stores 6m25s
 usual pods-copies 7m35s
 usual pods-security 15m23s

@@ -55,7 +55,7 @@ const STATES: Record<string, State> = {
   importing: {
     begins: { bootstrap: IMPORT },
     enter: ({ world }) => world.members().beginElsewhere(3),
-    ...{ ensemble: ["Importing", false], ...SERVING, archiver: "running" },
+    ...{ ensemble: ["AsWanted", false], ...SERVING, archiver: "running" },
   },
   restoring: {
     enter: ({ backups, create, statusOf }) => {
@@ -129,7 +129,8 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     await rig.pass(15);
     create("EnsembleBackup", "once");
     create("EnsembleRestore", "later");
-    await rig.pass(30);
+    // An ensemble that stays down is reported after a minute.
+    await rig.pass(50);
 
     const { writes } = server;
     await rig.pass(20);

@@ -47,6 +47,12 @@ export class FakeBackups {
 
   step(): void {
     const server = this.#server;
+    for (const plural of ["jobs", "ensemblerestores"]) {
+      for (const one of server.all(plural)) {
+        const creationTimestamp = new Date(this.#nowMs()).toISOString();
+        server.patch(plural, one, { metadata: { creationTimestamp, ...one.metadata } });
+      }
+    }
     const owners = [...server.all("deployments"), ...server.all("jobs").filter(isForBackups)];
     for (const pod of server.all("pods").filter(isForBackups)) {
       const owner = owners.find(({ metadata }) => pod.metadata.name.startsWith(metadata.name));

@@ -251,9 +251,14 @@ export class World {
   /** Lets the cluster run for one step of `STEP_MS`. */
   async step(): Promise<void> {
     await settle();
-    if (this.restartsOperator && this.server.writes !== this.#writes) {
+    // Each operator that starts may repeat an Event.
+    const writes = () =>
+      this.server.writes -
+      this.server.requests.filter(({ verb, path }) => verb !== "LIST" && path.includes("/events"))
+        .length;
+    if (this.restartsOperator && writes() !== this.#writes) {
       await this.stopOperators();
-      this.#writes = this.server.writes;
+      this.#writes = writes();
       this.startOperator();
     }
     this.cluster.step();
