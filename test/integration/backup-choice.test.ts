@@ -33,7 +33,7 @@ async function layOut(): Promise<{ folder: string; newest: ArchivedHistory<Folde
   };
   await write("plain", 5, "zk1:2888");
   await write("before", 0, hostOf("zk-1", "shop"));
-  await recordSuccession(store, "after", ["before"], START_MS + HOUR_MS);
+  await recordSuccession(store, "after", { earlier: ["before"] }, START_MS + HOUR_MS);
   return { folder, newest: await write("after", 1, hostOf("zk-1", "shop")) };
 }
 
@@ -158,7 +158,7 @@ async function bootstrap(folder: string, ...options: string[]) {
   const port = /port (\d+)/u.exec(String(await run.match(/^Offering .* port \d+/mu)))![1];
   const get = (at: string, headers = {}) => fetch(`http://127.0.0.1:${port}${at}`, { headers });
   const observe = async (recorded = "none") =>
-    (await get("/t/", { "ensemble-recorded": recorded })).json();
+    (await get("/t/", { "ensemble-recorded": recorded })).json() as Promise<{ checksum: string }>;
   return { run, observe, ask: async (at = "/t/") => (await get(at)).status };
 }
 

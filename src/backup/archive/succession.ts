@@ -35,13 +35,17 @@ export async function readSuccession(
   }
 }
 
+export interface Predecessors {
+  readonly earlier: readonly string[];
+  readonly restoredTo?: Succession["ends"] | undefined;
+}
+
 /** Writes the record once. It includes those of `earlier`, which retention may delete. */
 export async function recordSuccession(
   store: ArchiveStore,
   folder: string,
-  earlier: readonly string[],
+  { earlier, restoredTo = {} }: Predecessors,
   nowMs: number,
-  restoredTo: Succession["ends"] = {},
 ): Promise<void> {
   if ((await readSuccession(store, folder)) !== null) return;
   const continues: Record<string, number> = {};

@@ -80,9 +80,9 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   ): Promise<Joined> => {
     const [successor, ...earlier] = options.continues ?? [];
     if (successor === place.ensemble) {
-      await recordSuccession(store, successor, earlier, clock.wallMs(), options.restoredTo).catch(
-        (error: unknown) =>
-          notices.push(`Cannot record what '${successor}' continues: ${messageOf(error)}`),
+      const before = { earlier, restoredTo: options.restoredTo };
+      await recordSuccession(store, successor, before, clock.wallMs()).catch((error: unknown) =>
+        notices.push(`Cannot record what '${successor}' continues: ${messageOf(error)}`),
       );
     }
     const tools = { clock, touch: () => source.touch() };

@@ -10,6 +10,7 @@ import { findKnownEnd, fixedOffer, isPermanent, offerRestored } from "../../back
 import { openArchive, portOf, readForRestore, restore } from "../../backup/index.ts";
 import { summariseHistories } from "../../backup/index.ts";
 import type { ArchiveStore, Offer, Reading, RecoveryTarget } from "../../backup/index.ts";
+import { VERSION_FOLDER } from "../../storage/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
@@ -71,6 +72,74 @@ async function choose(
       );
 }
 
+/** What the pod needs to read its store. */
+interface Job {
+  readonly store: ArchiveStore;
+  readonly flags: OfferFlags;
+  readonly target: RecoveryTarget;
+  readonly lastZxid: bigint;
+  readonly dataDir: string;
+  readonly output: Output;
+  readonly clock: CommandDeps["clock"];
+  /** Collects the warnings of all readings. */
+  readonly warnings: string[];
+}
+
+function watch<Result>(job: Job, work: (store: ArchiveStore) => Promise<Result>): Promise<Result> {
+  return watchStore(job.store, job.output, work, job.flags.stallTimeout);
+}
+
+/** Reports a permanent failure to the operator, and throws it again. */
+async function refuse(
+  { store, flags }: Job,
+  archive: string | null,
+  error: unknown,
+): Promise<never> {
+  const { report, namespace } = flags;
+  if (report !== undefined && isPermanent(error)) {
+    const { writeSummary } = await import("./run-summary.ts");
+    const isAbsent = error instanceof NoOwnArchiveError;
+    const isChoice = error instanceof BackupError && error.code === "ambiguous";
+    const refusal = { archive, message: error.message, isAbsent, isChoice };
+    await writeSummary(store, { report, namespace }, refusal);
+  }
+  throw error;
+}
+
+/** Restores what the flags select. Returns `last` if the store is still as that has seen it. */
+async function readStore(job: Job, last?: Reading): Promise<Reading> {
+  const { store, flags, target, output, dataDir, clock, lastZxid } = job;
+  const choice = await watch(job, (watched) => choose(watched, flags, target, output)).catch(
+    (error: unknown) => refuse(job, null, error),
+  );
+  if (choice === null) return "empty";
+  const { archive: ensemble } = choice;
+  if (last !== undefined) {
+    const { archive, ends } = last === "empty" ? {} : last.offer;
+    if (archive === ensemble && isDeepStrictEqual(choice.ends, ends)) return last;
+    output.remark("The store has changed since it was read: reading it again");
+    await rm(path.join(dataDir, VERSION_FOLDER), { recursive: true, force: true });
+  }
+  const readOnce = () => watch(job, (watched) => readForRestore(watched, ensemble, target));
+  const onWait = () => output.remark("The archive has not reached the recovery target yet");
+  let footprintBytes = 0;
+  const read = async (): ReturnType<typeof readForRestore> => {
+    const input = await awaitTarget({ store, ensemble, target }, { clock, onWait }, readOnce).catch(
+      (error: unknown) => refuse(job, ensemble, error),
+    );
+    ({ footprintBytes } = input.tree);
+    return input;
+  };
+  const restoring = restore({ read, dataDir, logger: printingLogger(output), clock, lastZxid });
+  const restored = await output.progress.during("Restoring", restoring);
+  job.warnings.push(...restored.warnings);
+  for (const warning of restored.warnings) output.remark(`warning: ${warning}`);
+  // The history may have grown since it was chosen.
+  const isLater = restored.zxid > BigInt(choice.ends?.[ensemble] ?? 0);
+  const ends = { ...choice.ends, ...(isLater && { [ensemble]: formatHex(restored.zxid) }) };
+  return describeOffer({ dataDir, restored, footprintBytes, ...choice, ends });
+}
+
 /** Resolves after a requested stop. */
 export async function runOffer(
   archive: string,
@@ -86,65 +155,25 @@ export async function runOffer(
   const stop = new AbortController();
   void stopped.promise.then(() => stop.abort());
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
-  const refuse = (ensemble: string | null) => async (error: unknown) => {
-    const { report, namespace } = flags;
-    if (report !== undefined && isPermanent(error)) {
-      const { writeSummary } = await import("./run-summary.ts");
-      const isAbsent = error instanceof NoOwnArchiveError;
-      const isChoice = error instanceof BackupError && error.code === "ambiguous";
-      const refusal = { archive: ensemble, message: error.message, isAbsent, isChoice };
-      await writeSummary(store, { report, namespace }, refusal);
-    }
-    throw error;
-  };
-  const watch = <Result>(work: (watched: ArchiveStore) => Promise<Result>): Promise<Result> =>
-    watchStore(store, output, work, flags.stallTimeout);
-  await watch(() => awaitCredentials(store, stop.signal));
-  const look = () => watch((watched) => choose(watched, flags, target, output)).catch(refuse(null));
+  await watchStore(store, output, () => awaitCredentials(store, stop.signal), flags.stallTimeout);
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
-  const { clock } = deps;
-  let warnings: readonly string[] = [];
   const dataDir = await mkdtemp(path.join(folder, "restored-"));
-
-  const readChoice = async (choice: Choice | null): Promise<Reading> => {
-    if (choice === null) return "empty";
-    const { archive: ensemble } = choice;
-    const readOnce = () => watch((watched) => readForRestore(watched, ensemble, target));
-    const onWait = () => output.remark("The archive has not reached the recovery target yet");
-    let footprintBytes = 0;
-    const read = async (): ReturnType<typeof readForRestore> => {
-      const place = { store, ensemble, target };
-      const input = await awaitTarget(place, { clock, onWait }, readOnce).catch(refuse(ensemble));
-      ({ footprintBytes } = input.tree);
-      return input;
-    };
-    await rm(dataDir, { recursive: true, force: true });
-    const restoring = restore({ read, dataDir, logger: printingLogger(output), clock, lastZxid });
-    const restored = await output.progress.during("Restoring", restoring);
-    ({ warnings } = restored);
-    for (const warning of warnings) output.remark(`warning: ${warning}`);
-    // The history may have grown since it was chosen.
-    const isLater = restored.zxid > BigInt(choice.ends?.[ensemble] ?? 0);
-    const ends = { ...choice.ends, ...(isLater && { [ensemble]: formatHex(restored.zxid) }) };
-    return describeOffer({ dataDir, restored, footprintBytes, ...choice, ends });
-  };
-  const refresh = async (last: Reading): Promise<Reading> => {
-    const choice = await look();
-    const { archive: before, ends } = last === "empty" ? {} : last.offer;
-    if (choice?.archive === before && isDeepStrictEqual(choice?.ends, ends)) return last;
-    output.remark("The store has changed since it was read: reading it again");
-    return readChoice(choice);
-  };
-
+  const { clock } = deps;
+  const job: Job = { store, flags, target, lastZxid, dataDir, output, clock, warnings: [] };
   try {
-    const first = await readChoice(await look());
+    const first = await readStore(job);
     const isFixed = flags.newestOf === undefined && first !== "empty";
-    const source = isFixed ? fixedOffer(first) : new BootstrapOffer(first, refresh, clock);
+    const source = isFixed
+      ? fixedOffer(first)
+      : new BootstrapOffer(first, (last) => readStore(job, last), clock);
     const server = await offerRestored(source, flags.token, port);
     const { archive: ensemble = null, nodeCount = 0 } = first === "empty" ? {} : first.offer;
-    output.result({ ensemble, nodeCount, port: portOf(server), warnings }, (offer) => [
-      `Offering ${nodeCount} nodes${ensemble ? ` of ${ensemble}` : ""} at port ${offer.port}`,
-    ]);
+    output.result(
+      { ensemble, nodeCount, port: portOf(server), warnings: job.warnings },
+      (offer) => [
+        `Offering ${nodeCount} nodes${ensemble ? ` of ${ensemble}` : ""} at port ${offer.port}`,
+      ],
+    );
     const failure = source instanceof BootstrapOffer ? [source.failure] : [];
     await Promise.race([stopped.promise, ...failure]).finally(() => {
       server.close().closeAllConnections();

@@ -160,10 +160,10 @@ export function recordAfter(
 
 function afterRecovery(
   before: Recorded,
-  action: Extract<EnsembleAction, { readonly kind: "recordRecovery" }>,
+  { kind: _kind, ...action }: Extract<EnsembleAction, { readonly kind: "recordRecovery" }>,
   makeUid: () => string,
 ): Recorded {
-  const { kind: _kind, sizes = before.sizes, firstSid = before.firstSid, ...recovery } = action;
+  const { sizes = before.sizes, firstSid = before.firstSid, ...recovery } = action;
   const { phase, ensembleUid, recovery: last } = before;
   // Only the data of a new ensemble changes. If its first member has some by now, it keeps that.
   if (recovery.operation === "bootstrap" && phase === "Recovering")

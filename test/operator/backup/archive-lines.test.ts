@@ -45,7 +45,13 @@ function setUp(hasRecords = true) {
         history.tree.apply(header, txn);
       history.zxid = BigInt(step) << 32n;
       prepareTree(history.tree, history.zxid, []);
-      if (hasRecords) await recordSuccession(store, name, continues, history.timeMs, ends);
+      if (hasRecords)
+        await recordSuccession(
+          store,
+          name,
+          { earlier: continues, restoredTo: ends },
+          history.timeMs,
+        );
     }
     await history.addBase();
     await write(name);
@@ -308,6 +314,6 @@ test("a record is written although access to an earlier history is denied", asyn
     if (name.startsWith("a/")) throw new BackupError("unavailable", "denied", { cause });
     return read(name);
   };
-  await recordSuccession(store, "b", ["a"], 5);
+  await recordSuccession(store, "b", { earlier: ["a"] }, 5);
   expect(await readSuccession(store, "b")).toEqual({ continues: { a: 5 }, ends: {} });
 });

@@ -3,13 +3,16 @@
  * @module-tag slow
  */
 import { describe, expect, test } from "vitest";
+import type { Workload } from "./support/fake-backups.ts";
 import { unknownField } from "./support/invalid-specs.ts";
 import { BOOTSTRAP, openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
 
 const [EARLY, LATE] = ["0x100000010", "0x100000099"];
 
 const archiverArgs = ({ server }: BackupWorld): string =>
-  server.get("deployments", "zk-archiver")!.spec.template.spec.containers[0].args.join(" ");
+  (server.get("deployments", "zk-archiver") as Workload).spec.template.spec.containers[0].args.join(
+    " ",
+  );
 
 async function begin(restarts: boolean, end: string | null, spec = {}): Promise<BackupWorld> {
   const rig = await openBackupWorld(restarts);

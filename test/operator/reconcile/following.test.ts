@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
-import { MISSPELT } from "./support/fake-backups.ts";
+import { MISSPELT, type Template, type Workload } from "./support/fake-backups.ts";
 
 async function archiving(spec = {}): Promise<BackupWorld> {
   const rig = await openBackupWorld();
@@ -16,7 +16,8 @@ async function archiving(spec = {}): Promise<BackupWorld> {
   return rig;
 }
 
-const archiverOf = ({ backups }: BackupWorld) => backups.podOf("zk-archiver")?.spec;
+const archiverOf = ({ backups }: BackupWorld) =>
+  backups.podOf("zk-archiver")?.spec as Template["spec"] | undefined;
 
 test("beside a stuck rolling restart, the archiver takes only the changes of its schedule", async () => {
   const rig = await archiving();
@@ -47,7 +48,7 @@ test("the archiver outlasts the quorum in hibernation, and wakes with it", async
 test("after a rollout restart, a new common label restarts no member", async () => {
   const { world, server, want, whenReady, pass } = await archiving({ replicas: 1 });
   const set = server.get("statefulsets", "zk")!;
-  const spec = structuredClone(set.spec);
+  const spec = structuredClone((set as Workload).spec);
   spec.template.metadata.annotations["kubectl.kubernetes.io/restartedAt"] = world.now();
   server.patch("statefulsets", set, { spec });
   await world.until(() => world.members().starts === 2);

@@ -44,7 +44,10 @@ test.each([
     spec: { podTemplate: { affinity } },
   };
   const read = () => readEnsemble(object, "test");
-  if (isAccepted) return expect(findUnsupported(read(), null)).toEqual([]);
+  if (isAccepted) {
+    expect(findUnsupported(read(), null)).toEqual([]);
+    return;
+  }
   expect(read).toThrow(
     new RegExp(`spec.podTemplate.affinity.podAntiAffinity.${REQUIRED}.*: expected`, "u"),
   );

@@ -10,7 +10,7 @@ import { FailedHandOvers } from "../../../src/operator/members/index.ts";
 import type { EnsembleObserved, EnsembleStep } from "../../../src/operator/plan/index.ts";
 import type { EnsembleModel } from "./ensemble-model.ts";
 import type { KubeModel } from "./kube-model.ts";
-import { recordAfter } from "../../../src/operator/plan/record.ts";
+import { recordAfter, survivorOf } from "../../../src/operator/plan/record.ts";
 import { observe, type Snapshot } from "./observation.ts";
 import type { OldServers } from "./old-servers.ts";
 import type { Action, Planner } from "./planner.ts";
@@ -227,7 +227,7 @@ export class OperatorModel {
     const { kube } = this.#world;
     const { ensembleUid, firstSid, recovery } = recorded;
     const { lostUid, earlierUids = [] } = recovery ?? {};
-    const survivor = recovery?.survivor ?? recovery?.staged?.voters[0];
+    const survivor = recovery ? survivorOf(recovery, 1) : undefined;
     const { sizes: before, volumeSizes } = kube.children;
     kube.lacksConfigMap = false;
     kube.children = {
@@ -242,7 +242,7 @@ export class OperatorModel {
               earlierUids,
               uid: ensembleUid,
               isRestore: recovery?.source !== undefined,
-              voters: recovery?.staged?.voters ?? null,
+              voters: recovery?.operation === "stagedRestore" ? recovery.staged.voters : null,
             },
       staging: recorded.staging?.ensembleUid ?? null,
       isRecovering: recorded.phase === "Recovering",

@@ -114,8 +114,6 @@ export async function observe(
   const { refusals, wallMs } = options;
   const volumeClasses = await readVolumeClasses(ensemble, claims, options);
   const growth = { ensemble, refusals, wallMs, volumeClasses };
-  const lastZxids = lastZxidsOf(ensemble);
-  const settingsDigest = settingsDigestOf(subject);
   const joined = joinMembers({
     pods,
     claims,
@@ -124,8 +122,8 @@ export async function observe(
     sets,
     liveSets: live.sets,
     growth,
-    lastZxids,
-    settingsDigest,
+    lastZxids: lastZxidsOf(ensemble),
+    settingsDigest: settingsDigestOf(subject),
   });
   const mayLeave = joined.some(({ pod, claims: own }) => !pod?.isReady || own[0]?.isToMove);
   const isUrgent = options.isFresh && mayLeave && recorded.phase === "Running";

@@ -1,5 +1,7 @@
 /** A `World` with the ensemble `zk`, a store, and the controllers of both. */
 import { onTestFinished } from "vitest";
+import type { Condition } from "../../../../src/operator/api/conditions.ts";
+import type { EnsembleStatus } from "../../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../../kube/support/fake-api-server.ts";
 import { World } from "./world.ts";
 
@@ -12,6 +14,8 @@ const DEFAULTS = {
   EnsembleBackup: { ensemble: "zk", store: "zk", deadlineSeconds: 3600 },
   EnsembleRestore: { ensemble: "zk", store: "zk", deadlineSeconds: 3600 },
 };
+
+type Status = EnsembleStatus & { conditions: Condition[]; connectString: string };
 
 export const BOOTSTRAP = { bootstrap: { restore: { store: "zk", allowEmpty: true } } };
 
@@ -27,7 +31,7 @@ export async function openBackupWorld(restartsOperator = false) {
       metadata: { name, namespace: "default", creationTimestamp: world.now(), ...more },
     });
   const statusOf = (kind: string, name = "zk") =>
-    server.get(`ensemble${kind}s`, name)?.["status"] ?? {};
+    (server.get(`ensemble${kind}s`, name)?.["status"] as Status | undefined) ?? ({} as Status);
   const pass = async (seconds: number): Promise<void> => {
     for (let step = 0; step < seconds * 5; step += 1) await world.step();
   };

@@ -14,6 +14,14 @@ export const MISSPELT = "misspelt";
 export const isForBackups = ({ metadata }: Stored): boolean =>
   (metadata["labels"] as Json | undefined)?.["app.kubernetes.io/name"] === "ensemble-backup";
 
+export interface Template {
+  readonly metadata: { readonly annotations: Json };
+  readonly spec: { readonly priorityClassName?: string; readonly containers: [{ args: string[] }] };
+}
+
+/** A Deployment, a Job or a StatefulSet. */
+export type Workload = Stored & { spec: { replicas?: number; template: Template } };
+
 const READY = { podIP: "10.0.1.1", conditions: [{ type: "Ready", status: "True" }] };
 
 export class FakeBackups {
@@ -53,7 +61,10 @@ export class FakeBackups {
         server.patch(plural, one, { metadata: { creationTimestamp, ...one.metadata } });
       }
     }
-    const owners = [...server.all("deployments"), ...server.all("jobs").filter(isForBackups)];
+    const owners = [
+      ...server.all("deployments"),
+      ...server.all("jobs").filter(isForBackups),
+    ] as Workload[];
     for (const pod of server.all("pods").filter(isForBackups)) {
       const owner = owners.find(({ metadata }) => pod.metadata.name.startsWith(metadata.name));
       const isKept =
@@ -81,7 +92,7 @@ export class FakeBackups {
     return true;
   }
 
-  #follow(owner: Stored): void {
+  #follow(owner: Workload): void {
     const { template, replicas } = owner.spec;
     if (replicas === 0) return;
     const isRefused = template.spec.priorityClassName === MISSPELT;
@@ -98,7 +109,7 @@ export class FakeBackups {
     });
   }
 
-  #createPod({ metadata: { name, uid }, spec: { template } }: Stored): Stored {
+  #createPod({ metadata: { name, uid }, spec: { template } }: Workload): Stored {
     const creationTimestamp = new Date(this.#nowMs()).toISOString();
     const own = { name: `${name}-${(this.#pods += 1)}`, namespace: "default", creationTimestamp };
     const { args } = template.spec.containers[0];
@@ -132,7 +143,7 @@ export class FakeBackups {
       const offer = { ...point, checksum: `sum${this.readings}`, ends: { old: zxid } };
       return zxid === null ? "empty" : { offer: { ...offer, firstId: this.firstId } };
     };
-    const refresh = (last) => {
+    const refresh = (last: { offer?: { zxid: string } }) => {
       const end = look();
       return Promise.resolve(end === (last.offer?.zxid ?? null) ? last : read(end));
     };
