@@ -1,6 +1,7 @@
 /** The commands and the archiver's checks on a week of segments that could not be merged. */
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
@@ -86,6 +87,53 @@ async function serveLockedBucket(): Promise<string> {
   stubAwsEnvironment();
   return `s3://backups?singleWriter=true&endpoint=http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
+
+/**
+ * Returns an ext4 volume with these empty files. Its inodes are not cached, but its blocks are, at
+ * another cgroup's expense. So a reader has no page cache that the kernel could evict for an inode.
+ */
+function coldVolume(names: readonly string[]): string {
+  const root = temporaryFolder();
+  const shell = (script: string) => execFileSync("/bin/sh", ["-ec", script], { cwd: root });
+  shell(`mkdir m; truncate -s 128M image; mkfs.ext4 -qF -b 4096 -N ${names.length + 1000} image`);
+  shell("mount -o loop image m");
+  onTestFinished(() => void shell("umount m"));
+  for (const name of names) writeFileSync(`${root}/m/${name}`, "");
+  shell('umount m; mount -o loop image m; cat "$(findmnt -no SOURCE m)" > /dev/null');
+  return root;
+}
+
+const whyNoVolume =
+  whyNoMemoryCgroup() ?? (existsSync("/dev/loop-control") ? null : "no loop device");
+
+describeUnless(whyNoVolume, "A large directory", () => {
+  test("is listed and emptied without filling the kernel's caches", LONG, async () => {
+    const nameOf = (index: number) => String(index).padStart(110, "0");
+    const root = coldVolume(Array.from({ length: 100_000 }, (_, index) => nameOf(index)));
+    mkdirSync(`${root}/archive/demo`, { recursive: true });
+    symlinkSync(`${root}/m`, `${root}/archive/demo/log`);
+    const module = new URL("../../src/backup/stores/folder-store.ts", import.meta.url).href;
+    const evaluate = async (script: string) => {
+      const group = new MemoryCgroup(160 * 2 ** 20);
+      onTestFinished(() => group.remove());
+      const [file, ...words] = [...group.launcher, process.execPath, "--max-semi-space-size=8"];
+      const store = `new (await import("${module}")).FolderStore("${root}/archive")`;
+      const flags = ["--input-type=module", "-e", `const store = ${store}; ${script}`];
+      const { stdout } = await runCommand(file, [...words, ...flags], { timeoutMs: LONG.timeout });
+      return { stdout, kernelMiB: group.kernelBytes / 2 ** 20 };
+    };
+    const removal = await evaluate(`
+      for (let index = 0; index < 20_000; index++)
+        await store.remove("demo/log/" + String(index).padStart(110, "0"));`);
+    expect.soft(removal.kernelMiB).toBeLessThan(3);
+    const listing = await evaluate(`
+      let count = 0;
+      for await (const page of store.pages("demo/log")) count += page.length;
+      console.log(count);`);
+    expect(listing.stdout).toBe("80000\n");
+    expect(listing.kernelMiB).toBeLessThan(40);
+  });
+});
 
 describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
   beforeAll(async () => {

@@ -27,6 +27,11 @@ export class MemoryCgroup extends Cgroup {
     return this.#read("memory.stat", "rss");
   }
 
+  /** Mostly cached inodes and directory entries. */
+  get kernelBytes(): number {
+    return Number(readFileSync(`${this.folder}/memory.kmem.usage_in_bytes`, "utf8"));
+  }
+
   #read(file: string, name: string): number {
     const text = readFileSync(`${this.folder}/${file}`, "utf8");
     return Number(new RegExp(`^${name} (\\d+)$`, "mu").exec(text)?.[1]);

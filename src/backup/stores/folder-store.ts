@@ -20,6 +20,12 @@ import type { ArchiveStore, StoredObject } from "./store.ts";
 /** The name of an object that is being written, as `create` chooses it. */
 const TEMP_NAME = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 const PAGE_SIZE = 1000;
+/**
+ * A listing has the sizes of only so many of the newest segments. Linux charges the container 1.5 kB
+ * for each cached inode, and ext4 may invoke the OOM killer instead of evicting them.
+ */
+const SIZED_MAX = 20_000;
+const PIN = constants.O_RDONLY | constants.O_NONBLOCK;
 
 export class FolderStore implements ArchiveStore {
   readonly title: string;
@@ -42,12 +48,17 @@ export class FolderStore implements ArchiveStore {
 
   async *pages(folder: string, after = ""): AsyncGenerator<StoredObject[]> {
     const names = new SortedRecords();
-    for await (const name of walkFiles(this.#root, folder))
-      if (name > after && !path.basename(name).startsWith(".")) names.add({ path: name });
+    let unsizedCount = -SIZED_MAX;
+    for await (const name of walkFiles(this.#root, folder)) {
+      if (name <= after || path.basename(name).startsWith(".")) continue;
+      names.add({ path: name });
+      if (name.includes("/log/")) unsizedCount += 1;
+    }
     const page: StoredObject[] = [];
     for (const { path: name } of names.values()) {
+      const isUnsized = name.includes("/log/") && unsizedCount-- > 0;
       // Another process may have removed it meanwhile.
-      const found = statIn(this.#root, name);
+      const found = isUnsized ? { size: null } : statIn(this.#root, name);
       if (found === null || page.push({ name, bytes: found.size }) < PAGE_SIZE) continue;
       yield page.splice(0);
       await nextTurn();
@@ -99,7 +110,10 @@ export class FolderStore implements ArchiveStore {
   }
 
   async remove(name: string): Promise<void> {
-    await removeFile(path.join(this.#root, name));
+    const file = path.join(this.#root, name);
+    // Linux caches the name of a deleted file at the container's expense, unless the file is open.
+    const handle = name.includes("/log/") ? await open(file, PIN).catch(() => null) : null;
+    await removeFile(file).finally(() => handle?.close().catch(() => undefined));
     await this.#removeEmptyBase(name);
   }
 
