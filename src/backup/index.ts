@@ -58,7 +58,7 @@ export type { ArchiveStore } from "./stores/store.ts";
 export { drill } from "./maintenance/drill.ts";
 export type { Retention } from "./maintenance/plan-pruning.ts";
 export { planMaintenance } from "./jobs/plan-maintenance.ts";
-export { ProtectedError, prune } from "./maintenance/prune.ts";
+export { prune } from "./maintenance/prune.ts";
 export { Schedule } from "./maintenance/schedule.ts";
 export type { MaintenanceEvent } from "./archiver/maintenance-event.ts";
 export { Maintenance, drillIntervalMs } from "./maintenance/maintenance.ts";

@@ -5,7 +5,7 @@ import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
 import { SegmentWriter } from "../../src/backup/archiver/segment-writer.ts";
 import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
 import { mergeSegments } from "../../src/backup/maintenance/merge-segments.ts";
-import { ProtectedError, prune } from "../../src/backup/maintenance/prune.ts";
+import { prune } from "../../src/backup/maintenance/prune.ts";
 import { verifyArchive } from "../../src/backup/maintenance/verify-archive.ts";
 import {
   markName,
@@ -32,9 +32,11 @@ describe("with a few holds", () => {
     store.protects = (name) => held.includes(name);
     await pruneAt(store, 0);
     for (const hour of [1, 2]) {
-      await expect(pruneAt(store, hour)).rejects.toMatchObject({
-        message: `Cannot remove '${held[0]}'. 2 expired objects are protected`,
-        pruned: { removedCount: hour === 1 ? 41 : 0, warnings: [`Cannot remove '${held[1]}'`] },
+      expect(await pruneAt(store, hour)).toMatchObject({
+        refusal: { message: `Cannot remove '${held[0]}'. 2 expired objects are protected` },
+        protectedCount: 2,
+        removedCount: hour === 1 ? 41 : 0,
+        warnings: [`Cannot remove '${held[1]}'`],
       });
     }
     const counts = () => ["/log/", "/snapshot", "/unneeded/"].map((it) => store.named(it).length);
@@ -47,7 +49,7 @@ describe("with a few holds", () => {
   test("an outage is no hold, and ends the prune", async () => {
     const { store } = await unmergedArchive(50, 20);
     Object.assign(store, { status: 503, protects: () => true });
-    await expect(pruneAt(store, 0, { graceMs: 0 })).rejects.not.toBeInstanceOf(ProtectedError);
+    await expect(pruneAt(store, 0, { graceMs: 0 })).rejects.toThrow("Cannot remove");
     expect(store.counts.removed).toBe(16);
   });
 
@@ -69,7 +71,7 @@ describe("with a few holds", () => {
     const [held] = store.named("manifest");
     store.protects = (name) => name === held;
     const expired = { graceMs: 0, retention: { ...retention, keepMs: 1, former: ["demo"] } };
-    await expect(pruneAt(store, 0, expired)).rejects.toThrow(held);
+    expect((await pruneAt(store, 0, expired)).refusal?.message).toContain(held);
     expect(await readTreeAt(store, "demo", { kind: "latest" })).toMatchObject({ zxid });
   });
 
@@ -182,7 +184,9 @@ describe("with 12,000 unmerged segments", SLOW, () => {
     store.protects = (name) => name.includes("/log/") && name >= log[1234]!;
     expect(await pruneAt(store, 0)).toMatchObject({ removedCount: 0, waitingCount: 11_004 });
     expect(await pruneAt(store, 0.5)).toMatchObject({ removedCount: 0 });
-    await expect(pruneAt(store, 1)).rejects.toThrow("9766 expired objects are protected");
+    expect((await pruneAt(store, 1)).refusal?.message).toMatch(
+      "9766 expired objects are protected",
+    );
     expect(store.named("/log/")).toEqual(log.slice(1234));
     expect(store.counts.removed).toBeLessThan(4200);
     store.protects = () => false;

@@ -175,7 +175,11 @@ async function sweepPrune(): Promise<string> {
   const all = await listNames(store, "");
   let expired: string[] | undefined;
   return sweep(async (attempt) => {
-    const result = await attempt(() => prune(store, "demo", options));
+    const result = await attempt(async () => {
+      const pruned = await prune(store, "demo", options);
+      if (pruned.refusal !== undefined) throw pruned.refusal;
+      return pruned;
+    });
     const left = await listNames(store, "");
     const gone = all.filter((name) => !left.includes(name));
     await copy(history.store, store, gone);

@@ -12,7 +12,7 @@ import type { ArchiverTask, MaintenanceEvent } from "../archiver/maintenance-eve
 import type { ArchiveStore } from "../stores/store.ts";
 import type { Drilled } from "./drill.ts";
 import type { Retention } from "./plan-pruning.ts";
-import { ProtectedError, prune } from "./prune.ts";
+import { prune } from "./prune.ts";
 import type { Schedule } from "./schedule.ts";
 
 interface DrillRequest {
@@ -220,13 +220,8 @@ export class Maintenance {
         const leaderMs = name === ensemble ? Infinity : (this.#status.end?.timeMs ?? 0);
         const nowMs = clock.wallMs();
         const options = { nowMs, leaderMs, retention: { ...retention, former }, graceMs: GRACE_MS };
-        const { removedCount, warnings } = await prune(store, name, options).catch(
-          (error: unknown) => {
-            if (!(error instanceof ProtectedError)) throw error;
-            reasons.push(error.message);
-            return error.pruned;
-          },
-        );
+        const { removedCount, warnings, refusal } = await prune(store, name, options);
+        if (refusal !== undefined) reasons.push(refusal.message);
         for (const message of warnings) this.#onEvent({ kind: "notice", message });
         this.#onEvent({ kind: "pruned", ensemble: name, removedCount });
       } catch (error) {

@@ -41,23 +41,10 @@ export interface Pruned {
   /** Objects that wait for a later run. */
   readonly waitingCount: number;
   readonly warnings: readonly string[];
-}
-
-/** The store has refused to delete expired objects. The others are pruned. */
-export class ProtectedError extends BackupError {
-  /** Its warnings name the further objects. */
-  readonly pruned: Pruned;
-  readonly protectedCount: number;
-
-  constructor({ refusals: [cause, ...others], keptCount }: Removal, pruned: Pruned) {
-    const more = keptCount > 1 ? `. ${keptCount} expired objects are protected` : "";
-    super("unavailable", `${cause?.message}${more}`, { cause });
-    this.protectedCount = keptCount;
-    this.pruned = {
-      ...pruned,
-      warnings: [...pruned.warnings, ...others.map(({ message }) => message)],
-    };
-  }
+  /** Set if the store has refused to delete expired objects. `warnings` names the further ones. */
+  readonly refusal?: BackupError;
+  /** Includes those that were not tried, because a sample of their group is protected. */
+  readonly protectedCount?: number;
 }
 
 type Packs = ReadonlyMap<string, Segment>;
@@ -66,7 +53,7 @@ type Content = Pick<Archive, "segments"> & { readonly names: readonly string[] }
 /** An unfinished object is considered abandoned after this long, in ms. */
 const WRITING_MS_MAX = 86_400_000;
 
-/** Prunes one history by what it holds itself. @throws ProtectedError */
+/** Prunes one history by what it holds itself. */
 export async function prune(
   store: ArchiveStore,
   ensemble: string,
@@ -101,19 +88,23 @@ export async function prune(
   const finish = async (waits: readonly string[]): Promise<Pruned> => {
     const waitingCount = waits.reduce((sum, name) => sum + (packs.get(name)?.pack?.count ?? 1), 0);
     const pruned = { removedCount: removal.removedCount + leftoverCount, waitingCount, warnings };
-    if (removal.keptCount === 0) return pruned;
+    const [[cause, ...others], protectedCount] = [removal.refusals, removal.keptCount];
+    if (cause === undefined) return pruned;
     // Expired credentials get the same statuses, but fail here too.
     await store.listFolders();
-    throw new ProtectedError(removal, pruned);
+    others.forEach(warn);
+    const more = protectedCount > 1 ? `. ${protectedCount} expired objects are protected` : "";
+    const refusal = new BackupError("unavailable", cause.message + more, { cause });
+    return { ...pruned, refusal, protectedCount };
   };
   if (isAllExpired) {
     // All or nothing: a partly deleted history could appear to have ended earlier.
     if (left.length > 0) return finish(unneeded);
     await removeHistory(removal, unneeded, packs);
-    const pruned = await finish([]);
+    if (removal.keptCount > 0) return finish([]);
     const marks = (await listNames(store, `${ensemble}/unneeded`)).filter(isObjectName);
     await inBatches(marks, (mark) => store.remove(mark));
-    return pruned;
+    return finish([]);
   }
   const staying = new Set(left);
   const removed = unneeded.filter((name) => !staying.has(name));

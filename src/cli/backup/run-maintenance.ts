@@ -1,11 +1,5 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
-import {
-  BackupError,
-  ProtectedError,
-  drill,
-  prune,
-  type ArchiveStore,
-} from "../../backup/index.ts";
+import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
 import { retentionWarning } from "../../base/index.ts";
 import { confirmOrAbort } from "../shared/confirm.ts";
 import { readDuration } from "../shared/option-values.ts";
@@ -36,7 +30,7 @@ export async function runDrill(
       output.result({ ensemble, ...point, nodeCount, state: "good" }, ({ state }) => [
         `${ensemble}: ${describeRecoveryPoint(point)} restored, ${nodeCount} nodes: ${state}`,
       ]);
-      return warnings;
+      for (const warning of warnings) output.remark(`warning: ${warning}`);
     });
   });
 }
@@ -60,34 +54,28 @@ export async function runPrune(
   const store = await openArchiveStore(archive, {}, output);
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
-    const outcome = await prune(store, ensemble, options).catch((error: unknown) => {
-      if (error instanceof ProtectedError) return error;
-      throw error;
-    });
-    const { removedCount, waitingCount, warnings } =
-      outcome instanceof Error ? outcome.pruned : outcome;
+    const { warnings, refusal, ...counts } = await prune(store, ensemble, options);
+    const { removedCount, waitingCount } = counts;
     const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
-    const held = outcome instanceof Error && { protectedCount: outcome.protectedCount };
-    output.result({ ensemble, removedCount, waitingCount, graceMs, ...held }, () => [
+    output.result({ ensemble, ...counts, graceMs }, () => [
       `${ensemble}: ${removedCount} objects removed${later}`,
     ]);
-    if (!(outcome instanceof Error)) return warnings;
     for (const warning of warnings) output.remark(`warning: ${warning}`);
-    throw outcome;
+    if (refusal !== undefined) throw refusal;
   });
 }
 
-/** Prints the warnings that `work` returns. One history that fails does not stop the others. */
+/** One history that fails does not stop the others. */
 async function forEachHistory(
   store: ArchiveStore,
   flags: HistoriesFlags,
   output: Output,
-  work: (ensemble: string) => Promise<readonly string[]>,
+  work: (ensemble: string) => Promise<void>,
 ): Promise<void> {
   const errors: BackupError[] = [];
   for (const ensemble of await chooseEnsembles(store, flags.ensemble, output)) {
     try {
-      for (const warning of await work(ensemble)) output.remark(`warning: ${warning}`);
+      await work(ensemble);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       errors.push(new BackupError(error.code, `${ensemble}: ${error.message}`));
