@@ -10,9 +10,9 @@ import {
   originName,
   parseOldSegmentName,
   parseSeenName,
+  parseSegmentName,
 } from "../names/object-names-format.ts";
-import { listNames, type ArchiveStore } from "../stores/store.ts";
-import { listObjects } from "./list-objects.ts";
+import { listNames, pagesOf, type ArchiveStore } from "../stores/store.ts";
 import { formatOrigin, hasOtherId, hasOtherMembers, readOriginNote } from "./origin.ts";
 import type { Origin } from "./origin.ts";
 
@@ -94,8 +94,9 @@ async function hasPoints(store: ArchiveStore, folder: string): Promise<boolean> 
   if ((await listNames(store, `${folder}/base`)).some(isManifestName)) return true;
   const notes = await listNames(store, `${folder}/seen`);
   if (notes.some((name) => parseSeenName(name) !== null)) return true;
-  const { segments, others } = await listObjects(store, `${folder}/log`);
-  return segments.length > 0 || others.some(({ name }) => parseOldSegmentName(name) !== null);
+  for await (const page of pagesOf(store, `${folder}/log`))
+    if (page.some(({ name }) => parseSegmentName(name) ?? parseOldSegmentName(name))) return true;
+  return false;
 }
 
 function numberOf(folder: string): number {
