@@ -15,6 +15,7 @@ export type { EnsembleSource } from "./archiver/ensemble-source.ts";
 export type { ArchiverOptions } from "./archiver/join-history.ts";
 export { findOrigin } from "./archive/find-origin.ts";
 export { isTokenLate } from "./archiver/permanent-error.ts";
+export { retryWithin } from "./archiver/retry-within.ts";
 export type { QuorumDialler } from "./archiver/quorum-port.ts";
 export { BackupError } from "./backup-error.ts";
 export { awaitTarget, isPermanent } from "./point-in-time/await-target.ts";

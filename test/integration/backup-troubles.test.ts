@@ -156,4 +156,5 @@ test("with --wait, a backup outlasts a time in which no server accepts a session
   expect(await create().exit).toBe(4);
   await pair.start("ensemble", 2);
   expect(await waiting.exit, waiting.output).toBe(0);
+  expect(waiting.output).toContain("Retrying for up to");
 });

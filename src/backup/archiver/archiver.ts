@@ -14,6 +14,7 @@ import { FailedBaseError } from "./archive-link.ts";
 import { joinHistory, type ArchiverOptions, type Joined } from "./join-history.ts";
 import { isPermanent, isUnanswered } from "./permanent-error.ts";
 import { LinkRecorder } from "./link-recorder.ts";
+import { retryWithin, type Patience } from "./retry-within.ts";
 import { LostLinkError } from "./tail-link.ts";
 
 /** Pause between two segments, in ms. */
@@ -61,11 +62,15 @@ export interface CreatedBase {
  * @throws BackupError
  */
 export async function createBase(
-  options: ArchiverOptions,
+  options: ArchiverOptions & Pick<Patience, "onWait">,
   waitMs = 0,
   signal?: AbortSignal,
 ): Promise<CreatedBase> {
-  const { link, base, notices } = await joinWithin(options, waitMs, signal);
+  const { link, base, notices } = await retryWithin(
+    { ...options, waitMs, signal },
+    () => joinHistory(options, { wantsBase: true, signal }).catch(throwLoss),
+    isWorthWaiting,
+  ).catch((error: unknown) => throwLoss(error instanceof FailedBaseError ? error.cause : error));
   link.close(new Error("the base backup is complete"));
   if (base === null) throw new BackupError("refused", "The leader did not send a snapshot");
   // The base backup is valid without the progress record.
@@ -180,35 +185,20 @@ async function follow(
   throw await link.ended;
 }
 
-/** Tries again for `waitMs` while the store or the members are unreachable. */
-async function joinWithin(
-  options: ArchiverOptions,
-  waitMs: number,
-  signal?: AbortSignal,
-): Promise<Joined> {
-  const untilMs = options.clock.monotonicMs() + waitMs;
-  for (;;) {
-    try {
-      return await joinHistory(options, { wantsBase: true, signal });
-    } catch (thrown) {
-      if (thrown instanceof FailedBaseError) throw explainLoss(thrown.cause);
-      const error = explainLoss(thrown);
-      // During an election, servers accept no session either.
-      const isRetriable =
-        (error instanceof BackupError && error.code === "refused") ||
-        (error instanceof ZkError && error.code === "connectionLoss") ||
-        isUnanswered(error);
-      if (!isRetriable || options.clock.monotonicMs() >= untilMs) throw error;
-    }
-    await sleep(RETRY_MS);
-  }
+/** During an election, servers accept no session either. */
+function isWorthWaiting(error: unknown): boolean {
+  return (
+    (error instanceof BackupError && error.code === "refused") ||
+    (error instanceof ZkError && error.code === "connectionLoss") ||
+    isUnanswered(error)
+  );
 }
 
-function explainLoss(cause: unknown): Error {
-  if (!(cause instanceof LostLinkError)) return toError(cause);
+function throwLoss(cause: unknown): never {
+  if (!(cause instanceof LostLinkError)) throw toError(cause);
   const lines = [
     `The snapshot transfer was interrupted: ${cause.message}`,
     "The server may have stopped, lost its leader, or dropped a slow reader. See its log and retry",
   ];
-  return new BackupError("refused", lines.join("\n"), { cause });
+  throw new BackupError("refused", lines.join("\n"), { cause });
 }

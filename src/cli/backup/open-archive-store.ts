@@ -1,7 +1,7 @@
 /** Opens the archive of a command. */
-import { setTimeout as sleep } from "node:timers/promises";
-import { isTokenLate, openStore } from "../../backup/index.ts";
+import { isTokenLate, openStore, retryWithin } from "../../backup/index.ts";
 import type { ArchiveStore, StoreKeys, RetryOptions } from "../../backup/index.ts";
+import { systemTimers } from "../../system/index.ts";
 import type { Output } from "../shared/output/output.ts";
 
 /** Retry timeout for long-running programs, which report failures and retry on their own. */
@@ -19,10 +19,12 @@ export function openArchiveStore(
 }
 
 /** Waits for the token service of a new pod. Failures are left to the command's own requests. */
-export async function awaitCredentials(store: ArchiveStore, signal?: AbortSignal): Promise<void> {
-  const untilMs = performance.now() + TOKEN_WAIT_MS;
-  while (signal?.aborted !== true && performance.now() < untilMs) {
-    if (!(await store.listFolders().then(() => false, isTokenLate))) return;
-    await sleep(1000);
-  }
+export async function awaitCredentials(
+  store: ArchiveStore,
+  output: Output,
+  signal?: AbortSignal,
+): Promise<void> {
+  const onWait = (sentence: string): void => output.remark(sentence);
+  const patience = { clock: systemTimers, waitMs: TOKEN_WAIT_MS, signal, onWait };
+  await retryWithin(patience, () => store.listFolders(), isTokenLate).catch(() => undefined);
 }

@@ -63,7 +63,7 @@ export async function runCreate(
   const { ensemble, manifest, notices } = await watchStore(
     options.store,
     output,
-    (store) => createBase({ ...options, store }, waitMs),
+    (store) => createBase({ ...options, store, onWait: (line) => output.remark(line) }, waitMs),
     flags.stallTimeout,
   );
   for (const notice of notices) output.remark(`warning: ${notice}`);

@@ -155,7 +155,12 @@ export async function runOffer(
   const stop = new AbortController();
   void stopped.promise.then(() => stop.abort());
   const store = await openArchiveStore(archive, flags, output, { signal: stop.signal });
-  await watchStore(store, output, () => awaitCredentials(store, stop.signal), flags.stallTimeout);
+  await watchStore(
+    store,
+    output,
+    () => awaitCredentials(store, output, stop.signal),
+    flags.stallTimeout,
+  );
   const lastZxid = flags.lastZxid === undefined ? 0n : readZxid("--last-zxid", flags.lastZxid);
   const dataDir = await mkdtemp(path.join(folder, "restored-"));
   const { clock } = deps;

@@ -18,7 +18,7 @@ export async function runSummary(
   output: Output,
 ): Promise<void> {
   const store = await openArchiveStore(archive, {}, output);
-  await awaitCredentials(store);
+  await awaitCredentials(store, output);
   const count = await writeSummary(store, flags);
   output.result({ count }, () => [`Histories: ${count}`]);
 }

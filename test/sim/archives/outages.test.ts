@@ -120,6 +120,15 @@ test.each([true, false])(
   },
 );
 
+test("a backup that waits says why, once for each reason", async () => {
+  const { store, source, options } = setUp();
+  vi.spyOn(store, "listFolders").mockRejectedValueOnce(outage).mockRejectedValueOnce(outage);
+  vi.spyOn(source, "open").mockRejectedValueOnce(new BackupError("refused", "No leader\nRetry"));
+  const said: string[] = [];
+  await createBase({ ...options, onWait: (sentence) => said.push(sentence) }, 120_000);
+  expect(said).toEqual(["503. Retrying for up to 2 min", "No leader. Retrying for up to 2 min"]);
+});
+
 test("a base that has arrived in full, and what follows it, outlive the connection", async () => {
   const { store, source, options, latest } = setUp();
   const create = store.create.bind(store);
