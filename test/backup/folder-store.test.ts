@@ -21,6 +21,7 @@ import { runCommand } from "../support/processes/run-command.ts";
 import { SLOW } from "../support/scale.ts";
 import { describeWithSmallDisks, smallDisk } from "../support/small-disk.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+import { ArchivedHistory } from "./support/archived-history.ts";
 
 const segmentAt = (zxid: bigint): string => {
   const moment = { zxid, timeMs: 0 };
@@ -126,6 +127,33 @@ describe("a listing", () => {
     expect(JSON.parse(await list())).toEqual([{ name: SNAPSHOT, bytes: 0 }]);
     mkdirSync(path.join(root, "zk/log"), 0);
     expect(await list()).toContain(`Cannot list ${root}/zk/log: permission denied`);
+  });
+});
+
+describe("the name of a segment is not taken by", () => {
+  async function spoilt(spoil: (file: string) => void) {
+    const root = temporaryFolder();
+    const history = new ArchivedHistory(new FolderStore(root));
+    history.create("/a", 1);
+    await history.addSegment(1, 1);
+    const whole = await history.store.list("demo");
+    await history.store.remove(whole[0]!.name);
+    spoil(path.join(root, whole[0]!.name));
+    return { history, whole };
+  }
+
+  test.each<[string, (file: string) => void]>([
+    ["a truncated file", (file) => writeFileSync(file, "cut")],
+    ["a dangling symlink", (file) => symlinkSync("nowhere", file)],
+  ])("%s, which is replaced", async (_, spoil) => {
+    const { history, whole } = await spoilt(spoil);
+    await history.addSegment(1, 1);
+    expect(await history.store.list("demo")).toEqual(whole);
+  });
+
+  test("a directory, which fails the write", async () => {
+    const { history } = await spoilt(mkdirSync);
+    await expect(history.addSegment(1, 1)).rejects.toThrow("it is missing");
   });
 });
 

@@ -149,6 +149,19 @@ describe("S3Store", () => {
     expect(s3.requests.map((line) => line.split(" ")[0]).join(" ")).toBe(methods);
   });
 
+  test("confirms an upload with an opaque ETag, if a proxy drops the length of a HEAD", async () => {
+    const store = await openStore(locationOf());
+    await store.create("a/0", []);
+    let writer = "";
+    s3.fault = ({ method, headers }, response) => {
+      if (method === "PUT") writer = String(headers["x-amz-meta-writer"]);
+      s3.objects.set("some/place/a/1", { content: Buffer.from("one"), writer });
+      const reply = { etag: '"2"', "x-amz-meta-writer": writer };
+      return method !== "GET" && Boolean(response.writeHead(200, reply).end());
+    };
+    expect(await store.create("a/1", [Buffer.from("one")])).toBe(true);
+  });
+
   test.each(["<IsTruncated>true</IsTruncated>", "<Name>backups</Name>"])(
     "fails a listing with only %s",
     async (xml) => {

@@ -1,7 +1,12 @@
 /** Lists the objects of a history in little memory, however many segments it has. */
-import type { BackupError } from "../backup-error.ts";
 import { parseSegmentName, type Segment } from "../names/object-names-format.ts";
-import { corruptObject, pagesOf, type ArchiveStore, type StoredObject } from "../stores/store.ts";
+import {
+  byName,
+  checkSize,
+  pagesOf,
+  type ArchiveStore,
+  type StoredObject,
+} from "../stores/store.ts";
 import type { BadObject } from "./archive.ts";
 import { findContradiction } from "./find-fork.ts";
 import { PACKING, packSegments } from "./segment-packs.ts";
@@ -48,18 +53,4 @@ export function joinListings(all: readonly Listed[]): Listed {
   ];
   const others = unique((one) => one.others).sort(byName);
   return { segments: unique((one) => one.segments), damage: unique((one) => one.damage), others };
-}
-
-function byName(left: StoredObject, right: StoredObject): number {
-  return left.name < right.name ? -1 : 1;
-}
-
-export function checkSize(
-  store: ArchiveStore,
-  { name, bytes }: { readonly name: string; readonly bytes: number },
-  found: StoredObject["bytes"] | undefined,
-): BackupError | null {
-  if (found === undefined) return corruptObject(store, name, "it is missing");
-  if (found === null || found >= bytes) return null;
-  return corruptObject(store, name, `it has ${found} bytes: expected ${bytes}`);
 }

@@ -12,10 +12,10 @@ import {
 import type { BaseName } from "../names/object-names-format.ts";
 import { isReached, type RecoveryTarget } from "../names/recovery-target.ts";
 import { inBatches } from "../stores/in-batches.ts";
-import { corruptObject } from "../stores/store.ts";
+import { checkSize, corruptObject } from "../stores/store.ts";
 import { listNames, readWhole, type ArchiveStore, type StoredObject } from "../stores/store.ts";
 import { latestTimeUpTo, withBadObjects, type Archive, type BadObject } from "./archive.ts";
-import { checkSize, joinListings, listObjects, type Listed } from "./list-objects.ts";
+import { joinListings, listObjects, type Listed } from "./list-objects.ts";
 import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
 import { chainFrom, findKnownEnd, findRanges, usableBases } from "./recovery-ranges.ts";

@@ -7,12 +7,11 @@ import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
 import { toError } from "../../base/index.ts";
 import { BackupError } from "../backup-error.ts";
-import { parseSegmentName } from "../names/object-names-format.ts";
 import { UNCONFIRMED, describeFailure, interruption } from "./bucket-errors.ts";
 import type { BucketLocation } from "./bucket-location.ts";
 import { partsOf, type Parts } from "./bucket-parts.ts";
 import { RetryPolicy, isOutage, type Failures, type RetryOptions } from "./bucket-retry-policy.ts";
-import { corruptObject, type ArchiveStore, type StoredObject } from "./store.ts";
+import { byName, requireWhole, type ArchiveStore, type StoredObject } from "./store.ts";
 
 export interface Listing {
   readonly prefix: string;
@@ -73,8 +72,7 @@ export abstract class BucketStore implements ArchiveStore {
   }
 
   async list(folder: string, after?: string): Promise<StoredObject[]> {
-    const pages = await Array.fromAsync(this.pages(folder, after));
-    return pages.flat().sort((left, right) => (left.name < right.name ? -1 : 1));
+    return (await Array.fromAsync(this.pages(folder, after))).flat().sort(byName);
   }
 
   async *pages(folder: string, after = ""): AsyncGenerator<StoredObject[]> {
@@ -199,13 +197,10 @@ export abstract class BucketStore implements ArchiveStore {
     const fail = (error: unknown): Promise<never> => Promise.reject(refusal ?? toError(error));
     const head = await this.head(key).catch(fail);
     const writer = head?.writer;
-    const seen = head && writer === undefined ? await this.findListed(key).catch(fail) : head;
+    const isVague = writer === undefined || head?.bytes === undefined;
+    const seen = head && isVague ? await this.findListed(key).catch(fail) : head;
     if (seen === null) return fail(UNCONFIRMED);
-    // The caller discards its transactions if their segment exists. Its name states its size.
-    const name = key.slice(this.#prefix.length);
-    const bytesMin = parseSegmentName(name)?.bytes ?? 0;
-    if ((seen.bytes ?? bytesMin) < bytesMin)
-      throw corruptObject(this, name, `it has ${seen.bytes} bytes: expected ${bytesMin}`);
+    requireWhole(this, key.slice(this.#prefix.length), seen.bytes ?? null);
     if (writer === own && seen.bytes !== size) return fail(UNCONFIRMED);
     // Some stores drop metadata.
     return writer === undefined ? refusal === undefined && seen.bytes === size : writer === own;

@@ -15,7 +15,7 @@ import { BackupError } from "../backup-error.ts";
 import { isObjectName } from "../names/object-names-format.ts";
 import { FolderPermissions, applyGrant, creationModeOf, type Grant } from "./folder-permissions.ts";
 import { readEntries, statIn, walkFiles } from "./folder-walk.ts";
-import type { ArchiveStore, StoredObject } from "./store.ts";
+import { requireWhole, type ArchiveStore, type StoredObject } from "./store.ts";
 
 /** The name of an object that is being written, as `create` chooses it. */
 const TEMP_NAME = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
@@ -100,7 +100,10 @@ export class FolderStore implements ArchiveStore {
       await removeFile(aside);
       // The name may be taken by an earlier attempt that failed before this fsync.
       await syncFolder(folder);
-      return isOurs;
+      if (isOurs) return true;
+      const found = statIn(this.#root, name);
+      requireWhole(this, name, found?.isFile() === true ? found.size : undefined);
+      return false;
     } catch (error) {
       await unlink(aside).catch(() => undefined);
       await this.#removeEmptyBase(name);

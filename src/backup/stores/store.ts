@@ -2,6 +2,7 @@
 import { toError } from "../../base/index.ts";
 import { readStream } from "../../system/index.ts";
 import { BackupError } from "../backup-error.ts";
+import { parseSegmentName } from "../names/object-names-format.ts";
 
 /** The last transaction of a log. */
 export interface LogEnd {
@@ -113,4 +114,26 @@ export async function readWhole(
 export function corruptObject(store: ArchiveStore, name: string, cause: unknown): BackupError {
   const reason = toError(cause).message;
   return new BackupError("damaged", `Cannot use '${name}' in ${store.title}: ${reason}`, { cause });
+}
+
+/** Returns the error of an object that is missing, or shorter than its content. */
+export function checkSize(
+  store: ArchiveStore,
+  { name, bytes }: { readonly name: string; readonly bytes: number },
+  found: StoredObject["bytes"] | undefined,
+): BackupError | null {
+  if (found === undefined) return corruptObject(store, name, "it is missing");
+  if (found === null || found >= bytes) return null;
+  return corruptObject(store, name, `it has ${found} bytes: expected ${bytes}`);
+}
+
+/** For a taken name: the archiver discards its transactions if their segment exists. */
+export function requireWhole(store: ArchiveStore, name: string, found?: number | null): void {
+  const segment = parseSegmentName(name);
+  const error = segment && checkSize(store, segment, found);
+  if (error !== null) throw error;
+}
+
+export function byName(left: StoredObject, right: StoredObject): number {
+  return left.name < right.name ? -1 : 1;
 }
