@@ -6,12 +6,16 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { PeriodicListing } from "../../src/backup/archive/periodic-listing.ts";
+import { PACKING } from "../../src/backup/archive/segment-packs.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
+import { openStore } from "../../src/backup/index.ts";
 import { formatHex } from "../../src/wire/index.ts";
 import { stubAwsEnvironment } from "../backup/support/aws-environment.ts";
 import { unmergedArchive } from "../backup/support/unmerged-archive.ts";
 import { describeUnless } from "../support/describe-unless.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
+import { withFailingCalls } from "../support/failing-calls.ts";
 import { MemoryCgroup, whyNoMemoryCgroup } from "../support/memory-cgroup.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -43,6 +47,30 @@ async function run(...args: string[]): Promise<string> {
   });
   console.log(`${args.join(" ")}: ${Math.round(peakBytes / 2 ** 20)} MiB`);
   return `${exitCode} ${stdout}${stderr}`;
+}
+
+/** Runs an hour of the status's checks, and of those that the archiver makes between its writes. */
+async function expectShortChecks(root: string): Promise<void> {
+  const store = await openStore(root);
+  const status = new ArchiverStatus(store, { wallMs: Date.now, monotonicMs: () => 0 });
+  status.receive({ kind: "following", ensemble: "demo", from: history.zxid });
+  const listing = new PeriodicListing();
+  const check = async (): Promise<void> => {
+    await status.refresh();
+    await listing.open(store, "demo", { from: { kind: "latest" } });
+  };
+  await check();
+  const { calls, error } = await withFailingCalls(
+    root,
+    () => false,
+    async () => {
+      for (let count = 0; count < 6; count++) await check();
+    },
+  );
+  console.log(`A check of a directory: ${Math.round(calls.length / 12)} file system calls`);
+  expect(calls.filter((call) => call === "opendir /demo/log")).toEqual([]);
+  expect(calls.length / 12).toBeLessThan(PACKING.looseMax);
+  expect([error, status.end?.zxid, status.gapCount]).toEqual([undefined, history.zxid, 0]);
 }
 
 /** Serves the archive as a bucket that refuses all deletions. It does not list new objects. */
@@ -171,6 +199,7 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
     for (const folder of new Set(objects.keys().map((name) => path.dirname(name))))
       mkdirSync(`${root}/${folder}`, { recursive: true });
     for (const [name, content] of objects) writeFileSync(`${root}/${name}`, content);
+    await expectShortChecks(root);
     expect(await run("backup", "verify", root)).toMatch(
       /^0 (?:.*: good\n){7}(?:.* objects read, .*\n)*$/u,
     );

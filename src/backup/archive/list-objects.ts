@@ -24,10 +24,11 @@ export async function listObjects(
   store: ArchiveStore,
   folder: string,
   after?: string,
+  known?: Iterable<string>,
 ): Promise<Listed> {
   const [packed, loose]: [Segment[], Segment[]] = [[], []];
   const [damage, others]: [BadObject[], StoredObject[]] = [[], []];
-  for await (const page of pagesOf(store, folder, after)) {
+  for await (const page of pagesOf(store, folder, after, known)) {
     for (const object of page) {
       const segment = parseSegmentName(object.name);
       if (segment === null) {

@@ -19,14 +19,16 @@ import { joinListings, listObjects, type Listed } from "./list-objects.ts";
 import { parseManifest, partsOf, type Manifest } from "./manifest-format.ts";
 import { describeOldSegments, type OldSegmentOptions } from "./old-segments.ts";
 import { chainFrom, findKnownEnd, findRanges, usableBases } from "./recovery-ranges.ts";
-import { compareSegments, isolate } from "./segment-packs.ts";
+import { compareSegments, isolate, objectsBetween } from "./segment-packs.ts";
 import { isUnavailable, requireAvailable } from "./store-failures.ts";
 
 export interface OpenOptions extends OldSegmentOptions {
   /** Skips everything older than the base backup for this target. */
   readonly from?: RecoveryTarget;
-  /** An earlier result with the same options. Its packed segments are taken to be still there. */
+  /** An earlier result of a periodic check. The listing may omit what others have added since. */
   readonly earlier?: Archive | undefined;
+  /** Whether the packed segments of `earlier` are taken to be still there. */
+  readonly keepsPacks?: boolean;
 }
 
 /** A partial listing starts this many transactions before the base backup. */
@@ -49,14 +51,14 @@ export async function scanArchive(
   ensemble: string,
   options: OpenOptions,
 ): Promise<Archive> {
-  const { from, earlier } = options;
-  const isOneListing = from === undefined && earlier === undefined;
+  const { from, earlier, keepsPacks = false } = options;
+  const isOneListing = from === undefined && !keepsPacks;
   const folders = isOneListing ? [""] : ["/base", "/seen", "/pruned", "/verified"];
   const first = joinListings(
     await Promise.all(folders.map((each) => listObjects(store, ensemble + each))),
   );
   const frame = await readMetadata(store, ensemble, first.others);
-  const listLog = (after?: string): Promise<Listed> => listObjects(store, `${ensemble}/log`, after);
+  const listLog = (): Promise<Listed> => listObjects(store, `${ensemble}/log`);
   const addWholeLog = async (listed: Listed): Promise<Archive> => {
     const archive = await addLog(store, frame, listed, options);
     if (!hasGap(archive)) return archive;
@@ -64,12 +66,12 @@ export async function scanArchive(
     return addLog(store, frame, joinListings([listed, await listLog()]), options);
   };
   if (isOneListing) return addWholeLog(first);
-  const continued = earlier && (await continueListing(store, frame, earlier));
-  if (continued) return continued;
+  const continued = keepsPacks && earlier ? await continueListing(store, frame, earlier) : null;
+  if (continued !== null) return continued;
   const base = from && usableBases(frame).findLast((each) => isAllReached(from, each, frame));
   if (base !== undefined) {
     const start = base.exactFrom > LOOK_BACK ? base.exactFrom - LOOK_BACK : 0n;
-    const log = await listLog(segmentsFrom(ensemble, start));
+    const log = await listLogFrom(store, ensemble, start, earlier);
     const bases = frame.bases.filter(({ exactFrom }) => exactFrom >= base.exactFrom);
     const part = await addLog(store, { ...frame, bases, isPart: true }, log, options);
     // If no segment begins that early, one that began even earlier may reach beyond the base.
@@ -77,6 +79,16 @@ export async function scanArchive(
     if (reachesBase && !hasGap(part)) return part;
   }
   return addWholeLog(await listLog());
+}
+
+function listLogFrom(
+  store: ArchiveStore,
+  ensemble: string,
+  zxid: bigint,
+  earlier: Archive | undefined,
+): Promise<Listed> {
+  const known = earlier && objectsBetween(earlier.segments, zxid - 1n).map(({ name }) => name);
+  return listObjects(store, `${ensemble}/log`, segmentsFrom(ensemble, zxid), known);
 }
 
 function hasGap(archive: Archive): boolean {
@@ -177,7 +189,7 @@ async function continueListing(
   const { ensemble, isPart } = earlier;
   const segments = earlier.segments.filter(({ first }) => first.zxid <= cut);
   const damage = segments.flatMap(({ name }) => earlier.damage.get(name) ?? []);
-  const rest = await listObjects(store, `${ensemble}/log`, segmentsFrom(ensemble, cut + 1n));
+  const rest = await listLogFrom(store, ensemble, cut + 1n, earlier);
   const start = isPart ? (earlier.bases[0]?.exactFrom ?? 0n) : 0n;
   const bases = frame.bases.filter(({ exactFrom }) => exactFrom >= start);
   const listed = joinListings([{ segments, damage, others: [] }, rest]);

@@ -16,14 +16,13 @@ export class PeriodicListing {
   }
 
   async open(store: ArchiveStore, ensemble: string, options: OpenOptions = {}): Promise<Archive> {
-    const isShort = this.#last?.ensemble === ensemble && this.#shortCallsLeft-- > 0;
-    const archive = await openArchive(store, ensemble, {
-      ...options,
-      earlier: isShort ? this.#last : undefined,
-    });
+    const earlier = this.#last?.ensemble === ensemble ? this.#last : undefined;
+    const keepsPacks = earlier !== undefined && this.#shortCallsLeft-- > 0;
+    const archive = await openArchive(store, ensemble, { ...options, earlier, keepsPacks });
     const packedCount = archive.segments.reduce((sum, { pack }) => sum + (pack?.count ?? 0), 0);
-    if (!isShort) this.#shortCallsLeft = Math.floor(packedCount / SEGMENTS_PER_CALL);
-    this.#last = packedCount > 0 ? archive : undefined;
+    if (!keepsPacks || packedCount === 0)
+      this.#shortCallsLeft = Math.floor(packedCount / SEGMENTS_PER_CALL);
+    this.#last = archive;
     return archive;
   }
 }

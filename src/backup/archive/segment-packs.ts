@@ -48,7 +48,7 @@ export function objectsBetween(
   chain: readonly Segment[],
   from: bigint,
   to?: bigint,
-): Iterable<Segment> {
+): IteratorObject<Segment> {
   const isWanted = ({ previous, last }: Segment): boolean =>
     last.zxid > from && previous < (to ?? Infinity);
   return chain.values().filter(isWanted).flatMap(unpack).filter(isWanted);

@@ -21,16 +21,21 @@ import { requireWhole, type ArchiveStore, type StoredObject } from "./store.ts";
 const TEMP_NAME = /^\.(.+)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 const PAGE_SIZE = 1000;
 /**
- * A listing has the sizes of only so many of the newest segments. Linux charges the container 1.5 kB
- * for each cached inode, and ext4 may invoke the OOM killer instead of evicting them.
+ * A listing has the sizes of only so many of the newest segments. Linux charges the container for
+ * each cached inode, and ext4 may invoke the OOM killer instead of evicting them.
  */
 const SIZED_MAX = 20_000;
+/** For each so many names in a directory, one periodic check skips reading it. An hour's worth. */
+const NAMES_PER_CHECK = 3600;
 const PIN = constants.O_RDONLY | constants.O_NONBLOCK;
 
 export class FolderStore implements ArchiveStore {
   readonly title: string;
   readonly #root: string;
   readonly #permissions: FolderPermissions;
+  /** Its newest segments, whoever has won their names. */
+  readonly #created: string[] = [];
+  #shortChecksLeft = 0;
 
   constructor(folder: string) {
     this.title = folder;
@@ -46,10 +51,14 @@ export class FolderStore implements ArchiveStore {
     return (await Array.fromAsync(this.pages(folder, after))).flat();
   }
 
-  async *pages(folder: string, after = ""): AsyncGenerator<StoredObject[]> {
+  async *pages(
+    folder: string,
+    after = "",
+    known?: Iterable<string>,
+  ): AsyncGenerator<StoredObject[]> {
     const names = new SortedRecords();
     let unsizedCount = -SIZED_MAX;
-    for await (const name of walkFiles(this.#root, folder)) {
+    for await (const name of this.#namesIn(folder, known)) {
       if (name <= after || path.basename(name).startsWith(".")) continue;
       names.add({ path: name });
       if (name.includes("/log/")) unsizedCount += 1;
@@ -83,6 +92,7 @@ export class FolderStore implements ArchiveStore {
   async create(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<boolean> {
     const file = path.join(this.#root, name);
     const folder = path.dirname(file);
+    if (name.includes("/log/") && this.#created.push(name) > NAMES_PER_CHECK) this.#created.shift();
     const aside = path.join(folder, `.${path.basename(file)}.${randomUUID()}`);
     try {
       await createFolder(this.#root, { mode: 0, owner: null });
@@ -131,6 +141,21 @@ export class FolderStore implements ArchiveStore {
       count += 1;
     }
     return count;
+  }
+
+  /** A directory cannot be read from a name on. */
+  async *#namesIn(folder: string, known?: Iterable<string>): AsyncGenerator<string> {
+    if (known !== undefined && this.#shortChecksLeft-- > 0) {
+      yield* known;
+      yield* this.#created.filter((name) => name.startsWith(`${folder}/`));
+      return;
+    }
+    let count = 0;
+    for await (const name of walkFiles(this.#root, folder)) {
+      count += 1;
+      yield name;
+    }
+    this.#shortChecksLeft = Math.max(this.#shortChecksLeft, Math.floor(count / NAMES_PER_CHECK));
   }
 
   /** Each base has a directory of its own, which would stay otherwise. */

@@ -1,5 +1,5 @@
 /** A store that reports how much is read from it and written to it. */
-import { pagesOf, type ArchiveStore, type LogEnd, type StoredObject } from "./store.ts";
+import { pagesOf, type ArchiveStore, type LogEnd, type Pages, type StoredObject } from "./store.ts";
 
 /** Since the store was opened. */
 export interface StoreTraffic {
@@ -30,8 +30,8 @@ export class ObservedStore implements ArchiveStore {
     return this.#store.list(folder, after);
   }
 
-  pages(folder: string, after?: string): AsyncIterable<readonly StoredObject[]> {
-    return pagesOf(this.#store, folder, after);
+  pages(folder: string, after?: string, known?: Iterable<string>): Pages {
+    return pagesOf(this.#store, folder, after, known);
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {

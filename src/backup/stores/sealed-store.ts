@@ -16,6 +16,7 @@ import {
   readIfExists,
   type ArchiveStore,
   type LogEnd,
+  type Pages,
   type StoredObject,
 } from "./store.ts";
 import { corruptObject } from "./store.ts";
@@ -57,8 +58,8 @@ export class SealedStore implements ArchiveStore {
     return this.#store.list(folder, after);
   }
 
-  pages(folder: string, after?: string): AsyncIterable<readonly StoredObject[]> {
-    return pagesOf(this.#store, folder, after);
+  pages(folder: string, after?: string, known?: Iterable<string>): Pages {
+    return pagesOf(this.#store, folder, after, known);
   }
 
   remove(name: string): Promise<void> {

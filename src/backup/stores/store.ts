@@ -17,6 +17,8 @@ export interface StoredObject {
   readonly bytes: number | null;
 }
 
+export type Pages = AsyncIterable<readonly StoredObject[]>;
+
 /**
  * A place for the objects of an archive: a directory, or a bucket. An object is written once, whole
  * or not at all, and never changes.
@@ -35,8 +37,13 @@ export interface ArchiveStore {
    * @param after leaves out the objects whose whole names are not greater than this one.
    */
   list(folder: string, after?: string): Promise<StoredObject[]>;
-  /** Yields the same objects in pages, in the order of the store. It keeps only one in memory. */
-  pages?(folder: string, after?: string): AsyncIterable<readonly StoredObject[]>;
+  /**
+   * Yields the same objects in pages, in the order of the store. It keeps only one in memory.
+   *
+   * @param known the segments that a periodic check has found before. A store that would have to
+   * read many more names may look only for these, and for those that it has created since.
+   */
+  pages?(folder: string, after?: string, known?: Iterable<string>): Pages;
   /** Yields the content of an object. @throws BackupError `not-found` if it does not exist. */
   read(name: string): AsyncIterable<Buffer>;
   /**
@@ -74,8 +81,9 @@ export async function* pagesOf(
   store: ArchiveStore,
   folder: string,
   after?: string,
-): AsyncGenerator<readonly StoredObject[]> {
-  yield* store.pages?.(folder, after) ?? [await store.list(folder, after)];
+  known?: Iterable<string>,
+): Pages {
+  yield* store.pages?.(folder, after, known) ?? [await store.list(folder, after)];
 }
 
 /** Returns the names of all objects below `folder`, in ascending order. */
