@@ -1653,6 +1653,10 @@ spec:
                       type: integer
                       description: The moves to new volumes that it has requested.
                       format: int32
+                    movedClaim:
+                      type: string
+                      maxLength: 512
+                      description: The uid of the claim of the last move, so that a retry is not counted.
                     restarts:
                       type: integer
                       description: Its restarts of a voter since the voters were last spread.

@@ -149,7 +149,7 @@ test("a new Ensemble gets the newest archive of its name, or learns that there i
   await offer(folder, "--newest-of", "zk-1", ...rollback).match(/^Offering \d+ nodes of before/mu);
   await offer(folder, "--newest-of", "zk", "--own-only").exit;
   const listing = parseListing(readFileSync(path.join(folder, "report"), "utf8"));
-  expect(listing?.refusal?.isAbsent).toBe(true);
+  expect(listing?.refusal?.message).toBe("The store has no archive of shop/zk");
 });
 
 /** Starts the pod of a bootstrap. Returns how the operator and a member ask it. */

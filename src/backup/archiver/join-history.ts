@@ -78,13 +78,7 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     place: Omit<ArchivePosition, "store">,
     notices: string[],
   ): Promise<Joined> => {
-    const [successor, ...earlier] = options.continues ?? [];
-    if (successor === place.ensemble) {
-      const before = { earlier, restoredTo: options.restoredTo };
-      await recordSuccession(store, successor, before, clock.wallMs()).catch((error: unknown) =>
-        notices.push(`Cannot record what '${successor}' continues: ${messageOf(error)}`),
-      );
-    }
+    notices.push(...(await recordLineage(options, place.ensemble)));
     const tools = { clock, touch: () => source.touch() };
     const link = new ArchiveLink(await open(), { store, ...place }, tools);
     return { link, base: await link.ready, notices };
@@ -133,9 +127,26 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     reasons.length === 0
       ? []
       : [...reasons.slice(0, REASONS_MAX), `Starting history '${ensemble}'`];
+  // Without a record, its znodes would make it look like the successor of the others.
+  if (reasons.length > 0) notices.push(...(await recordLineage(options, ensemble, true)));
   return follow(
     { ensemble, lastZxid: null, lineage: { origin, follows: 0n, latestMs: 0 } },
     notices,
+  );
+}
+
+/** Records what a history continues. Returns a warning if that fails. */
+async function recordLineage(
+  options: ArchiverOptions,
+  ensemble: string,
+  isFork = false,
+): Promise<string[]> {
+  const { store, clock, continues: [successor, ...named] = [], restoredTo } = options;
+  if (successor !== ensemble && !isFork) return [];
+  const earlier = successor === ensemble ? named : [];
+  return recordSuccession(store, ensemble, { earlier, restoredTo }, clock.wallMs()).then(
+    () => [],
+    (error: unknown) => [`Cannot record what '${ensemble}' continues: ${messageOf(error)}`],
   );
 }
 

@@ -20,8 +20,8 @@ export type Reading = OfferedData | "empty";
 const DATA_VALID_MS = 360_000;
 /** The same for an empty store. It only has to outlast the pause between a member's requests. */
 const EMPTY_VALID_MS = 3000;
-/** How long members wait for the operator to record their data. An old CRD cannot store that. */
-const RECORD_MS = 30_000;
+/** Members wait until the operator has recorded their data, or has looked this often in vain. */
+const LOOKS_MAX = 15;
 
 export class BootstrapOffer implements OfferSource {
   readonly #refresh: (last: Reading) => Promise<Reading>;
@@ -31,6 +31,7 @@ export class BootstrapOffer implements OfferSource {
   #confirmedMs: number | null = null;
   #isRefreshing = false;
   #recorded = "";
+  #looks = 0;
 
   /** @param refresh returns `last` itself if the store has not changed. */
   constructor(
@@ -54,12 +55,13 @@ export class BootstrapOffer implements OfferSource {
     const ageMs = this.#clock.monotonicMs() - (this.#confirmedMs ?? -Infinity);
     if (ageMs < (reading === "empty" ? EMPTY_VALID_MS : DATA_VALID_MS)) {
       const isRecorded = reading === "empty" || reading.offer.checksum === this.#recorded;
-      return isRecorded || ageMs >= RECORD_MS ? reading : null;
+      return isRecorded || this.#looks >= LOOKS_MAX ? reading : null;
     }
     this.#isRefreshing = true;
     this.#refresh(reading).then((next) => {
       this.#reading = next;
       this.#confirmedMs = this.#clock.monotonicMs();
+      this.#looks = 0;
       this.#isRefreshing = false;
     }, this.#failure.reject);
     return null;
@@ -67,6 +69,7 @@ export class BootstrapOffer implements OfferSource {
 
   observe(recorded: string): BootstrapState {
     this.#recorded = recorded;
+    this.#looks += 1;
     const reading = this.#reading;
     const isConfirmed = this.#confirmedMs !== null;
     return { ...(reading === "empty" ? { isEmpty: true } : reading.offer), isConfirmed };

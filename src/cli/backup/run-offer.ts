@@ -34,8 +34,6 @@ export interface OfferFlags extends RecoveryTargetFlags {
   readonly namespace: string;
 }
 
-class NoOwnArchiveError extends BackupError {}
-
 /** A history, and what its restore means for a new ensemble. */
 type Choice = Pick<Offer, "archive" | "ends" | "firstId">;
 
@@ -65,7 +63,7 @@ async function choose(
   }
   if (newest === null && flags.allowEmpty === true) return null;
   throw newest === null
-    ? new NoOwnArchiveError("not-found", `The store has no archive of ${home}`)
+    ? new BackupError("not-found", `The store has no archive of ${home}`)
     : new BackupError(
         "ambiguous",
         `An archive of unknown origin may be that of ${home}: set spec.archive`,
@@ -98,9 +96,8 @@ async function refuse(
   const { report, namespace } = flags;
   if (report !== undefined && isPermanent(error)) {
     const { writeSummary } = await import("./run-summary.ts");
-    const isAbsent = error instanceof NoOwnArchiveError;
     const isChoice = error instanceof BackupError && error.code === "ambiguous";
-    const refusal = { archive, message: error.message, isAbsent, isChoice };
+    const refusal = { archive, message: error.message, isChoice };
     await writeSummary(store, { report, namespace }, refusal);
   }
   throw error;

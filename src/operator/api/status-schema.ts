@@ -155,6 +155,7 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   quorumLostTime: time("Since when no quorum has served; absent while one serves, or none should."),
   spreading: open("What the operator has done by itself to spread the voters over nodes.", {
     moves: int32("The moves to new volumes that it has requested."),
+    movedClaim: line("The uid of the claim of the last move, so that a retry is not counted."),
     restarts: int32("Its restarts of a voter since the voters were last spread."),
     restartTime: time("The time of the last such restart."),
   }),

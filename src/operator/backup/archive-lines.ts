@@ -26,7 +26,11 @@ export function findLatest(home: string, histories: readonly History[]): History
   const isContinued = (old: History, index: number): boolean =>
     own.some((next) => {
       if (hasOutgrown(old, next)) return false;
-      const takenMs = takeoverOf(old, next, next === own[index - 1]);
+      const isChosen = folderOf(old.name) in (next.restoredTo ?? {});
+      const takenMs =
+        !isChosen && own.some((other) => hasLeft(other, old))
+          ? (next.succession?.[old.name] ?? 0)
+          : takeoverOf(old, next, next === own[index - 1]);
       const untilMs = Math.max(takenMs, next.succession?.["*"] ?? 0);
       return endOf(old) < Math.min(untilMs, next.begin?.timeMs ?? 0);
     });
@@ -46,6 +50,12 @@ export function describeStart(one: History, histories: readonly History[]): stri
   return earlier.length > 0 && isUnrelated ? "started without a restore" : undefined;
 }
 
+/** Whether an archiver has recorded that it could not continue `old`, as after a volume snapshot. */
+function hasLeft({ name, succession, begin }: History, old: History): boolean {
+  const isLater = (begin?.timeMs ?? 0) > (old.begin?.timeMs ?? 0);
+  return Boolean(succession) && familyOf(name) === familyOf(old.name) && isLater;
+}
+
 /** Whether `next` was restored from the family of `old`, and lacks transactions of `old`. */
 function hasOutgrown({ name, endZxid = 0n }: History, { restoredTo = {} }: History): boolean {
   const end = restoredTo[folderOf(name)];
@@ -57,8 +67,6 @@ function takeoverOf(old: History, next: History, isAdjacent: boolean): number {
   const { succession, begin, stamps: [first] = [] } = next;
   const recordedMs = succession?.[folderOf(old.name)] ?? succession?.[familyOf(old.name)];
   if (recordedMs !== undefined || (succession && old.succession)) return recordedMs ?? 0;
-  // An archiver begins another history of one identity because the ensemble has diverged.
-  if (familyOf(old.name) === familyOf(next.name)) return 0;
   if (!first || !begin || begin.timeMs <= (old.begin?.timeMs ?? 0)) return 0;
   // Up to 0.4.0 there was no record. Common znodes prove descent, unless `old` has no sample yet.
   const sampled = old.stamps?.filter(({ sample }) => sample.length > 0) ?? [];

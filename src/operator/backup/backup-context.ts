@@ -139,11 +139,12 @@ export function findContinued(
   const restore = cache
     .all(RESTORE)
     .find((one) => offerAddress(readOwner(one)) === sourceOf(recovery));
-  const { archive }: RecoveryPointStatus = restore ? readStatus(restore) : {};
-  const choice =
-    restore && recovery.operation === "bootstrap" && readOwner<RestoreSpec>(restore).spec;
-  const former = formerUidsOf(recovery);
+  const { archive, archiveEnds }: RecoveryPointStatus = restore ? readStatus(restore) : {};
   let { archiveEnds: ends } = recovery;
+  // The member may have started with the data of an earlier restore.
+  const isTaken = restore !== undefined && (ends === undefined || archiveEnds !== undefined);
+  const choice =
+    isTaken && recovery.operation === "bootstrap" && readOwner<RestoreSpec>(restore).spec;
   let rest: string[] = [];
   // Up to 0.5.0, only the restore knew the archive.
   if (choice && ends === undefined) {
@@ -151,10 +152,12 @@ export function findContinued(
     // Whoever names the archive of a bootstrap has decided against all others in that store.
     if (choice.archive !== undefined && choice.store === store.name) rest = ["*"];
   }
-  const givenUp = (choice ? (choice.supersedes ?? []) : []).map(folderOf);
-  const names = [archive ?? [], Object.keys(ends ?? {}), former, givenUp, rest].flat();
-  // The ensemble's own archives went on until it was replaced.
+  const former = formerUidsOf(recovery);
+  // An identity stands for its last archive, which went on until the ensemble was replaced.
   const restored = Object.entries(ends ?? {}).filter(([name]) => !former.includes(familyOf(name)));
+  const named = Object.keys(ends ?? {}).map((name) => (former.includes(name) ? `${name}~1` : name));
+  const givenUp = (choice ? (choice.supersedes ?? []) : []).map(folderOf);
+  const names = [(isTaken && archive) || [], named, former, givenUp, rest].flat();
   return [
     ...(names.length === 0 ? [] : [CONTINUES, `${ensembleUid}=${[...new Set(names)].join()}`]),
     ...(restored.length === 0 ? [] : [RESTORED_TO, restored.map((end) => end.join("=")).join()]),

@@ -16,7 +16,14 @@ import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
 import { OperatorError } from "../operator-error.ts";
 import type { OfferedRestore, RefusedRestore } from "../plan/ensemble-wanted.ts";
 import { Refusal, type BackupTools } from "./backup-context.ts";
-import { readOwner, repeatedReport, report, warningOf, type Report } from "./backup-object.ts";
+import {
+  readOwner,
+  readStatus,
+  repeatedReport,
+  report,
+  warningOf,
+  type Report,
+} from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
 import { bootstrappedBy, syncBootstrapRestore } from "./bootstrap-restore.ts";
 import { abandonLostPods, replaceStrandedPods } from "./lost-pods.ts";
@@ -215,16 +222,21 @@ export class BackupController extends ControllerBase {
         if (error.code === "CANCELLED" || (isTransient && nowMs - sinceMs < REFUSED_MS))
           throw error;
       }
-      const message = this.#explain(error, object);
-      return { report: { phase: "Refused", message }, requeueAfterMs: REFUSED_MS };
+      return { report: this.#explain(error, object), requeueAfterMs: REFUSED_MS };
     }
   }
 
-  #explain(error: unknown, { kind, metadata }: KubeObject): string {
-    if (isRejection(error)) return `Kubernetes rejected an object: ${error.said}`;
-    if (error instanceof Refusal || error instanceof OperatorError) return error.message;
+  #explain(error: unknown, object: KubeObject): Report {
+    const phase = "Refused";
+    if (isRejection(error))
+      return { phase, message: `Kubernetes rejected an object: ${error.said}` };
+    if (error instanceof Refusal || error instanceof OperatorError)
+      return { phase, message: error.message };
+    const { kind, metadata } = object;
     this.#options.logger.warn("Reconcile failed", { kind, object: keyOf(metadata), error });
-    return `The operator has failed: ${messageOf(error)}`;
+    // The work may go on. The plugin and the console would delete a backup that is refused.
+    const message = `The operator has failed: ${messageOf(error)}`;
+    return { phase: readStatus(object).phase ?? phase, message, isWarning: true, hasFailed: true };
   }
 }
 

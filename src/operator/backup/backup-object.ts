@@ -15,6 +15,8 @@ export interface Report {
   readonly facts?: object;
   /** Whether it is worth an Event. @default true for Refused, Failed and NotListed */
   readonly isWarning?: boolean;
+  /** True if the operator has failed, so that the phase is only the last known one. */
+  readonly hasFailed?: boolean;
   /** A condition that is independent of the phase. If left out, it stays as it was. */
   readonly condition?: ReportedCondition;
 }
@@ -65,7 +67,7 @@ export function repeatedReport(object: KubeObject): Report | null {
 export function warningOf(object: KubeObject, next: Report): EventNote | null {
   const { phase, message, isWarning = STALLED.includes(phase) } = next;
   if (!isWarning || readStatus(object).conditions?.[0]?.message === message) return null;
-  const reason = phase === "Archiving" ? "UpkeepFailed" : phase;
+  const reason = next.hasFailed ? "OperatorFails" : phase === "Archiving" ? "UpkeepFailed" : phase;
   return { type: "Warning", reason, action: "Reconcile", note: message };
 }
 
@@ -79,6 +81,7 @@ export async function report(
     message,
     facts = {},
     isWarning,
+    hasFailed = false,
     condition,
     wallMs,
   }: Report & { readonly wallMs: number },
@@ -88,9 +91,10 @@ export async function report(
   const now = new Date(wallMs).toISOString().replace(/\.[0-9]{3}Z$/u, "Z");
   const { generation } = object.metadata as { readonly generation?: number };
   const truths = {
-    [conditionType]: truePhases.includes(phase),
-    Ready: READY.includes(phase),
-    Stalled: STALLED.includes(phase) || (phase === "NotArchiving" && isWarning === true),
+    [conditionType]: !hasFailed && truePhases.includes(phase),
+    Ready: !hasFailed && READY.includes(phase),
+    Stalled:
+      hasFailed || STALLED.includes(phase) || (phase === "NotArchiving" && isWarning === true),
   };
   const stamp = (one: ReportedCondition) => {
     const old = conditions.find(({ type, status }) => type === one.type && status === one.status);

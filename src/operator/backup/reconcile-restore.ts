@@ -31,7 +31,7 @@ import { findPods, isRunning, keepsFailing, problemOf, ranOutOfMemory } from "./
 import { allowsEmpty, bootstrappedBy, isLeftOver } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
-import { findRefusal, isOutdated, isRefused } from "./refused-restores.ts";
+import { findRefusal, isOutdated, isRefused, refuse, type Attempt } from "./refused-restores.ts";
 import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
@@ -79,6 +79,10 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   const title = `Ensemble ${ensemble.metadata.name}`;
   // The pod of a bootstrap is looked after until its member has started.
   if (sourceOf(recorded.recovery) === offerAddress(owner) && !isFirst) {
+    const { zxid, archiveEnds } = ensemble.status?.recovery ?? {};
+    const isBootstrap = recorded.recovery?.operation === "bootstrap";
+    if (isBootstrap && archiveEnds !== undefined && zxid !== readStatus(object).zxid)
+      return stop("Failed", `${title} had started with the data of an earlier restore, at ${zxid}`);
     if (recorded.phase !== "Recovering")
       return stop("Complete", `${title} was restored from the archive`);
     const message = progressOf(ensemble) ?? "The members are loading the restored data";
@@ -171,7 +175,7 @@ async function prepare(
     const size = mayGrow ? { memberResources: true } : {};
     return { report: { phase: "Preparing", message, facts: size }, requeueAfterMs: POLL_MS };
   }
-  return pollOffer(object, ensemble, pod, tools);
+  return pollOffer(attempt, ensemble, pod, tools);
 }
 
 /** A bootstrap has no deadline: after a disaster, its store may appear at any time. */
@@ -186,11 +190,12 @@ function deadlineMsOf(
 }
 
 async function pollOffer(
-  object: KubeObject,
+  attempt: Attempt,
   ensemble: Ensemble,
   pod: KubeObject | undefined,
-  { ask }: BackupTools,
+  { ask, timers }: BackupTools,
 ): Promise<Result> {
+  const { object } = attempt;
   const owner = readOwner<RestoreSpec>(object);
   const poll = (phase: string, message: string, facts = {}): Result => {
     return { report: { phase, message, facts }, requeueAfterMs: POLL_MS };
@@ -203,8 +208,10 @@ async function pollOffer(
   const read = (await asked.catch(() => null)) as BootstrapState | null;
   if (read === null) return poll("Preparing", "The operator cannot reach the restore pod");
   if ("isEmpty" in read) {
-    if (zxid === undefined) return poll("Restoring", describeEmpty(owner));
-    return poll("Preparing", "The archive that was read has disappeared: check the store");
+    if (zxid === undefined && recovery === undefined)
+      return poll("Restoring", describeEmpty(owner));
+    const problem = "The store no longer has an archive of this Ensemble: check its location";
+    return { report: refuse(attempt, [problem], timers.wallMs()) };
   }
   const { archive, time, nodeCount, firstId, isConfirmed = true } = read;
   const point = { archive, zxid: read.zxid, time, nodeCount, checksum: read.checksum, firstId };

@@ -128,7 +128,7 @@ function findKept(live: KubeObject | undefined, ensemble: Ensemble, { cache }: B
   const hasFailed = refusalOfDeployment(live) !== null || isUnschedulable(pod) || hasCrashed;
   const isDerived = template.metadata?.annotations?.[SIZED_BY] === undefined;
   const mayKeep = isPodReady(pod) || !hasFailed;
-  const { ensembleUid = "", updatedReplicas = 0 } = ensemble.status ?? {};
+  const { ensembleUid = "", updatedReplicas } = ensemble.status ?? {};
   const continues = args.filter(
     (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
   );

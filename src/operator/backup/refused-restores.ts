@@ -72,7 +72,7 @@ export function findRefusal(
 ): Report | null {
   const listing = parseListing(failureOf(pod) ?? "");
   if (listing?.refusal === undefined) return null;
-  const { name, namespace, spec } = readOwner<RestoreSpec>(attempt.object);
+  const { spec } = readOwner<RestoreSpec>(attempt.object);
   const { refusal } = listing;
   const lines = [
     ...(refusal.archive === null
@@ -80,6 +80,15 @@ export function findRefusal(
       : explainTarget(spec, refusal, listing)),
     ...(listing.warning === undefined ? [] : [listing.warning]),
     ...(spec.backup === undefined ? [] : ["For another target, replace spec.backup by spec.store"]),
+  ];
+  return refuse(attempt, lines, wallMs);
+}
+
+/** Returns the report that ends an attempt. */
+export function refuse(attempt: Attempt, reasons: readonly string[], wallMs: number): Report {
+  const { name, namespace = "" } = attempt.object.metadata;
+  const lines = [
+    ...reasons,
     `To retry, edit the spec: kubectl edit ensemblerestore/${name} -n ${namespace}`,
   ];
   const facts = { refusedFor: digestOf(attempt), refusedTime: new Date(wallMs).toISOString() };

@@ -12,8 +12,6 @@ export interface PodRefusal {
   /** The history that it has read; null if it could not choose one. */
   readonly archive: string | null;
   readonly message: string;
-  /** True if the whole store was read, and has no archive of the ensemble. */
-  readonly isAbsent?: boolean;
   /** True if the message says what the user must choose. */
   readonly isChoice?: boolean;
 }

@@ -74,8 +74,8 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
     labels: componentLabels(ensemble, options.component),
     annotations: {
       ...(options.releasesNodes === false ? {} : { [LOCAL_VOLUMES]: "tmp" }),
-      ...podTemplate.annotations,
       ...(options.restartedAt !== undefined && { [RESTARTED_AT]: options.restartedAt }),
+      ...podTemplate.annotations,
       "ensemble.dev/config-hash": options.configHash,
     },
     spec: {

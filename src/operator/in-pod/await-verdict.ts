@@ -16,7 +16,12 @@ export async function awaitVerdict(
   if (!(await peekFolders(await readSettings(mounted))).isUnused) return;
   for (let logged: string | null = null; ; await sleep(PAUSE_MS, null, { signal })) {
     const url = await mounted.readText("verdict", TEXT_BYTES_MAX);
-    const reason = url === null ? null : await whyNotEmpty(url);
+    // The store had an archive after all. The operator replaces this pod by one that gets the data.
+    const isReplaced: boolean =
+      logged !== null && (await mounted.readText("recovery", TEXT_BYTES_MAX)) !== null;
+    const reason: string | null = isReplaced
+      ? "the store has an archive"
+      : url && (await whyNotEmpty(url));
     if (reason === null) return;
     if (reason !== logged) logger.info("Waiting for the bootstrap restore", { reason });
     logged = reason;

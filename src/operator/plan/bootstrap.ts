@@ -23,25 +23,26 @@ export function planRestoreBootstrap(view: EnsembleView): EnsembleStep | null {
   return offer === null ? planRefusal(view) : begin(view, offer);
 }
 
-/** Gives up forming an empty ensemble if a founder has found an archive, and none has any data. */
+/** Gives up forming an empty ensemble if its store has an archive now, and no founder has data. */
 export function planLateArchive(view: EnsembleView): EnsembleStep | null {
   const offer = firstDataOf(view);
-  const hasBegun = hasQuorum(view) || view.observed.members.some((one) => lastZxidOf(one));
-  return offer?.archiveEnds === undefined || hasBegun ? null : begin(view, offer);
+  const hasBegun = view.observed.members.some(
+    (one) => one.pod?.isReady === true || lastZxidOf(one),
+  );
+  return offer === null || hasBegun || hasQuorum(view) ? null : begin(view, offer);
 }
 
-/** Records what the first member is about to get, or that another restore offers it. */
+/** Records what the first member gets, or that another restore offers it. */
 export function planFirstData(view: EnsembleView): EnsembleStep | null {
   const { recovery } = view.observed.recorded;
   const offer = firstDataOf(view);
   if (recovery?.operation !== "bootstrap" || offer === null) return null;
-  const { source, zxid, archiveEnds } = offer;
-  // No member has asked for this data, so the member may have the recorded data already.
-  if (archiveEnds === undefined)
-    return source === recovery.source ? null : record(source, recovery);
-  const hasSameEnds = canonicalJson(archiveEnds) === canonicalJson(recovery.archiveEnds);
-  const isRecorded = source === recovery.source && zxid === recovery.zxid && hasSameEnds;
-  return isRecorded ? null : record(source, offer, { firstSid: firstSidOf(view, offer) });
+  // A member that has asked for the recorded data may have it, so only one that asks replaces it.
+  const data =
+    offer.archiveEnds === undefined && recovery.archiveEnds !== undefined ? recovery : offer;
+  const hasSameEnds = canonicalJson(data.archiveEnds) === canonicalJson(recovery.archiveEnds);
+  if (offer.source === recovery.source && data.zxid === recovery.zxid && hasSameEnds) return null;
+  return record(offer.source, data, offer.archiveEnds && { firstSid: firstSidOf(view, offer) });
 }
 
 /** Reports that the first data will not come without the user. */

@@ -98,9 +98,9 @@ const IMPORTING: readonly Part[] = [
   planTakeOver,
 ];
 const RECOVERING: readonly Part[] = [
+  planFirstData,
   planRecovered,
   planRestore,
-  planFirstData,
   planRecovery,
   planRenewalMark,
   planStop,

@@ -123,7 +123,13 @@ export function newestOf(cached: KubeObject, memory: EnsembleMemory): KubeObject
 /** Returns the subject as if its status had the records that the CRD could not store. */
 export function withUnstored(subject: Subject, { unstored }: EnsembleMemory): Subject {
   const { status } = subject.ensemble;
-  const ensemble = { ...subject.ensemble, status: status && { ...unstored, ...status } };
+  const { archiveEnds } = unstored.recovery ?? {};
+  const recovery = archiveEnds &&
+    status?.recovery && { recovery: { archiveEnds, ...status.recovery } };
+  const ensemble = {
+    ...subject.ensemble,
+    status: status && { ...unstored, ...status, ...recovery },
+  };
   return { ...subject, ensemble };
 }
 

@@ -189,14 +189,40 @@ describe("a recorded position", () => {
   });
 });
 
-test("volumes that were set back to a snapshot begin another line", async () => {
-  const { store, start, find } = setUp(false);
-  await (await start("a")).addBase();
-  await start("a~2", ["a"]);
-  await expect(find()).rejects.toThrow("[a~2, a~1]");
-  expect(describeBootstrap("shop/zk", await summariseHistories(store), "a", true).ends).toEqual({
-    a: expect.any(String) as string,
-    "a~2": expect.any(String) as string,
+describe("volumes that were set back to a snapshot", () => {
+  async function setBack(isRecorded: boolean) {
+    const world = setUp(false);
+    await (await world.start("a")).addBase();
+    await world.start("a~2", ["a"]);
+    if (isRecorded) await recordSuccession(world.store, "a~2", { earlier: [] }, 0);
+    return world;
+  }
+
+  test("begin another line, unless an archiver of 0.5.0 has written it", async () => {
+    await expect((await setBack(true)).find()).rejects.toThrow("[a~2, a~1]");
+    expect(await (await setBack(false)).find()).toBe("a~2");
+  });
+
+  test("stay one after a recovery, until the earlier archive is restored", async () => {
+    const { store, start, find } = await setBack(true);
+    await recordSuccession(store, "b", { earlier: ["a"] }, (await start("b", ["a~2"])).timeMs);
+    await expect(find()).rejects.toThrow("[b, a~1]");
+    const { timeMs } = await start("c", ["a"]);
+    await recordSuccession(store, "c", { earlier: ["a~1", "b", "a"] }, timeMs);
+    expect(await find()).toBe("c");
+  });
+
+  test("are recorded by the archiver", async () => {
+    const [store, time] = [new MemoryStore(), { nowMs: START_MS }];
+    const clock = { wallMs: () => time.nowMs, monotonicMs: () => 0 };
+    for (const count of [3, 1]) {
+      const traits = { name: "one", historyId: "one", members: [], hasLocalSessions: false };
+      const source = new ModelEnsemble(traits, time);
+      for (let index = 0; index < count; index += 1) source.write(0);
+      await createBase({ store, name: "zk", source, clock });
+    }
+    expect(await readSuccession(store, "zk")).toBeNull();
+    expect(await readSuccession(store, "zk~2")).toEqual({ continues: {}, ends: {} });
   });
 });
 

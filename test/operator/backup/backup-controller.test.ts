@@ -807,9 +807,9 @@ test.each<[string, string, Json]>([
 });
 
 /** Lets the pod of a restore fail permanently. */
-async function refuse(restore: string, isAbsent: boolean): Promise<void> {
+async function refuse(restore: string): Promise<void> {
   await until(() => phaseOf("ensemblerestores", restore) === "Preparing");
-  const refusal = { archive: null, message: "No", isAbsent };
+  const refusal = { archive: null, message: "No" };
   const message = formatListing({ histories: [], warnings: [] }, "default", refusal);
   const lastState = { terminated: { exitCode: 1, message } };
   run(`${restore}-restored`, { containerStatuses: [{ name: "backup", lastState }] });
@@ -822,7 +822,7 @@ test("a refused restore is retried when its key changes", async () => {
   server.put("secrets", "key", { data: { identity: btoa("wrong") } });
   create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [] });
   create("EnsembleRestore", "undo", { ...SPEC, store: "far", identitySecretName: "key" });
-  await refuse("undo", false);
+  await refuse("undo");
   await pass(20);
   expect(phaseOf("ensemblerestores", "undo")).toBe("Refused");
   server.put("secrets", "key", { data: { identity: btoa("right") } });
@@ -842,7 +842,7 @@ test.each([
     expect(textOf("deployments", "next-bootstrap-restored").includes("--allow-empty")).toBe(
       mayBeEmpty,
     );
-    await refuse("next-bootstrap", true);
+    await refuse("next-bootstrap");
     expect(offerFor("next")).toEqual({
       problem: expect.stringContaining("was rejected") as string,
     });
@@ -991,7 +991,7 @@ test.each(["to-v1.2.3", "2026"])("the name %s gives valid Service names", async 
   await until(() => server.all("services").length === 2);
   for (const { metadata } of server.all("services"))
     expect(metadata.name).toMatch(/^[a-z][-a-z0-9]+$/u);
-  await refuse(name, false);
+  await refuse(name);
   await until(() => server.all("services").length === 1);
 });
 
@@ -1018,7 +1018,7 @@ test.each([
     identitySecretName: "key",
     ensembleUid: "uid-1",
   });
-  await refuse("undo", false);
+  await refuse("undo");
   fixture.timers.originMs += seconds * 1000;
   server.put("secrets", "key", { data: { identity: btoa("right") } });
   await pass(40);

@@ -91,6 +91,41 @@ test("a later reading is not recorded for a member that has its data already", a
   await expectRestoredTo(rig, EARLY);
 });
 
+test("a member waits for an operator that is down, which then records its position", async () => {
+  const rig = await begin(false, EARLY);
+  rig.world.cluster.nodeOf = () => null;
+  await rig.world.until(() => rig.server.get("pods", "zk-0") !== undefined);
+  await rig.world.stopOperators();
+  rig.backups.end = LATE;
+  rig.world.cluster.nodeOf = () => undefined;
+  await rig.pass(40);
+  expect(rig.backups.taken).toBeUndefined();
+  rig.world.startOperator();
+  await expectRestoredTo(rig, LATE);
+});
+
+test("a restore that replaces the one whose data was taken fails, and continues nothing", async () => {
+  const rig = await begin(false, EARLY);
+  rig.world.members().stuck.add(1);
+  await rig.world.until(() => rig.backups.taken !== undefined);
+  rig.backups.end = LATE;
+  rig.want({ bootstrap: { restore: { store: "zk", archive: "old", supersedes: ["other"] } } });
+  await rig.world.until(() => rig.statusOf("restore", "zk-bootstrap").zxid === LATE);
+  rig.world.members().stuck.clear();
+  await rig.whenReady();
+  await rig.whenPhase("restore", "zk-bootstrap", "Failed");
+  expect(archiverArgs(rig)).toContain(`=old --restored-to old=${EARLY}`);
+});
+
+test("an archive that disappears before the member starts stalls the Ensemble", async () => {
+  const rig = await begin(false, EARLY);
+  rig.backups.isCutOff = true;
+  await rig.world.until(() => rig.server.get("pods", "zk-0") !== undefined);
+  rig.backups.end = null;
+  rig.server.remove("ensemblerestores", "zk-bootstrap");
+  await rig.world.until(() => rig.world.condition("Stalled") === "True/RestoreRefused");
+});
+
 test("the position outlives the restore and another restore, for a later schedule", async () => {
   const rig = await begin(false, EARLY);
   rig.server.remove("ensemblebackupschedules", "zk");
@@ -105,14 +140,18 @@ test("the position outlives the restore and another restore, for a later schedul
   expect(archiverArgs(rig)).toContain(`=old,${ensembleUid} --restored-to old=${EARLY}`);
 });
 
-test("CRDs of 0.5.0 delay a bootstrap, but do not stop it", async () => {
-  const rig = await begin(false, EARLY);
+test.each([EARLY, null])("CRDs of 0.5.0 only delay a bootstrap that follows %s", async (end) => {
+  const rig = await begin(false, end);
   const added = /"(archiveEnds|updatedReplicas|quorumLostTime)":|"firstId":1/u;
   rig.server.refuses = ({ path, body }) =>
     path.includes("/status") && added.test(JSON.stringify(body)) ? unknownField("status") : null;
+  rig.world.cluster.nodeOf = () => null;
+  await rig.world.until(() => rig.server.get("pods", "zk-0") !== undefined);
+  rig.backups.end = LATE;
+  rig.world.cluster.nodeOf = () => undefined;
   await rig.whenReady();
   await rig.whenPhase("backupschedule", "zk", "Archiving");
-  expect(archiverArgs(rig)).toContain(`--restored-to old=${EARLY}`);
+  expect(archiverArgs(rig)).toContain(`--restored-to old=${LATE}`);
 });
 
 const CREATED = { annotations: { "ensemble.dev/created-for": "digest" } };

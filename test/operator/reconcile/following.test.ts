@@ -62,13 +62,25 @@ test("after a rollout restart, a new common label restarts no member", async () 
   expect(world.members().starts).toBe(2);
 });
 
+test("a restart annotation in the spec restarts the members at each change", async () => {
+  const at = (time: string) => ({
+    podTemplate: { annotations: { "kubectl.kubernetes.io/restartedAt": time } },
+  });
+  const { world, want } = await archiving({ replicas: 1, ...at("2027-01-01T00:00:00Z") });
+  want(at("2027-01-02T00:00:00Z"));
+  await world.until(() => world.members().starts === 2);
+});
+
 test("a store with empty limits is listed, and an unexpected error is in its status", async () => {
   const rig = await openBackupWorld();
   rig.create("EnsembleBackupStore", "empty", { resources: { requests: { cpu: 1 }, limits: null } });
   rig.create("EnsembleBackupStore", "broken", { podTemplate: { imagePullSecrets: [null] } });
   rig.world.startOperator();
   await rig.whenPhase("backupstore", "empty", "Listed");
-  await rig.whenPhase("backupstore", "broken", "Refused");
+  await rig.world.until(
+    () => rig.statusOf("backupstore", "broken").conditions?.[2]?.status === "True",
+  );
+  expect(rig.statusOf("backupstore", "broken").phase).toBe("Listing");
   expect(rig.statusOf("backupstore", "broken").conditions[0].message).toMatch(
     /^The operator has failed: ./u,
   );

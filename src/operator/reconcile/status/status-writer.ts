@@ -134,10 +134,11 @@ export class StatusWriter {
     );
     try {
       await this.#apply(object, JSON.parse(known) as EnsembleStatus, memory);
-      const { quorumLostTime, spreading } = age > 0 ? status : {};
+      const { quorumLostTime, spreading, recovery } = age > 0 ? status : {};
       memory.unstored = {
         ...(quorumLostTime && { quorumLostTime }),
         ...(spreading && { spreading }),
+        ...(recovery && { recovery }),
       };
     } catch (error) {
       // Server-side apply does not prune unknown fields.

@@ -4,7 +4,7 @@ import { isSpreading } from "../../plan/action-traits.ts";
 import { lacksQuorum } from "../../plan/conditions.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
-import type { EnsembleView } from "../../plan/ensemble-view.ts";
+import { memberOf, type EnsembleView } from "../../plan/ensemble-view.ts";
 import { isCrowded } from "../../plan/node-conditions.ts";
 import { OWN_STEP_SECONDS } from "./degraded.ts";
 
@@ -13,18 +13,23 @@ const SPREAD_PAUSE_MS = 60_000;
 
 type Records = Pick<EnsembleStatus, "quorumLostTime" | "spreading">;
 
-/** Returns the records after `step`. They are written before it, so a failed attempt counts. */
+/** Returns the records after `step`. They are written before it, and it may be retried. */
 export function recordTimes(
   before: Records | null,
   view: EnsembleView,
   { action, progress }: EnsembleStep,
   now: string,
 ): Records {
-  const { moves = 0, ...last } = before?.spreading ?? {};
+  const { moves = 0, movedClaim, ...last } = before?.spreading ?? {};
   const kept = progress === "AsWanted" && !isCrowded(view) ? {} : last;
+  const restart = { restarts: (last.restarts ?? 0) + 1, restartTime: now };
+  const asked = action.kind === "requestMove" && memberOf(view.observed, action.sid).claims[0]?.uid;
+  const claim = asked || (action.kind !== "cancelMove" && movedClaim);
+  const count = moves + (asked && asked !== movedClaim ? 1 : 0);
   const spreading = {
-    ...(isSpreading(action) ? { restarts: (last.restarts ?? 0) + 1, restartTime: now } : kept),
-    ...(action.kind === "requestMove" ? { moves: moves + 1 } : moves > 0 && { moves }),
+    ...(isSpreading(action) ? restart : kept),
+    ...(count > 0 && { moves: count }),
+    ...(claim && { movedClaim: claim }),
   };
   return {
     ...(lacksQuorum(view) && { quorumLostTime: before?.quorumLostTime ?? now }),

@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { viewEnsemble } from "../../../src/operator/plan/ensemble-view.ts";
+import { readTimes, recordTimes } from "../../../src/operator/reconcile/status/timed-records.ts";
+import { atRest, wanted } from "../plan/support/observations.ts";
+
+const NOW = "2027-01-01T00:00:00Z";
+
+function after(...actions: object[]) {
+  const view = viewEnsemble(wanted(), atRest(3));
+  const steps = actions.map((action) => ({ action, reason: "", progress: "Healing" }) as never);
+  return steps.reduce((before: object | null, step) => recordTimes(before, view, step, NOW), null);
+}
+
+test("a move counts once however often it is retried, and again after it was cancelled", () => {
+  const [move, cancel] = ["requestMove", "cancelMove"].map((kind) => ({ kind, sid: 1 }));
+  expect(readTimes(after(move, move, move), 0).ownMoves).toBe(1);
+  expect(readTimes(after(move, cancel, move, { ...move, sid: 2 }), 0).ownMoves).toBe(3);
+});
+
+test("each restart to spread the voters quadruples the pause", () => {
+  const restart = { kind: "deletePod", reason: "VotersColocated" };
+  const isPaused = (seconds: number) =>
+    readTimes(after(restart, restart), Date.parse(NOW) + seconds * 1000).hasJustSpread;
+  expect([isPaused(239), isPaused(240)]).toEqual([true, false]);
+});
