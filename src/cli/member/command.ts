@@ -152,9 +152,8 @@ async function followOrders(
   if (recovery === undefined && !(await has("recovery")) && !(await has("verdict"))) return;
   // Loaded only here: it contains the code that reads a server's data, and orders are rare.
   const { prepareForRecovery } = await import("../../operator/in-pod/prepare-for-recovery.ts");
-  const { awaitVerdict } = await import("../../operator/in-pod/await-verdict.ts");
   const { answerProbesDuring } = await import("../../operator/in-pod/answer-probes.ts");
-  const preparing = awaitVerdict(config, options).then(() => prepareForRecovery(config, options));
+  const preparing = prepareForRecovery(config, options);
   await (podName === null ? preparing : answerProbesDuring(preparing));
 }
 

@@ -30,6 +30,7 @@ import { formatHex, formatQuorumConfig, makeQuorumConfig } from "../../wire/inde
 import type { QuorumConfig } from "../../wire/index.ts";
 import { isFormer, parseRecoveryOrder, parseSwitchOrder } from "../desired/member-orders.ts";
 import type { RecoveryOrder } from "../desired/member-orders.ts";
+import { awaitVerdict } from "./await-verdict.ts";
 import { takeCopy } from "./copied-volume.ts";
 import {
   TEXT_BYTES_MAX,
@@ -66,6 +67,7 @@ export async function prepareForRecovery(
   options: RecoveryOptions,
 ): Promise<void> {
   const { id, logger } = options;
+  await awaitVerdict(configFolder, options);
   const mounted = openMounted(configFolder);
   const settings = await readSettings(mounted);
   const order = await readOrder(mounted, settings, options);

@@ -7,7 +7,8 @@
 import { isRecord } from "../../base/index.ts";
 import { FileError, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
 import type { RecordedPorts } from "../../system/ports/index.ts";
-import type { Membership, Recorded } from "../plan/ensemble-observed.ts";
+import type { Membership } from "../plan/ensemble-observed.ts";
+import type { Recorded } from "../plan/ensemble-recorded.ts";
 
 /** The content of `ensemble.json`. */
 export interface EnsembleState extends Omit<Recorded, "firstSid" | "imported" | "recovery"> {

@@ -12,7 +12,8 @@ import {
 } from "../../system/files/index.ts";
 import type { AddedVariable } from "../api/pod-additions.ts";
 import type { MemberRole } from "../desired/member-names.ts";
-import type { Membership, Sizes } from "../plan/ensemble-observed.ts";
+import type { Membership } from "../plan/ensemble-observed.ts";
+import type { Sizes } from "../plan/ensemble-recorded.ts";
 import { componentOf, sidsOf } from "../plan/ensemble-view.ts";
 import type { LocalFolder } from "./local-folder.ts";
 import { localServerLine, renderLocalSettings } from "./member-files.ts";

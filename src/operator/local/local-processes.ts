@@ -6,7 +6,8 @@
  */
 import { toError, type Clock } from "../../base/index.ts";
 import { OperatorError } from "../operator-error.ts";
-import type { ObservedChildren, Sizes } from "../plan/ensemble-observed.ts";
+import type { ObservedChildren } from "../plan/ensemble-observed.ts";
+import type { Sizes } from "../plan/ensemble-recorded.ts";
 import { componentOf, lastSid, sidsOf } from "../plan/ensemble-view.ts";
 import { planProcesses, type ProcessAction } from "../plan/index.ts";
 import { LocalMember } from "./local-member.ts";

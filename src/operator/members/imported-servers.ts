@@ -7,7 +7,8 @@ import { askServer } from "../../admin/index.ts";
 import { isWildcard } from "../../base/index.ts";
 import { ZkError, connect, parseConnectString, fixedSession } from "../../client/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import type { ImportReading, ImportedServer } from "../plan/ensemble-observed.ts";
+import type { ImportReading } from "../plan/ensemble-observed.ts";
+import type { ImportedServer } from "../plan/ensemble-recorded.ts";
 import type { ImportSource } from "./member-access.ts";
 import type { MemberState } from "./member-state.ts";
 

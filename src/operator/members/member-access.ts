@@ -6,12 +6,8 @@
 import type { TlsOptions } from "../../client/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import type { TlsUse } from "../desired/tls.ts";
-import type {
-  ImportReading,
-  ImportedServer,
-  Membership,
-  ObservedReport,
-} from "../plan/ensemble-observed.ts";
+import type { ImportReading, Membership, ObservedReport } from "../plan/ensemble-observed.ts";
+import type { ImportedServer } from "../plan/ensemble-recorded.ts";
 import type { Newcomer } from "../plan/ensemble-action.ts";
 
 /** A member that can be asked, because its pod runs. */

@@ -9,13 +9,8 @@
  * which identity is the newest, and what is left to do.
  */
 import type { EnsembleAction, EnsembleStep } from "./ensemble-action.ts";
-import type {
-  ObservedClaim,
-  ObservedMember,
-  Recorded,
-  Renewal,
-  Sizes,
-} from "./ensemble-observed.ts";
+import type { ObservedClaim, ObservedMember } from "./ensemble-observed.ts";
+import type { Recorded, Renewal, Sizes } from "./ensemble-recorded.ts";
 import { isCaughtUp, nameMembers, sizesCovering, type EnsembleView } from "./ensemble-view.ts";
 import { formerUidsOf, sourceOf } from "./record.ts";
 

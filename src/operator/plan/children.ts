@@ -4,7 +4,7 @@
  * StatefulSet ends a pod.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Component } from "./ensemble-observed.ts";
+import type { Component } from "./ensemble-recorded.ts";
 import { isCommitted, isToHibernate, lastSid, nameMembers } from "./ensemble-view.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 import { sourceOf } from "./record.ts";

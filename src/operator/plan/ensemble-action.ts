@@ -17,7 +17,7 @@ import type {
   RecordedRecovery,
   Renewal,
   Sizes,
-} from "./ensemble-observed.ts";
+} from "./ensemble-recorded.ts";
 
 /** The reason for deleting a pod, for an Event. The StatefulSet recreates the pod. */
 export type DeletionReason =

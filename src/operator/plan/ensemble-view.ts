@@ -4,14 +4,8 @@
  * the voter must have all data, be in the leader's epoch, and lag little behind.
  */
 import { isMajority } from "../../base/index.ts";
-import type {
-  Component,
-  EnsembleObserved,
-  Membership,
-  ObservedMember,
-  Recorded,
-  Sizes,
-} from "./ensemble-observed.ts";
+import type { EnsembleObserved, Membership, ObservedMember } from "./ensemble-observed.ts";
+import type { Component, Recorded, Sizes } from "./ensemble-recorded.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 
 /** Transactions that a healthy member may be behind, because reports are from different moments. */

@@ -3,7 +3,7 @@
  * one of them: the adapter builds the pods, and reports which of them are out of date.
  */
 import type { ClientTlsRules } from "../api/spec-schema.ts";
-import type { ArchiveEnds } from "./ensemble-observed.ts";
+import type { ArchiveEnds } from "./ensemble-recorded.ts";
 
 /** The policy for volumes that no member uses any more. */
 export type Retention = "Retain" | "Delete";

@@ -5,7 +5,7 @@
  * an empty volume is a lost one.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Sizes } from "./ensemble-observed.ts";
+import type { Sizes } from "./ensemble-recorded.ts";
 import { planAdoption, planMarking } from "./adopt.ts";
 import { planRestoreBootstrap } from "./bootstrap.ts";
 import { hasQuorum, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";

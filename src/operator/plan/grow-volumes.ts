@@ -8,7 +8,8 @@
  * replaced like those that are out of date (`roll.ts`).
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ClaimGrowth, Component, ObservedMember } from "./ensemble-observed.ts";
+import type { ClaimGrowth, ObservedMember } from "./ensemble-observed.ts";
+import type { Component } from "./ensemble-recorded.ts";
 import {
   componentOf,
   isHealthy,

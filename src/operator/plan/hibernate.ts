@@ -4,7 +4,7 @@
  * them, whatever the spec says by then.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Component } from "./ensemble-observed.ts";
+import type { Component } from "./ensemble-recorded.ts";
 import {
   hasQuorum,
   isToHibernate,

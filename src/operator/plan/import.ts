@@ -11,7 +11,8 @@
 import { planAdoption, planMarking } from "./adopt.ts";
 import { planChildren, planSizes } from "./children.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ImportedServer, Membership, ObservedMember } from "./ensemble-observed.ts";
+import type { Membership, ObservedMember } from "./ensemble-observed.ts";
+import type { ImportedServer } from "./ensemble-recorded.ts";
 import {
   awaitedVoters,
   canLeave,

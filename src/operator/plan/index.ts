@@ -4,9 +4,9 @@ export type { EnsembleStep } from "./ensemble-action.ts";
 export type {
   EnsembleObserved,
   ImportReading,
-  ImportedServer,
   ObservedMember as ObservedEnsembleMember,
 } from "./ensemble-observed.ts";
+export type { ImportedServer } from "./ensemble-recorded.ts";
 export type { EnsembleWanted } from "./ensemble-wanted.ts";
 export { describeMembers } from "./member-status.ts";
 export type { ObservedProcess, ObservedProcesses } from "./observed-process.ts";

@@ -4,7 +4,7 @@ import type { Ensemble } from "../api/ensemble.ts";
 import { ARCHIVE_ENDS_MAX } from "../api/backup-status.ts";
 import type { RecoveryStatus } from "../api/status-schema.ts";
 import type { EnsembleAction } from "./ensemble-action.ts";
-import type { Recorded, RecordedRecovery } from "./ensemble-observed.ts";
+import type { Recorded, RecordedRecovery } from "./ensemble-recorded.ts";
 
 /** The lost identity in the status and the orders of a bootstrap, which has none. */
 const NO_IDENTITY = "none";

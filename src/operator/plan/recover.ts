@@ -13,8 +13,8 @@ import type { ReasonOf } from "../api/conditions.ts";
 import { planMarking } from "./adopt.ts";
 import { describeCopy } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ObservedMember, QuorumRecovery, Recorded } from "./ensemble-observed.ts";
-import type { RecordedRecovery } from "./ensemble-observed.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
+import type { QuorumRecovery, Recorded, RecordedRecovery } from "./ensemble-recorded.ts";
 import {
   hasQuorum,
   isToHibernate,

@@ -9,7 +9,8 @@
 import { isMajority } from "../../base/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { ObservedMember, RecordedRecovery } from "./ensemble-observed.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
+import type { RecordedRecovery } from "./ensemble-recorded.ts";
 import {
   isCaughtUp,
   isHealthy,

@@ -3,7 +3,8 @@
  * only if the spec asks for it and no pod uses them, one volume at a time.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Component, ObservedMember } from "./ensemble-observed.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
+import type { Component } from "./ensemble-recorded.ts";
 import { isCommitted, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
 import { hasKeptVolumes } from "./former-volumes.ts";
 import { planWithdrawal } from "./import.ts";

@@ -7,7 +7,8 @@
  * membership is still the one that it was decided on. The next step sees the result.
  */
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Component, Membership, Sizes } from "./ensemble-observed.ts";
+import type { Membership } from "./ensemble-observed.ts";
+import type { Component, Sizes } from "./ensemble-recorded.ts";
 import {
   awaitedVoters,
   canLeave,

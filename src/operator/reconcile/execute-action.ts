@@ -14,7 +14,7 @@ import { removeFinalizer } from "../objects/finalizer.ts";
 import { MARK_MANAGER, MOVE } from "../objects/resources.ts";
 import { isSpreading, type RecordAction } from "../plan/action-traits.ts";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
-import type { Component, Sizes } from "../plan/ensemble-observed.ts";
+import type { Component, Sizes } from "../plan/ensemble-recorded.ts";
 import { memberOf } from "../plan/ensemble-view.ts";
 import type { GrowthRefusals } from "./children/growth-refusals.ts";
 import {

@@ -14,7 +14,6 @@ import { lan, manualSettings } from "../servers/stage.ts";
 import { Violation } from "../violation.ts";
 import { Application } from "./application.ts";
 import { KEY_FILE, PEM_FILE, settingsOf, type OptionName } from "./options.ts";
-import type { Row } from "./rows.ts";
 
 const CLIENT_LATENCY_MS = 10;
 const WAIT_MS_MAX = 300_000;
@@ -42,7 +41,10 @@ export class Site extends Stage {
   readonly on: readonly OptionName[];
   readonly #process = this.newProcess();
 
-  constructor({ condition, on }: Row, print?: (line: string) => void) {
+  constructor(
+    { condition, on }: { condition: string; on: readonly OptionName[] },
+    print?: (line: string) => void,
+  ) {
     super(1, optionsOf(1), print);
     this.on = on;
     const { server, client } = settingsOf(on);

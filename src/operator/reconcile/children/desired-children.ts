@@ -30,13 +30,13 @@ import { buildBundle } from "../../desired/tls.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
 import { hashOf } from "../../objects/applied-children.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
+import type { Membership } from "../../plan/ensemble-observed.ts";
 import type {
   Component,
   ImportedServer,
-  Membership,
   RecordedRecovery,
   Sizes,
-} from "../../plan/ensemble-observed.ts";
+} from "../../plan/ensemble-recorded.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { lostUidOf, survivorOf } from "../../plan/record.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";

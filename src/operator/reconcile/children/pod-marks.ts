@@ -9,7 +9,8 @@ import { POD, nodeNameOf, type KubeClient, type Manifest } from "../../../kube/i
 import { ROLE_LABEL, SCHEDULED_LABEL } from "../../desired/child.ts";
 import { annotationsOf, isBeingDeleted, labelsOf } from "../../objects/cluster-reader.ts";
 import { FIELD_MANAGER, SETTINGS } from "../../objects/resources.ts";
-import type { Membership, Recorded } from "../../plan/ensemble-observed.ts";
+import type { Membership } from "../../plan/ensemble-observed.ts";
+import type { Recorded } from "../../plan/ensemble-recorded.ts";
 import { memberOf } from "../../plan/ensemble-view.ts";
 import type { Observation } from "../observe/observe.ts";
 

@@ -22,9 +22,8 @@ import { readEvents } from "../../objects/pod-failures.ts";
 import type { ObservedProbe } from "../../plan/ensemble-observed.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import type { Probing } from "../../plan/capacity.ts";
-import type { Observation } from "../observe/observe.ts";
 import { imageOf } from "./desired-children.ts";
-import type { Subject, WithPods } from "./live-children.ts";
+import type { LiveChildren, Subject, WithPods } from "./live-children.ts";
 
 /** Returns undefined if a member has no probe. */
 export async function readProbe(
@@ -50,7 +49,11 @@ export async function readProbe(
 }
 
 /** Creates a probe in place of an earlier one. */
-export async function placeProbe(subject: Observation, probing: Probing, tools: WriterTools) {
+export async function placeProbe(
+  subject: WithPods & { readonly live: LiveChildren },
+  probing: Probing,
+  tools: WriterTools,
+) {
   await deleteProbe(subject, probing.sid, tools);
   // Without a valid spec, the member's next pod comes from the StatefulSet as it is.
   const set = subject.rejection?.allowsOnlyRepairs && subject.live.sets[componentOf(probing.sid)];

@@ -4,7 +4,8 @@
  */
 import { templateOf, type KubeObject } from "../../../kube/index.ts";
 import { CLIENT_PORT } from "../../desired/child.ts";
-import type { ImportedServer, Membership } from "../../plan/ensemble-observed.ts";
+import type { Membership } from "../../plan/ensemble-observed.ts";
+import type { ImportedServer } from "../../plan/ensemble-recorded.ts";
 import type { LiveSets } from "../children/desired-children.ts";
 import { memberContainerOf } from "./observe-pods.ts";
 

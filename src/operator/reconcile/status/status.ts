@@ -17,7 +17,8 @@ import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
-import type { EnsembleObserved, Recorded } from "../../plan/ensemble-observed.ts";
+import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
+import type { Recorded } from "../../plan/ensemble-recorded.ts";
 import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
 import type { EnsembleWanted } from "../../plan/ensemble-wanted.ts";
 import {
