@@ -46,6 +46,18 @@ describe("with a few holds", () => {
     expect(counts()).toEqual([10, 1, 0]);
   });
 
+  test("a held snapshot is named again after its manifest is gone, and deleted later", async () => {
+    const { store } = await unmergedArchive(50, 20);
+    const held = [store.named("/snapshot")[0]!];
+    store.protects = (name) => held.includes(name);
+    await pruneAt(store, 0);
+    for (const hour of [1, 2])
+      expect((await pruneAt(store, hour)).refusal?.message).toContain(held[0]);
+    held.length = 0;
+    expect(await pruneAt(store, 3)).toMatchObject({ removedCount: 1, waitingCount: 0 });
+    expect(store.named("/snapshot")).toHaveLength(1);
+  });
+
   test("an outage is no hold, and ends the prune", async () => {
     const { store } = await unmergedArchive(50, 20);
     Object.assign(store, { status: 503, protects: () => true });

@@ -153,7 +153,7 @@ test("the archiver keeps its pod beside a priority class that no member gets", a
     ...BOOTSTRAP,
     podTemplate: { ...SPEC.podTemplate, priorityClassName: "misspelt" },
   });
-  await ensemble.whenReason("Degraded", "PodRefused");
+  await ensemble.whenReason("Degraded", "QuorumLost");
   await ensemble.want(BOOTSTRAP);
   await ensemble.whenReady();
   expect(await archiver()).toBe(before);

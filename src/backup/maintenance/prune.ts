@@ -71,7 +71,10 @@ export async function prune(
   const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
-    : { names: plan?.names ?? [], segments: archive.segments };
+    : {
+        names: plan ? [...plan.names, ...(await listRemains(store, archive))] : [],
+        segments: archive.segments,
+      };
   const packs: Packs = new Map(segments.filter(({ pack }) => pack).map((one) => [one.name, one]));
   const toMark = { ensemble, names: unneeded, segments, hasPacks: packs.size > 0 };
   const { due, waiting, dueMarks } = await readMarks(store, toMark, options);
@@ -170,6 +173,12 @@ async function removeObjects(
     return manifest !== name && !removal.kept.has(manifest);
   };
   await removal.remove(names.filter(isOrphan));
+}
+
+/** Returns the protected parts of base backups whose manifests an earlier run has deleted. */
+async function listRemains(store: ArchiveStore, { ensemble, logFrom }: Archive): Promise<string[]> {
+  const unfinished = await listUnfinished(store, ensemble);
+  return unfinished.filter(({ zxid }) => zxid < logFrom).map(({ name }) => name);
 }
 
 /** Returns the objects of a history, but for its marks and what no archiver has written. */
