@@ -3206,7 +3206,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: ensemble-operator
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3223,7 +3223,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: ensemble-operator
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3348,7 +3348,7 @@ rules:
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
-  verbs: [create, patch, delete]
+  verbs: [get, create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
   - ensemblebackupstores/status
@@ -3388,6 +3388,10 @@ rules:
 - apiGroups: [monitoring.coreos.com]
   resources: [servicemonitors, prometheusrules]
   verbs: [get, create, patch, delete]
+- apiGroups: [""]
+  resources: [namespaces]
+  resourceNames: ["ensemble-system"]
+  verbs: [get]
 # See whether an Ensemble is another operator's.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -3467,7 +3471,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: ensemble-operator-leader-election
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3486,7 +3490,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: ensemble-operator-leader-election
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3502,7 +3506,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: ensemble-operator
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3519,7 +3523,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: ensemble-operator
-  namespace: ensemble-system
+  namespace: "ensemble-system"
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
@@ -3795,6 +3799,6 @@ spec:
   policyName: fields.ensemble-operator.ensemble-system.ensemble.dev
   paramRef:
     name: ensemble-operator
-    namespace: ensemble-system
+    namespace: "ensemble-system"
     parameterNotFoundAction: Allow
   validationActions: [Deny]

@@ -61,6 +61,14 @@ describe("The charts", () => {
     expect(await renderWith("zk.enabled=false")).not.toContain("kind:");
   });
 
+  test.each(["ensemble", "ensemble-operator"])("%s quotes a numeric namespace", async (chart) => {
+    const text = await must("helm", ["template", "zk", `charts/${chart}`, "-n", "2026"]);
+    const namespaces = (loadAll(text) as Rendered[]).flatMap(
+      (one) => one?.metadata.namespace ?? [],
+    );
+    expect(new Set(namespaces)).toEqual(new Set(["2026"]));
+  });
+
   test("manifests/install.yaml is what the chart makes", async () => {
     const rendered = (await template("ensemble-operator", "--set", "crds.install=false"))
       // Helm does not manage these objects.
@@ -187,7 +195,11 @@ describe("The charts", () => {
           kind === "ClusterRole" && metadata.name === bindings[0]?.metadata.name,
       );
       expect(everywhere?.rules).toEqual([
-        { apiGroups: ["ensemble.dev"], resources: ["ensembles"], verbs: ["get", "patch"] },
+        {
+          apiGroups: ["ensemble.dev"],
+          resources: ["ensembles", "ensemblerestores"],
+          verbs: ["get", "patch"],
+        },
         { apiGroups: [""], resources: ["namespaces"], resourceNames: ["a", "b"], verbs: ["get"] },
         { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["get"] },
       ]);
