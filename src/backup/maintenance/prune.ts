@@ -71,10 +71,7 @@ export async function prune(
   const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
-    : {
-        names: plan ? [...plan.names, ...(await listRemains(store, archive))] : [],
-        segments: archive.segments,
-      };
+    : await listPlanned(store, archive, plan);
   const packs: Packs = new Map(segments.filter(({ pack }) => pack).map((one) => [one.name, one]));
   const toMark = { ensemble, names: unneeded, segments, hasPacks: packs.size > 0 };
   const { due, waiting, dueMarks } = await readMarks(store, toMark, options);
@@ -175,10 +172,15 @@ async function removeObjects(
   await removal.remove(names.filter(isOrphan));
 }
 
-/** Returns the protected parts of base backups whose manifests an earlier run has deleted. */
-async function listRemains(store: ArchiveStore, { ensemble, logFrom }: Archive): Promise<string[]> {
-  const unfinished = await listUnfinished(store, ensemble);
-  return unfinished.filter(({ zxid }) => zxid < logFrom).map(({ name }) => name);
+/** Adds the protected parts of base backups whose manifests an earlier run has deleted. */
+async function listPlanned(
+  store: ArchiveStore,
+  { ensemble, logFrom, segments }: Archive,
+  plan: PruningPlan | null,
+): Promise<Content> {
+  if (plan === null) return { names: [], segments };
+  const remains = (await listUnfinished(store, ensemble)).filter(({ zxid }) => zxid < logFrom);
+  return { names: [...plan.names, ...remains.map(({ name }) => name)], segments };
 }
 
 /** Returns the objects of a history, but for its marks and what no archiver has written. */
