@@ -32,11 +32,11 @@ const BASE = {
 
 /**
  * Calls that the operator has no reason to make here: no schedule changes, nor does a bootstrap
- * restore, no stopped member waits for a restore (which then gets a finalizer), and the API server does
- * not check who may block the deletion of an owner.
+ * restore, no stopped member waits for a restore (which then gets a finalizer, and is read if its
+ * namespace is deleted), and the API server does not check who may block the deletion of an owner.
  */
 const RARE =
-  /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^delete ensemble\.dev\/ensemblerestores$|\/finalizers$/u;
+  /^patch (?:apps\/deployments|ensemble\.dev\/ensemblerestores)$|^(?:delete|get) ensemble\.dev\/ensemblerestores$|\/finalizers$/u;
 
 const ensemble = new EnsembleOnCluster(NAMESPACE, "three");
 const backups = new BackupObjects(NAMESPACE);

@@ -30,6 +30,8 @@ const RARE: ReadonlySet<string> = new Set([
   "get /persistentvolumes",
   "patch /persistentvolumes",
   "create /pods/eviction",
+  // Needed only when the operator is deleted with its namespace, as in `standby.test.ts`.
+  "get /namespaces",
   // Needed only with the admission plugin OwnerReferencesPermissionEnforcement, which checks who
   // may block the deletion of an owner.
   "update ensemble.dev/ensembles/finalizers",

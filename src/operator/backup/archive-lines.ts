@@ -50,7 +50,7 @@ export function describeStart(one: History, histories: readonly History[]): stri
   return earlier.length > 0 && isUnrelated ? "started without a restore" : undefined;
 }
 
-/** Whether an archiver has recorded that it could not continue `old`, as after a volume snapshot. */
+/** Whether an archiver has recorded that it could not continue `old`, as after a rollback. */
 function hasLeft({ name, succession, begin }: History, old: History): boolean {
   const isLater = (begin?.timeMs ?? 0) > (old.begin?.timeMs ?? 0);
   return Boolean(succession) && familyOf(name) === familyOf(old.name) && isLater;

@@ -33,7 +33,7 @@ export function isSuperseded(restore: KubeObject, ensemble: Ensemble): boolean {
   return digest !== hashOf([spec.bootstrap.restore]);
 }
 
-/** Whether a restore was created for an earlier `Ensemble`. Velero restores it without its owner. */
+/** Whether a restore was created for an earlier `Ensemble`. Velero drops its owner. */
 export function isLeftOver(restore: KubeObject, ensembleUid: string): boolean {
   if (isOwnedBy(restore, ensembleUid)) return false;
   const isBootstrap =

@@ -1,6 +1,6 @@
 /**
- * Detects an archive of an Ensemble's name with data that the Ensemble lacks. The listing has marked
- * the latest archives by the rule of a bootstrap (`archive-lines.ts`).
+ * Detects an archive of an Ensemble's name with data that the Ensemble lacks. The listing has
+ * marked the latest archives by the rule of a bootstrap (`archive-lines.ts`).
  */
 import { familyOf, folderOf } from "../../backup/index.ts";
 import type { KubeObject, ObjectCache } from "../../kube/index.ts";

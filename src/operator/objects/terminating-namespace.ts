@@ -1,7 +1,7 @@
 /**
- * Releases an ensemble or a restore whose namespace is being deleted. An operator with permissions in some
- * namespaces only loses them there meanwhile, because roles are deleted with everything else, in
- * any order. It may then still read and change both. Pods and volumes are deleted with the
+ * Releases an ensemble or a restore whose namespace is being deleted. An operator with permissions
+ * in some namespaces only loses them there meanwhile, because roles are deleted with everything
+ * else, in any order. It may then still read and change both. Pods and volumes are deleted with the
  * namespace.
  */
 import { KubeError } from "../../kube/index.ts";

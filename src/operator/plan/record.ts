@@ -81,7 +81,7 @@ function readRecovery(status: RecoveryStatus | undefined): RecordedRecovery | nu
   return { ...loss, operation: "stagedRestore", source, staged };
 }
 
-/** Returns a recovery as the status has it. Its schema requires fields that some operations lack. */
+/** Returns a recovery as the status has it. It has fields that some operations lack. */
 export function formatRecovery(recovery: RecordedRecovery, firstSid: number): RecoveryStatus {
   const { earlierUids, copiedFrom, archiveEnds } = recovery;
   return {
