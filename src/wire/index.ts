@@ -230,3 +230,4 @@ export { StatAt, type EncodedNodes } from "./encoded-nodes.ts";
 export { setIntAt } from "./big-endian.ts";
 export { matchEnsemble, parseEvidence, sharesMember } from "./same-ensemble.ts";
 export type { EnsembleMatch, Evidence } from "./same-ensemble.ts";
+export { RECORDED_HEADER, VERDICT_PATH } from "./restore-offer.ts";

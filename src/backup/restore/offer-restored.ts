@@ -12,7 +12,7 @@ import path from "node:path";
 import { pipeline } from "node:stream/promises";
 import { VERSION_FOLDER } from "../../storage/index.ts";
 import { withoutBody } from "../../system/http/index.ts";
-import { formatHex } from "../../wire/index.ts";
+import { RECORDED_HEADER, VERDICT_PATH, formatHex } from "../../wire/index.ts";
 import type { Restored } from "./restore.ts";
 
 /** A file of the data directory. */
@@ -62,12 +62,6 @@ export interface OfferSource {
   /** Returns the page for the operator, which has recorded the offer with this checksum. */
   observe(recorded: string): object;
 }
-
-/** The operator sends this header, so that it is not taken for a member. */
-export const RECORDED_HEADER = "ensemble-recorded";
-
-/** The path at which a founder asks whether it may start empty. It reveals no data. */
-export const VERDICT_PATH = "/empty";
 
 export async function describeOffer({
   dataDir,

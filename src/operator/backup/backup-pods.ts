@@ -1,5 +1,4 @@
 /** What the pods of backups report: through their status, or at their port. */
-import { RECORDED_HEADER } from "../../backup/index.ts";
 import { formatHost } from "../../base/index.ts";
 import { POD, conditionOf, containerOf, nodeNameOf, statusOf } from "../../kube/index.ts";
 import {
@@ -9,6 +8,7 @@ import {
   type ObjectCache,
 } from "../../kube/index.ts";
 import { readAnswer } from "../../system/index.ts";
+import { RECORDED_HEADER } from "../../wire/index.ts";
 import { BACKUP_CONTAINER, BACKUP_PORT } from "../desired/backup-pods.ts";
 import { isOwnedBy } from "../objects/child-writer.ts";
 import { INSTANCE_LABEL, labelsOf } from "../objects/cluster-reader.ts";

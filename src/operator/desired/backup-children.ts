@@ -2,8 +2,8 @@
  * The objects behind the backup resources: a Deployment that archives, a Job for a single backup,
  * and a Deployment with a Service that offers restored data to members.
  */
-import { VERDICT_PATH } from "../../backup/index.ts";
 import { hashText } from "../../base/index.ts";
+import { VERDICT_PATH } from "../../wire/index.ts";
 import { stallSecondsOf, totalSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
