@@ -60,7 +60,9 @@ const PROMISES: { readonly [K in Kind]: Check<K> } = {
     expect(firstSid + wanted.replicas).toBeLessThanOrEqual(100);
   },
 
-  recordRecovery({ survivor, lostUid, zxid, source }, observed, { recovery, restore }) {
+  recordRecovery(action, observed, { recovery, restore }) {
+    const { lostUid, source } = action;
+    const { survivor, zxid } = action as { survivor: number; zxid: bigint };
     const { committed, members, recorded } = observed;
     if (source !== undefined) {
       // The user has consented to replace the data of exactly this ensemble.

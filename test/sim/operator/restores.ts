@@ -114,11 +114,13 @@ export class Restores {
 
 /** Checks the step without return of a restore. */
 export function checkRestore(
-  { lostUid, source, staged }: Extract<Action, { kind: "recordRecovery" }>,
+  action: Extract<Action, { kind: "recordRecovery" }>,
   { restore }: EnsembleWanted,
   { claims, recorded }: KubeModel,
   ensemble: EnsembleModel,
 ): void {
+  const { lostUid, source } = action;
+  const staged = action.operation === "stagedRestore" ? action.staged : undefined;
   if (
     typeof restore !== "object" ||
     restore?.ensembleUid !== lostUid ||

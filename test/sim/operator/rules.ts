@@ -258,7 +258,7 @@ export class Rules {
    * cannot come back.
    */
   #checkRecovery(
-    { survivor, lostUid, zxid }: Extract<Action, { kind: "recordRecovery" }>,
+    { survivor, lostUid, zxid }: Extract<Action, { operation: "quorumRecovery" }>,
     { recovery: consent }: EnsembleWanted,
   ): void {
     const isMeant =
