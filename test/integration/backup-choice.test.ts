@@ -55,6 +55,7 @@ async function refusalOf(folder: string, spec: Record<string, string>): Promise<
   const report = findRefusal(
     { object, store: { name: "offsite", spec: { recipients: [] } }, archive },
     { metadata, status } as unknown as KubeObject,
+    0,
   );
   expect(report?.message).not.toContain("--");
   const lines = report?.message.replaceAll(/; [\d.]+ \w+/gu, "; SIZE").split("\n") ?? [];

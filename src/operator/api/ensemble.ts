@@ -12,12 +12,17 @@ export const API_VERSION = "ensemble.dev/v1";
 /** The kind of the object that describes an ensemble. */
 export const ENSEMBLE_KIND = "Ensemble";
 
+declare const CHECKED: unique symbol;
+
+/** A spec whose pass-through fields have their declared types. Only `parse-ensemble.ts` makes one. */
+export type CheckedSpec = EnsembleSpec & { readonly [CHECKED]: true };
+
 /** One coordination service of several members. */
 export interface Ensemble {
   readonly apiVersion: typeof API_VERSION;
   readonly kind: typeof ENSEMBLE_KIND;
   readonly metadata: EnsembleMetadata;
-  readonly spec: EnsembleSpec;
+  readonly spec: CheckedSpec;
   /** The status that the operator wrote last; null if it has written none. */
   readonly status: EnsembleStatus | null;
 }

@@ -10,7 +10,7 @@ import { FAILSAFE_SCHEMA, YAMLException, loadAll } from "js-yaml";
 import { findYamlExcess, formatLimit } from "../../base/index.ts";
 import { SESSION_KEY_FILE_KEY, checkSettings } from "../../config/index.ts";
 import { OperatorError } from "../operator-error.ts";
-import { API_VERSION, ENSEMBLE_KIND, type Ensemble } from "./ensemble.ts";
+import { API_VERSION, ENSEMBLE_KIND, type CheckedSpec, type Ensemble } from "./ensemble.ts";
 import { ENSEMBLE_SCHEMA } from "./ensemble-schema.ts";
 import { SPEC_FIELDS, type EnsembleSpec } from "./spec-schema.ts";
 import type { EnsembleStatus } from "./status-schema.ts";
@@ -94,7 +94,7 @@ export function readEnsemble(object: object, source: string, typed?: Texts): Ens
     ...findPlacementIssues(podTemplate).map((issue) => `podTemplate.${describe(issue)}`),
   ].map((problem) => `${source}: spec.${problem}`);
   if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
-  return ensemble;
+  return { ...ensemble, spec: ensemble.spec as CheckedSpec };
 }
 
 /**
@@ -103,13 +103,22 @@ export function readEnsemble(object: object, source: string, typed?: Texts): Ens
  */
 export function readFields(object: object, source: string): Ensemble {
   const ensemble = readSchema(object, source);
-  const { spec } = ensemble;
-  if (findPlacementIssues(spec.podTemplate).length === 0) return ensemble;
-  const podTemplate = { ...spec.podTemplate, affinity: {}, topologySpreadConstraints: [] };
-  return { ...ensemble, spec: { ...spec, podTemplate } };
+  return { ...ensemble, spec: withValidPlacement(ensemble.spec) };
 }
 
-function readSchema(object: object, source: string): Ensemble {
+/** Leaves out a malformed placement. */
+export function withValidPlacement(spec: EnsembleSpec): CheckedSpec {
+  const podTemplate =
+    findPlacementIssues(spec.podTemplate).length === 0
+      ? spec.podTemplate
+      : { ...spec.podTemplate, affinity: {}, topologySpreadConstraints: [] };
+  return { ...spec, podTemplate } as CheckedSpec;
+}
+
+function readSchema(
+  object: object,
+  source: string,
+): Omit<Ensemble, "spec"> & { spec: EnsembleSpec } {
   checkKind(object, source);
   // The result must not share parts with an object of the cache.
   const parsed = safeParse(ENSEMBLE_SCHEMA, structuredClone(object));
@@ -162,7 +171,7 @@ export function readAccepted(object: { readonly metadata: { readonly name: strin
 }
 
 /** Returns the spec of an ensemble that sets nothing: all defaults. */
-export function defaultSpec(): EnsembleSpec {
+export function defaultSpec(): CheckedSpec {
   const document = { apiVersion: API_VERSION, kind: ENSEMBLE_KIND, metadata: { name: "default" } };
   return readFields(document, "defaults").spec;
 }

@@ -68,7 +68,7 @@ export function isOutdated(pod: KubeObject | undefined, deployment: Manifest | u
 export function findRefusal(
   attempt: Attempt,
   pod: KubeObject | undefined,
-  wallMs = 0,
+  wallMs: number,
 ): Report | null {
   const listing = parseListing(failureOf(pod) ?? "");
   if (listing?.refusal === undefined) return null;

@@ -7,7 +7,7 @@ import { POD, type KubeObject, type ClusterFlags } from "../../kube/index.ts";
 import { Cluster, attempt } from "../../kube/user/index.ts";
 import type { Environment } from "../../system/index.ts";
 import type { Ensemble } from "../api/ensemble.ts";
-import { defaultSpec } from "../api/parse-ensemble.ts";
+import { defaultSpec, withValidPlacement } from "../api/parse-ensemble.ts";
 import { labelsOf } from "../objects/cluster-reader.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 
@@ -58,7 +58,7 @@ export function targetOf(
     apiVersion: "ensemble.dev/v1",
     kind: "Ensemble",
     metadata: { name, namespace: cluster.namespace },
-    spec: { ...defaultSpec(), ...spec },
+    spec: withValidPlacement({ ...defaultSpec(), ...spec }),
     status,
   };
   return { cluster, name, ensemble, object };

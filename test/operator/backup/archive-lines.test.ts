@@ -103,7 +103,7 @@ describe.each([
     const container = { name: "backup", lastState: { terminated: { exitCode: 1, message } } };
     const pod = { metadata: {}, status: { containerStatuses: [container] } };
     const attempt = { object: { metadata: {}, spec: {} }, store: {} } as unknown as Attempt;
-    const rows = findRefusal(attempt, pod as never)
+    const rows = findRefusal(attempt, pod as never, 0)
       ?.message.split("\n")
       .slice(1, -1);
     expect(rows?.map((row) => row.trim().replace(/ \(.*B/u, ""))).toEqual([
