@@ -61,11 +61,11 @@ export class FolderStore implements ArchiveStore {
     for await (const name of this.#namesIn(folder, known)) {
       if (name <= after || path.basename(name).startsWith(".")) continue;
       names.add({ path: name });
-      if (name.includes("/log/")) unsizedCount += 1;
+      if (isSegment(name)) unsizedCount += 1;
     }
     const page: StoredObject[] = [];
     for (const { path: name } of names.values()) {
-      const isUnsized = name.includes("/log/") && unsizedCount-- > 0;
+      const isUnsized = isSegment(name) && unsizedCount-- > 0;
       // Another process may have removed it meanwhile.
       const found = isUnsized ? { size: null } : statIn(this.#root, name);
       if (found === null || page.push({ name, bytes: found.size }) < PAGE_SIZE) continue;
@@ -92,7 +92,7 @@ export class FolderStore implements ArchiveStore {
   async create(name: string, content: Iterable<Buffer> | AsyncIterable<Buffer>): Promise<boolean> {
     const file = path.join(this.#root, name);
     const folder = path.dirname(file);
-    if (name.includes("/log/") && this.#created.push(name) > NAMES_PER_CHECK) this.#created.shift();
+    if (isSegment(name) && this.#created.push(name) > NAMES_PER_CHECK) this.#created.shift();
     const aside = path.join(folder, `.${path.basename(file)}.${randomUUID()}`);
     try {
       await createFolder(this.#root, { mode: 0, owner: null });
@@ -125,7 +125,7 @@ export class FolderStore implements ArchiveStore {
   async remove(name: string): Promise<void> {
     const file = path.join(this.#root, name);
     // Linux caches the name of a deleted file at the container's expense, unless the file is open.
-    const handle = name.includes("/log/") ? await open(file, PIN).catch(() => null) : null;
+    const handle = isSegment(name) ? await open(file, PIN).catch(() => null) : null;
     await removeFile(file).finally(() => handle?.close().catch(() => undefined));
     await this.#removeEmptyBase(name);
   }
@@ -215,4 +215,9 @@ async function syncFolder(folder: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+/** Segments are the only objects of which a store can have hundreds of thousands. */
+function isSegment(name: string): boolean {
+  return name.includes("/log/");
 }

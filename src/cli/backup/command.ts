@@ -23,7 +23,7 @@ import {
 import type { ArchiveFlags, CreateFlags } from "./run-archive.ts";
 import type { HistoriesFlags } from "./run-list.ts";
 import type { LogFlags } from "./run-log.ts";
-import type { OfferFlags } from "./run-offer.ts";
+import type { OfferFlags } from "./read-offer.ts";
 import type { ServeFlags } from "./run-serve.ts";
 import type { SummaryFlags } from "./run-summary.ts";
 import type { PruneFlags } from "./run-maintenance.ts";
