@@ -1,11 +1,12 @@
 /** The commands and the archiver's checks on a week of segments that could not be merged. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
 import path from "node:path";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { PeriodicListing } from "../../src/backup/archive/periodic-listing.ts";
 import { PACKING } from "../../src/backup/archive/segment-packs.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
@@ -193,24 +194,35 @@ describeUnless(whyNoMemoryCgroup(), "A week of unmerged segments", () => {
     );
   });
 
-  test("is verified, restored and pruned in a directory", LONG, async () => {
-    const root = temporaryFolder();
-    const { objects } = history.store;
-    for (const folder of new Set(objects.keys().map((name) => path.dirname(name))))
-      mkdirSync(`${root}/${folder}`, { recursive: true });
-    for (const [name, content] of objects) writeFileSync(`${root}/${name}`, content);
-    await expectShortChecks(root);
-    expect(await run("backup", "verify", root)).toMatch(
-      /^0 (?:.*: good\n){7}(?:.* objects read, .*\n)*$/u,
-    );
-    expect(await run("restore", root, temporaryFolder())).toMatch(
-      new RegExp(`^0 .*${formatHex(history.zxid)}`, "u"),
-    );
-    expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
-      "0 demo: 0 objects removed, 600012 removable after 1s\n",
-    );
-    expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
-      "0 demo: 600012 objects removed\n",
-    );
+  describe("in a directory", () => {
+    let root: string;
+    beforeAll(() => {
+      root = mkdtempSync(path.join(tmpdir(), "ensemble-week-"));
+      const { objects } = history.store;
+      for (const folder of new Set(objects.keys().map((name) => path.dirname(name))))
+        mkdirSync(`${root}/${folder}`, { recursive: true });
+      for (const [name, content] of objects) writeFileSync(`${root}/${name}`, content);
+    }, LONG.timeout);
+    afterAll(() => rmSync(root, { recursive: true }), LONG.timeout);
+
+    test("is checked without reading all names", LONG, () => expectShortChecks(root));
+
+    test("is verified", LONG, async () => {
+      expect(await run("backup", "verify", root)).toMatch(
+        /^0 (?:.*: good\n){7}(?:.* objects read, .*\n)*$/u,
+      );
+    });
+
+    test("is listed, restored and pruned", LONG, async () => {
+      const newest = new RegExp(`^0 .*${formatHex(history.zxid)}`, "u");
+      expect(await run("backup", "list", root)).toMatch(newest);
+      expect(await run("restore", root, temporaryFolder())).toMatch(newest);
+      expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
+        "0 demo: 0 objects removed, 600012 removable after 1s\n",
+      );
+      expect(await run("backup", "prune", root, ...PRUNE, "1s")).toBe(
+        "0 demo: 600012 objects removed\n",
+      );
+    });
   });
 });
