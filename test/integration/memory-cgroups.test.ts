@@ -41,7 +41,12 @@ describeUnless(whyNoMemoryCgroup(), "Servers in cgroups", () => {
         launcherOf: (id) => groups[id - 1]!.launcher,
       },
     );
-    onTestFinished(() => ensemble.dispose());
+    onTestFinished(async ({ task }) => {
+      // A lost connection does not tell its cause.
+      if (task.result?.state === "fail")
+        for (const id of ensemble.ids) console.log(ensemble.logText(id).slice(-6000));
+      await ensemble.dispose();
+    });
     const leader = await ensemble.whenLed();
     const [steady = 0, shaky = 0] = await ensemble.followers();
     const connect = (id: number) => ensemble.client(id);
