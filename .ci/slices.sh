@@ -55,7 +55,8 @@ extended compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
 release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
-  test/compat/{differential,exactly-once,kazoo,other-clients,quotas,session-keys,shared-recipes,support}.test.ts
+  test/compat/{default-codes,differential,exactly-once,kazoo,other-clients,quotas}.test.ts \
+  test/compat/{session-keys,shared-recipes,support}.test.ts
 extended compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts
