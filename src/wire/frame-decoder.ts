@@ -14,23 +14,33 @@ export type FrameHandler = (buffer: Buffer, offset: number, end: number) => void
 export class FrameDecoder {
   readonly #frameBytesMax: number;
   readonly #admit: ((length: number) => void) | undefined;
-  /** The bytes of an incomplete frame, with its prefix; `#partialLength` of them have arrived. */
-  #partial: Buffer | null = null;
-  #partialLength = 0;
+  readonly #keep: ((length: number) => number | undefined) | undefined;
+  /** The bytes of an incomplete frame that have arrived, with its prefix. */
+  #seen = 0;
+  #length = 0;
+  /** The payload of that frame; null while its prefix arrives, or its rest is skipped. */
+  #payload: Buffer | null = null;
 
   /**
    * @param frameBytesMax largest payload accepted, in bytes.
    * @param admit called with a payload's length before memory is allocated for it, perhaps more
    *   than once; throws a WireError if there is no room for it at present.
+   * @param keep called once instead, for a longer payload. Returns how many of its bytes make up the
+   *   frame; the others are skipped. Undefined rejects it.
    */
-  constructor(frameBytesMax: number, admit?: (length: number) => void) {
+  constructor(
+    frameBytesMax: number,
+    admit?: (length: number) => void,
+    keep?: (length: number) => number | undefined,
+  ) {
     this.#frameBytesMax = frameBytesMax;
     this.#admit = admit;
+    this.#keep = keep;
   }
 
-  /** Bytes kept for an incomplete frame. */
+  /** Bytes received of an incomplete frame. */
   get pendingBytes(): number {
-    return this.#partialLength;
+    return this.#seen;
   }
 
   /**
@@ -40,66 +50,49 @@ export class FrameDecoder {
    * @throws WireError `bad-length` if a length is negative or above the limit.
    */
   push(chunk: Buffer, handle: FrameHandler): void {
-    let offset = this.#partial === null ? 0 : this.#complete(this.#partial, chunk, handle);
-    while (chunk.length - offset >= 4) {
-      const length = this.#checkLength(intAt(chunk, offset));
+    let offset = this.#seen === 0 ? 0 : this.#collect(chunk, 0, handle);
+    while (offset < chunk.length) {
+      const length = chunk.length - offset >= 4 ? intAt(chunk, offset) : -1;
       const end = offset + 4 + length;
-      if (end > chunk.length) break;
-      offset = end;
-      handle(chunk, end - length, end);
+      if (length < 0 || length > this.#frameBytesMax || end > chunk.length) {
+        offset = this.#collect(chunk, offset, handle);
+      } else {
+        this.#admit?.(length);
+        offset = end;
+        handle(chunk, end - length, end);
+      }
     }
-    if (offset < chunk.length) this.#keep(chunk, offset);
   }
 
-  /**
-   * Adds bytes to the incomplete frame, and passes the frame on if it is complete. Returns the
-   * number of bytes taken from `chunk`.
-   */
-  #complete(partial: Buffer, chunk: Buffer, handle: FrameHandler): number {
-    let used = 0;
-    if (this.#partialLength < 4) {
-      used = this.#append(partial, chunk, 0, 4 - this.#partialLength);
-      if (this.#partialLength < 4) return used;
+  /** Takes bytes of one frame, and passes it on when it is complete. Returns where they end. */
+  #collect(chunk: Buffer, from: number, handle: FrameHandler): number {
+    const isNew = this.#seen < 4;
+    let offset = from;
+    for (; this.#seen < 4; this.#seen++) {
+      if (offset === chunk.length) return offset;
+      this.#length = (this.#length << 8) | chunk.readUInt8(offset++);
     }
-    const whole = 4 + this.#checkLength(partial.readInt32BE(0));
-    let frame = partial;
-    if (frame.length < whole) {
-      frame = Buffer.allocUnsafe(whole);
-      partial.copy(frame, 0, 0, this.#partialLength);
-      this.#partial = frame;
+    const length = this.#length;
+    if (length >= 0 && length <= this.#frameBytesMax) this.#admit?.(length);
+    if (isNew) this.#payload = Buffer.allocUnsafe(this.#bytesToKeep(length));
+    const payload = this.#payload;
+    const at = this.#seen - 4;
+    const taken = Math.min(length - at, chunk.length - offset);
+    if (payload !== null) chunk.copy(payload, at, offset, offset + taken);
+    this.#seen = at + taken === length ? 0 : this.#seen + taken;
+    if (payload !== null && at + taken >= payload.length) {
+      this.#payload = null;
+      handle(payload, 0, payload.length);
     }
-    used += this.#append(frame, chunk, used, whole - this.#partialLength);
-    if (this.#partialLength === whole) {
-      this.#partial = null;
-      this.#partialLength = 0;
-      handle(frame, 4, whole);
-    }
-    return used;
+    return offset + taken;
   }
 
-  #append(partial: Buffer, chunk: Buffer, from: number, bytesMax: number): number {
-    const bytes = Math.min(bytesMax, chunk.length - from);
-    chunk.copy(partial, this.#partialLength, from, from + bytes);
-    this.#partialLength += bytes;
-    return bytes;
-  }
-
-  #keep(chunk: Buffer, offset: number): void {
-    const left = chunk.length - offset;
-    const whole = left >= 4 ? 4 + chunk.readInt32BE(offset) : 4;
-    this.#partial = Buffer.allocUnsafe(whole);
-    chunk.copy(this.#partial, 0, offset, chunk.length);
-    this.#partialLength = left;
-  }
-
-  #checkLength(length: number): number {
-    if (length < 0 || length > this.#frameBytesMax) {
-      throw new WireError(
-        "bad-length",
-        `Cannot accept frame: length ${length}, at most ${this.#frameBytesMax} bytes are allowed`,
-      );
-    }
-    this.#admit?.(length);
-    return length;
+  #bytesToKeep(length: number): number {
+    const kept = length > this.#frameBytesMax ? this.#keep?.(length) : length;
+    if (kept !== undefined && kept >= 0) return Math.min(kept, length);
+    throw new WireError(
+      "bad-length",
+      `Cannot accept frame: length ${length}, at most ${this.#frameBytesMax} bytes are allowed`,
+    );
   }
 }

@@ -61,6 +61,27 @@ describe("FrameDecoder.push()", () => {
     );
   });
 
+  test("keeps as much of a long frame as its owner asks, once, in any chunks", () => {
+    const frames = fc.array(fc.uint8Array({ maxLength: 40, size: "max" }), { maxLength: 10 });
+    const kept = (length: number) => (length <= 20 ? length : [0, 8, length][length % 3]);
+    fc.assert(
+      fc.property(frames, fc.integer({ min: 1, max: 100 }), (contents, size) => {
+        const whole = Buffer.concat(contents.map((bytes) => frame(Buffer.from(bytes))));
+        const chunks: Buffer[] = [];
+        for (let at = 0; at < whole.length; at += size) chunks.push(whole.subarray(at, at + size));
+        const asked: number[] = [];
+        const decoder = new FrameDecoder(20, undefined, (length) => {
+          asked.push(length);
+          return kept(length);
+        });
+        const hexes = contents.map((one) => Buffer.from(one).toString("hex", 0, kept(one.length)));
+        expect(decode(decoder, chunks)).toEqual(hexes);
+        expect(asked).toEqual(contents.map(({ length }) => length).filter((one) => one > 20));
+        expect(decoder.pendingBytes).toBe(0);
+      }),
+    );
+  });
+
   test("counts the bytes of an unfinished frame", () => {
     const decoder = new FrameDecoder(100);
     decode(decoder, [stream.subarray(0, 2)]);
