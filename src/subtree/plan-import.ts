@@ -5,6 +5,7 @@
  */
 import { CHILD_COUNTER_MAX } from "../tree/index.ts";
 import { isSameAcl, type Acl } from "../wire/index.ts";
+import { findClickHouseWarnings } from "./clickhouse-warnings.ts";
 import type { AclChange, AclsByPath, protectAcls } from "./protection.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { pathAt, subpathIn } from "./subtree-format.ts";
@@ -49,6 +50,8 @@ export interface ImportPlan {
   readonly extra: number;
   /** Paths whose sequence counter is not raised, because it is exhausted in the subtree. */
   readonly usedUp: readonly string[];
+  /** What the import breaks for the applications that own the nodes. */
+  readonly warnings: readonly string[];
   /** Number of protected nodes that keep or inherit ACLs, because the subtree would open them. */
   readonly keptAcls: number;
   /** The topmost new protected nodes that are public. */
@@ -176,6 +179,13 @@ export class ImportPlanner {
       ...this.#counts,
       changeCount: this.#changeCount,
       usedUp: this.#usedUp,
+      warnings: findClickHouseWarnings({
+        rows: this.#rows,
+        table: this.#table,
+        pathOf: (row) => this.#path(row),
+        writes: (row) => this.#is(row, Flag.create | Flag.setData),
+        versionAfter: (row) => this.#versions.get(row) + Number(this.#is(row, Flag.setData)),
+      }),
       steps: () => this.#steps(rows),
       has: (step) => this.#has(step),
       exposed: () =>

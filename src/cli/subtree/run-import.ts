@@ -62,6 +62,7 @@ export async function runImport(
       const advice = `To apply the file's open ACLs, ${how}`;
       output.remark(`warning: ${kept} that ensemble.acl.inherit protects. ${advice}`);
     }
+    for (const warning of plan.warnings) output.remark(`warning: ${warning}`);
     for (const path of plan.exposed()) output.remark(`warning: ${describeExposed(path)}`);
     output.result({ dryRun, created, changed, deleted, unchanged, extra }, summarise);
   } finally {

@@ -55,6 +55,8 @@ export interface Comparison extends Counts {
   readonly unlisted: number;
   /** Protected nodes that keep their ACLs, because the import would open them. */
   readonly keptAcls: number;
+  /** What the import breaks for the applications that own the nodes. */
+  readonly warnings: readonly string[];
   /** A hash of all changes, including the old and new values. */
   readonly fingerprint: string;
 }

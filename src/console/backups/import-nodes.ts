@@ -29,8 +29,8 @@ export async function compareImport(
   const plan = await compareSubtree({ client, subtree, options, onProgress });
   const { zxid, timeMs, isConsistent } = subtree;
   const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent };
-  const { keptAcls } = plan;
-  return { ...source, ...countsOf(plan), keptAcls, ...(await describePlan(plan, client)) };
+  const notes = { keptAcls: plan.keptAcls, warnings: plan.warnings };
+  return { ...source, ...countsOf(plan), ...notes, ...(await describePlan(plan, client)) };
 }
 
 export async function importNodes(

@@ -50,6 +50,9 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
           This keeps the ACLs of {countOf(of.keptAcls, "znode")} protected by ensemble.acl.inherit.
         </p>
       )}
+      {of.warnings.map((warning) => (
+        <p class="note warn">Warning: {warning}.</p>
+      ))}
       {changes.length === 0 ? (
         <p class="note">No changes with these options.</p>
       ) : (
