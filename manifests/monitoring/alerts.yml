@@ -240,7 +240,7 @@ groups:
         annotations:
           summary: A reply or a request at member {{ $labels.instance }} of {{ $labels.ensemble }} was too large
           description: |-
-            The client loses its connection. It usually reconnects and fails again, indefinitely.
+            The client loses its connection. It usually reconnects and fails again, indefinitely. ClickHouse gets an error instead.
             First step: Find the client and the path in the log.
               sudo journalctl -u ensemble -o cat | grep -E 'jute.maxbuffer|invalid request|largeRequestMaxBytes'
             Runbook: ensemble runbook EnsembleRequestsTooLarge{{ with $labels.servers }} -s {{ . }}{{ end }}

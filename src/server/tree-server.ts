@@ -12,7 +12,7 @@ import { Accounts } from "./accounts/index.ts";
 import { ClientAuthenticator, openKerberos, openTokens, type Logins } from "./auth/index.ts";
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
-import { warnOfLongOutput } from "./clients/client-warnings.ts";
+import { warnOfLongOutput, warnOfLongRequest } from "./clients/client-warnings.ts";
 import type { LongOutput } from "./clients/connection-gate.ts";
 import type { WordOutcome } from "./clients/framed-socket.ts";
 import { RateLimitedLog, RequestLimits } from "./limits/index.ts";
@@ -190,6 +190,10 @@ export class TreeServer implements ClientGate {
     this.#watches.removeWatcher(connection);
     while (this.#watches.sweep());
     this.accounts.tick();
+  }
+
+  requestTooLong(connection: ClientConnection, bytes: number): void {
+    warnOfLongRequest(this.#limitedLog, connection, bytes);
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {

@@ -2,7 +2,7 @@
 import { appendFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ErrorCode, KeeperOpCode, OpCode, type JuteWriter } from "../../src/wire/index.ts";
-import { RawClient, body, dataOf, pathOf } from "./support/raw-client.ts";
+import { RawClient, body, dataOf, pathOf, unlessLost } from "./support/raw-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { readOffer, tryCheck } from "../support/clients/keeper-probe.ts";
 import { eventually } from "../support/eventually.ts";
@@ -50,7 +50,7 @@ describe("A server", () => {
     }
   });
 
-  test("announces the features and the longest request of the ensemble, not its own", async () => {
+  test("applies the features and the longest write of the ensemble, not its own", async () => {
     const ensemble = await TestEnsemble.layOut(3, { syncLimit: 20, maxSessionTimeout: 120_000 });
     onTestFinished(() => ensemble.dispose());
     const own = "ensemble.clickhouse=true\nextendedTypesEnabled=true\njute.maxbuffer=4000000\n";
@@ -60,11 +60,27 @@ describe("A server", () => {
     expect(await ensemble.whenLed([1, 2])).toBe(2);
     const session = await RawClient.session({ port: ensemble.clientPort(1), timeoutMs: 120_000 });
     const offer = { readsMany: true, checksAbsence: true, createsTtl: false };
-    expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 3_000_000 });
+    expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 32 * 2 ** 20 });
     expect(await tryCheck(ensemble.clientPort(1))).toEqual([ErrorCode.ok, ErrorCode.ok]);
+    const write = async (bytes: number) => {
+      session.takeUnread();
+      const data = body.setData("/absent", "x".repeat(bytes));
+      return (await session.call(session.takeXid(), OpCode.setData, data)).err;
+    };
+    expect(await write(3_500_000)).toBe(ErrorCode.badArguments);
+    expect(await write(2_500_000)).toBe(ErrorCode.noNode);
     await ensemble.start("ensemble", 3);
-    const isLower = async () => (await readOffer(session)).requestBytesMax === 2_000_000;
-    await eventually("the limit of the third server is announced", isLower);
+    // Until the leader's next ping tells the new limit, the leader ends such a connection.
+    const isRefused = async () => {
+      const { client } = await RawClient.open(ensemble.clientPort(1));
+      await client.call(1, OpCode.getData, body.read("/keeper/feature_flags"));
+      const data = body.setData("/absent", "x".repeat(2_500_000));
+      const reply = await client.call(2, OpCode.setData, data).catch(unlessLost);
+      await client.destroy();
+      return reply?.err === ErrorCode.badArguments;
+    };
+    await eventually("the limit of the third server is known", isRefused);
+    expect(await write(2_500_000)).toBe(ErrorCode.badArguments);
     await session.close();
   });
 

@@ -151,7 +151,9 @@ const requestsTooLarge: Alert = {
     "A reply or a request was longer than `jute.maxbuffer` (1 MB by default), most often a list " +
     "of children. Or the member rejected a large request, because others had used up " +
     "`largeRequestMaxBytes`.",
-  impact: "The client loses its connection. It usually reconnects and fails again, indefinitely.",
+  impact:
+    "The client loses its connection. It usually reconnects and fails again, indefinitely. " +
+    "ClickHouse gets an error instead.",
   diagnosis: [
     {
       text: "Find the client and the path in the log.",

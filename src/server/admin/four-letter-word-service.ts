@@ -19,6 +19,10 @@ import type { TraceMask } from "./trace-mask.ts";
 
 /** The bytes that a telnet client sends when its user interrupts it. */
 const TELNET_CLOSE = "\xff\xf4\xff\xfd";
+/** ClickHouse sends some of these for `system.zookeeper_info`. */
+const KEEPER_WORDS = new Set(
+  "apiv clrs csnp ftfl jmdp jmep jmfp jmst lgif lgrq pfev rcfg rclc rcvr rqld ydld".split(" "),
+);
 const TRACE_MASK_BYTES = 8;
 
 /** Characters of a long answer that are collected before they are sent. */
@@ -47,6 +51,10 @@ export class FourLetterWordService {
   answer(connection: ClientConnection, word: string, rest: Buffer): WordOutcome {
     if (word === TELNET_CLOSE) {
       connection.destroy();
+      return "word";
+    }
+    if (KEEPER_WORDS.has(word)) {
+      connection.socket.end(`${word} is not executed because only ClickHouse Keeper has it.\n`);
       return "word";
     }
     if (!FOUR_LETTER_WORDS.has(word)) return "frame";

@@ -9,12 +9,12 @@
  */
 import { SampledTimer } from "../../base/index.ts";
 import type { RejectionReason } from "../../health/index.ts";
-import { CONFIG_PATH, ReplyLimitError, type WaitingRequest } from "../../tree/index.ts";
+import { CONFIG_PATH, type WaitingRequest } from "../../tree/index.ts";
 import type { ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
 import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
-import { readChangesRequest, readSetWatches, writeChangesReply } from "../../wire/index.ts";
+import { isKeeperProbe, readSetWatches } from "../../wire/index.ts";
 import type { Acl, Id, TxnHeader } from "../../wire/index.ts";
 import { EventType, LastXid, RESULT_OP, writeReplyHeader } from "../../wire/index.ts";
 import type { RecoveryRequest, RecoveryResponse } from "../../wire/index.ts";
@@ -26,6 +26,8 @@ import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import { ConnectionLease } from "../sessions/connection-lease.ts";
 import { pathOfRequest } from "../traffic/traffic-paths.ts";
+import { answerRead } from "./answer-read.ts";
+import { ClickHouseRequests } from "./clickhouse-requests.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
@@ -97,12 +99,15 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly count: RequestCount;
   readonly meter: Meter;
   readonly frames: FramedSocket;
-  readonly #gate: ClientGate;
   /** Replies written here are sent by the end of the turn. */
-  readonly #replies: ReplyWriter;
+  readonly replies: ReplyWriter;
+  /** `jute.maxbuffer`. */
+  readonly frameBytesMax: number;
+  readonly #gate: ClientGate;
   readonly #reader = new JuteReader();
   readonly #pending: PendingRequests;
-  readonly #frameBytesMax: number;
+  /** Set once it has asked for ClickHouse Keeper's features. */
+  #clickHouse: ClickHouseRequests | undefined;
   #stage: "greeting" | "connecting" | "open" | "closing" = "greeting";
   readonly #wait: RequestWait;
   /** Times the requests that are answered at once. */
@@ -120,7 +125,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.socket = socket;
     this.isSecure = client.isSecure;
     this.#gate = gate;
-    this.#frameBytesMax = frameBytesMax;
+    this.frameBytesMax = frameBytesMax;
     this.#wait = new RequestWait(gate.limits.settings.throttledOpWaitMs);
     this.remoteAddress = peerAddress(socket);
     this.connectedAtMs = gate.nowMs();
@@ -129,7 +134,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.meter = new Meter(gate.accounts, this);
     this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.output);
     this.#pending = new PendingRequests(this, gate);
-    this.#replies = new ReplyWriter(this.frames.out, gate, this.activity, this.meter);
+    this.replies = new ReplyWriter(this.frames.out, gate, this);
   }
 
   /** Identities of the client; its address is one of them. */
@@ -143,6 +148,15 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   get isOpen(): boolean {
     return this.#stage === "open";
+  }
+
+  get isClickHouse(): boolean {
+    return this.#clickHouse !== undefined;
+  }
+
+  /** Whether its session survives a disconnect. */
+  get canResume(): boolean {
+    return !this.isLocal && !this.isClickHouse;
   }
 
   /** Whether it waits for its session. */
@@ -161,7 +175,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   get replyBytesMax(): number {
     const { isFull, replyBytesMax } = this.#gate.limits.output;
-    return isFull ? Math.min(this.#frameBytesMax, replyBytesMax) : replyBytesMax;
+    return isFull ? Math.min(this.frameBytesMax, replyBytesMax) : replyBytesMax;
   }
 
   searched(nodeCount: number): void {
@@ -173,7 +187,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (this.#stage !== "connecting") return;
     this.sessionId = sessionId;
     this.timeoutMs = timeoutMs;
-    const { out } = this.#replies;
+    const { out } = this.replies;
     const { sessionKeys } = this.#gate.authenticator;
     const frame = out.reserveInt();
     writeConnectResponse(out, {
@@ -185,7 +199,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       recovery: timeoutMs > 0 && this.hasReadOnlyField ? this.#recoveryResponse() : undefined,
     });
     out.patchLength(frame);
-    this.#replies.countSent();
+    this.replies.countSent();
     if (this.answersAfterZxid === 0n && timeoutMs > 0) {
       this.count.answered(0, OpCode.createSession, this.#gate.nowMs() - this.#helloAtMs);
     }
@@ -232,9 +246,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     // A leader on another server does not know local sessions, and takes them for expired.
     const isUnknown = this.isLocal && reply.err === ErrorCode.sessionExpired;
     const err = isUnknown ? ErrorCode.ephemeralOnLocalSession : reply.err;
-    const frame = this.#replies.begin(head.xid, header.zxid, err);
-    reply.writeTo(this.#replies.out);
-    this.#endReply(frame);
+    const frame = this.replies.begin(head.xid, header.zxid, err);
+    this.replies.writeResults(reply, head.type);
+    this.endReply(frame);
     this.#pending.finish(head, err);
     if (head.type === OpCode.closeSession) this.#leaveSession();
     else this.drain();
@@ -245,9 +259,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const head = this.#pending.peek();
     if (head?.type !== OpCode.sync) return;
     this.#pending.shift();
-    const frame = this.#replies.begin(head.xid, this.#gate.lastZxid, ErrorCode.ok);
-    this.#replies.out.writeString(syncAnswerOf(path));
-    this.#endReply(frame);
+    const frame = this.replies.begin(head.xid, this.#gate.lastZxid, ErrorCode.ok);
+    this.replies.out.writeString(syncAnswerOf(path));
+    this.endReply(frame);
     this.#pending.finish(head);
     this.drain();
   }
@@ -261,13 +275,13 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.destroy();
       return;
     }
-    this.#gate.traffic.event(this, path, this.#replies.notify(type, path, zxid));
+    this.#gate.traffic.event(this, path, this.replies.notify(type, path, zxid));
     this.#gate.hasOutput(this, true);
   }
 
   /** @param reason a `Keepalive`. */
   sendKeepalive(reason: bigint): void {
-    this.#replies.notify(EventType.none, "", reason);
+    this.replies.notify(EventType.none, "", reason);
     this.frames.flush();
   }
 
@@ -322,7 +336,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   checkLength(length: number): void {
-    this.#gate.limits.checkLength(length);
+    if (!this.isClickHouse) this.#gate.limits.checkLength(length);
+  }
+
+  keepOfLongFrame(length: number): number | undefined {
+    return this.#clickHouse?.keep(length);
   }
 
   holdRequests(): void {
@@ -346,6 +364,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.meter.close();
     this.#gate.authenticator.sessionKeys.release(this);
     this.#pending.abandon();
+    this.#clickHouse?.close();
     this.#gate.closed(this);
   }
 
@@ -365,6 +384,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const type = reader.readInt();
     this.count.received(end - offset);
     this.#gate.touch(this);
+    if (type === OpCode.getData && isKeeperProbe(buffer, offset, end))
+      this.#clickHouse ??= new ClickHouseRequests(this, this.#gate);
+    const sizeErr = this.#clickHouse?.check(type, end - offset) ?? ErrorCode.ok;
+    let isQueued = false;
     if (type === OpCode.auth || type === OpCode.sasl) {
       this.frames.after(this.identity.answer(type, reader), (reply) =>
         this.#answerLogin(xid, reply),
@@ -385,9 +408,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#refuse(xid, type, ErrorCode.throttledOp);
     } else if (this.lacksKey && isWriteOp(type, true) && type !== OpCode.closeSession) {
       this.#refuse(xid, type, ErrorCode.noAuth);
+    } else if (sizeErr !== ErrorCode.ok) {
+      this.#refuse(xid, type, sizeErr);
     } else {
-      this.#route(xid, type, reader, end - offset);
+      isQueued = this.#route(xid, type, reader, end - offset);
     }
+    if (!isQueued) this.#clickHouse?.release(end - offset);
   }
 
   /** Fails a request, after the replies to earlier ones. */
@@ -408,10 +434,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.destroy();
       return;
     }
-    const frame = this.#replies.begin(xid, 0n, answer.err);
-    if (answer.token !== undefined) this.#replies.out.writeBuffer(answer.token);
+    const frame = this.replies.begin(xid, 0n, answer.err);
+    if (answer.token !== undefined) this.replies.out.writeBuffer(answer.token);
     this.markDirty();
-    this.#replies.end(frame);
+    this.replies.end(frame);
     if (answer.isLast) this.end();
   }
 
@@ -427,7 +453,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return gate.readRounds !== undefined && isReadOp(type, gate.clickHouse) ? "round" : "local";
   }
 
-  #route(xid: number, type: number, reader: JuteReader, bytes: number): void {
+  /** Returns true if the request waits for `drain`. */
+  #route(xid: number, type: number, reader: JuteReader, bytes: number): boolean {
     const route = this.#routeOf(type);
     if (route === "local" && this.#pending.length === 0) {
       this.#timer.start();
@@ -446,21 +473,23 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else {
       const added = this.#pending.add({ xid, type, body: reader.readRest(), bytes, err: 0 });
       if (route === "round") added.round = this.#gate.readRounds?.join(this) ?? null;
+      return true;
     }
+    return false;
   }
 
   /** Answers a request that this server can answer alone. */
   #answer(xid: number, type: number, reader: JuteReader): void {
     if (type === OpCode.ping) {
       this.markDirty();
-      this.#replies.end(this.#replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
+      this.replies.end(this.replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       const watches = readSetWatches(reader, type === OpCode.setWatches2);
       this.meter.restoring(watches);
       this.#gate.reads.setWatches(watches, this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
-      this.#answerRead(xid, type, reader);
+      answerRead(this, this.#gate, xid, type, reader);
     } else if (type === OpCode.closeSession) {
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
@@ -468,9 +497,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     } else if (type === RESULT_OP) {
       this.#answerResult(xid);
     } else if (type === FEED_OP && this.#gate.feeds !== undefined) {
-      const frame = this.#replies.begin(xid, this.#gate.lastZxid, ErrorCode.ok);
-      this.#gate.feeds.offer(this, this.#replies.out);
-      this.#endReply(frame);
+      const frame = this.replies.begin(xid, this.#gate.lastZxid, ErrorCode.ok);
+      this.#gate.feeds.offer(this, this.replies.out);
+      this.endReply(frame);
     } else {
       this.#reply(xid, -1n, ErrorCode.unimplemented);
       this.end();
@@ -493,10 +522,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, lastZxid, this.recovery ? ErrorCode.connectionLoss : ErrorCode.noAuth);
       return;
     }
-    const frame = this.#replies.begin(xid, lastZxid, ErrorCode.ok);
-    writeReplyHeader(this.#replies.out, { xid, zxid: result.zxid, err: result.err });
-    this.#replies.out.writeRaw(Buffer.from(result.body, "latin1"));
-    this.#endReply(frame);
+    const frame = this.replies.begin(xid, lastZxid, ErrorCode.ok);
+    writeReplyHeader(this.replies.out, { xid, zxid: result.zxid, err: result.err });
+    this.replies.out.writeRaw(Buffer.from(result.body, "latin1"));
+    this.endReply(frame);
   }
 
   /** After the reply to closeSession: closes the connection, unless it becomes a feed. */
@@ -504,53 +533,6 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.#stage = "closing";
     if (this.frames.isHeld(PauseReason.corked) || this.#gate.feeds?.adopt(this) !== true)
       this.end();
-  }
-
-  #answerRead(xid: number, type: number, reader: JuteReader): void {
-    const frame = this.#replies.begin(xid, this.#gate.lastZxid, ErrorCode.ok);
-    const body = this.#replies.out.length;
-    const start = reader.offset;
-    const err = this.#writeReadReply(type, reader);
-    if (err !== ErrorCode.ok) this.#replies.fail(body, err);
-    const bytes = this.#endReply(frame);
-    if (err === ErrorCode.noAuth) this.#gate.denied?.(this);
-    if (this.#gate.traffic.picksRead(bytes)) {
-      reader.rewind(start);
-      this.#gate.traffic.countRead(this, type, reader, { bytes, err });
-    }
-    if (bytes <= this.#frameBytesMax || type === CHANGES_OP) return;
-    reader.rewind(start);
-    const path = type === OpCode.multiRead ? "" : (reader.readString() ?? "");
-    this.#gate.outputTooLong(this, { type, path, bytes });
-  }
-
-  /** Appends the body and returns the error code. After an error, nothing has been appended. */
-  #writeReadReply(type: number, reader: JuteReader): number {
-    const gate = this.#gate;
-    const { frames } = this;
-    // Only a read that has waited behind a write gets this far on such a connection.
-    if (frames.isOverfull) {
-      gate.outputTooLong(this, "backlog");
-      return ErrorCode.throttledOp;
-    }
-    const start = frames.out.length;
-    try {
-      if (type !== CHANGES_OP) return gate.reads.serve(type, reader, frames.out, this);
-      if (gate.feeds === undefined) return ErrorCode.unimplemented;
-      writeChangesReply(frames.out, gate.feeds.changes.pull(this, readChangesRequest(reader)));
-      return ErrorCode.ok;
-    } catch (error) {
-      if (error instanceof WireError) return ErrorCode.marshallingError;
-      if (!(error instanceof ReplyLimitError)) throw error;
-      frames.out.rewind(start);
-      // The short error must not keep the memory of the long reply until the client reads it.
-      frames.out.shrink();
-      frames.rest();
-      const limit = this.replyBytesMax;
-      const isTransient = limit < gate.limits.output.replyBytesMax;
-      gate.outputTooLong(this, isTransient ? "backlog" : "reply");
-      return isTransient ? ErrorCode.throttledOp : ErrorCode.badArguments;
-    }
   }
 
   /** Answers the requests that have waited for an earlier one, or for their round. */
@@ -567,6 +549,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
         this.refused(error);
         this.destroy();
       }
+      this.#clickHouse?.release(next.bytes);
       this.#pending.finish(next);
       if (this.#stage !== "open") return;
     }
@@ -575,15 +558,15 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   /** Sends a reply without a body. */
   #reply(xid: number, zxid: bigint, err: number): void {
-    this.#endReply(this.#replies.begin(xid, zxid, err));
+    this.endReply(this.replies.begin(xid, zxid, err));
   }
 
   /**
    * Ends the reply to a request, but not to a ping or credentials. Returns the length of its frame.
    */
-  #endReply(frame: number): number {
+  endReply(frame: number): number {
     this.markDirty();
-    const bytes = this.#replies.end(frame, this.replyRest?.bytes);
+    const bytes = this.replies.end(frame, this.replyRest?.bytes);
     if (this.replyRest !== null) this.frames.sendRest(this.replyRest);
     this.replyRest = null;
     this.#gate.metrics.responseBytes += bytes;

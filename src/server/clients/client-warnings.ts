@@ -13,6 +13,16 @@ export function warnOfBadFrame(
   log.warn("Closing client connection: invalid request", fields);
 }
 
+export function warnOfLongRequest(
+  log: RateLimitedLog,
+  client: ClientConnection,
+  bytes: number,
+): void {
+  const message =
+    "Request refused: it exceeds jute.maxbuffer, or the memory for ClickHouse's reads";
+  log.warn(message, { ...fieldsOf(client), bytes });
+}
+
 const refusals: Readonly<Record<OutputRefusal, string>> = {
   reply: "Read refused: the response would exceed ensemble.replyMaxInBytes",
   backlog: "Read refused: client output buffers are full",

@@ -38,6 +38,8 @@ export interface ConnectionGate<Connection> {
   /** Whether the reads of ClickHouse Keeper are supported, and its writes. */
   readonly clickHouse: boolean;
   readonly takesKeeperWrites?: boolean;
+  /** The lowest `jute.maxbuffer` of all members; undefined on a server that takes no writes. */
+  readonly writeBytesMax?: number;
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
   /** Undefined if audit logging is off. */
@@ -74,6 +76,8 @@ export interface ConnectionGate<Connection> {
   denied?(connection: Connection): void;
   /** Reports input that cannot be read; the connection is being closed. */
   refused(connection: Connection, error: WireError): void;
+  /** Reports a request that fails because of its size, on a connection that stays open. */
+  requestTooLong(connection: Connection, bytes: number): void;
   /** Reports output that is too long for clients, or for the server. */
   outputTooLong(connection: Connection, output: LongOutput): void;
   closed(connection: Connection): void;

@@ -71,6 +71,8 @@ export interface FrameReceiver {
    * @throws WireError when the frame cannot be accepted; the socket is then closed.
    */
   checkLength(length: number): void;
+  /** Returns how many bytes to deliver of a frame above the limit; undefined closes the socket. */
+  keepOfLongFrame(length: number): number | undefined;
   /** Called when the received bytes are not valid frames; the socket is being closed. */
   refused(error: WireError): void;
   /** Asks for a flush at the end of the turn. */
@@ -120,9 +122,11 @@ export class FramedSocket {
     this.#limits = limits;
     this.socket = socket;
     this.#receiver = receiver;
-    this.#decoder = new FrameDecoder(frameBytesMax, (length) => {
-      receiver.checkLength(length);
-    });
+    this.#decoder = new FrameDecoder(
+      frameBytesMax,
+      (length) => receiver.checkLength(length),
+      (length) => receiver.keepOfLongFrame(length),
+    );
     socket.on("data", (chunk: Buffer) => {
       this.#receive(chunk);
     });
@@ -315,7 +319,10 @@ export class FramedSocket {
   readonly #onFrame = (buffer: Buffer, offset: number, end: number): void => {
     if (this.#isEnded) return;
     if (this.#held.length > 0 || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
-      this.#held.push(Buffer.from(buffer.subarray(offset, end)));
+      // A frame from several chunks has a buffer of its own. Any other would keep its chunk.
+      this.#held.push(
+        end - offset === buffer.length ? buffer : Buffer.from(buffer.subarray(offset, end)),
+      );
       this.#heldBytes += FRAME_EXTRA_BYTES + end - offset;
     } else {
       this.#receiver.receiveFrame(buffer, offset, end);

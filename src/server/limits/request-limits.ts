@@ -35,6 +35,8 @@ export class RequestLimits {
   /** Number of times that a connection was held back, and number of refused large requests. */
   heldCount = 0;
   largeRefusedCount = 0;
+  /** The memory of the requests above `jute.maxbuffer`, from their first byte on. */
+  longBytes = 0;
   /** Connections held back, in order. */
   readonly #held = new Set<LimitedConnection>();
   #inFlight = 0;
@@ -64,15 +66,22 @@ export class RequestLimits {
     return this.#inFlight;
   }
 
+  /** Whether there is room for a request of this length. Counts a refusal. */
+  admits(length: number): boolean {
+    const { largeRequestBytesMax } = this.settings;
+    if (!this.#isLarge(length) || this.#largeBytes + length <= largeRequestBytesMax) return true;
+    this.largeRefusedCount += 1;
+    return false;
+  }
+
   /**
    * Checks the length of a frame. Call this before memory is reserved for the frame.
    *
    * @throws WireError `bad-length` when there is no room for another large request.
    */
   checkLength(length: number): void {
+    if (this.admits(length)) return;
     const { largeRequestBytesMax } = this.settings;
-    if (!this.#isLarge(length) || this.#largeBytes + length <= largeRequestBytesMax) return;
-    this.largeRefusedCount += 1;
     throw new WireError(
       "bad-length",
       `Cannot accept large request of ${length} bytes: ${this.#largeBytes} are ` +

@@ -28,12 +28,12 @@ export function renewKeeperOffer(config: ServerConfig, replica: Replica, clients
   const offer: KeeperOptions = {
     hasWrites: hasKeeperOps,
     hasTtlNodes: hasTtlNodes && config.extendedTypesEnabled,
-    requestBytesMax: replica.ensembleRequestBytesMax,
+    requestBytesMax: config.juteMaxBufferBytes,
   };
-  const keys = ["hasWrites", "hasTtlNodes", "requestBytesMax"] as const;
+  const keys = ["hasWrites", "hasTtlNodes"] as const;
   if (keys.every((key) => offer[key] === before[key])) return;
   reads.offerKeeper(offer);
   const isLess = keys.some((key) => before[key] === true && offer[key] === false);
   // ClickHouse reads the features once, when it connects.
-  if (isLess) void closer.close([...connections].filter((one) => reads.isKeeperClient(one)));
+  if (isLess) void closer.close([...connections].filter((one) => one.isClickHouse));
 }

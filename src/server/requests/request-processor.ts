@@ -18,7 +18,7 @@ import { BulkRequests } from "../clients/bulk-requests.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientPause } from "../clients/client-pause.ts";
-import { warnOfBadFrame, warnOfLongOutput } from "../clients/client-warnings.ts";
+import { warnOfBadFrame, warnOfLongOutput, warnOfLongRequest } from "../clients/client-warnings.ts";
 import type { LongOutput } from "../clients/connection-gate.ts";
 import { DueOutput } from "../clients/due-output.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
@@ -216,6 +216,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     return takesKeeperWrites(this.#options.config, this.replica);
   }
 
+  get writeBytesMax(): number {
+    return this.replica.ensembleRequestBytesMax;
+  }
+
   nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
@@ -297,6 +301,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     // Without a session, the bytes are more likely those of another protocol.
     if (error.code === "bad-length" && connection.sessionId !== 0n) this.statistics.longRequests++;
     warnOfBadFrame(this.#options.limitedLog, connection, error);
+  }
+
+  requestTooLong(connection: ClientConnection, bytes: number): void {
+    this.statistics.longRequests += 1;
+    warnOfLongRequest(this.#options.limitedLog, connection, bytes);
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {

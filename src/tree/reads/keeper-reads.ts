@@ -4,8 +4,8 @@
  * where the tree has no node, and only a listing of `/keeper` shows them.
  */
 import {
-  DEFAULT_JUTE_MAX_BYTES,
   ErrorCode,
+  KEEPER_READ_BYTES_MAX,
   KeeperOpCode,
   ListType,
   Perms,
@@ -13,7 +13,6 @@ import {
 } from "../../wire/index.ts";
 import type { JuteReader, JuteWriter } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
-import type { DataTree } from "../data-tree.ts";
 import { stringBytes } from "../writes/txn-size.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { NodeTable } from "../nodes/node-table.ts";
@@ -47,7 +46,7 @@ const API_VERSION = "2";
 
 /** The capabilities that the `/keeper` nodes advertise. */
 export interface KeeperOptions {
-  /** The longest request. @default the default of `jute.maxbuffer` */
+  /** `jute.maxbuffer`. It is advertised only if it exceeds the limit for reads. */
   readonly requestBytesMax?: number;
   /** Whether TTL nodes can be created. @default false */
   readonly hasTtlNodes?: boolean;
@@ -57,7 +56,8 @@ export interface KeeperOptions {
 
 /** Returns the nodes that describe the server's features, by path. */
 export function keeperNodes(options: KeeperOptions): NodeTable {
-  const { requestBytesMax = DEFAULT_JUTE_MAX_BYTES } = options;
+  // ClickHouse applies one limit to all its requests.
+  const requestBytesMax = Math.max(options.requestBytesMax ?? 0, KEEPER_READ_BYTES_MAX);
   const abilities = { hasWrites: true, hasTtlNodes: false, ...options };
   const flags = Buffer.alloc(Math.ceil(FEATURES.length / 8));
   for (const [feature, support] of FEATURES.entries()) {
@@ -76,8 +76,8 @@ export function keeperNodes(options: KeeperOptions): NodeTable {
 
 /** The parts of the server that the reads use. */
 export interface KeeperReading {
-  readonly tree: DataTree;
   readonly room: ReplyBudget;
+  nodeAt(path: string): ZNode | undefined;
   /** Called with the number of nodes scanned. */
   searched(nodeCount: number): void;
   /** Called with the size of each successful listing. */
@@ -101,7 +101,7 @@ export function serveKeeperRead(
   const isDetailed = type === KeeperOpCode.filteredListWithStatsAndData;
   const withStats = isDetailed && reader.readBool();
   const withData = isDetailed && reader.readBool();
-  const node = reading.tree.getNode(path);
+  const node = reading.nodeAt(path);
   if (node === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(node, Perms.read)) return ErrorCode.noAuth;
   const children = searchChildren(node, reading);
@@ -133,15 +133,14 @@ export function serveKeeperRead(
 function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperReading): number {
   const root = reader.readString() ?? "";
   const pathsMax = reader.readInt() >>> 0;
-  const { tree } = reading;
-  const start = tree.getNode(root);
+  const start = reading.nodeAt(root);
   if (start === undefined) return ErrorCode.noNode;
   if (!reading.mayRead(start, Perms.read)) return ErrorCode.noAuth;
   const found = [root];
   let bytes = 0;
   for (let at = 0; at < found.length && found.length <= pathsMax; at++) {
     const path = found[at]!;
-    const node = tree.getNode(path);
+    const node = reading.nodeAt(path);
     if (node === undefined) continue;
     for (const child of searchChildren(node, reading)) {
       if (found.length > pathsMax) break;

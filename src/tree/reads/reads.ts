@@ -33,6 +33,8 @@ import { WatchMode, WatcherType, type WatchTable, type Watcher } from "./watches
 export interface ReadContext {
   readonly sessionId: bigint;
   readonly authInfo: readonly Id[];
+  /** @default false */
+  readonly isClickHouse?: boolean;
   /** Receives the events of the watches that the request sets. */
   readonly watcher: Watcher;
   /**
@@ -82,8 +84,6 @@ export class ReadService {
   readonly #namespaces: NamespaceLoad | undefined;
   /** Nodes outside the tree; null unless ClickHouse clients are served. */
   #keeperNodes: NodeTable | null = null;
-  /** Clients that have read such a node, and therefore expect ClickHouse Keeper's multiRead. */
-  readonly #keeperClients = new WeakSet<Watcher>();
   /** The path of the request. Most reads never need it as a string. */
   readonly #path = new PathKey();
 
@@ -100,11 +100,6 @@ export class ReadService {
   offerKeeper(offer: KeeperOptions): void {
     this.keeperOffer = offer;
     this.#keeperNodes = keeperNodes(offer);
-  }
-
-  /** Whether a client has read one of the nodes that tell the features. */
-  isKeeperClient(watcher: Watcher): boolean {
-    return this.#keeperClients.has(watcher);
   }
 
   /**
@@ -201,9 +196,6 @@ export class ReadService {
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
     if (watch && !this.#watch(path.text, WatcherType.data, context)) return ErrorCode.quotaExceeded;
-    if (context.watcher !== null && node.table === this.#keeperNodes) {
-      this.#keeperClients.add(context.watcher);
-    }
     const dataLength = node.writeData(writer);
     writeNodeStat(writer, node, dataLength);
     this.#namespaces?.read(path, dataLength);
@@ -281,7 +273,7 @@ export class ReadService {
     const room = new ReplyBudget(writer, context.replyBytesMax);
     const searched = (nodeCount: number): void => context.searched?.(nodeCount);
     const unwatched = { authInfo: context.authInfo, watcher: null, room, searched };
-    const isKeepers = this.#keeperClients.has(context.watcher);
+    const isKeepers = context.isClickHouse === true && this.#keeperNodes !== null;
     try {
       for (;;) {
         const type = reader.readInt();
@@ -331,7 +323,7 @@ export class ReadService {
   #keeperRead(type: number, reader: JuteReader, writer: JuteWriter, context: Reading): number {
     const { room = new ReplyBudget(writer, context.replyBytesMax) } = context;
     return serveKeeperRead(type, reader, writer, {
-      tree: this.#tree,
+      nodeAt: (path) => this.#nodeAt(this.#path.setText(path)),
       room,
       searched: (nodeCount) => context.searched?.(nodeCount),
       listed: (path, bytes) => this.#namespaces?.read(this.#path.setText(path), bytes),

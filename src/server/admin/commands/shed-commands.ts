@@ -37,7 +37,9 @@ async function shed({ facts, body }: CommandContext): Promise<CommandResult<"she
   }
   const { percentage, keep_local_sessions: keepsLocal } = parsed.output;
   const { connections, closer } = facts.clients;
-  const open = [...connections].filter((one) => closer.isOpen(one) && !(keepsLocal && one.isLocal));
+  const open = [...connections].filter(
+    (one) => closer.isOpen(one) && (one.canResume || !keepsLocal),
+  );
   const count = Math.round((open.length * percentage) / 100);
   let left = count;
   const chosen = open.filter((_, at) => randomInt(open.length - at) < left && left-- > 0);

@@ -1,0 +1,62 @@
+/**
+ * The limits on the size of ClickHouse's requests. It cannot resume a session, so it gets an error
+ * where another client would lose its connection. Its reads may exceed `jute.maxbuffer`: those share
+ * a memory budget from their first byte to their answer. Of a request that does not fit, only the
+ * header is kept.
+ */
+import { ErrorCode, KEEPER_READ_BYTES_MAX, OpCode, isWriteOp } from "../../wire/index.ts";
+import type { ClientConnection, ClientGate } from "./client-connection.ts";
+
+/** The xid and the type. */
+const HEADER_BYTES = 8;
+const BODILESS = new Set<number>([OpCode.ping, OpCode.closeSession, OpCode.whoAmI]);
+const SHARED_BYTES_MAX = 2 * KEEPER_READ_BYTES_MAX;
+
+export class ClickHouseRequests {
+  readonly #client: ClientConnection;
+  readonly #gate: ClientGate;
+  /** This connection's part of the budget. */
+  #bytes = 0;
+
+  constructor(client: ClientConnection, gate: ClientGate) {
+    this.#client = client;
+    this.#gate = gate;
+  }
+
+  /** Returns how many bytes to keep of a frame above `jute.maxbuffer`, and takes room for them. */
+  keep(length: number): number {
+    const gate = this.#gate;
+    const room = Math.min(KEEPER_READ_BYTES_MAX, SHARED_BYTES_MAX - gate.limits.longBytes);
+    if (gate.clickHouse && length <= room) {
+      this.#add(length);
+      return length;
+    }
+    gate.requestTooLong(this.#client, length);
+    return HEADER_BYTES;
+  }
+
+  /** Returns the error for a request of which so many bytes were kept. */
+  check(type: number, bytes: number): number {
+    const gate = this.#gate;
+    if (bytes === HEADER_BYTES) return BODILESS.has(type) ? ErrorCode.ok : ErrorCode.badArguments;
+    const writeBytesMax = isWriteOp(type, true) ? gate.writeBytesMax : undefined;
+    if (type === OpCode.multiRead || bytes <= (writeBytesMax ?? this.#client.frameBytesMax))
+      return gate.limits.admits(bytes) ? ErrorCode.ok : ErrorCode.throttledOp;
+    gate.requestTooLong(this.#client, bytes);
+    return ErrorCode.badArguments;
+  }
+
+  /** Frees the room of a request, if it has any. */
+  release(bytes: number): void {
+    if (bytes > this.#client.frameBytesMax) this.#add(-Math.min(bytes, this.#bytes));
+  }
+
+  close(): void {
+    this.#add(-this.#bytes);
+  }
+
+  #add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#gate.limits.longBytes += bytes;
+  }
+}

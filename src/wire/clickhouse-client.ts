@@ -1,0 +1,30 @@
+/** How to recognise ClickHouse's client, and what it can be sent. */
+import { intAt } from "./big-endian.ts";
+import { ErrorCode } from "./protocol.ts";
+
+/** The longest read of ClickHouse, unless `jute.maxbuffer` is higher. It batches without a limit. */
+export const KEEPER_READ_BYTES_MAX = 32 * 1024 * 1024;
+
+/** The first request of each session reads one of these. Releases before 22.8 read neither. */
+const PROBES = ["/keeper/feature_flags", "/keeper/api_version"];
+const PROBE_ENDINGS = PROBES.map((path) => Buffer.from(path).readInt32BE(path.length - 4));
+/** The xid, the type and the length of the path. */
+const PATH_AT = 12;
+
+/** Whether the frame `[offset, end)` of a getData asks for Keeper's features. */
+export function isKeeperProbe(buffer: Buffer, offset: number, end: number): boolean {
+  if (end - offset < PATH_AT + 5 || !PROBE_ENDINGS.includes(intAt(buffer, end - 5))) return false;
+  const path = buffer.toString("latin1", offset + PATH_AT, end - 1);
+  // Some releases put their chroot in front.
+  const isFirst = intAt(buffer, offset) === 1;
+  return PROBES.some((probe) => (isFirst ? path.endsWith(probe) : path === probe));
+}
+
+/** Returns the closest code that ClickHouse has a name for. Any other can crash its server. */
+export function toClickHouseCode(err: number): number {
+  // Only releases that know `noWatcher` send a request that can get it.
+  const isApiError = err <= ErrorCode.apiError && err >= ErrorCode.notReadOnly;
+  if (err >= ErrorCode.badArguments || isApiError || err === ErrorCode.noWatcher) return err;
+  // ClickHouse takes this one as a definite failure, and keeps its session.
+  return err === ErrorCode.sessionClosedRequireSaslAuth ? ErrorCode.noAuth : ErrorCode.systemError;
+}
