@@ -63,7 +63,7 @@ extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,r
 extended cloud-stores "${vitest[@]}" test/compat/cloud-*.test.ts
 extended compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,metric-values,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
-for system in dubbo flink hadoop kafka pulsar spark; do
+for system in clickhouse dubbo flink hadoop kafka pulsar spark; do
   extended "systems-$system" "${vitest[@]}" "test/compat/systems/$system.test.ts"
 done
 extended systems "${vitest[@]}" test/compat/systems/{bookkeeper,hbase,patroni,solr}.test.ts
@@ -173,6 +173,7 @@ usual compat-security 4m45s
 usual compat-backups 3m41s
 usual cloud-stores 6m40s
 usual compat-tools 2m36s
+usual systems-clickhouse not measured
 usual systems-dubbo 1m14s
 usual systems-flink 2m13s
 usual systems-hadoop 1m59s

@@ -20,6 +20,7 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
   Object.entries<Benchmark>({
     rows: { file: "run.ts", measures: "requests, beside ZooKeeper and etcd", hasHelp: true },
     backups: { file: "backups.ts", measures: "archiving, checking and restoring a large tree" },
+    clickhouse: { file: "clickhouse-inserts.ts", measures: "real inserts, beside ZooKeeper" },
     clients: { file: "clients.ts", measures: "the client library beside two others" },
     console: {
       file: "console.ts",

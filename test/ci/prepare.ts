@@ -3,6 +3,7 @@
  * it misses too, but within its own time limit, and at the expense of the tests beside it.
  */
 import { installCertManager } from "../cluster/support/cert-manager.ts";
+import { installReplicas } from "../compat/clickhouse/replicas.ts";
 import { installClickHouse } from "../compat/support/chdb.ts";
 import { installClickHouseServer } from "../compat/support/clickhouse-server.ts";
 import { compileGitOps } from "../compat/support/gitops.ts";
@@ -54,6 +55,7 @@ const NEEDS: [RegExp, ...Install[]][] = [
   [/^kubernetes-/u, ...minors.map((minor) => controlPlane(minor, { CLUSTER_KUBERNETES: minor }))],
   [/^pods-cert-manager/u, installCertManager],
   [/^pods-release/u, installKrew],
+  [/^systems-clickhouse/u, installReplicas, installS3Server],
   [/^systems-kafka/u, SYSTEMS.kafka],
   [/^systems$/u, ...Object.values(SYSTEMS)],
   ...Object.entries(LARGE_SYSTEMS).map(

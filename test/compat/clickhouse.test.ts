@@ -35,11 +35,18 @@ const story: readonly (readonly [statement: string, outcome: unknown])[] = [
   ["truncate table d.m", []],
   ["select count() from d.m", [[0]]],
   ["drop table d.m sync", []],
-  // ClickHouse knows the limit, and does not send a longer request.
+  // A write above `jute.maxbuffer` fails, but a read may be longer.
   ["create table d.l (k UInt64, v String) engine=KeeperMap('/l') primary key k", []],
   ["insert into d.l select number, repeat('x', 150) from numbers(20000)", "KEEPER_EXCEPTION"],
   ["insert into d.l select number, repeat('x', 150) from numbers(2000)", []],
+  ["select count() from d.l where k in (select number from numbers(60000))", [[2000]]],
   ["drop table d.l sync", []],
+  [
+    "select name from system.zookeeper where path = '/keeper' order by name limit 1",
+    [["api_version"]],
+  ],
+  ["select count() from system.zookeeper_info", [[1]]],
+  ["select value from system.events where event = 'ZooKeeperInit'", [[1]]],
   ["select generateSerialID('s') from numbers(3)", [[0], [1], [2]]],
   [`create table d.r1 (a Int32) ${replicated}('/r', 'r1') order by a`, []],
   [`create table d.r2 (a Int32) ${replicated}('/r', 'r2') order by a`, []],
@@ -74,7 +81,8 @@ await describeWithPeers("ClickHouse on our server", [installClickHouse], () => {
       .map((line): unknown => JSON.parse(line));
     expect(story.map(([statement], at) => [statement, outcomes[at]])).toEqual(story);
     const mntr = await askFourLetterWord("127.0.0.1", group.clientPort(1), "mntr");
-    expect(mntr).toContain("zk_ensemble_large_requests_total\t0\n");
+    expect(mntr).toContain("zk_ensemble_large_requests_total\t1\n");
+    expect(group.logText(1)).not.toContain("invalid request");
     const client = await connectTo(group, 1);
     expect(await client.exists("/r")).toBeNull();
     expect((await client.getChildren("/keeper_map")).children).toEqual([]);

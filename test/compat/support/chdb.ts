@@ -7,19 +7,23 @@ import { isCached, installOnce } from "../../support/installs/cache.ts";
 import { MissingToolError, requireTools } from "../../support/installs/missing-tools.ts";
 import { runCommand, type CommandResult } from "../../support/processes/run-command.ts";
 
-const VERSION = "26.11.1";
-const ENTRY = `chdb-core-${VERSION}`;
 const INSTALL_TIMEOUT_MS = 400_000;
 
 /**
  * Installs ClickHouse into the cache, or finds it there. Returns its folder.
  * @throws MissingToolError when python3 or pip is missing, or pip cannot download it.
  */
-export async function installClickHouse(): Promise<string> {
-  requireTools("run ClickHouse", isCached(ENTRY) ? ["python3"] : ["python3", "pip"]);
-  return installOnce(ENTRY, async (building) => {
+export function installClickHouse(): Promise<string> {
+  return installChdb("chdb-core", "26.12.0");
+}
+
+/** Like `installClickHouse`, for any release. */
+export async function installChdb(name: string, version: string): Promise<string> {
+  const entry = `${name}-${version}`;
+  requireTools("run ClickHouse", isCached(entry) ? ["python3"] : ["python3", "pip"]);
+  return installOnce(entry, async (building) => {
     const pip = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps"];
-    const what = ["--target", building, `chdb-core==${VERSION}`];
+    const what = ["--target", building, `${name}==${version}`];
     const options = { timeoutMs: INSTALL_TIMEOUT_MS, allowFailure: true };
     const { exitCode, stderr } = await runCommand("python3", [...pip, ...what], options);
     if (exitCode === 0) return;

@@ -16,6 +16,8 @@ interface Workload {
   readonly killsLeader?: boolean;
 }
 
+type Job = Pick<Workload, "job">;
+
 /** A killed leader, wherever the system is connected, and a rolling restart. */
 export function putThrough(stage: Stage, workload: Workload): Promise<void> {
   return keepingSessions(stage, workload, async () => {
@@ -74,7 +76,7 @@ async function keepingSessions(
 }
 
 /** Repeats the job during a step, and waits for a whole one after it. */
-async function during({ job }: Workload, step: () => Promise<unknown>): Promise<void> {
+export async function during({ job }: Job, step: () => Promise<unknown>): Promise<void> {
   let isOver = false;
   const working = async (): Promise<void> => {
     while (!isOver) await job();
@@ -94,13 +96,13 @@ async function nextHeartbeat(port: number, address: string): Promise<void> {
   await expect.poll(sent).toBeGreaterThan(count);
 }
 
-async function killLeader({ ensemble }: Stage, workload: Workload): Promise<void> {
+export async function killLeader({ ensemble }: Stage, workload: Job): Promise<void> {
   const killed = await ensemble.whenLed();
   await during(workload, () => ensemble.kill(killed));
   await ensemble.start("ensemble", killed);
 }
 
-async function restartAll({ ensemble }: Stage, workload: Workload): Promise<void> {
+export async function restartAll({ ensemble }: Stage, workload: Job): Promise<void> {
   for (const id of [...(await ensemble.followers()), await ensemble.whenLed()]) {
     await during(workload, async () => {
       await ensemble.stop(id);
@@ -115,7 +117,7 @@ async function runAdmin({ ensemble }: Stage, ...words: string[]): Promise<string
   return (await linesOf([registerAdminCommands], line)).join();
 }
 
-async function makeLeader(stage: Stage, id: number): Promise<void> {
+export async function makeLeader(stage: Stage, id: number): Promise<void> {
   if ((await stage.ensemble.whenLed()) !== id)
     await runAdmin(stage, "transfer-leader", "--to", `${id}`);
   await stage.ensemble.whenLed([id]);

@@ -29,14 +29,14 @@ export const asFlags = (values: object): string[] =>
 export type Stage = Awaited<ReturnType<typeof setStage>>;
 
 /** Starts three servers with the `spec.config` of a page, and the words that an Ensemble allows. */
-export async function setStage(page: string) {
+export async function setStage(page: string, changes: ZooCfg = {}) {
   const text = readFileSync(`docs/develop/systems/${page}.md`, "utf8");
   const { spec } = load(/```yaml\n(.*?)```/su.exec(text)![1]!) as { spec: { config?: ZooCfg } };
   const words = { "4lw.commands.whitelist": "conf, mntr, ruok, srvr, stat" };
   const ensemble = await startStock(
     "ensemble",
     3,
-    { ...words, ...spec.config },
+    { ...words, ...spec.config, ...changes },
     { hasAdmin: true },
   );
   onTestFinished(() => ensemble.dispose());
@@ -91,6 +91,7 @@ export async function setStage(page: string) {
     client,
     folder,
     start,
+    showOnFailure,
     startWorker,
     /** Compiles a program that the system loads by name, and returns the extended class path. */
     compile: async (jars: string, program: string): Promise<string> => {
