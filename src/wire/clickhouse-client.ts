@@ -2,8 +2,11 @@
 import { intAt } from "./big-endian.ts";
 import { ErrorCode } from "./protocol.ts";
 
-/** The longest read of ClickHouse, unless `jute.maxbuffer` is higher. It batches without a limit. */
-export const KEEPER_READ_BYTES_MAX = 32 * 1024 * 1024;
+/**
+ * The longest read of ClickHouse, unless `jute.maxbuffer` is higher. It batches without a limit, and
+ * a read is answered in one turn, which must stay well below the election timeout.
+ */
+export const KEEPER_READ_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The first request of each session reads one of these. Releases before 22.8 read neither. */
 const PROBES = ["/keeper/feature_flags", "/keeper/api_version"];

@@ -18,6 +18,7 @@ export class FrameDecoder {
   /** The bytes of an incomplete frame that have arrived, with its prefix. */
   #seen = 0;
   #length = 0;
+  #isAccepted = false;
   /** The payload of that frame; null while its prefix arrives, or its rest is skipped. */
   #payload: Buffer | null = null;
 
@@ -66,7 +67,6 @@ export class FrameDecoder {
 
   /** Takes bytes of one frame, and passes it on when it is complete. Returns where they end. */
   #collect(chunk: Buffer, from: number, handle: FrameHandler): number {
-    const isNew = this.#seen < 4;
     let offset = from;
     for (; this.#seen < 4; this.#seen++) {
       if (offset === chunk.length) return offset;
@@ -74,12 +74,13 @@ export class FrameDecoder {
     }
     const length = this.#length;
     if (length >= 0 && length <= this.#frameBytesMax) this.#admit?.(length);
-    if (isNew) this.#payload = Buffer.allocUnsafe(this.#bytesToKeep(length));
+    if (!this.#isAccepted) this.#payload = Buffer.allocUnsafe(this.#bytesToKeep(length));
     const payload = this.#payload;
     const at = this.#seen - 4;
     const taken = Math.min(length - at, chunk.length - offset);
     if (payload !== null) chunk.copy(payload, at, offset, offset + taken);
-    this.#seen = at + taken === length ? 0 : this.#seen + taken;
+    this.#isAccepted = at + taken < length;
+    this.#seen = this.#isAccepted ? this.#seen + taken : 0;
     if (payload !== null && at + taken >= payload.length) {
       this.#payload = null;
       handle(payload, 0, payload.length);

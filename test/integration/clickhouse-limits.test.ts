@@ -3,9 +3,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { registerAdminCommands } from "../../src/cli/admin/command.ts";
 import { ErrorCode, JuteReader, OpCode, type JuteWriter } from "../../src/wire/index.ts";
 import { runCommands } from "../cli/support/run-commands.ts";
+import { askAdmin } from "../support/clients/admin-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { startStock } from "../support/ensemble/presets.ts";
+import { connect } from "../support/strict-client.ts";
 import { RawClient, body, request } from "./support/raw-client.ts";
 
 const { ok, noNode, badArguments, systemError, quotaExceeded } = ErrorCode;
@@ -98,6 +100,31 @@ test("the refusal of a first request has a code that ClickHouse knows", async ()
   expect((await open("/")).firstErr).toBe(ErrorCode.sessionClosedRequireSaslAuth);
 });
 
+test("credentials cannot use the limit for reads", async () => {
+  const client = await (await start(ON)).open();
+  const err = await client.ask(OpCode.auth, (writer) => {
+    writer.writeInt(0);
+    writer.writeString("digest");
+    writer.writeString(`user:${"x".repeat(2 * MIB)}`);
+  });
+  expect(err).toBe(badArguments);
+});
+
+test("a client with a keyed or a resumed session is not taken for ClickHouse", async () => {
+  const { ensemble, port } = await start(ON);
+  const first = await RawClient.session({ port, timeoutMs: 40_000 });
+  const resumed = await RawClient.session({ port, timeoutMs: 40_000, resume: first.granted });
+  await resumed.call(1, OpCode.getData, body.read(FLAGS));
+  await expect(resumed.call(2, OpCode.multiRead, longRead(2 * MIB))).rejects.toThrow("closed");
+  const keyed = await connect(ensemble.connectString(), { exactlyOnce: true });
+  onTestFinished(() => keyed.close());
+  await keyed.getData(FLAGS);
+  const shed = Buffer.from('{"percentage": 100, "keep_local_sessions": true}');
+  const asked = { method: "POST", headers: { authorization: "ip" }, body: shed };
+  const answer = await askAdmin(ensemble.member(1).ports.admin, "/commands/shed", asked);
+  expect(JSON.parse(String(answer.body))).toMatchObject({ connections_shed: 1 });
+});
+
 test("without the setting, the format of a multiRead stays ZooKeeper's", async () => {
   const client = await (await start({})).open();
   const reply = await client.send(OpCode.multiRead, multi(OpCode.getData, [body.read("/none")]));
@@ -111,18 +138,18 @@ describe.each([{}, { "ensemble.clientWorkers": 1 }, { "ensemble.reads": "lineari
       const { ensemble, open, metric } = await start({ ...ON, ...config });
       const client = await open();
       const size = await client.send(OpCode.getData, body.read("/keeper/max_request_size"));
-      expect(String(new JuteReader(size.body).readBuffer())).toBe(String(32 * MIB));
+      expect(String(new JuteReader(size.body).readBuffer())).toBe(String(16 * MIB));
       const many = multi(OpCode.exists, Array(100_000).fill(body.read("/")));
       expect((await client.send(OpCode.multiRead, many)).body.length).toBe(100_000 * 77 + 9);
       for (let round = 0; round < 6; round++) {
         // Every other one waits behind a write.
         if (round % 2 === 1) client.write(request(99, OpCode.setData, body.setData("/", "")));
-        client.write(request(100, OpCode.multiRead, longRead(32 * MIB)));
+        client.write(request(100, OpCode.multiRead, longRead(16 * MIB)));
         expect((await client.take(1 + (round % 2))).at(-1)?.err).toBe(ok);
       }
       expect(await metric("ensemble_large_responses_total")).toBe(0);
       expect(ensemble.logText(1)).not.toContain("exceeds jute.maxbuffer");
-      expect(await client.ask(OpCode.multiRead, longRead(33 * MIB))).toBe(badArguments);
+      expect(await client.ask(OpCode.multiRead, longRead(17 * MIB))).toBe(badArguments);
       expect(await client.ask(OpCode.exists, body.read("/"))).toBe(ok);
       const other = await open("/");
       await expect(other.ask(OpCode.multiRead, longRead(2 * MIB))).rejects.toThrow("closed");
@@ -131,11 +158,11 @@ describe.each([{}, { "ensemble.clientWorkers": 1 }, { "ensemble.reads": "lineari
     test("share a budget from their first byte to the end of their connection", async () => {
       const { open } = await start({ ...ON, ...config });
       const [client, ...stalled] = [await open(), await open(), await open()];
-      const frame = request(2, OpCode.multiRead, longRead(32 * MIB));
+      const frame = request(2, OpCode.multiRead, longRead(16 * MIB));
       for (const one of stalled) one.write(frame.subarray(0, 100));
-      const tryRead = () => client.ask(OpCode.multiRead, longRead(2 * MIB));
+      const tryRead = () => client.ask(OpCode.multiRead, longRead(10 * MIB));
       await expect.poll(tryRead).toBe(badArguments);
-      expect(await client.ask(OpCode.multiRead, longRead(MIB / 2))).toBe(ok);
+      expect(await client.ask(OpCode.multiRead, longRead(2 * MIB))).toBe(ok);
       await stalled[0].destroy();
       await expect.poll(tryRead).toBe(ok);
       stalled[1].write(frame.subarray(100));

@@ -60,7 +60,7 @@ describe("A server", () => {
     expect(await ensemble.whenLed([1, 2])).toBe(2);
     const session = await RawClient.session({ port: ensemble.clientPort(1), timeoutMs: 120_000 });
     const offer = { readsMany: true, checksAbsence: true, createsTtl: false };
-    expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 32 * 2 ** 20 });
+    expect(await readOffer(session)).toEqual({ ...offer, requestBytesMax: 16 * 2 ** 20 });
     expect(await tryCheck(ensemble.clientPort(1))).toEqual([ErrorCode.ok, ErrorCode.ok]);
     const write = async (bytes: number) => {
       session.takeUnread();

@@ -230,7 +230,7 @@ describe("Reads", () => {
     const children = serve(keeperRig(), OpCode.getChildren, list("/keeper", 0));
     expect(names(children.body)).toEqual(["api_version", "feature_flags", "max_request_size"]);
     const size = serve(keeperRig(), OpCode.getData, list("/keeper/max_request_size", 0));
-    expect(size.body.readBuffer()?.toString()).toBe("33554432");
+    expect(size.body.readBuffer()?.toString()).toBe("16777216");
     expect(serve(keeperRig(), KeeperOpCode.filteredList, list("/no", 0, 0)).err).toBe(noNode);
   });
 });

@@ -96,7 +96,9 @@ describe("FrameDecoder.push()", () => {
     bytes.writeInt32BE(length);
     expect(() => decode(new FrameDecoder(100), [bytes])).toThrow(WireError);
     const parts = [bytes.subarray(0, 3), bytes.subarray(3)];
-    expect(() => decode(new FrameDecoder(100), parts)).toThrow(WireError);
+    const decoder = new FrameDecoder(100);
+    expect(() => decode(decoder, parts)).toThrow(WireError);
+    expect(() => decode(decoder, [stream])).toThrow(WireError);
   });
 
   test("accepts a frame of exactly the limit", () => {

@@ -10,7 +10,7 @@ import type { ClientConnection, ClientGate } from "./client-connection.ts";
 /** The xid and the type. */
 const HEADER_BYTES = 8;
 const BODILESS = new Set<number>([OpCode.ping, OpCode.closeSession, OpCode.whoAmI]);
-const SHARED_BYTES_MAX = 2 * KEEPER_READ_BYTES_MAX;
+const SHARED_BYTES_MAX = 3 * KEEPER_READ_BYTES_MAX;
 
 export class ClickHouseRequests {
   readonly #client: ClientConnection;
@@ -26,7 +26,8 @@ export class ClickHouseRequests {
   /** Returns how many bytes to keep of a frame above `jute.maxbuffer`, and takes room for them. */
   keep(length: number): number {
     const gate = this.#gate;
-    const room = Math.min(KEEPER_READ_BYTES_MAX, SHARED_BYTES_MAX - gate.limits.longBytes);
+    // Uploads that stall always leave room for shorter ones.
+    const room = Math.min(KEEPER_READ_BYTES_MAX, (SHARED_BYTES_MAX - gate.limits.longBytes) / 2);
     if (gate.clickHouse && length <= room) {
       this.#add(length);
       return length;

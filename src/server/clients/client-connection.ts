@@ -384,11 +384,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const type = reader.readInt();
     this.count.received(end - offset);
     this.#gate.touch(this);
-    if (type === OpCode.getData && isKeeperProbe(buffer, offset, end))
-      this.#clickHouse ??= new ClickHouseRequests(this, this.#gate);
+    if (type === OpCode.getData && isKeeperProbe(buffer, offset, end)) this.#noteProbe();
     const sizeErr = this.#clickHouse?.check(type, end - offset) ?? ErrorCode.ok;
     let isQueued = false;
-    if (type === OpCode.auth || type === OpCode.sasl) {
+    if (sizeErr === ErrorCode.ok && (type === OpCode.auth || type === OpCode.sasl)) {
       this.frames.after(this.identity.answer(type, reader), (reply) =>
         this.#answerLogin(xid, reply),
       );
@@ -414,6 +413,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       isQueued = this.#route(xid, type, reader, end - offset);
     }
     if (!isQueued) this.#clickHouse?.release(end - offset);
+  }
+
+  /** ClickHouse neither resumes a session nor asks for a keyed one. */
+  #noteProbe(): void {
+    if (!this.#isNewSession || this.recovery !== undefined) return;
+    this.#clickHouse ??= new ClickHouseRequests(this, this.#gate);
   }
 
   /** Fails a request, after the replies to earlier ones. */

@@ -1,5 +1,5 @@
 /** Two ClickHouse 25.8 servers on three Ensemble servers, with the procedures of the manual. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { fillMemory } from "../../integration/support/fill-memory.ts";
@@ -22,10 +22,12 @@ function blockOf(heading: string, language: string): string {
   return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, "su").exec(section)![1];
 }
 
-/** Runs commands in which `ensemble` is this checkout, and returns their standard error. */
-async function shell(cwd: string, script: string, env = {}): Promise<string> {
+const queriesOf = (heading: string): string[] => blockOf(heading, "sql").trim().split("\n");
+
+/** Runs commands in which `ensemble` is this checkout. */
+function shell(cwd: string, script: string, env = {}, allowFailure = false) {
   const ensemble = `ensemble() { "${process.execPath}" "${ENTRY_POINT}" "$@"; }`;
-  return (await runCommand("bash", ["-ec", `${ensemble}\n${script}`], { cwd, env })).stderr;
+  return runCommand("bash", ["-c", `${ensemble}\n${script}`], { cwd, env, allowFailure });
 }
 
 async function setUp(hasFeatures: boolean) {
@@ -92,15 +94,23 @@ async function setUp(hasFeatures: boolean) {
       await expectOfBoth(`select sum(c${alters}) from ${table}`, String(count));
   };
   const sessions = () => Promise.all(both.map((replica) => replica.countSessions()));
-  const stop = () => Promise.all(both.map((replica) => replica.stop()));
+  const stop = async () => {
+    for (const [at, query] of queriesOf("Stop ClickHouse").entries()) {
+      const paths = await Promise.all(both.map((replica) => replica.query(query)));
+      writeFileSync(`${folder}/${["tables", "databases"][at]}.txt`, paths.join("\n"));
+    }
+    await Promise.all(both.map((replica) => replica.stop()));
+  };
   return { ...stage, stage, both, one, two, job, check, sessions, start, stop, expectOfBoth };
 }
 
 /** Runs the statements that the page's query prints. */
 async function restoreReplicas(replicas: readonly Replica[]): Promise<void> {
   for (const replica of replicas) {
-    const statements = await replica.query(blockOf("Rebuild the metadata", "sql"));
-    for (const statement of statements.split("\n")) await replica.query(statement);
+    for (const query of queriesOf("Rebuild the metadata")) {
+      const statements = (await replica.query(query)).split("\n").filter(Boolean);
+      for (const statement of statements) await replica.query(statement);
+    }
   }
 }
 
@@ -176,9 +186,9 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
 
     test("is repaired after a restore, and moves to another ensemble", async () => {
       const { ensemble, folder, both, one, two, check, start, stop, ...rig } = await setUp(isOn);
-      const ENSEMBLE_SERVER = ensemble.connectString();
+      const servers = ensemble.connectString();
       await check();
-      await shell(folder, "ensemble backup create archive", { ENSEMBLE_SERVER });
+      await shell(folder, `ensemble backup create archive -s ${servers}`);
       // The backup lacks these rows, this column and this table.
       await one.query(`create table d.late (a UInt32) ${REPLICATED}`);
       await one.query("insert into d.late values (7)");
@@ -186,12 +196,12 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
       await two.query("insert into t (a) values (0)");
       await one.query("system sync replica t");
       await two.query("system sync replica d.late");
-      await stop();
       await ensemble.stop();
+      await stop();
       for (const { zooCfgPath } of ensemble.members)
         await shell(folder, `ensemble restore archive --into ${zooCfgPath}`);
       await ensemble.start("ensemble");
-      await shell(folder, blockOf("After a restore", "sh"), { ENSEMBLE_SERVER });
+      await shell(folder, blockOf("After a restore", "sh"), { ENSEMBLE: servers }, true);
       await start();
       await restoreReplicas(both);
       await rig.expectOfBoth("select a, late from t where a = 0", "0\t7");
@@ -203,9 +213,11 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
       const next = await startStock("ensemble", 3, { "ensemble.clickhouse": isOn });
       onTestFinished(() => next.dispose());
       await stop();
-      const addresses = { KEEPER: ENSEMBLE_SERVER, ENSEMBLE_SERVER: next.connectString() };
+      const addresses = { KEEPER: servers, ENSEMBLE: next.connectString() };
       const output = await shell(folder, blockOf("Move from ClickHouse Keeper", "sh"), addresses);
-      expect(output).toContain("warning: altered ClickHouse tables lose their schema version");
+      expect(output.stderr).toContain(
+        "warning: altered ClickHouse tables lose their schema version",
+      );
       await ensemble.stop();
       await start(next);
       await restoreReplicas(both);
