@@ -43,6 +43,7 @@ const NO_RESTORE_TESTS =
   "run 'ensemble backup drill' where the private key is";
 
 const NOT_FORMED: Report = { phase: "Starting", message: "The Ensemble has not formed yet" };
+const HIBERNATED: Report = { phase: "Suspended", message: "The Ensemble is hibernated" };
 
 const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 
@@ -106,7 +107,7 @@ function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject)
   if (status?.leader !== undefined || (status?.readyReplicas ?? 0) > 0) return null;
   if (isBeingDeleted(object))
     return { phase: "Suspended", message: "The Ensemble is being deleted" };
-  if (spec.hibernated) return { phase: "Suspended", message: "The Ensemble is hibernated" };
+  if (spec.hibernated) return HIBERNATED;
   if (isBootstrapping(ensemble)) return NOT_FORMED;
   const { replicas } = (live?.["spec"] ?? {}) as { readonly replicas?: number };
   return replicas === 0 ? { phase: "Starting", message: "The Ensemble does not serve yet" } : null;
@@ -153,7 +154,10 @@ async function inspectArchiver(
       : await findMountFailure(tools.client, pod, tools.timers.wallMs());
   if (failure !== null) return { phase: "NotArchiving", message: failure, isWarning: true };
   const isForming = ensemble.status?.phase === "Forming" || isBootstrapping(ensemble);
-  return pollArchiver(pod, tools, isForming, store.spec.recipients.length > 0);
+  // The archiver notices that the members have stopped before the Ensemble's status does.
+  const stopping = ensemble.spec.hibernated && !ensemble.spec.paused ? HIBERNATED : null;
+  const excuse = isForming ? NOT_FORMED : stopping;
+  return pollArchiver(pod, tools, excuse, store.spec.recipients.length > 0);
 }
 
 /** The Prometheus operator may not be installed. Each form of its objects is applied once. */
@@ -169,10 +173,11 @@ async function syncMonitoring(child: Manifest, isWanted: boolean, uid: string, t
   }
 }
 
+/** @param excuse - the report for an archiver that is not ready, if no member is meant to serve. */
 async function pollArchiver(
   pod: KubeObject | undefined,
   { ask }: BackupTools,
-  isForming: boolean,
+  excuse: Report | null,
   isEncrypted: boolean,
 ): Promise<Report> {
   let seen: ArchiverReport;
@@ -195,7 +200,7 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  if (isForming) return { ...NOT_FORMED, facts };
+  if (excuse !== null) return { ...excuse, facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;
   const message = `${end}${seen.lastError ?? "The archiver is connecting"}`;

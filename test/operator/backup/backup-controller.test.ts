@@ -688,6 +688,30 @@ test("an archiver is starting while its Ensemble forms, and stalled once it keep
   await until(() => phaseOf("ensemblebackupschedules", "zk") === "NotArchiving");
 });
 
+test.each([
+  [false, "Suspended", 0],
+  [true, "NotArchiving", 1],
+])(
+  "an archiver loses its member before the status shows the hibernation; paused: %s",
+  async (paused, phase, warnings) => {
+    const server = await open();
+    const ensemble = get("ensembles", "zk");
+    server.patch("ensembles", ensemble, {
+      spec: { ...ensemble.spec, hibernated: true, paused },
+      status: { ensembleUid: "uid-1", phase: "Running", leader: "zk-0", readyReplicas: 1 },
+    });
+    const lastError = "it closed the connection";
+    answers["/status"] = { ensemble: "uid-1", gaps: [], from: null, to: null, lastError };
+    run("zk-archiver", { podIP: "10.0.0.9" });
+    await settle();
+    create("EnsembleBackupSchedule", "zk", SCHEDULE);
+    await until(() => phaseOf("ensemblebackupschedules", "zk") !== undefined);
+    await settle();
+    expect(phaseOf("ensemblebackupschedules", "zk")).toBe(phase);
+    expect(events.filter(({ type }) => type === "Warning")).toHaveLength(warnings);
+  },
+);
+
 test("a backup ignores the result of an earlier backup of its name", async () => {
   await open();
   const terminated = { exitCode: 0, message: JSON.stringify({ ensemble: "uid-1", zxid: "0x1" }) };
