@@ -191,5 +191,5 @@ export function planFailedPod(view: EnsembleView): EnsembleStep | null {
 
 /** Describes the data that the members get. */
 export function describeRestore({ zxid }: { readonly zxid: bigint }): string {
-  return `All members are restored from an archive to ${formatHex(zxid)}`;
+  return `The members are being restored from an archive to ${formatHex(zxid)}`;
 }

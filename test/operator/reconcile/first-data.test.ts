@@ -70,6 +70,19 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
   });
 });
 
+test("the operator does not wait for a membership while the first member awaits its data", async () => {
+  const rig = await begin(false, EARLY);
+  const members = rig.world.members();
+  const readMembership = members.readMembership.bind(members);
+  let futile = 0;
+  members.readMembership = (target) => {
+    if (target.members.length > 0 && rig.backups.taken !== EARLY) futile += 1;
+    return readMembership(target);
+  };
+  await expectRestoredTo(rig, EARLY);
+  expect(futile).toBe(0);
+});
+
 test("a paused standby reads nothing, and then the end of the archive", async () => {
   const rig = await begin(false, EARLY, { paused: true });
   await rig.pass(10);

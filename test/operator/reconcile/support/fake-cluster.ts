@@ -47,6 +47,8 @@ export class FakeCluster {
   readonly #members: (ensemble: string) => FakeMembers;
   /** The members whose pods have been started, by the uid of the pod. */
   readonly #started = new Map<string, { readonly ensemble: string; readonly sid: number }>();
+  /** The uids of the running pods whose members wait for a restore pod. */
+  readonly #waiting = new Set<string>();
   /** The settings annotation of each pod when its kubelet last looked at its volumes, by uid. */
   readonly #marks = new Map<string, unknown>();
   /** Whether file systems grow only when they are mounted again. */
@@ -285,7 +287,7 @@ export class FakeCluster {
     const sid = Number(ordinal) + (set === undefined ? 1 : 101);
     const members = this.#members(ensemble);
     const status = pod["status"] as { phase: string; podIP?: string };
-    if (status.phase === "Pending") {
+    if (status.phase === "Pending" || this.#waiting.has(pod.metadata.uid)) {
       const nodeName = this.nodeOf(pod.metadata.name);
       if (nodeName === null) {
         const conditions = [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }];
@@ -295,15 +297,19 @@ export class FakeCluster {
       const settings = this.#settingsOf(ensemble, pod);
       const { source, verdict } = settings;
       const needsData = settings.survivor === sid && !members.hasData(sid, settings.ensembleUid);
+      if (status.phase === "Pending") {
+        this.#addresses += 1;
+        const running = { phase: "Running", podIP: this.addressOf(this.#addresses) };
+        this.#server.patch("pods", pod, {
+          spec: { ...(pod["spec"] as Json), nodeName },
+          status: running,
+        });
+      }
+      this.#waiting.add(pod.metadata.uid);
       if (source && needsData && !this.admits(source, true)) return;
       if (verdict && !members.hasData(sid, settings.ensembleUid) && !this.admits(verdict, false))
         return;
-      this.#addresses += 1;
-      const running = { phase: "Running", podIP: this.addressOf(this.#addresses) };
-      this.#server.patch("pods", pod, {
-        spec: { ...(pod["spec"] as Json), nodeName },
-        status: running,
-      });
+      this.#waiting.delete(pod.metadata.uid);
       this.#started.set(pod.metadata.uid, { ensemble, sid });
       members.start(sid, settings);
       return;
