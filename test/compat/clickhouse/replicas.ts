@@ -93,7 +93,7 @@ ${this.#cluster.map((port) => address("replica", port)).join("")}
   /** Runs a statement, and returns its rows as text. */
   async query(body: string): Promise<string> {
     const url = `http://127.0.0.1:${this.#ports[0]}/?wait_end_of_query=1`;
-    const response = await fetch(url, { method: "POST", headers: { connection: "close" }, body });
+    const response = await fetch(url, { method: "POST", body });
     const text = (await response.text()).trimEnd();
     if (!response.ok) throw new Error(`${this.name}: ${body}: ${text}`);
     return text;

@@ -31,7 +31,7 @@ function shell(cwd: string, script: string, env = {}, allowFailure = false) {
 }
 
 async function setUp(hasFeatures: boolean) {
-  const config = { "ensemble.memoryLimitInMb": 64, "ensemble.clickhouse": hasFeatures };
+  const config = { "ensemble.memoryLimitInMb": 256, "ensemble.clickhouse": hasFeatures };
   const stage = await setStage("clickhouse", config);
   const { ensemble, folder } = stage;
   const { endpoint, server } = await startS3Server(folder, "files");
@@ -105,12 +105,10 @@ async function setUp(hasFeatures: boolean) {
 }
 
 /** Runs the statements that the page's query prints. */
-async function restoreReplicas(replicas: readonly Replica[]): Promise<void> {
+async function runGenerated(heading: string, replicas: readonly Replica[]): Promise<void> {
   for (const replica of replicas) {
-    for (const query of queriesOf("Rebuild the metadata")) {
-      const statements = (await replica.query(query)).split("\n").filter(Boolean);
-      for (const statement of statements) await replica.query(statement);
-    }
+    const statements = await replica.query(blockOf(heading, "sql"));
+    for (const statement of statements.split("\n")) await replica.query(statement);
   }
 }
 
@@ -121,8 +119,10 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
       const { job, check, sessions } = rig;
       await check();
       // A repeated block counts once.
-      await two.query("insert into t (a) settings insert_quorum=2 values (1)");
-      await one.query("alter table t update c1 = 2 where a = 1");
+      for (const replica of [one, two])
+        await replica.query("insert into t (a) settings insert_quorum=2 values (0)");
+      await rig.expectOfBoth("select count() from t where a = 0", "1");
+      await one.query("alter table t delete where a = 0");
       const first = await sessions();
 
       // Nothing that spares a replica's own server costs it its session.
@@ -203,7 +203,8 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
       await ensemble.start("ensemble");
       await shell(folder, blockOf("After a restore", "sh"), { ENSEMBLE: servers }, true);
       await start();
-      await restoreReplicas(both);
+      await runGenerated("After a restore", both);
+      await runGenerated("Rebuild the metadata", both);
       await rig.expectOfBoth("select a, late from t where a = 0", "0\t7");
       await rig.expectOfBoth("select a from d.late", "7");
       await one.query("delete from t where a = 0");
@@ -220,7 +221,7 @@ await describeWithPeers("ClickHouse", [installReplicas, installS3Server], () => 
       );
       await ensemble.stop();
       await start(next);
-      await restoreReplicas(both);
+      await runGenerated("Rebuild the metadata", both);
       await check();
       await rig.expectOfBoth("select a from d.late", "7");
     });
