@@ -13,7 +13,7 @@ import { ClientAuthenticator, openKerberos, openTokens, type Logins } from "./au
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
 import { warnOfLongOutput, warnOfLongRequest } from "./clients/client-warnings.ts";
-import type { LongOutput } from "./clients/connection-gate.ts";
+import type { LongOutput, LongRequest } from "./clients/connection-gate.ts";
 import type { WordOutcome } from "./clients/framed-socket.ts";
 import { RateLimitedLog, RequestLimits } from "./limits/index.ts";
 import { ServerMetrics } from "./metrics/index.ts";
@@ -192,8 +192,8 @@ export class TreeServer implements ClientGate {
     this.accounts.tick();
   }
 
-  requestTooLong(connection: ClientConnection, bytes: number): void {
-    warnOfLongRequest(this.#limitedLog, connection, bytes);
+  requestTooLong(connection: ClientConnection, request: LongRequest): void {
+    warnOfLongRequest(this.#limitedLog, connection, request);
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {

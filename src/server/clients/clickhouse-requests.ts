@@ -32,7 +32,8 @@ export class ClickHouseRequests {
       this.#add(length);
       return length;
     }
-    gate.requestTooLong(this.#client, length);
+    const limit = gate.clickHouse ? Math.floor(room) : this.#client.frameBytesMax;
+    gate.requestTooLong(this.#client, { bytes: length, limit, isReadLimit: gate.clickHouse });
     return HEADER_BYTES;
   }
 
@@ -41,9 +42,10 @@ export class ClickHouseRequests {
     const gate = this.#gate;
     if (bytes === HEADER_BYTES) return BODILESS.has(type) ? ErrorCode.ok : ErrorCode.badArguments;
     const writeBytesMax = isWriteOp(type, true) ? gate.writeBytesMax : undefined;
-    if (type === OpCode.multiRead || bytes <= (writeBytesMax ?? this.#client.frameBytesMax))
+    const limit = writeBytesMax ?? this.#client.frameBytesMax;
+    if (type === OpCode.multiRead || bytes <= limit)
       return gate.limits.admits(bytes) ? ErrorCode.ok : ErrorCode.throttledOp;
-    gate.requestTooLong(this.#client, bytes);
+    gate.requestTooLong(this.#client, { bytes, limit });
     return ErrorCode.badArguments;
   }
 

@@ -2,7 +2,7 @@
 import { formatHex, type WireError } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ClientConnection } from "./client-connection.ts";
-import type { LongOutput, OutputRefusal } from "./connection-gate.ts";
+import type { LongOutput, LongRequest, OutputRefusal } from "./connection-gate.ts";
 
 export function warnOfBadFrame(
   log: RateLimitedLog,
@@ -16,11 +16,15 @@ export function warnOfBadFrame(
 export function warnOfLongRequest(
   log: RateLimitedLog,
   client: ClientConnection,
-  bytes: number,
+  request: LongRequest,
 ): void {
-  const message =
-    "Request refused: it exceeds jute.maxbuffer, or the memory for ClickHouse's reads";
-  log.warn(message, { ...fieldsOf(client), bytes });
+  const { bytes, limit, isReadLimit = false } = request;
+  const also = isReadLimit ? ", and the room for large reads" : "";
+  log.warn(`Request refused: it exceeds jute.maxbuffer${also}`, {
+    ...fieldsOf(client),
+    bytes,
+    limit,
+  });
 }
 
 const refusals: Readonly<Record<OutputRefusal, string>> = {

@@ -77,7 +77,7 @@ export interface ConnectionGate<Connection> {
   /** Reports input that cannot be read; the connection is being closed. */
   refused(connection: Connection, error: WireError): void;
   /** Reports a request that fails because of its size, on a connection that stays open. */
-  requestTooLong(connection: Connection, bytes: number): void;
+  requestTooLong(connection: Connection, request: LongRequest): void;
   /** Reports output that is too long for clients, or for the server. */
   outputTooLong(connection: Connection, output: LongOutput): void;
   closed(connection: Connection): void;
@@ -88,6 +88,13 @@ export interface ConnectionGate<Connection> {
  * output is unread. `events`: the connection is closed for that reason, as an event cannot fail.
  */
 export type OutputRefusal = "reply" | "backlog" | "events";
+
+export interface LongRequest {
+  readonly bytes: number;
+  readonly limit: number;
+  /** Whether the limit is that for ClickHouse's reads. @default false */
+  readonly isReadLimit?: boolean;
+}
 
 /** A long reply that was sent, or output that was refused. */
 export type LongOutput = LongReply | OutputRefusal;

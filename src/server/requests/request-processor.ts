@@ -19,7 +19,7 @@ import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientPause } from "../clients/client-pause.ts";
 import { warnOfBadFrame, warnOfLongOutput, warnOfLongRequest } from "../clients/client-warnings.ts";
-import type { LongOutput } from "../clients/connection-gate.ts";
+import type { LongOutput, LongRequest } from "../clients/connection-gate.ts";
 import { DueOutput } from "../clients/due-output.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GracefulClose } from "../clients/graceful-close.ts";
@@ -303,9 +303,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     warnOfBadFrame(this.#options.limitedLog, connection, error);
   }
 
-  requestTooLong(connection: ClientConnection, bytes: number): void {
+  requestTooLong(connection: ClientConnection, request: LongRequest): void {
     this.statistics.longRequests += 1;
-    warnOfLongRequest(this.#options.limitedLog, connection, bytes);
+    warnOfLongRequest(this.#options.limitedLog, connection, request);
   }
 
   outputTooLong(connection: ClientConnection, output: LongOutput): void {

@@ -22,7 +22,7 @@ function blockOf(heading: string, language: string): string {
   return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, "su").exec(section)![1];
 }
 
-const queriesOf = (heading: string): string[] => blockOf(heading, "sql").trim().split("\n");
+const queriesOf = (heading: string): string[] => blockOf(heading, "sql").split(";").slice(0, -1);
 
 /** Runs commands in which `ensemble` is this checkout. */
 function shell(cwd: string, script: string, env = {}, allowFailure = false) {
@@ -50,7 +50,7 @@ async function setUp(hasFeatures: boolean) {
   const queue = "mode='unordered', keeper_path='/clickhouse/queue', polling_max_timeout_ms=1000";
   for (const statement of [
     `create table t on cluster both (a UInt32) ${REPLICATED}`,
-    "create database d on cluster both engine=Replicated('/clickhouse/databases/d', '{shard}', '{replica}')",
+    "create database d on cluster both engine=Replicated('/clickhouse/databases/{shard}/d', '{shard}', '{replica}')",
     `create table d.t (a UInt32) ${REPLICATED}`,
     "create table m on cluster both (a UInt32, v UInt8) engine=KeeperMap('/m') primary key a",
     `create table q on cluster both (a UInt32) engine=S3Queue(${s3("*")}) settings ${queue}`,
