@@ -1,12 +1,26 @@
 /** Writes the reply to a read, within the limits on output. */
-import { ReplyLimitError } from "../../tree/index.ts";
+import { ReplyLimitError, type ReadContext, type Watcher } from "../../tree/index.ts";
 import { CHANGES_OP, ErrorCode, OpCode, WireError, type JuteReader } from "../../wire/index.ts";
 import { readChangesRequest, writeChangesReply } from "../../wire/index.ts";
-import type { ClientConnection, ClientGate } from "./client-connection.ts";
+import type { Meter } from "../accounts/index.ts";
+import type { ConnectionGate } from "./connection-gate.ts";
+import type { FramedSocket } from "./framed-socket.ts";
+import type { ReplyWriter } from "./reply-writer.ts";
 
-export function answerRead(
-  client: ClientConnection,
-  gate: ClientGate,
+interface Requester extends ReadContext, Watcher {
+  readonly remoteAddress: string;
+  readonly meter: Meter;
+  readonly frames: FramedSocket;
+  readonly replies: ReplyWriter;
+  readonly frameBytesMax: number;
+  readonly replyBytesMax: number;
+  readonly isClickHouse: boolean;
+  endReply(frame: number): number;
+}
+
+export function answerRead<Client extends Requester>(
+  client: Client,
+  gate: ConnectionGate<Client>,
   xid: number,
   type: number,
   reader: JuteReader,
@@ -31,9 +45,9 @@ export function answerRead(
 }
 
 /** Appends the body and returns the error code. After an error, nothing has been appended. */
-function writeBody(
-  client: ClientConnection,
-  gate: ClientGate,
+function writeBody<Client extends Requester>(
+  client: Client,
+  gate: ConnectionGate<Client>,
   type: number,
   reader: JuteReader,
 ): number {

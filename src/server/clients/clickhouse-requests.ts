@@ -5,20 +5,20 @@
  * header is kept.
  */
 import { ErrorCode, KEEPER_READ_BYTES_MAX, OpCode, isWriteOp } from "../../wire/index.ts";
-import type { ClientConnection, ClientGate } from "./client-connection.ts";
+import type { ConnectionGate } from "./connection-gate.ts";
 
 /** The xid and the type. */
 const HEADER_BYTES = 8;
 const BODILESS = new Set<number>([OpCode.ping, OpCode.closeSession, OpCode.whoAmI]);
 const SHARED_BYTES_MAX = 3 * KEEPER_READ_BYTES_MAX;
 
-export class ClickHouseRequests {
-  readonly #client: ClientConnection;
-  readonly #gate: ClientGate;
+export class ClickHouseRequests<Client extends { readonly frameBytesMax: number }> {
+  readonly #client: Client;
+  readonly #gate: ConnectionGate<Client>;
   /** This connection's part of the budget. */
   #bytes = 0;
 
-  constructor(client: ClientConnection, gate: ClientGate) {
+  constructor(client: Client, gate: ConnectionGate<Client>) {
     this.#client = client;
     this.#gate = gate;
   }

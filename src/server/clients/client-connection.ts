@@ -107,7 +107,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly #reader = new JuteReader();
   readonly #pending: PendingRequests;
   /** Set once it has asked for ClickHouse Keeper's features. */
-  #clickHouse: ClickHouseRequests | undefined;
+  #clickHouse: ClickHouseRequests<ClientConnection> | undefined;
   #stage: "greeting" | "connecting" | "open" | "closing" = "greeting";
   readonly #wait: RequestWait;
   /** Times the requests that are answered at once. */
@@ -418,7 +418,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** ClickHouse neither resumes a session nor asks for a keyed one. */
   #noteProbe(): void {
     if (!this.#isNewSession || this.recovery !== undefined) return;
-    this.#clickHouse ??= new ClickHouseRequests(this, this.#gate);
+    this.#clickHouse ??= new ClickHouseRequests<ClientConnection>(this, this.#gate);
   }
 
   /** Fails a request, after the replies to earlier ones. */
@@ -494,7 +494,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#gate.reads.setWatches(watches, this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
-      answerRead(this, this.#gate, xid, type, reader);
+      answerRead<ClientConnection>(this, this.#gate, xid, type, reader);
     } else if (type === OpCode.closeSession) {
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
