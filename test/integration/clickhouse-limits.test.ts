@@ -187,7 +187,8 @@ test("rebalance moves other clients, but not ClickHouse", async () => {
   const clients = await Promise.all(Array.from({ length: 12 }, () => open()));
   const rebalance = async () => {
     const words = ["rebalance", "-s", ensemble.connectString(), "-t", "30s", "--json"];
-    return JSON.parse((await runCommands([registerAdminCommands], words)).lines.join(""));
+    const { lines } = await runCommands([registerAdminCommands], words);
+    return JSON.parse(lines.join("")) as { reason: string };
   };
   expect((await rebalance()).reason).toContain("no session of a busy server can move");
   const other = await open("/");

@@ -26,12 +26,12 @@ import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import { ConnectionLease } from "../sessions/connection-lease.ts";
 import { pathOfRequest } from "../traffic/traffic-paths.ts";
-import { answerRead } from "./answer-read.ts";
 import { ClickHouseRequests } from "./clickhouse-requests.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
 import { PendingRequests, type PendingRequest } from "./pending-requests.ts";
+import { ReadReplies } from "./read-replies.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
 
@@ -106,6 +106,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   readonly #gate: ClientGate;
   readonly #reader = new JuteReader();
   readonly #pending: PendingRequests;
+  readonly #reads: ReadReplies<ClientConnection>;
   /** Set once it has asked for ClickHouse Keeper's features. */
   #clickHouse: ClickHouseRequests<ClientConnection> | undefined;
   #stage: "greeting" | "connecting" | "open" | "closing" = "greeting";
@@ -134,6 +135,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.meter = new Meter(gate.accounts, this);
     this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.output);
     this.#pending = new PendingRequests(this, gate);
+    this.#reads = new ReadReplies<ClientConnection>(this, gate);
     this.replies = new ReplyWriter(this.frames.out, gate, this);
   }
 
@@ -494,7 +496,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#gate.reads.setWatches(watches, this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
-      answerRead<ClientConnection>(this, this.#gate, xid, type, reader);
+      this.#reads.answer(xid, type, reader);
     } else if (type === OpCode.closeSession) {
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);

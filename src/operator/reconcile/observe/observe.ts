@@ -23,7 +23,7 @@ import type {
   ObservedReport,
 } from "../../plan/ensemble-observed.ts";
 import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
-import { awaitsFirstData, readRecord } from "../../plan/record.ts";
+import { readRecord } from "../../plan/record.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
 import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
@@ -107,12 +107,7 @@ export async function observe(
   const plain = targetOf(subject, pods);
   const reports = await options.members.readReports(plain, signal);
   const asked = { ...withReachable(plain, reports), tls: tlsOf(subject, pods, reports) };
-  // The first member of a bootstrap waits for a record, and asking it would last until the timeout.
-  const isRestoring = recorded.phase === "Recovering" && awaitsFirstData(recorded);
-  const committed =
-    isRestoring && reports.size === 0
-      ? null
-      : await findMembership(asked, reports, options, signal);
+  const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
   const sets = { members: setOf(live.sets.members), observers: setOf(live.sets.observers) };
@@ -229,6 +224,10 @@ async function findMembership(
   { isFresh, knownMembership, members }: ObserveOptions,
   signal: AbortSignal,
 ): Promise<Membership | null> {
+  // The first member of a bootstrap opens no port until the operator has recorded its data.
+  const { phase, recovery } = readRecord(target.ensemble);
+  if (phase === "Recovering" && recovery?.operation === "bootstrap" && reports.size === 0)
+    return null;
   const asked = withoutUnreachable(target, reports);
   if (!isFresh) {
     const known = knownMembership(reports);
