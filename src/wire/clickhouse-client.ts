@@ -3,8 +3,8 @@ import { intAt } from "./big-endian.ts";
 import { ErrorCode } from "./protocol.ts";
 
 /**
- * The longest read of ClickHouse, unless `jute.maxbuffer` is higher. It batches without a limit, and
- * a read is answered in one turn, which must stay well below the election timeout.
+ * The longest read of ClickHouse, unless `jute.maxbuffer` is higher. It batches without a limit,
+ * and a read is answered in one turn, which must stay well below the election timeout.
  */
 export const KEEPER_READ_BYTES_MAX = 16 * 1024 * 1024;
 

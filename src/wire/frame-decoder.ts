@@ -26,8 +26,8 @@ export class FrameDecoder {
    * @param frameBytesMax largest payload accepted, in bytes.
    * @param admit called with a payload's length before memory is allocated for it, perhaps more
    *   than once; throws a WireError if there is no room for it at present.
-   * @param keep called once instead, for a longer payload. Returns how many of its bytes make up the
-   *   frame; the others are skipped. Undefined rejects it.
+   * @param keep called once instead, for a longer payload. Returns how many of its bytes make up
+   *   the frame; the others are skipped. Undefined rejects it.
    */
   constructor(
     frameBytesMax: number,

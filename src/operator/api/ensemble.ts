@@ -14,7 +14,7 @@ export const ENSEMBLE_KIND = "Ensemble";
 
 declare const CHECKED: unique symbol;
 
-/** A spec whose pass-through fields have their declared types. Only `parse-ensemble.ts` makes one. */
+/** A spec whose pass-through fields have their declared types. Only the parser makes one. */
 export type CheckedSpec = EnsembleSpec & { readonly [CHECKED]: true };
 
 /** One coordination service of several members. */

@@ -1,8 +1,8 @@
 /**
  * The limits on the size of ClickHouse's requests. It cannot resume a session, so it gets an error
- * where another client would lose its connection. Its reads may exceed `jute.maxbuffer`: those share
- * a memory budget from their first byte to their answer. Of a request that does not fit, only the
- * header is kept.
+ * where another client would lose its connection. Its reads may exceed `jute.maxbuffer`: those
+ * share a memory budget from their first byte to their answer. Of a request that does not fit, only
+ * the header is kept.
  */
 import { ErrorCode, KEEPER_READ_BYTES_MAX, OpCode, isWriteOp } from "../../wire/index.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
