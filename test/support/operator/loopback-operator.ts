@@ -4,6 +4,7 @@
  */
 import { seededRandom, nullLogger } from "../../../src/base/index.ts";
 import { EventRecorder, KubeClient, KubeConnection } from "../../../src/kube/index.ts";
+import { OtherOperators } from "../../../src/operator/objects/other-operators.ts";
 import { Controller } from "../../../src/operator/reconcile/controller.ts";
 import { systemTimers } from "../../../src/system/timers.ts";
 import { FakeApiServer, type Json } from "../../kube/support/fake-api-server.ts";
@@ -45,6 +46,7 @@ export class LoopbackOperator {
       defaultImage: "ensemble:1.0.0",
       makeUid: () => `5f1f3b9a-0000-4000-8000-00000000000${(uids += 1)}`,
       lease: null,
+      others: new OtherOperators({ ...basics, lease: null }),
       mayAct: () => true,
     });
   }
