@@ -113,6 +113,7 @@ extended pods-upgrade-0.4 ENSEMBLE_UPGRADE_FROM=0.4.0 "${vitest[@]}" test/cluste
 extended pods-upgrade-0.3 ENSEMBLE_UPGRADE_FROM=0.3.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
+extended pods-fleet "${vitest[@]}" test/cluster/fleet.test.ts
 extended pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 extended pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
 extended pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts

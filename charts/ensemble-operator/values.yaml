@@ -17,6 +17,11 @@ replicas: 2
 # only there, except to read and change Ensembles everywhere, which namespace deletion requires.
 watchNamespaces: []
 
+upgrades:
+  # A new image reaches one Ensemble first, and then so many at a time. A failure halts the rest.
+  # With 0, all get it at once.
+  maxConcurrent: 3
+
 crds:
   # Install and upgrade the CRDs. Only one release in a cluster can own them.
   install: true

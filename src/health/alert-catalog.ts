@@ -58,6 +58,7 @@ export const ALERT_CATALOG = {
   EnsembleFilesRunOut: own("stop the client that leaks connections, or raise 'ulimit -n'"),
   EnsembleOperatorFails: BY_CLUSTER,
   EnsembleStalled: BY_CLUSTER,
+  EnsembleUpgradeFailed: BY_CLUSTER,
   EnsembleMajorityInOnePlace: BY_CLUSTER,
   EnsembleCertificateExpires: own("renew it; the server loads it without a restart"),
   EnsembleCrlExpires: own("replace the file with a new CRL from the CA"),

@@ -44,6 +44,8 @@ export interface OperatorProcessOptions {
   readonly metricsPort: number;
   /** The image of members, unless a spec names one. */
   readonly image: string;
+  /** How many ensembles may get a new image at a time; 0 for all at once. */
+  readonly maxConcurrentUpgrades: number;
   /** The name of the pod or machine. */
   readonly host: string;
   readonly members: MemberAccess;

@@ -227,6 +227,17 @@ describe("The charts", () => {
       expect(await leaseOf("blue")).toBe("blue-ensemble-operator");
     });
 
+    test("passes upgrades.maxConcurrent only if it is not the default", async () => {
+      const flagWith = async (...options: readonly string[]) => {
+        const text = JSON.stringify(await render("ensemble-operator", ...options));
+        return /--max-concurrent-upgrades=(\w*)/u.exec(text)?.[1];
+      };
+      expect(await flagWith()).toBeUndefined();
+      expect(await flagWith("--set", "upgrades=null")).toBeUndefined();
+      expect(await flagWith("--set", "upgrades.maxConcurrent=0")).toBe("0");
+      expect(await flagWith("--set", "upgrades.maxConcurrent=10")).toBe("10");
+    });
+
     test("omits runAsUser and runAsGroup if they are null", async () => {
       const contextWith = async (...options: readonly string[]): Promise<unknown> => {
         const objects = await render("ensemble-operator", ...options);

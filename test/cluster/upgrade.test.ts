@@ -1,7 +1,5 @@
 /** What the operator of an earlier commit has made comes through `helm upgrade`, under clients. */
-import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { installOnce } from "../support/installs/cache.ts";
 import { connect } from "../support/strict-client.ts";
 import { BackupObjects } from "./support/backup-objects.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
@@ -12,7 +10,7 @@ import {
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
 import { eventually } from "./support/eventually.ts";
-import { buildImage } from "./support/images.ts";
+import { helmUpgrade, prepareRelease } from "./support/helm.ts";
 import { apply, kubectl, must } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { VERSION } from "./support/versions.ts";
@@ -49,24 +47,13 @@ const backups = new BackupObjects(NAMESPACE);
 let load: UnderLoad;
 let archive: string | undefined;
 
-/** Sets no tag, so the image follows the chart. */
-async function helmUpgrade(checkout: string): Promise<void> {
-  const chart = join(checkout, "charts/ensemble-operator");
-  const flags = `-n ${OPERATOR_NAMESPACE} --create-namespace --wait --reset-then-reuse-values`;
-  const line = `upgrade --install ensemble-operator ${chart} ${flags}`;
-  await must("helm", line.split(" "));
-}
-
 async function write(path: string): Promise<void> {
   const client = await connect(three.connectString, { transport: clusterTransport });
   await client.create(path).finally(() => client.close());
 }
 
 beforeAll(async () => {
-  const old = await installOnce(`sources-${COMMIT}`, async (folder) => {
-    await must("sh", ["-c", `git archive ${COMMIT} | tar -x -C "$0"`, folder]);
-  });
-  await buildImage(old, `ensemble:${OLD}`);
+  const old = await prepareRelease(OLD, COMMIT);
   await removeDefinitions();
   await helmUpgrade(old);
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });

@@ -141,6 +141,10 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
     { conditions: [buildCondition("Stalled", "SpecRefused", "", context)] },
     /spec is invalid/u,
   ],
+  EnsembleUpgradeFailed: [
+    { conditions: [buildCondition("Upgraded", "UpgradeFailed", "", context)] },
+    /roll back the operator's chart/iu,
+  ],
   EnsembleMajorityInOnePlace: [
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },
     /kubectl ensemble move/u,

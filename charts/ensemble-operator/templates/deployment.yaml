@@ -53,6 +53,11 @@ spec:
         {{- if ne (include "ensemble-operator.name" .) "ensemble-operator" }}
         - --lease-name={{ include "ensemble-operator.name" . }}
         {{- end }}
+        {{- /* The default is left out, because the image of an earlier release lacks the option. */}}
+        {{- $upgrades := dig "maxConcurrent" 3 (default dict .Values.upgrades) | int }}
+        {{- if ne $upgrades 3 }}
+        - --max-concurrent-upgrades={{ $upgrades }}
+        {{- end }}
         {{- range .Values.watchNamespaces }}
         - --namespace={{ . }}
         {{- end }}

@@ -14,6 +14,8 @@ export interface Definition<Flags> {
   readonly summary: string;
   /** More sentences for the command's own help. */
   readonly details?: string;
+  /** Whether the command is about all Ensembles, and so takes no name. @default false */
+  readonly isForAll?: boolean;
   /** Their lines begin after the name of the command. */
   readonly examples: readonly Example[];
   /** Loads the code of the command. */
@@ -26,7 +28,8 @@ export type Define = <Flags>(definition: Definition<Flags>) => Command;
 
 /** Returns the function that adds a command to `parent`. */
 export function definerFor(parent: Command, prefix: string, deps: KubectlDeps): Define {
-  return <Flags>({ name, group, summary, details, examples, load }: Definition<Flags>) => {
+  return <Flags>(definition: Definition<Flags>) => {
+    const { name, group, summary, details, examples, load, isForAll = false } = definition;
     const command: Command = parent
       .command(name)
       .helpGroup(group)
@@ -34,11 +37,12 @@ export function definerFor(parent: Command, prefix: string, deps: KubectlDeps): 
       .description(
         [`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`, details ?? []].flat().join(" "),
       )
-      .argument("[name]", "the Ensemble, if the namespace has several")
-      .action(async (ensemble: string | undefined) => {
+      .action(async () => {
+        const [ensemble] = command.processedArgs as (string | undefined)[];
         const run = await load();
         await run(ensemble, command.optsWithGlobals() as Flags, deps).catch(rethrowFor(command));
       });
+    if (!isForAll) command.argument("[name]", "the Ensemble, if the namespace has several");
     const lines = examples.map(([line, meaning]): Example => [
       `${prefix}${name} ${line}`.trim(),
       meaning,

@@ -19,6 +19,16 @@ export function defineReadCommands(define: Define): void {
     load: async () => (await import("./run-status.ts")).runStatus,
   }).option("-w, --watch", "watch for changes");
   addAccessOptions(addOutputOptions(status));
+  const list = define({
+    name: "list",
+    group: "Inspect:",
+    summary: "show each Ensemble's version, health and upgrade",
+    details: "It reads the statuses that the operator has written, and asks no member.",
+    isForAll: true,
+    examples: [["-A", "Follow an upgrade of the whole fleet"]],
+    load: async () => (await import("./run-list.ts")).runList,
+  }).option("-A, --all-namespaces", "list the Ensembles of all namespaces");
+  addOutputOptions(list);
   defineConsole(define);
   const doctor = define({
     name: "doctor",

@@ -6,7 +6,7 @@
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { addExamples } from "../shared/examples.ts";
 import type { OperatorDeps, OperatorFlags } from "./operator-options.ts";
-import { portArgument } from "../shared/option-values.ts";
+import { portArgument, readCount } from "../shared/option-values.ts";
 import { addKubeconfigOptions } from "../kubectl/define-command.ts";
 
 const PORT_DEFAULT = 8080;
@@ -21,6 +21,12 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
       new Option("--namespace <name>", "namespace to watch; repeatable")
         .argParser((name: string, others: readonly string[]) => [...others, name])
         .default([], "all"),
+    )
+    .option(
+      "--max-concurrent-upgrades <count>",
+      "Ensembles that get a new image at a time, after the first; 0 upgrades all at once",
+      (text) => readCount("--max-concurrent-upgrades", text),
+      3,
     )
     .option("--no-leader-elect", "skip leader election; only with a single operator")
     .option(

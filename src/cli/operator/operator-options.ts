@@ -18,6 +18,7 @@ export interface OperatorDeps extends Pick<ServeDeps, "createLogger" | "onStopSi
 /** The command's flags. */
 export interface OperatorFlags extends Omit<ClusterFlags, "namespace"> {
   readonly image: string;
+  readonly maxConcurrentUpgrades: number;
   readonly namespace: readonly string[];
   readonly leaderElect: boolean;
   readonly leaseNamespace?: string;

@@ -18,6 +18,7 @@ export async function runOperator(flags: OperatorFlags, deps: OperatorDeps): Pro
     healthPort: flags.healthPort,
     metricsPort: flags.metricsPort,
     image: flags.image,
+    maxConcurrentUpgrades: flags.maxConcurrentUpgrades,
     host: deps.host,
     random: { next: Math.random },
     logger,

@@ -173,4 +173,37 @@ const stalled: Alert = {
   pages: ["kubernetes/operator.md"],
 };
 
-export const processAlerts = [memoryRunsOut, dataFillsMemory, filesRunOut, operatorFails, stalled];
+const upgradeFailed: Alert = {
+  name: "EnsembleUpgradeFailed",
+  source: "operator",
+  severity: "warning",
+  expression:
+    "max without (job, instance, pod) " +
+    '(ensemble_operator_condition{$scope,type="Upgraded",reason="UpgradeFailed"})',
+  minutes: 5,
+  condition: "a failed upgrade halts the fleet",
+  summary: "The upgrade of {{ $labels.object }} has failed",
+  meaning: "The Ensemble became degraded, or made no progress, after it got a new default image.",
+  impact: "It may lack a voter. Ensembles whose upgrade has not started keep their image.",
+  diagnosis: [
+    { text: "See which Ensembles wait for it.", kubernetes: ["kubectl ensemble list -A"] },
+    { text: "Find the cause.", kubernetes: status.kubernetes },
+  ],
+  mitigation: [
+    {
+      text:
+        "The image is at fault: roll back the operator's chart, or upgrade it to a corrected " +
+        "image. The operator repairs the Ensemble.",
+    },
+    { text: "Something else is: fix that. The upgrade completes, and the others continue." },
+    {
+      text: "To continue without it, pin its `spec.version`. Another Ensemble then gets the image.",
+    },
+  ],
+  pages: ["kubernetes/upgrades.md"],
+};
+
+export const processAlerts = [
+  ...[memoryRunsOut, dataFillsMemory, filesRunOut],
+  ...[operatorFails, stalled, upgradeFailed],
+];

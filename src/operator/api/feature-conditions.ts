@@ -1,4 +1,4 @@
-/** The conditions about placement, memory, alerts, TLS, imports and recoveries. */
+/** The conditions about placement, memory, alerts, upgrades, TLS, imports and recoveries. */
 
 export const HIBERNATED = "`spec.hibernated` is set; no member runs.";
 export const PAUSED = "`spec.paused` is set; the operator changes no member.";
@@ -58,6 +58,30 @@ export const FEATURE_CONDITIONS = {
       },
       MemberFault: { status: "False", meaning: "As in `Degraded`." },
       NotObserved: { status: "Unknown", meaning: "No member reports its alerts." },
+    },
+  },
+  Upgraded: {
+    meaning:
+      "The members run the operator's default image. Present once that image has changed, " +
+      "unless the spec pins the version.",
+    reasons: {
+      Upgraded: { status: "True", meaning: "The upgrade is complete." },
+      AwaitsTurn: { status: "False", meaning: "Other ensembles are upgraded first." },
+      AwaitsWindow: { status: "False", meaning: "`spec.upgrades.window` is closed." },
+      Halted: { status: "False", meaning: "The upgrade of another ensemble has failed." },
+      Upgrading: { status: "False", meaning: "The members are getting the new image." },
+      UpgradeFailed: {
+        status: "False",
+        meaning:
+          "The ensemble became degraded or made no progress during its upgrade. Others wait " +
+          "until it completes, or is paused or pinned.",
+      },
+      UpgradeStuck: {
+        status: "False",
+        meaning: "The ensemble was unhealthy before, and makes no progress. Others do not wait.",
+      },
+      Paused: { status: "False", meaning: PAUSED },
+      Hibernated: { status: "False", meaning: HIBERNATED },
     },
   },
   TlsInSync: {

@@ -7,6 +7,7 @@
 import * as v from "valibot";
 import { METRICS_SCHEMA, NETWORK_POLICY_SCHEMA, SERVICE_SCHEMA } from "./access-schema.ts";
 import { TLS_SCHEMA } from "./tls-schema.ts";
+import { UPGRADES_SCHEMA } from "./upgrades-schema.ts";
 import { RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES } from "./backup-schemas.ts";
 import { PLACEMENT_SCHEMA } from "./placement-schema.ts";
 import {
@@ -125,6 +126,7 @@ export const SPEC_FIELDS = {
     expected: "a version such as 1.2.3",
   }),
   image: IMAGE_SCHEMA,
+  upgrades: UPGRADES_SCHEMA,
   storage: STORAGE_SCHEMA,
   resources: RESOURCES_SCHEMA,
   config: CONFIG,

@@ -7,6 +7,7 @@ import * as v from "valibot";
 import { CONDITIONS, type Condition } from "./conditions.ts";
 import { RECOVERY_STATUS, STAGING_STATUS } from "./recovery-schema.ts";
 import { TLS_STATUS } from "./tls-schema.ts";
+import { UPGRADE_STATUS } from "./upgrades-schema.ts";
 import { QUANTITY_LENGTH_MAX } from "./storage-schema.ts";
 import {
   required,
@@ -163,6 +164,10 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   selector: line("Label selector of the voting members.", 1024),
   leader: line("The pod of the leader."),
   version: line("The version of Ensemble that all members run; empty while they differ."),
+  defaultImage: line(
+    "The default image in effect. It differs from the operator's until an upgrade starts.",
+  ),
+  upgrade: UPGRADE_STATUS,
   volumeSizes: open("The largest volumes of the members. The spec cannot ask for less.", {
     data: line("Size of the largest data volume.", QUANTITY_LENGTH_MAX),
     log: line("Size of the largest log volume.", QUANTITY_LENGTH_MAX),

@@ -1,6 +1,6 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
 import { DEPLOYMENT, KubeError, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
-import type { KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
+import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/index.ts";
 import {
@@ -17,7 +17,9 @@ import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { OperatorError } from "../operator-error.ts";
+import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
+import { defaultImageOf } from "../plan/upgrade.ts";
 import { findEnsemble, findStore, isBeingListed, syncChild } from "./backup-context.ts";
 import {
   CONTINUES,
@@ -82,11 +84,19 @@ export async function reconcileSchedule(
   const { metadata } = templateOf(live);
   const digest =
     sources.problems.length > 0 ? metadata?.annotations?.[SOURCES_DIGEST] : sources.digest;
-  const { continues = findContinued(tools, context), ...kept } = findKept(live, ensemble, tools);
+  const {
+    continues = findContinued(tools, context),
+    keptImage,
+    ...kept
+  } = findKept(live, ensemble, tools);
   const resting = describeRest(ensembleObject, ensemble, live);
   const rests = resting !== null;
   const options = { ...kept, sourcesDigest: digest, rests };
-  await syncChild(tools, buildArchiver(owner, { ...context, continues }, options));
+  const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
+  const newest = build(tools.image);
+  // An earlier version may not know an option that the archiver has not had so far.
+  const hasNewOption = optionsOf(newest).some((option) => !optionsOf(live).includes(option));
+  await syncChild(tools, keptImage === undefined || hasNewOption ? newest : build(keptImage));
   await syncChild(tools, buildArchiverService(owner));
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
@@ -116,29 +126,41 @@ function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject)
 /**
  * Returns what an archiver keeps, because any change stops it before its successor is admitted.
  * Derived resources stay until they fail, and so do pod settings until a member runs with new ones.
- * `--continues` outlives the EnsembleRestore.
+ * The image stays until all members run the operator's. `--continues` outlives the EnsembleRestore.
  */
-function findKept(live: KubeObject | undefined, ensemble: Ensemble, { cache }: BackupTools) {
+function findKept(live: KubeObject | undefined, ensemble: Ensemble, tools: BackupTools) {
   if (live === undefined) return {};
   const template = templateOf(live);
-  const { containers } = podSpecOf(template);
-  const { args = [], resources } = containers.find(({ name }) => name === BACKUP_CONTAINER) ?? {};
-  const [pod] = findPods(cache, { ...ensemble.metadata, instance: live.metadata.name });
+  const { args = [], resources, image } = containerIn(live) ?? {};
+  const [pod] = findPods(tools.cache, { ...ensemble.metadata, instance: live.metadata.name });
   // A full heap ends the process before the kernel does.
   const hasCrashed = ranOutOfMemory(pod) || (keepsFailing(pod) && !isRunning(pod));
   const hasFailed = refusalOfDeployment(live) !== null || isUnschedulable(pod) || hasCrashed;
   const isDerived = template.metadata?.annotations?.[SIZED_BY] === undefined;
   const mayKeep = isPodReady(pod) || !hasFailed;
-  const { ensembleUid = "", updatedReplicas } = ensemble.status ?? {};
+  const { ensembleUid = "", updatedReplicas, upgrade } = ensemble.status ?? {};
+  const isRolling = isUnderWay(upgrade) && upgrade.readyTime === undefined;
+  const isBehind = isRolling || defaultImageOf(ensemble, tools.image) !== tools.image;
   const continues = args.filter(
     (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
   );
   const isCurrent = continues[1]?.startsWith(`${ensembleUid}=`) === true;
   return {
     continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
+    keptImage:
+      isBehind && mayKeep && (isRunning(pod) || problemOf(pod) === null) ? image : undefined,
     keptResources: isDerived && mayKeep ? resources : undefined,
     keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };
+}
+
+function containerIn(deployment: object | undefined): Container | undefined {
+  const { containers } = podSpecOf(templateOf(deployment));
+  return containers.find(({ name }) => name === BACKUP_CONTAINER);
+}
+
+function optionsOf(deployment: object | undefined): string[] {
+  return (containerIn(deployment)?.args ?? []).filter((word) => word.startsWith("--"));
 }
 
 async function inspectArchiver(

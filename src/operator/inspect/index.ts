@@ -12,6 +12,7 @@ export {
 export { placePods } from "./cluster-state.ts";
 export { findEnsemble, readTarget, requireObject, targetOf } from "./find-ensemble.ts";
 export type { ClusterEnsemble } from "./find-ensemble.ts";
+export { readFleet, type FleetRow } from "./fleet.ts";
 export { chooseOptions, findLiveMembers } from "./live-members.ts";
 export { choosePod, listMemberPods, type MemberPod } from "./member-pods.ts";
 export { describeState, type MemberRow } from "./member-rows.ts";

@@ -36,7 +36,10 @@ export function chooseNextStep(
   if (state.isHibernated) return noOperator ?? resume ?? `To start it: ${turnOff("hibernated")}`;
   const [ofPod = null] = (state.pods ?? []).flatMap((pod) => adviseOnPod(pod, state) ?? []);
   const ofNode = noOperator === null && resume === null ? adviseOnLostNode(state, members) : null;
-  const urgent = adviseOnDisks(members) ?? ofNode ?? ofPod ?? noOperator ?? resume;
+  const ofUpgrade = state.conditions.some(({ reason }) => reason === "UpgradeFailed")
+    ? `${ofPod ?? "The upgrade has failed"}\nIf the new image is at fault, roll back the operator's chart`
+    : null;
+  const urgent = adviseOnDisks(members) ?? ofNode ?? ofUpgrade ?? ofPod ?? noOperator ?? resume;
   return (
     urgent ??
     adviseOnBootstrap(state) ??

@@ -43,7 +43,13 @@ export type ConditionFacts = {
   readonly [
     T in Exclude<
       ConditionType,
-      "FaultTolerant" | "Imported" | "Recovered" | "Stalled" | "MemorySufficient" | "Healthy"
+      | "FaultTolerant"
+      | "Imported"
+      | "Recovered"
+      | "Stalled"
+      | "MemorySufficient"
+      | "Healthy"
+      | "Upgraded"
     >
   ]: ConditionFact<T>;
 } & {

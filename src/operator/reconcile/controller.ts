@@ -10,7 +10,8 @@ import { Reconciler, type ReconcilerOptions } from "./reconciler.ts";
 /** Ensembles that are reconciled at the same time. They mostly wait for answers. */
 export const WORKERS_MAX = 8;
 
-type ControllerOptions = ControllerDependencies & Omit<ReconcilerOptions, "cached" | "fresh">;
+type ControllerOptions = ControllerDependencies &
+  Omit<ReconcilerOptions, "cached" | "fresh" | "ensembles">;
 
 export class Controller extends ControllerBase {
   readonly #reconciler: Reconciler;
@@ -20,6 +21,7 @@ export class Controller extends ControllerBase {
     const readers = {
       cached: new CachedReader(this.cache),
       fresh: new FreshReader(options.client),
+      ensembles: () => this.cache.all(ENSEMBLE),
     };
     this.#reconciler = new Reconciler({ ...options, ...readers });
   }

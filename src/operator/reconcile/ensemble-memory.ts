@@ -101,6 +101,11 @@ export class EnsembleMemories {
     return memory;
   }
 
+  unstoredOf(key: string, uid: string): EnsembleStatus {
+    const known = this.#byKey.get(key);
+    return known?.uid === uid ? known.unstored : {};
+  }
+
   forget(key: string): void {
     this.#byKey.delete(key);
   }
@@ -121,7 +126,10 @@ export function newestOf(cached: KubeObject, memory: EnsembleMemory): KubeObject
 }
 
 /** Returns the subject as if its status had the records that the CRD could not store. */
-export function withUnstored(subject: Subject, { unstored }: EnsembleMemory): Subject {
+export function withUnstored<T extends Pick<Subject, "ensemble">>(
+  subject: T,
+  { unstored }: Pick<EnsembleMemory, "unstored">,
+): T {
   const { status } = subject.ensemble;
   const { archiveEnds } = unstored.recovery ?? {};
   const recovery = archiveEnds &&

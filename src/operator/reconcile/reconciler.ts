@@ -5,14 +5,12 @@
  * the current state.
  */
 import type { Logger } from "../../base/index.ts";
-import { KubeError, nameOf, type EventNote } from "../../kube/index.ts";
-import type { EventRecorder, KubeClient, KubeObject, WorkResult } from "../../kube/index.ts";
-import type { Timers } from "../../system/index.ts";
+import { KubeError, keyOf, nameOf, type EventNote } from "../../kube/index.ts";
+import type { EventRecorder, KubeObject, WorkResult } from "../../kube/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import { isBeingDeleted, type ClusterReader, type FullName } from "../objects/cluster-reader.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../objects/finalizer.ts";
-import type { OtherOperators } from "../objects/other-operators.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
@@ -42,6 +40,7 @@ import { NodeCache } from "./observe/node-cache.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
 import { describeAction, describeFailure } from "./status/action-events.ts";
 import { StatusWriter } from "./status/status-writer.ts";
+import { UpgradeGate, type UpgradeGateOptions } from "./upgrade-gate.ts";
 import { wantedOf } from "./wanted.ts";
 
 /** Delay after an action, to see its result. The watches report most results immediately. */
@@ -65,25 +64,18 @@ const FAST_POLL_WINDOW_MS = 120_000;
 const IDLE_MS = 15_000;
 
 /** The dependencies and settings of a reconciler. */
-export interface ReconcilerOptions {
-  readonly client: KubeClient;
+export interface ReconcilerOptions extends UpgradeGateOptions {
   readonly cached: ClusterReader;
   readonly fresh: ClusterReader;
   readonly members: MemberAccess;
   readonly events: EventRecorder;
-  readonly timers: Timers;
   readonly logger: Logger;
-  /** The image of members, unless the spec names one. */
-  readonly defaultImage: string;
   /** The DNS domain of the cluster. @default unknown */
   readonly clusterDomain?: string | null;
   /** Creates a new identity for an ensemble. */
   readonly makeUid: () => string;
-  /** The namespaces to manage, with permissions in each; empty for the whole cluster. */
-  readonly namespaces: readonly string[];
   /** The lease for leader election, as `namespace/name`; null if there is no election. */
   readonly lease: string | null;
-  readonly others: OtherOperators;
   /** Whether this operator may write at this moment. */
   readonly mayAct: () => boolean;
   /** Returns the archived data that is ready for an `Ensemble`. @default none */
@@ -97,12 +89,14 @@ export class Reconciler {
   readonly #statuses: StatusWriter;
   readonly #memories = new EnsembleMemories();
   readonly #nodes: NodeCache;
+  readonly #upgrades: UpgradeGate;
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#logger = options.logger;
     this.#statuses = new StatusWriter(options);
     this.#nodes = new NodeCache(options);
+    this.#upgrades = new UpgradeGate(options, this.#memories);
   }
 
   /** Reconciles the ensemble of a key once, as the work of a queue. */
@@ -207,8 +201,24 @@ export class Reconciler {
       }
       await syncOptional(observation, memory, this.#options);
     }
-    await this.#statuses.write(observation, step, memory);
+    const { record, mayStart } = await this.#upgrades.judge(observation);
+    await this.#statuses.write(observation, step, record, memory);
+    if (mayStart && !isRecording(step.action) && (await this.#startUpgrade(object, memory)))
+      return { requeueAfterMs: AFTER_ACTION_MS };
     return this.#act(observation, step, memory, signal);
+  }
+
+  /** An upgrade that cannot be started holds up no other step. */
+  async #startUpgrade({ metadata }: KubeObject, memory: EnsembleMemory): Promise<boolean> {
+    try {
+      return await this.#upgrades.start(metadata.uid, (object, record) =>
+        this.#statuses.recordUpgrade(object, record, memory),
+      );
+    } catch (error) {
+      if (!(error instanceof KubeError) || isConflict(error)) throw error;
+      this.#logger.warn("Cannot start the upgrade", { ensemble: keyOf(metadata), error });
+      return false;
+    }
   }
 
   /** Provides what everything else needs: the finalizer, if it is wanted, and the password. */

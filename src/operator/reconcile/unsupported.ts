@@ -1,4 +1,5 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
+import { BackupError, Schedule } from "../../backup/index.ts";
 import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
@@ -24,6 +25,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findResourceProblems(ensemble),
+    ...findWindowProblems(ensemble),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
@@ -36,6 +38,22 @@ function findResourceProblems({ spec }: Ensemble): string[] {
   return Object.entries(limits)
     .filter(([name, limit]) => millisOf(String(requests[name] ?? 0)) > millisOf(String(limit)))
     .map(([name, limit]) => `spec.resources.requests.${name}: must not exceed the limit, ${limit}`);
+}
+
+function findWindowProblems({ spec }: Ensemble): string[] {
+  if (spec.upgrades?.window === undefined) return [];
+  const { schedule, timeZone = "UTC" } = spec.upgrades.window;
+  const field = "spec.upgrades.window";
+  try {
+    new Schedule(schedule, timeZone, {
+      expression: `${field}.schedule`,
+      timezone: `${field}.timeZone`,
+    });
+    return [];
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    return [error.message];
+  }
 }
 
 /** Reads the Java flags that are written in the spec, as a member would. */

@@ -179,6 +179,29 @@ describeWithPrometheus("Alerts beside the servers", () => {
     await recording.replay();
   });
 
+  test("report a failed upgrade", async () => {
+    const { api, port, until } = await startOperator();
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
+    const upgrade = { from: "old", to: "ensemble:1.0.0", reason: "Upgrading", wasHealthy: true };
+    // No member serves, so the operator finds the quorum lost.
+    api.create("ensembles", {
+      ...{ apiVersion: "ensemble.dev/v1", kind: "Ensemble", spec: { tls: { enabled: false } } },
+      metadata: { name: "zk", namespace: "default" },
+      status: {
+        ...{ phase: "Running", ensembleUid: "uid", sizes: { members: 3, observers: 0 } },
+        ...{ defaultImage: upgrade.to, upgrade },
+      },
+    });
+    await until(
+      'ensemble_operator_condition{controller="ensemble",object="default/zk",' +
+        'type="Upgraded",status="False",reason="UpgradeFailed"}',
+      (value) => value === 1,
+    );
+    await recording.hold(6);
+    recording.expectFiring("EnsembleUpgradeFailed");
+    await recording.replay();
+  });
+
   test("report an Ensemble with two of three voters on one node", async () => {
     const { api, port, until } = await startOperator();
     const labels = { "app.kubernetes.io/name": "ensemble", "app.kubernetes.io/instance": "zk" };

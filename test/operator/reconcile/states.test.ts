@@ -14,6 +14,8 @@ interface State {
   readonly enter?: (rig: BackupWorld) => unknown;
   /** The reason of the condition Progressing, and whether the Ensemble is ready. */
   readonly ensemble: readonly [string, boolean];
+  /** The reason of the condition Upgraded. */
+  readonly upgrade?: string;
   /** `kept` is the pod from before the state. */
   readonly archiver: "kept" | "running" | "none";
   /** The phases. Each object but the schedule is created in the state; null means no status. */
@@ -73,6 +75,33 @@ const STATES: Record<string, State> = {
     enter: ({ want }) => want({ podTemplate: { priorityClassName: MISSPELT } }),
     ...{ ensemble: ["Rolling", false], ...SERVING, backup: "Running", restore: "Preparing" },
   },
+  "awaiting its window": {
+    enter: async (rig) => {
+      rig.want({ upgrades: { window: { schedule: "0 0 29 2 *", minutes: 1 } } });
+      await rig.world.upgradeOperator("ensemble:2.0.0");
+    },
+    ...{ ensemble: ["AsWanted", true], upgrade: "AwaitsWindow", ...SERVING },
+  },
+  "halted by another's upgrade": {
+    enter: async ({ world }) => {
+      world.apply({ tls: { enabled: false }, upgrades: { wave: -1 } }, "first");
+      await world.until(() => world.condition("Ready", "first") === "True/AsWanted");
+      world.cluster.brokenImages.set("ensemble:2.0.0", "CrashLoopBackOff");
+      await world.upgradeOperator("ensemble:2.0.0");
+    },
+    ...{ ensemble: ["AsWanted", true], upgrade: "Halted", ...SERVING },
+  },
+  "with a failed upgrade": {
+    enter: async ({ world }) => {
+      world.cluster.brokenImages.set("ensemble:2.0.0", "CrashLoopBackOff");
+      await world.upgradeOperator("ensemble:2.0.0");
+    },
+    ...{ ensemble: ["Rolling", false], upgrade: "UpgradeFailed", ...SERVING },
+  },
+  upgraded: {
+    enter: ({ world }) => world.upgradeOperator("ensemble:2.0.0"),
+    ...{ ensemble: ["AsWanted", true], upgrade: "Upgraded", ...SERVING, archiver: "running" },
+  },
   "without quorum": {
     enter: ({ world }) => world.members().stuck.add(1).add(2),
     ...{ ensemble: ["Waiting", false], ...STOPPED, archiver: "kept", schedule: "NotArchiving" },
@@ -90,7 +119,7 @@ const STATES: Record<string, State> = {
         renewTime: world.now(),
       };
       server.create("leases", { metadata: { name: "first", namespace: "system" }, spec });
-      Object.assign(world, { lease: "system/second", backupImage: "ensemble:other" });
+      Object.assign(world, { lease: "system/second", image: "ensemble:other" });
       world.startOperator();
     },
     ...{ ensemble: ["AsWanted", true], ...SERVING, backup: null, restore: null },
@@ -142,6 +171,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
         world.condition("Progressing").split("/")[1],
         world.condition("Ready").startsWith("True"),
       ],
+      upgrade: world.condition("Upgraded").split("/")[1],
       archiver: now === undefined ? "none" : now === before ? "kept" : "running",
       schedule: statusOf("backupschedule").phase,
       backup: statusOf("backup", "once").phase ?? null,

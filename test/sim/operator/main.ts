@@ -5,11 +5,13 @@
  *     node test/sim/operator/main.ts --count 1000 [--from 1]
  *
  * `--healing` compares healing with waiting instead (`healing.ts`). `--rejections` also runs the real
- * reconciler with invalid specs (`rejections.ts`), as every 100th seed does by default.
+ * reconciler with invalid specs (`rejections.ts`), as every 100th seed does by default. `--fleet`
+ * upgrades several ensembles instead (`fleet.ts`).
  */
 import { parseArgs } from "node:util";
 import { Violation } from "../violation.ts";
 import { defects } from "./defects.ts";
+import { runFleet } from "./fleet.ts";
 import { compareWithWaiting } from "./healing.ts";
 import { runRejections } from "./rejections.ts";
 import { runSimulation } from "./simulation.ts";
@@ -20,6 +22,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     count: { type: "string", default: "1000" },
     defect: { type: "string" },
+    fleet: { type: "boolean", default: false },
     healing: { type: "boolean", default: false },
     rejections: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
@@ -35,7 +38,9 @@ let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   try {
     const request = { seed, ...defect, ...(print && { print }) };
-    const counts = values.healing ? compareWithWaiting(request) : runSimulation(request).actions;
+    const alone = () =>
+      values.healing ? compareWithWaiting(request) : runSimulation(request).actions;
+    const counts = values.fleet ? runFleet(request) : alone();
     const troubles = values.rejections || seed % 100 === 0 ? await runRejections(seed) : {};
     for (const [kind, times] of Object.entries({ ...counts, ...troubles })) {
       actions[kind] = (actions[kind] ?? 0) + times;

@@ -5,7 +5,8 @@
  */
 import { assert, seededRandom } from "../../../src/base/index.ts";
 import { describeConditions, planEnsemble } from "../../../src/operator/plan/index.ts";
-import { viewEnsemble } from "../../../src/operator/plan/ensemble-view.ts";
+import type { ConditionFacts } from "../../../src/operator/plan/conditions.ts";
+import { viewEnsemble, type EnsembleView } from "../../../src/operator/plan/ensemble-view.ts";
 import { describeTolerance } from "../../../src/operator/plan/node-conditions.ts";
 import { Violation } from "../violation.ts";
 import { EnsembleModel } from "./ensemble-model.ts";
@@ -63,6 +64,8 @@ export interface Stage {
   readonly ensemble: EnsembleModel;
   /** Lets a tick pass, and returns the operator's last action if it was new. */
   step(): Action | undefined;
+  /** Returns what the operator sees now, and its conditions. */
+  look(): { readonly view: EnsembleView; readonly facts: ConditionFacts };
   /** @throws Violation unless all becomes as wanted, and `isSo`. */
   settle(isSo: () => boolean): void;
 }
@@ -132,7 +135,17 @@ class Simulation {
       this.#settle(() => this.#isAsWanted() && isSo());
     };
     settle(() => true);
-    return { kube: this.#kube, ensemble: this.#ensemble, step, settle };
+    return { kube: this.#kube, ensemble: this.#ensemble, step, settle, look: () => this.#look() };
+  }
+
+  #look() {
+    const snapshot = takeSnapshot(this.#kube);
+    const { wanted } = snapshot.spec;
+    const step = this.#operator.plan(snapshot);
+    const models = { kube: this.#kube, ensemble: this.#ensemble, old: this.#old };
+    const observed = observe(snapshot, { ...models, silent: this.#troubles.silent }, 0);
+    const view = viewEnsemble(wanted, observed);
+    return { step, view, facts: describeConditions(wanted, observed, step) };
   }
 
   run(): RunResult {
@@ -327,14 +340,10 @@ class Simulation {
     const { kept, moving } = this.#kube.nodes;
     if ([...kept.keys()].some((sid) => !moving.has(claims.get(sid)!))) return false;
     if (retention.whenScaled === "Delete" && claims.size > all.length) return false;
-    const snapshot = takeSnapshot(this.#kube);
-    const step = this.#operator.plan(snapshot);
-    const models = { kube: this.#kube, ensemble: this.#ensemble, old: this.#old };
-    const observed = observe(snapshot, { ...models, silent: this.#troubles.silent }, 0);
-    if (observed.children.outgrown.length > 0) return false;
-    this.#nodeRules.checkTolerance(describeTolerance(viewEnsemble(spec.wanted, observed)).reason);
-    const { Ready } = describeConditions(spec.wanted, observed, step);
-    return ["none", "placeProbe"].includes(step.action.kind) && Ready.reason === "AsWanted";
+    const { step, view, facts } = this.#look();
+    if (view.observed.children.outgrown.length > 0) return false;
+    this.#nodeRules.checkTolerance(describeTolerance(view).reason);
+    return ["none", "placeProbe"].includes(step.action.kind) && facts.Ready.reason === "AsWanted";
   }
 }
 

@@ -39,6 +39,7 @@ import type {
 } from "../../plan/ensemble-recorded.ts";
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { lostUidOf, survivorOf } from "../../plan/record.ts";
+import { defaultImageOf } from "../../plan/upgrade.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import { claimTemplatesOf } from "./volumes.ts";
 
@@ -184,8 +185,12 @@ export function isFoundingMap(configMap: KubeObject | undefined): boolean {
   return dataOf(configMap)["founders"] !== undefined;
 }
 
-/** Returns the full reference of the members' image. */
-export function imageOf({ spec }: Ensemble, defaultImage: string): string {
+/** Returns the full reference of the members' image. A new default waits for its upgrade. */
+export function imageOf(ensemble: Ensemble, ofOperator: string): string {
+  return resolveImage(ensemble.spec, defaultImageOf(ensemble, ofOperator));
+}
+
+export function resolveImage(spec: Ensemble["spec"], defaultImage: string): string {
   const { repository, digest } = spec.image;
   if (repository === undefined && spec.version === undefined) return defaultImage;
   const name = repository ?? defaultImage.replace(/(?::[^/:@]+)?(?:@[^]*|$)/u, "");

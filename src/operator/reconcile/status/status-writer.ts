@@ -9,6 +9,7 @@ import type { EventRecorder, KubeClient, KubeObject } from "../../../kube/index.
 import type { Timers } from "../../../system/index.ts";
 import type { ConditionContext } from "../../api/conditions.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
+import type { UpgradeRecord } from "../../api/upgrades-schema.ts";
 import { recordEvent } from "../../objects/record-event.ts";
 import { ENSEMBLE, FIELD_MANAGER } from "../../objects/resources.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
@@ -37,7 +38,7 @@ const OLD_CRD_MS = 600_000;
 
 /** The status fields that each release has added, newest first. */
 const ADDED_FIELDS = [
-  ["updatedReplicas", "quorumLostTime", "spreading", "archiveEnds"],
+  ["updatedReplicas", "quorumLostTime", "spreading", "archiveEnds", "defaultImage", "upgrade"],
   ["connectString", "tlsConnectString"],
   ["acceptedSpec", "resourceDefaults", "restoreMemoryMiB"],
 ];
@@ -45,6 +46,9 @@ const ADDED_FIELDS = [
 /** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
 const UNOBSERVED_MS = 30_000;
 const FAILING_MS = 300_000;
+
+/** The reasons of conditions, besides those of Degraded, that get a Warning. */
+const WARNINGS = ["SpecRefused", "DeadlineExceeded", "UpgradeFailed"];
 
 /** The tools and settings to maintain statuses with. */
 export interface StatusWriterOptions {
@@ -70,7 +74,12 @@ export class StatusWriter {
   }
 
   /** Reports the observation and the current step, including what the step records. */
-  async write(observation: Observation, step: EnsembleStep, memory: EnsembleMemory): Promise<void> {
+  async write(
+    observation: Observation,
+    step: EnsembleStep,
+    upgrades: UpgradeRecord,
+    memory: EnsembleMemory,
+  ): Promise<void> {
     const { object, ensemble, observed } = observation;
     const { client, defaultImage, makeUid, timers } = this.#options;
     const podCauses = await findPodCauses(observation, client, timers.wallMs());
@@ -81,6 +90,7 @@ export class StatusWriter {
       step,
       recorded: recordAfter(observed.recorded, step.action, makeUid),
       image: imageOf(ensemble, defaultImage),
+      upgrades,
       blockingError: memory.failedActions.error,
       acceptedSpec: memory.gate.acceptedSpec(observation),
       childErrors: [...memory.deferred.values()],
@@ -91,6 +101,15 @@ export class StatusWriter {
     await this.#save(object, next, memory);
     memory.alertingSids = healthy?.sids ?? [];
     memory.failingSinceMs = null;
+  }
+
+  async recordUpgrade(
+    object: KubeObject,
+    record: UpgradeRecord,
+    memory: EnsembleMemory,
+  ): Promise<void> {
+    const { upgrade: _before, ...status } = { ...memory.unstored, ...statusOf(object) };
+    await this.#save(object, { ...status, ...record }, memory);
   }
 
   /** Records a failed reconcile, and reports it once none has produced a status for a while. */
@@ -134,11 +153,13 @@ export class StatusWriter {
     );
     try {
       await this.#apply(object, JSON.parse(known) as EnsembleStatus, memory);
-      const { quorumLostTime, spreading, recovery } = age > 0 ? status : {};
+      const { quorumLostTime, spreading, recovery, defaultImage, upgrade } = age > 0 ? status : {};
       memory.unstored = {
         ...(quorumLostTime && { quorumLostTime }),
         ...(spreading && { spreading }),
         ...(recovery && { recovery }),
+        ...(defaultImage && { defaultImage }),
+        ...(upgrade && { upgrade }),
       };
     } catch (error) {
       // Server-side apply does not prune unknown fields.
@@ -191,12 +212,13 @@ export class StatusWriter {
       const isBad =
         type === "Degraded"
           ? status === "True" && !isOfChild
-          : isShortOfMemory || reason === "SpecRefused" || reason === "DeadlineExceeded";
-      const isGood = type === "Ready" && status === "True";
+          : isShortOfMemory || WARNINGS.includes(reason);
+      const isReady = type === "Ready" && status === "True";
+      const isGood = isReady || reason === "Upgrading" || reason === "Upgraded";
       if (!isBad && !isGood) continue;
       recordEvent(this.#options.events, object, {
         type: isBad ? "Warning" : "Normal",
-        reason: isGood ? "Ready" : reason,
+        reason: isReady ? "Ready" : reason,
         action: "Observe",
         note: message,
       });

@@ -13,13 +13,14 @@ import type {
 import { CONDITIONS } from "../../api/conditions.ts";
 import { buildCondition, mergeConditions } from "../../api/index.ts";
 import type { EnsembleStatus, TargetStatus } from "../../api/status-schema.ts";
+import type { UpgradeRecord, UpgradeStatus } from "../../api/upgrades-schema.ts";
 import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
 import type { Recorded } from "../../plan/ensemble-recorded.ts";
-import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
+import { componentOf, viewEnsemble, type EnsembleView } from "../../plan/ensemble-view.ts";
 import type { EnsembleWanted } from "../../plan/ensemble-wanted.ts";
 import {
   describeConditions,
@@ -30,6 +31,7 @@ import {
 } from "../../plan/index.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
 import { formatRecovery } from "../../plan/record.ts";
+import { describeUpgrade, followUpgrade } from "../../plan/upgrade.ts";
 import type { ChildError } from "../children/child-error.ts";
 import { tagOf } from "../children/desired-children.ts";
 import { largestVolumes } from "../children/volumes.ts";
@@ -48,6 +50,7 @@ export interface StatusParts {
   /** The operator's record after this step. */
   readonly recorded: Recorded;
   readonly image: string;
+  readonly upgrades: UpgradeRecord;
   readonly acceptedSpec: string | undefined;
   /** What Kubernetes has rejected: an action, if any, and optional children. */
   readonly blockingError: ChildError | null;
@@ -77,6 +80,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const explained = withFault(withCauses(noticed, parts.podCauses), healthy);
   const degraded = withChildErrors(explained, parts.childErrors);
   const memory = describeMemory(observation, parts.podCauses);
+  const upgrade = buildUpgrade(parts, view, explained.reason, progress);
   return {
     observedGeneration: context.generation,
     ...(recorded.phase === null ? {} : { phase: recorded.phase }),
@@ -99,6 +103,8 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       .join(","),
     ...(leaderSid === null ? {} : { leader: podName(ensemble, leaderSid) }),
     version: versionOf([...observation.pods.values()]),
+    defaultImage: parts.upgrades.defaultImage,
+    ...(upgrade && { upgrade }),
     ...(observation.claims.length === 0 ? {} : { volumeSizes }),
     target,
     ...(progress === null ? {} : { progress }),
@@ -119,10 +125,28 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       build("TlsInSync", facts.TlsInSync),
       ...(memory === null ? [] : [build("MemorySufficient", memory)]),
       ...(healthy === null ? [] : [build("Healthy", healthy)]),
+      ...(upgrade ? [build("Upgraded", describeUpgrade(upgrade))] : []),
       ...(facts.Imported === null ? [] : [build("Imported", facts.Imported)]),
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),
   };
+}
+
+function buildUpgrade(
+  { upgrades: { upgrade }, observation, blockingError, context: { now } }: StatusParts,
+  view: EnsembleView,
+  degraded: ConditionFact<"Degraded">["reason"],
+  progress: Progress | null,
+): UpgradeStatus | undefined {
+  if (upgrade?.from === undefined) return upgrade;
+  const { progressDeadlineSeconds } = observation.ensemble.spec;
+  const isLate = progress !== null && isOverdue(progress, now, progressDeadlineSeconds);
+  return followUpgrade(upgrade, {
+    view,
+    degraded,
+    isStalled: isLate || blockingError !== null,
+    now,
+  });
 }
 
 function countUpdated({ children, members }: EnsembleObserved): number {

@@ -61,6 +61,8 @@ export class FakeCluster {
   nodeOf: (pod: string) => string | null | undefined = () => undefined;
   /** Whether a member may start that must ask a restore pod for data, or for its verdict. */
   admits: (url: string, wantsData: boolean) => boolean = () => true;
+  /** The images whose members never start, with the reason that their containers wait for. */
+  readonly brokenImages = new Map<string, string>();
   /** True if a node takes the pod of a probe. */
   hasRoom = true;
   /** The node label that new volumes are tied to; null if they can follow their pods anywhere. */
@@ -287,6 +289,12 @@ export class FakeCluster {
     const sid = Number(ordinal) + (set === undefined ? 1 : 101);
     const members = this.#members(ensemble);
     const status = pod["status"] as { phase: string; podIP?: string };
+    const reason = this.brokenImages.get(pod["spec"]?.containers?.[0]?.image);
+    if (reason !== undefined) {
+      const containerStatuses = [{ name: "ensemble", state: { waiting: { reason } } }];
+      this.#server.patch("pods", pod, { status: { phase: "Pending", containerStatuses } });
+      return;
+    }
     if (status.phase === "Pending" || this.#waiting.has(pod.metadata.uid)) {
       const nodeName = this.nodeOf(pod.metadata.name);
       if (nodeName === null) {

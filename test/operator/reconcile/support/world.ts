@@ -38,8 +38,9 @@ export class World {
   namespaces: readonly string[] = [];
   /** The lease of the next operator that is started, or null. */
   lease: string | null = null;
-  /** The image of the backup pods of the next operator that is started. */
-  backupImage = "ensemble:1.0.0";
+  /** The image of the next operator that is started. */
+  image = "ensemble:1.0.0";
+  maxConcurrentUpgrades = 3;
   /** Set by `withBackups()`. */
   backups: FakeBackups | undefined;
   /** What the controllers have logged as a warning or an error. */
@@ -184,7 +185,8 @@ export class World {
       events,
       random: seededRandom(1),
       namespaces: this.namespaces,
-      defaultImage: "ensemble:1.0.0",
+      defaultImage: this.image,
+      maxConcurrentUpgrades: this.maxConcurrentUpgrades,
       makeUid: () => `uid-of-ensemble-${(this.#uids += 1)}`,
       lease: this.lease,
       others,
@@ -199,7 +201,7 @@ export class World {
       this.backups &&
       new BackupController({
         ...{ ...dependencies, events, others, namespaces: this.namespaces, ask: this.backups.ask },
-        image: this.backupImage,
+        image: this.image,
         mayAct: () => true,
         wake: (key) => controller.queue.add(key),
       });
@@ -236,6 +238,13 @@ export class World {
   /** Stops all operators, wherever they are in their work. */
   async stopOperators(): Promise<void> {
     for (const operator of this.#operators) await operator.stop();
+  }
+
+  /** Replaces the operators with one that has another default image. */
+  async upgradeOperator(image: string): Promise<void> {
+    await this.stopOperators();
+    this.image = image;
+    this.startOperator();
   }
 
   /** Lets the cluster run until `isSo`. */

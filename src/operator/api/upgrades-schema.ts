@@ -1,0 +1,42 @@
+/** The schemas of `spec.upgrades` and `status.upgrade`: when a new default image arrives. */
+import { enumOf, flag, intRange, line, open, required, strictObject } from "./fields.ts";
+import { text, time, type Value } from "./fields.ts";
+
+const WINDOW = strictObject("When an upgrade may start. One that has started continues.", {
+  schedule: required(text("Cron schedule at which the window opens, such as '0 2 * * 6'.", 100)),
+  timeZone: text("The time zone of the schedule; UTC by default.", 64),
+  minutes: required(intRange("How long the window stays open.", [1, 10_080])),
+});
+
+/** `spec.upgrades`. It has no defaults, because an older operator refuses unknown fields. */
+export const UPGRADES_SCHEMA = strictObject(
+  "When the members get a new default image of the operator. Edits of the spec never wait.",
+  {
+    wave: intRange("Ensembles of lower waves are upgraded first; 0 by default.", [-100, 100]),
+    window: WINDOW,
+  },
+);
+
+/** `status.upgrade` */
+export const UPGRADE_STATUS = open("The latest upgrade to a default image of the operator.", {
+  to: required(line("The default image to upgrade to.")),
+  reason: required(
+    enumOf("Its state, as in the condition Upgraded.", [
+      ...(["Paused", "Hibernated", "Halted", "AwaitsWindow", "AwaitsTurn"] as const),
+      ...(["Upgrading", "UpgradeFailed", "UpgradeStuck", "Upgraded"] as const),
+    ]),
+  ),
+  waitsFor: line("The Ensemble (namespace/name) that it waits for."),
+  notBefore: time("When the window that it waits for opens."),
+  from: line("The default image before; present once the upgrade has started."),
+  wasHealthy: flag("Whether the ensemble was healthy at the start. Only then do others wait."),
+  readyTime: time("Since when all members have served with the new image."),
+});
+
+export type UpgradeStatus = Value<typeof UPGRADE_STATUS>;
+
+/** The fields of the status that record an ensemble's place in an upgrade. */
+export interface UpgradeRecord {
+  readonly defaultImage: string;
+  readonly upgrade?: UpgradeStatus;
+}

@@ -1,0 +1,138 @@
+/**
+ * Decides when an ensemble gets the operator's new default image, from the recorded statuses of all
+ * ensembles. It is the image that waits, not the rolling restart: once a StatefulSet has the image,
+ * any evicted pod returns with it.
+ *
+ * 1. One ensemble goes first. Once an upgrade is complete, `maxConcurrent` run at a time.
+ * 2. A failed upgrade halts all that have not started.
+ * 3. Lower waves go first. A window holds back its own ensemble, and so the later waves.
+ * 4. An unhealthy ensemble goes last, and no healthy one waits for it. Nobody waits for one that is
+ *    paused, hibernated or pinned.
+ * 5. A rollback or a corrected image reaches a failed upgrade at once.
+ */
+import type { UpgradeRecord, UpgradeStatus } from "../api/upgrades-schema.ts";
+
+/** What the decision needs to know about an ensemble. */
+export interface FleetEntry {
+  /** `namespace/name` */
+  readonly key: string;
+  /** The default image that its pods are built with. */
+  readonly defaultImage: string;
+  readonly upgrade: UpgradeStatus | undefined;
+  /** Whether the spec alone determines the members' image. Its archivers still follow. */
+  readonly isPinned: boolean;
+  readonly rest: "Paused" | "Hibernated" | null;
+  readonly isHealthy: boolean;
+  /** Whether its quorum survives the loss of a voter. */
+  readonly isTolerant: boolean;
+  readonly wave: number;
+  /** When its window opens next (RFC 3339); null if it is open, or there is none. */
+  readonly opensAt: string | null;
+}
+
+export interface FleetPolicy {
+  /** The operator's default image. */
+  readonly image: string;
+  /** 0 turns rules 1 and 2 off. */
+  readonly maxConcurrent: number;
+}
+
+export type Wait = Pick<UpgradeStatus, "reason" | "waitsFor" | "notBefore">;
+
+/** Whether an upgrade has started, and is not complete. */
+export function isUnderWay(upgrade: UpgradeStatus | undefined): upgrade is UpgradeStatus {
+  return upgrade?.from !== undefined && upgrade.reason !== "Upgraded";
+}
+
+/**
+ * Returns what an ensemble with an earlier default image waits for: "start" for nothing, and
+ * "continue" for the end of its own upgrade to that image.
+ */
+export function decideUpgrade(
+  own: FleetEntry,
+  fleet: readonly FleetEntry[],
+  policy: FleetPolicy,
+): Wait | "start" | "continue" {
+  const { upgrade } = own;
+  const isLimited = policy.maxConcurrent > 0;
+  const others = fleet.filter(({ key }) => key !== own.key);
+  if (own.isPinned) return (isLimited && awaitProof(others, policy)) || "start";
+  if (isUnderWay(upgrade)) {
+    const goesWell = upgrade.reason === "Upgrading" && upgrade.wasHealthy === true;
+    return isLimited && goesWell && upgrade.from !== policy.image ? "continue" : "start";
+  }
+  if (own.rest !== null && (isLimited || own.opensAt !== null)) return { reason: own.rest };
+  const halt = isLimited ? findHalt(others) : null;
+  if (halt !== null) return halt;
+  if (own.opensAt !== null) return { reason: "AwaitsWindow", notBefore: own.opensAt };
+  const earlier = others.filter((one) => one.wave < own.wave && isAwaited(one, policy));
+  return after(earlier) ?? (isLimited ? awaitSlot(own, others, policy) : null) ?? "start";
+}
+
+/** The repair of an upgrade keeps its place, so that others go on waiting for it. */
+export function recordStart(own: FleetEntry, to: string): UpgradeRecord {
+  if (own.isPinned) return { defaultImage: to };
+  const before = isUnderWay(own.upgrade) ? own.upgrade : undefined;
+  const { from = own.defaultImage, wasHealthy = own.isHealthy } = before ?? {};
+  return { defaultImage: to, upgrade: { to, reason: "Upgrading", from, wasHealthy } };
+}
+
+function findHalt(others: readonly FleetEntry[]): Wait | null {
+  const failed = others.filter((one) => isActive(one) && one.upgrade?.reason === "UpgradeFailed");
+  return after(failed, "Halted");
+}
+
+/** A pinned ensemble's archivers get the image once another ensemble has shown it to work. */
+function awaitProof(others: readonly FleetEntry[], policy: FleetPolicy) {
+  const provers = others.filter((one) => isAwaited(one, policy));
+  return findHalt(others) ?? (isProven(others, policy) ? null : after(provers));
+}
+
+function awaitSlot(own: FleetEntry, others: readonly FleetEntry[], policy: FleetPolicy) {
+  const hasProof = isProven(others, policy);
+  const running = others.filter((one) => {
+    if (!isActive(one) || !isUnderWay(one.upgrade)) return false;
+    const isGivenUp = hasProof && one.upgrade.reason === "UpgradeStuck";
+    return one.upgrade.wasHealthy === true || (!own.isHealthy && !isGivenUp);
+  });
+  // The order is total, so two operators that read the same statuses choose the same ensembles.
+  const ahead = others.filter(
+    (one) =>
+      isQueued(one, policy) &&
+      one.opensAt === null &&
+      (own.isHealthy ? compare(one, own) < 0 : one.wave <= own.wave || !hasProof),
+  );
+  const isFree = running.length + ahead.length < (hasProof ? policy.maxConcurrent : 1);
+  return isFree ? null : (after(running) ?? after(ahead));
+}
+
+function isProven(fleet: readonly FleetEntry[], { image }: FleetPolicy): boolean {
+  const complete = fleet.filter(({ upgrade }) => upgrade?.reason === "Upgraded");
+  return complete.some(({ upgrade, isPinned }) => upgrade?.to === image && !isPinned);
+}
+
+function isActive({ isPinned, rest }: FleetEntry): boolean {
+  return !isPinned && rest === null;
+}
+
+/** Whether a healthy ensemble has yet to start its upgrade. */
+function isQueued(one: FleetEntry, { image }: FleetPolicy): boolean {
+  return isActive(one) && one.isHealthy && one.defaultImage !== image && !isUnderWay(one.upgrade);
+}
+
+/** Whether a healthy ensemble has yet to complete its upgrade. */
+function isAwaited(one: FleetEntry, policy: FleetPolicy): boolean {
+  const isRunning = isActive(one) && isUnderWay(one.upgrade) && one.upgrade.wasHealthy === true;
+  return isRunning || isQueued(one, policy);
+}
+
+/** An ensemble that a broken image would leave without a quorum goes last in its wave. */
+function compare(left: FleetEntry, right: FleetEntry): number {
+  const tolerance = Number(right.isTolerant) - Number(left.isTolerant);
+  return left.wave - right.wave || tolerance || (left.key < right.key ? -1 : 1);
+}
+
+function after(blockers: readonly FleetEntry[], reason: Wait["reason"] = "AwaitsTurn") {
+  const [first] = blockers.toSorted(compare);
+  return first === undefined ? null : { reason, waitsFor: first.key };
+}

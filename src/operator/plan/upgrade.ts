@@ -1,0 +1,86 @@
+/** Follows one ensemble's upgrade to a default image, from its start to its end. */
+import { isFuture } from "../../base/index.ts";
+import type { ConditionFact } from "../api/conditions.ts";
+import type { Ensemble } from "../api/index.ts";
+import type { UpgradeStatus } from "../api/upgrades-schema.ts";
+import { expectedMembers, hasQuorum, isHealthy, type EnsembleView } from "./ensemble-view.ts";
+import { isBootstrapping } from "./record.ts";
+import { outdatedMembers } from "./roll.ts";
+
+/** An upgrade is complete once all members have served for so long: a bad one may crash late. */
+export const SOAK_SECONDS = 30;
+
+/** A member that keeps crashing this soon after an upgrade makes it fail after all. */
+const RELAPSE_SECONDS = 3600;
+
+/**
+ * Returns the default image that an ensemble's pods are built with. One that has never served has
+ * nothing to lose, and takes the operator's. Statuses of 0.5.0 have only the image of their target.
+ */
+export function defaultImageOf(ensemble: Ensemble, ofOperator: string): string {
+  const { phase = "Forming", defaultImage, target } = ensemble.status ?? {};
+  if (phase === "Forming" || isBootstrapping(ensemble)) return ofOperator;
+  return defaultImage ?? target?.image ?? ofOperator;
+}
+
+export interface UpgradeSigns {
+  readonly view: EnsembleView;
+  readonly degraded: ConditionFact<"Degraded">["reason"];
+  /** Whether the progress deadline has passed, or Kubernetes has rejected a step. */
+  readonly isStalled: boolean;
+  /** The current time (RFC 3339). */
+  readonly now: string;
+}
+
+/** These reasons of Degraded also occur while a large member loads its data. */
+const HARMLESS: readonly string[] = ["AsExpected", "Starting", "MemberUnavailable", "NotObserved"];
+
+/**
+ * Returns the next state of an upgrade that has started. A failure lasts until the upgrade is
+ * complete, because a crashing member looks well between two crashes.
+ */
+export function followUpgrade(before: UpgradeStatus, signs: UpgradeSigns): UpgradeStatus {
+  const { view, degraded, isStalled, now } = signs;
+  const { readyTime = now, ...rest } = before;
+  const since = isFuture(Date.parse(readyTime), Date.parse(now)) ? now : readyTime;
+  const seconds = (Date.parse(now) - Date.parse(since)) / 1000;
+  const counts = before.wasHealthy === true;
+  if (before.reason === "Upgraded") {
+    const hasRelapsed = counts && degraded === "MemberFailing" && seconds < RELAPSE_SECONDS;
+    return hasRelapsed ? { ...rest, reason: "UpgradeFailed" } : before;
+  }
+  const isBroken = !HARMLESS.includes(degraded) && !isBeingRepaired(view);
+  if (counts && isBroken) return { ...rest, reason: "UpgradeFailed" };
+  if (isRolledOut(view)) {
+    return { ...rest, readyTime: since, ...(seconds >= SOAK_SECONDS && { reason: "Upgraded" }) };
+  }
+  return isStalled ? { ...rest, reason: counts ? "UpgradeFailed" : "UpgradeStuck" } : rest;
+}
+
+/** Whether a failing pod is about to be replaced, as after a rollback. */
+function isBeingRepaired({ observed }: EnsembleView): boolean {
+  const failing = observed.members.flatMap(({ pod }) => (pod?.trouble ? [pod] : []));
+  return failing.length > 0 && (!observed.children.isCurrent || failing.every((p) => !p.isCurrent));
+}
+
+function isRolledOut(view: EnsembleView): boolean {
+  const { isCurrent, isSettled } = view.observed.children;
+  const areCurrent = isCurrent && isSettled && outdatedMembers(view).length === 0;
+  return areCurrent && hasQuorum(view) && expectedMembers(view).every((m) => isHealthy(view, m));
+}
+
+export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded"> {
+  const { reason, to, waitsFor = "", notBefore = "" } = upgrade;
+  const rest = {
+    Paused: "waits, because the ensemble is paused",
+    Hibernated: "waits, because the ensemble is hibernated",
+    Halted: `is halted, because that of ${waitsFor} has failed`,
+    AwaitsWindow: `waits for the window at ${notBefore}`,
+    AwaitsTurn: waitsFor === "" ? "is about to start" : `waits for that of ${waitsFor}`,
+    Upgrading: "is in progress",
+    UpgradeFailed: "has failed. See 'ensemble runbook EnsembleUpgradeFailed'",
+    UpgradeStuck: "makes no progress; the ensemble was unhealthy before",
+    Upgraded: "is complete",
+  }[reason];
+  return { reason, message: `The upgrade to ${to} ${rest}` };
+}

@@ -1,0 +1,165 @@
+/**
+ * Starts upgrades to the operator's default image, as `decideUpgrade()` allows. The cache shows
+ * whether it may be an ensemble's turn. The start is decided on the current statuses, for one
+ * ensemble at a time, and is recorded before any pod gets the image.
+ */
+import { Schedule } from "../../backup/index.ts";
+import { KubeError, keyOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
+import type { Timers } from "../../system/index.ts";
+import type { ConditionType } from "../api/conditions.ts";
+import type { Ensemble } from "../api/index.ts";
+import type { UpgradeRecord } from "../api/upgrades-schema.ts";
+import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import type { OtherOperators } from "../objects/other-operators.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
+import { OperatorError } from "../operator-error.ts";
+import { decideUpgrade, isUnderWay, recordStart } from "../plan/fleet.ts";
+import type { FleetEntry, FleetPolicy } from "../plan/fleet.ts";
+import { defaultImageOf } from "../plan/upgrade.ts";
+import { resolveImage } from "./children/desired-children.ts";
+import type { Subject } from "./children/live-children.ts";
+import { withUnstored, type EnsembleMemories } from "./ensemble-memory.ts";
+import { SpecGate } from "./spec-gate.ts";
+
+export interface UpgradeGateOptions {
+  readonly client: KubeClient;
+  readonly timers: Timers;
+  readonly others: OtherOperators;
+  /** The namespaces to manage, with permissions in each; empty for the whole cluster. */
+  readonly namespaces: readonly string[];
+  /** Returns all ensembles in the cache. */
+  readonly ensembles: () => readonly KubeObject[];
+  /** The image of members, unless the spec names one. */
+  readonly defaultImage: string;
+  /** See `FleetPolicy`. */
+  readonly maxConcurrentUpgrades: number;
+}
+
+export class UpgradeGate {
+  readonly #options: UpgradeGateOptions;
+  readonly #memories: EnsembleMemories;
+  readonly #policy: FleetPolicy;
+  /** Each waiting ensemble reads all others. Null if an object has no valid spec. */
+  readonly #parsed = new WeakMap<KubeObject, Ensemble | null>();
+  #lastStart: Promise<unknown> = Promise.resolve();
+
+  constructor(options: UpgradeGateOptions, memories: EnsembleMemories) {
+    this.#options = options;
+    this.#memories = memories;
+    this.#policy = { image: options.defaultImage, maxConcurrent: options.maxConcurrentUpgrades };
+  }
+
+  /** Returns the record to report, and whether the cache allows a start. */
+  async judge(subject: Subject): Promise<{ record: UpgradeRecord; mayStart: boolean }> {
+    const { object, ensemble, rejection } = subject;
+    const { image: to } = this.#policy;
+    if (isBeingDeleted(object) || rejection?.allowsOnlyRepairs === true) {
+      const { upgrade } = ensemble.status ?? {};
+      const record = { defaultImage: defaultImageOf(ensemble, to), ...(upgrade && { upgrade }) };
+      return { record, mayStart: false };
+    }
+    const own = this.#entryOf(ensemble);
+    const { defaultImage, upgrade } = own;
+    const started = upgrade?.from !== undefined && !own.isPinned ? { upgrade } : {};
+    if (defaultImage === to) return { record: { defaultImage, ...started }, mayStart: false };
+    const turn = decideUpgrade(own, await this.#read(this.#options.ensembles()), this.#policy);
+    const wait = typeof turn === "string" ? ({ reason: "AwaitsTurn" } as const) : turn;
+    const shown = own.isPinned || isUnderWay(upgrade) ? started : { upgrade: { to, ...wait } };
+    return { record: { defaultImage, ...shown }, mayStart: turn === "start" };
+  }
+
+  /**
+   * Starts an upgrade if the current statuses allow it.
+   *
+   * @param write - records the start, on the condition that the object has not changed.
+   */
+  start(
+    uid: string,
+    write: (object: KubeObject, record: UpgradeRecord) => Promise<void>,
+  ): Promise<boolean> {
+    const result = this.#lastStart.then(async () => {
+      const { image: to } = this.#policy;
+      const objects = await this.#list();
+      const object = objects.find(({ metadata }) => metadata.uid === uid);
+      const fleet = await this.#read(objects);
+      const own = object && fleet.find(({ key }) => key === keyOf(object.metadata));
+      if (object === undefined || own === undefined || own.defaultImage === to) return false;
+      if (decideUpgrade(own, fleet, this.#policy) !== "start") return false;
+      await write(object, recordStart(own, to));
+      return true;
+    });
+    this.#lastStart = result.catch(() => undefined);
+    return result;
+  }
+
+  async #list(): Promise<KubeObject[]> {
+    const { client, namespaces } = this.#options;
+    if (namespaces.length === 0) return [...(await client.list(ENSEMBLE)).objects];
+    const objects: KubeObject[] = [];
+    for (const namespace of namespaces) {
+      try {
+        objects.push(...(await client.list(ENSEMBLE, { namespace })).objects);
+      } catch (error) {
+        // The operator's role is deleted with a namespace.
+        if (!(error instanceof KubeError && error.code === "FORBIDDEN")) throw error;
+      }
+    }
+    return objects;
+  }
+
+  /** Leaves out ensembles that this operator will never upgrade. */
+  async #read(objects: readonly KubeObject[]): Promise<FleetEntry[]> {
+    const fleet: FleetEntry[] = [];
+    for (const object of objects) {
+      if (isBeingDeleted(object) || (await this.#options.others.find(object)) !== null) continue;
+      const ensemble = this.#parse(object);
+      if (ensemble === null) continue;
+      const unstored = this.#memories.unstoredOf(keyOf(object.metadata), object.metadata.uid);
+      fleet.push(this.#entryOf(withUnstored({ ensemble }, { unstored }).ensemble));
+    }
+    return fleet;
+  }
+
+  #parse(object: KubeObject): Ensemble | null {
+    if (this.#parsed.has(object)) return this.#parsed.get(object) ?? null;
+    this.#parsed.set(object, null);
+    try {
+      const { ensemble, rejection } = new SpecGate().choose(object, null);
+      if (rejection?.allowsOnlyRepairs !== true) this.#parsed.set(object, ensemble);
+    } catch (error) {
+      if (!(error instanceof OperatorError)) throw error;
+    }
+    return this.#parsed.get(object) ?? null;
+  }
+
+  #entryOf(ensemble: Ensemble): FleetEntry {
+    const { metadata, spec, status } = ensemble;
+    const defaultImage = defaultImageOf(ensemble, this.#policy.image);
+    const upgrade = status?.upgrade;
+    const { image } = this.#policy;
+    const defaults = [(isUnderWay(upgrade) && upgrade.from) || defaultImage, defaultImage, image];
+    const isUnaffected = new Set(defaults.map((one) => resolveImage(spec, one))).size === 1;
+    const reasonOf = (type: ConditionType) =>
+      status?.conditions?.find((condition) => condition.type === type)?.reason;
+    const areInSync = reasonOf("Ready") === "AsWanted" || reasonOf("Ready") === "PodsDiffer";
+    const isStalled = (reasonOf("Stalled") ?? "NotStalled") !== "NotStalled";
+    return {
+      key: keyOf(metadata),
+      defaultImage,
+      upgrade,
+      isPinned: isUnaffected && (spec.version !== undefined || defaultImage !== image),
+      rest: spec.paused ? "Paused" : spec.hibernated ? "Hibernated" : null,
+      isHealthy: areInSync && reasonOf("Degraded") === "AsExpected" && !isStalled,
+      isTolerant: spec.replicas >= 3,
+      wave: spec.upgrades?.wave ?? 0,
+      opensAt: findOpening(spec, this.#options.timers.wallMs()),
+    };
+  }
+}
+
+function findOpening({ upgrades }: Ensemble["spec"], nowMs: number): string | null {
+  if (upgrades?.window === undefined) return null;
+  const { schedule, timeZone = "UTC", minutes } = upgrades.window;
+  const opensMs = new Schedule(schedule, timeZone).nextMs(nowMs - minutes * 60_000);
+  return opensMs <= nowMs ? null : new Date(opensMs).toISOString().replace(".000Z", "Z");
+}

@@ -1,0 +1,296 @@
+/**
+ * A new default image on its way through a fleet, with the real controllers.
+ * @module-tag slow
+ */
+import { expect, onTestFinished, test } from "vitest";
+import { templateOf } from "../../../src/kube/index.ts";
+import type { Json } from "../../kube/support/fake-api-server.ts";
+import { openBackupWorld } from "./support/backup-world.ts";
+import { unknownField } from "./support/invalid-specs.ts";
+import { World } from "./support/world.ts";
+
+const [OLD, NEW, FIXED] = ["ensemble:1.0.0", "ensemble:2.0.0", "ensemble:2.0.1"];
+const NEVER = { window: { schedule: "0 0 29 2 *", minutes: 1 } };
+
+const namesOf = (count: number) =>
+  Array.from({ length: count }, (_, index) => `e${"abcdefghij"[index]}`);
+
+async function openFleet(specs: Record<string, Json>) {
+  const world = await World.open();
+  onTestFinished(() => world.close());
+  const names = Object.keys(specs);
+  for (const name of names) world.apply({ tls: { enabled: false }, ...specs[name] }, name);
+  world.startOperator();
+  const all = (type: string) => names.map((name) => world.condition(type, name));
+  await world.until(() => all("Ready").every((one) => one === "True/AsWanted"));
+  const templateOfSet = (name: string) =>
+    templateOf(world.server.get("statefulsets", name)) as Json;
+  const imageOf = (name: string): string => templateOfSet(name).spec.containers[0].image;
+  const reasons = () => all("Upgraded").map((one) => one.split("/")[1] ?? "");
+  /** The ensembles whose template has an image that not all their members serve with. */
+  const rolling = () =>
+    names.filter((name) =>
+      [0, 1, 2].some((ordinal) => {
+        const pod = world.server.get("pods", `${name}-${ordinal}`);
+        return pod?.spec.containers[0].image !== imageOf(name) || pod.status.phase !== "Running";
+      }),
+    );
+  /** Lets time pass in steps of a second. */
+  const pass = async (seconds: number, look = (): unknown => undefined) => {
+    for (let second = 0; second < seconds; second += 1) {
+      await world.step();
+      world.skip(800);
+      if (look() === true) return true;
+    }
+    return false;
+  };
+  const until = async (expected: readonly string[], look = (): unknown => undefined) => {
+    await pass(1500, () => (look(), String(reasons()) === String(expected)));
+    expect(reasons()).toEqual(expected);
+  };
+  const statusOf = (name: string) => world.ensemble(name).status;
+  return { world, names, all, templateOfSet, imageOf, reasons, rolling, pass, until, statusOf };
+}
+
+const fleetOf = (count: number, spec: Json = {}) =>
+  openFleet(Object.fromEntries(namesOf(count).map((name) => [name, spec])));
+
+const times = (count: number, reason: string): string[] => Array<string>(count).fill(reason);
+
+test.each([false, true])(
+  "one goes first, then three at a time; restarts: %s",
+  async (restarts) => {
+    const { world, rolling, until, reasons } = await fleetOf(restarts ? 5 : 10);
+    world.restartsOperator = restarts;
+    await world.upgradeOperator(NEW);
+    const most = { before: 0, after: 0 };
+    await until(times(restarts ? 5 : 10, "Upgraded"), () => {
+      const time = reasons().includes("Upgraded") ? "after" : "before";
+      const started = reasons().filter((one) => one === "Upgrading");
+      most[time] = Math.max(most[time], rolling().length, started.length);
+    });
+    expect(most).toEqual({ before: 1, after: 3 });
+    expect(rolling()).toEqual([]);
+    expect(world.events("eb")).toEqual(expect.arrayContaining(["Upgrading", "Upgraded"]));
+  },
+  300_000,
+);
+
+test("a broken image fails one pod of ten ensembles, and a rollback repairs it", async () => {
+  const fleet = await fleetOf(10, { progressDeadlineSeconds: 30 });
+  const { world, names, all, templateOfSet, pass, until, statusOf } = fleet;
+  const templates = names.map(templateOfSet);
+  const uids = () => world.server.all("pods").map(({ metadata }) => metadata.uid);
+  const before = uids();
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeFailed", ...times(9, "Halted")]);
+  await world.upgradeOperator(NEW);
+  await pass(60);
+  expect(uids().filter((uid) => !before.includes(uid))).toHaveLength(1);
+  expect(names.slice(1).map(templateOfSet)).toEqual(templates.slice(1));
+  expect(all("Ready").slice(1)).toEqual(times(9, "True/AsWanted"));
+  expect(all("Stalled").slice(1)).toEqual(times(9, "False/NotStalled"));
+  expect(statusOf("ej").upgrade).toEqual({ to: NEW, reason: "Halted", waitsFor: "default/ea" });
+  expect(world.events("ea")).toContain("UpgradeFailed");
+
+  world.apply({ upgrades: NEVER }, "ea");
+  await world.upgradeOperator(OLD);
+  await until(["Upgraded", ...times(9, "")]);
+  expect(names.map(templateOfSet)).toEqual(templates);
+  expect(all("Ready")).toEqual(times(10, "True/AsWanted"));
+  expect(uids().filter((uid) => !before.includes(uid))).toHaveLength(1);
+  expect(world.events("ea").filter((one) => one === "UpgradeFailed")).toHaveLength(1);
+}, 300_000);
+
+test.each(["ImagePullBackOff", "ContainerCreating"])(
+  "a corrected image ends %s",
+  async (reason) => {
+    const { world, until, imageOf } = await fleetOf(2, { progressDeadlineSeconds: 30 });
+    world.cluster.brokenImages.set(NEW, reason);
+    await world.upgradeOperator(NEW);
+    await until(["UpgradeFailed", "Halted"]);
+    await world.upgradeOperator(FIXED);
+    await until(["Upgraded", "Upgraded"], () => expect(imageOf("eb")).not.toBe(NEW));
+    expect(imageOf("eb")).toBe(FIXED);
+  },
+);
+
+test("an image that a policy rejects halts the fleet", async () => {
+  const { world, until } = await fleetOf(2);
+  world.server.refuses = ({ path, body }) =>
+    path.includes("/statefulsets/") && JSON.stringify(body).includes(NEW)
+      ? { code: 422, reason: "Invalid", message: "unsigned image" }
+      : null;
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeFailed", "Halted"]);
+  await world.upgradeOperator(OLD);
+  await until(["Upgraded", ""]);
+});
+
+test("a halted ensemble is still edited, healed and pinned", async () => {
+  const { world, until, imageOf, statusOf, rolling } = await fleetOf(3);
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeFailed", "Halted", "Halted"]);
+  const isReady = (name: string) =>
+    world.condition("Ready", name) === "True/AsWanted" &&
+    statusOf(name).observedGeneration === world.ensemble(name).metadata.generation;
+  world.apply({ replicas: 5, config: { tickTime: 1500 }, tls: { enabled: true } }, "eb");
+  await world.until(() => isReady("eb") && statusOf("eb").tls?.stage === "Required");
+  const claim = world.server.get("persistentvolumeclaims", "data-eb-0")!;
+  world.server.patch("persistentvolumeclaims", claim, {
+    status: { ...claim.status, phase: "Lost" },
+  });
+  await world.until(() => world.server.get("persistentvolumeclaims", "data-eb-0") === undefined);
+  expect(imageOf("eb")).toBe(OLD);
+  world.apply({ version: "1.5.0" }, "ec");
+  await world.until(() => isReady("ec") && statusOf("ec").version === "1.5.0");
+  // Without the pin, it returns to the last default that it has had.
+  world.apply({ version: undefined }, "ec");
+  await world.until(() => isReady("ec") && statusOf("ec").version === "1.0.0");
+  expect(rolling()).toEqual(["ea"]);
+}, 300_000);
+
+test("unhealthy, paused, hibernated and pinned ensembles hold nobody up", async () => {
+  const first = { upgrades: { wave: -1 }, progressDeadlineSeconds: 30 };
+  const { world, until, imageOf, pass, all } = await openFleet({
+    ...{ ill: first, paused: first, asleep: first },
+    ...{ pinned: { ...first, version: "1.0.0" }, well: {} },
+  });
+  world.members("ill").stuck.add(1);
+  world.apply({ paused: true }, "paused");
+  world.apply({ hibernated: true }, "asleep");
+  await pass(100, () => all("Degraded")[0] === "True/MemberUnavailable");
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeStuck", "Paused", "Hibernated", "", "Upgraded"]);
+  expect(["paused", "asleep", "pinned"].map(imageOf)).toEqual([OLD, OLD, OLD]);
+  world.members("ill").stuck.clear();
+  world.apply({ paused: false }, "paused");
+  world.apply({ hibernated: false }, "asleep");
+  await until(["Upgraded", "Upgraded", "Upgraded", "", "Upgraded"]);
+});
+
+test("a closed window holds back later waves only, and does not stop a started upgrade", async () => {
+  const { world, until, statusOf, pass, reasons } = await openFleet({
+    ...{ closed: {}, open: {}, later: { upgrades: { wave: 1 } } },
+  });
+  const opens = new Date(Date.parse(world.now()) + 600_000);
+  // India is five and a half hours ahead, all year.
+  const there = new Date(opens.getTime() + 330 * 60_000);
+  const schedule = `${there.getUTCMinutes()} ${there.getUTCHours()} * * *`;
+  world.apply(
+    { upgrades: { window: { schedule, timeZone: "Asia/Kolkata", minutes: 1 } } },
+    "closed",
+  );
+  await world.upgradeOperator(NEW);
+  await until(["AwaitsWindow", "Upgraded", "AwaitsTurn"]);
+  expect(statusOf("closed").upgrade.notBefore).toBe(`${opens.toISOString().slice(0, 16)}:00Z`);
+  expect(statusOf("later").upgrade.waitsFor).toBe("default/closed");
+  expect(await pass(700, () => reasons()[0] === "Upgrading")).toBe(true);
+  expect(world.now() >= opens.toISOString().slice(0, 16)).toBe(true);
+  world.skip(120_000);
+  await until(["Upgraded", "Upgraded", "Upgraded"]);
+});
+
+test("a malformed window is refused, and the accepted spec still upgrades", async () => {
+  const { world, until, statusOf } = await fleetOf(2);
+  world.apply({ upgrades: { window: { schedule: "saturday", minutes: 60 } } }, "ea");
+  await world.until(() => world.condition("Stalled", "ea") === "True/SpecRefused");
+  expect(JSON.stringify(statusOf("ea"))).toContain("spec.upgrades.window.schedule is 'saturday'");
+  await world.upgradeOperator(NEW);
+  await until(["Upgraded", "Upgraded"]);
+});
+
+test("with a limit of 0, all get the image at once", async () => {
+  const { world, until, names, imageOf } = await fleetOf(4);
+  world.apply({ hibernated: true }, "ed");
+  world.maxConcurrentUpgrades = 0;
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until([...times(3, "UpgradeFailed"), "Upgrading"]);
+  expect(names.map(imageOf)).toEqual(times(4, NEW));
+});
+
+test("the limit holds while the cache shows no start", async () => {
+  const { world, pass, names, imageOf } = await fleetOf(4);
+  await world.stopOperators();
+  world.image = NEW;
+  const { controller } = world.startOperator();
+  // Each ensemble sees itself alone in the fleet.
+  const all = controller.cache.all.bind(controller.cache);
+  controller.cache.all = (type) => (type.kind === "Ensemble" ? [] : all(type));
+  await pass(20);
+  expect(names.map(imageOf)).toEqual([NEW, OLD, OLD, OLD]);
+});
+
+test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", async (isOld) => {
+  const { world, names, until, imageOf, templateOfSet } = await openFleet({
+    ...{
+      ea: {},
+      eb: {},
+      mirror: { image: { repository: "mirror" } },
+      pinned: { version: "0.4.0" },
+    },
+  });
+  const templates = names.map(templateOfSet);
+  await world.stopOperators();
+  for (const name of names) {
+    const { defaultImage: _, updatedReplicas: __, ...status } = world.ensemble(name).status;
+    world.server.patch("ensembles", world.ensemble(name), { status });
+  }
+  world.server.refuses = ({ body }) =>
+    isOld && body?.status?.defaultImage ? unknownField("status.defaultImage") : null;
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeFailed", "Halted", "Halted", ""]);
+  expect(names.slice(1).map(templateOfSet)).toEqual(templates.slice(1));
+  await world.upgradeOperator(FIXED);
+  await until(["Upgraded", "Upgraded", "Upgraded", ""]);
+  expect(names.map(imageOf)).toEqual([FIXED, FIXED, "mirror:2.0.1", "ensemble:0.4.0"]);
+});
+
+test("an ensemble that has never served takes a corrected image at once", async () => {
+  const world = await World.open();
+  onTestFinished(() => world.close());
+  world.cluster.brokenImages.set(OLD, "ImagePullBackOff");
+  world.apply({ tls: { enabled: false }, upgrades: NEVER });
+  world.startOperator();
+  await world.until(() => world.condition("Degraded") === "True/ImageUnavailable");
+  await world.upgradeOperator(NEW);
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+  expect(world.condition("Upgraded")).toBe("");
+});
+
+test.each([{}, { version: "1.0.0" }])(
+  "the archiver waits for a working image: %o",
+  async (spec) => {
+    const rig = await openBackupWorld();
+    const { world, backups, statusOf } = rig;
+    const archiver = () => backups.podOf("zk-archiver")?.spec.containers[0].image;
+    rig.want(spec);
+    world.apply({ tls: { enabled: false } }, "first");
+    rig.create("EnsembleBackupSchedule");
+    world.startOperator();
+    await rig.whenReady();
+    await rig.whenPhase("backupschedule", "zk", "Archiving");
+    await world.until(() => world.condition("Ready", "first") === "True/AsWanted");
+    world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+    await world.upgradeOperator(NEW);
+    await rig.pass(40);
+    expect([world.condition("Upgraded", "first"), archiver()]).toEqual([
+      "False/UpgradeFailed",
+      OLD,
+    ]);
+
+    const { ensembleUid } = statusOf("");
+    rig.create("EnsembleRestore", "undo", { ensembleUid });
+    await rig.whenPhase("restore", "undo", "Complete");
+    expect(statusOf("").version).toBe("1.0.0");
+
+    await world.upgradeOperator(FIXED);
+    await world.until(() => archiver() === FIXED);
+    expect(world.condition("Upgraded", "first")).toBe("True/Upgraded");
+    expect(statusOf("").version).toBe(spec.version ?? "2.0.1");
+  },
+);

@@ -1,0 +1,131 @@
+/**
+ * Simulates upgrades of a fleet. Each ensemble is a whole simulation with its own rules. Good and
+ * broken images arrive and are rolled back, while pods are evicted, ensembles are paused, and
+ * windows open and close. An image is the number of its revision, and a tick is a second.
+ */
+import { seededRandom } from "../../../src/base/index.ts";
+import { decideUpgrade, isUnderWay, recordStart } from "../../../src/operator/plan/fleet.ts";
+import type { FleetEntry, FleetPolicy } from "../../../src/operator/plan/fleet.ts";
+import { followUpgrade } from "../../../src/operator/plan/upgrade.ts";
+import { Violation } from "../violation.ts";
+import { openStage, type Stage } from "./simulation.ts";
+
+const TROUBLED_TICKS = 900;
+const SETTLE_TICKS = 3000;
+const DEADLINE_TICKS = 400;
+
+interface Member {
+  readonly stage: Stage;
+  /** The recorded status, which is only as new as the last reconcile. */
+  entry: FleetEntry;
+  startTick: number;
+}
+
+export interface FleetRequest {
+  readonly seed: number;
+  readonly decide?: typeof decideUpgrade;
+  readonly print?: (line: string) => void;
+}
+
+/** Returns how often each state was recorded. @throws Violation if a rule is broken. */
+export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) {
+  const random = seededRandom(seed);
+  const below = (count: number): number => Math.floor(random.next() * count);
+  const fleet = Array.from({ length: 4 + below(4) }, (_, index): Member => {
+    const override = { replicas: 3, observers: below(2), oldServers: 0, firstVersionTicks: 0 };
+    const entry = {
+      ...{ key: `e${index}`, defaultImage: "1", upgrade: undefined, isPinned: false, rest: null },
+      ...{ isHealthy: true, isTolerant: true, wave: below(2), opensAt: null },
+    };
+    return { stage: openStage({ seed: seed * 10 + index, override }), entry, startTick: 0 };
+  });
+  let policy: FleetPolicy = { image: "1", maxConcurrent: 1 + below(3) };
+  const [good, counts] = [["1"], {} as Record<string, number>];
+  let images = 1;
+
+  const release = (isBroken: boolean): void => {
+    policy = { ...policy, image: String((images += 1)) };
+    if (!isBroken) good.push(policy.image);
+    const defect = below(2) === 0 ? "crashLooping" : "imageUnavailable";
+    for (const { stage } of isBroken ? fleet : []) stage.kube.defects.set(images, defect);
+  };
+  const change = (member: Member, fields: Partial<FleetEntry>): void => {
+    const { kube } = member.stage;
+    member.entry = { ...member.entry, ...fields };
+    const wanted = { ...kube.spec.wanted, isPaused: member.entry.rest !== null };
+    kube.spec = { ...kube.spec, wanted, revision: Number(member.entry.defaultImage) };
+  };
+  const trouble = (tick: number): void => {
+    const member = fleet[below(fleet.length)]!;
+    if (tick === 1 || below(200) === 0) release(below(2) === 0);
+    else if (below(400) === 0) policy = { ...policy, image: good[below(good.length)]! };
+    if (below(150) === 0) change(member, { rest: below(3) === 0 ? "Paused" : null });
+    if (below(100) === 0) change(member, { opensAt: below(3) === 0 ? "later" : null });
+    // The disruption budget allows an eviction only while all members are ready.
+    if (below(60) === 0 && member.stage.look().facts.Ready.reason === "AsWanted")
+      member.stage.kube.endPod(tick, 1 + below(3));
+  };
+  const reconcile = (member: Member, tick: number): void => {
+    const { view, facts } = member.stage.look();
+    const [before, degraded] = [member.entry.upgrade, facts.Degraded.reason];
+    const now = new Date(tick * 1000).toISOString();
+    const isStalled = tick - member.startTick > DEADLINE_TICKS;
+    const upgrade = before && followUpgrade(before, { view, degraded, isStalled, now });
+    const areInSync = ["AsWanted", "PodsDiffer"].includes(facts.Ready.reason);
+    change(member, { upgrade, isHealthy: areInSync && degraded === "AsExpected" });
+    const entries = fleet.map(({ entry }) => entry);
+    if (member.entry.defaultImage !== policy.image) {
+      const turn = decide(member.entry, entries, policy);
+      if (turn === "start") {
+        checkStart(member, fleet, policy, good.includes(policy.image));
+        change(member, recordStart(member.entry, policy.image));
+        member.startTick = tick;
+      } else if (turn !== "continue") counts[turn.reason] = (counts[turn.reason] ?? 0) + 1;
+    }
+    const { reason, to } = member.entry.upgrade ?? {};
+    if (reason === undefined || (reason === before?.reason && to === before.to)) return;
+    counts[reason] = (counts[reason] ?? 0) + 1;
+    print?.(`${tick}: ${member.entry.key}: ${reason} to ${to}`);
+    if (reason === "Upgraded" && !good.includes(to!))
+      throw new Violation("a broken image is never proven", member.entry.key);
+  };
+
+  const isDone = ({ entry }: Member): boolean =>
+    entry.defaultImage === policy.image && !isUnderWay(entry.upgrade);
+  for (let tick = 1; tick <= TROUBLED_TICKS || !fleet.every(isDone); tick += 1) {
+    if (tick < TROUBLED_TICKS) trouble(tick);
+    if (tick === TROUBLED_TICKS) {
+      policy = { ...policy, image: good[below(good.length)]! };
+      for (const member of fleet) change(member, { rest: null, opensAt: null });
+    }
+    for (const member of fleet) {
+      member.stage.step();
+      if (below(3) === 0) reconcile(member, tick);
+    }
+    if (tick < TROUBLED_TICKS + SETTLE_TICKS) continue;
+    throw new Violation("a good image reaches all", JSON.stringify(fleet.map((one) => one.entry)));
+  }
+  for (const { stage } of fleet) stage.settle(() => true);
+  return counts;
+}
+
+function checkStart(own: Member, fleet: readonly Member[], policy: FleetPolicy, isGood: boolean) {
+  const { key, upgrade, opensAt, rest, wave, isHealthy } = own.entry;
+  if (isUnderWay(upgrade)) return;
+  const others = fleet.filter((one) => one !== own && one.entry.rest === null);
+  const running = others
+    .map(({ entry }) => entry)
+    .filter((one) => isUnderWay(one.upgrade) && one.upgrade.wasHealthy);
+  const hasRoom = running.length < policy.maxConcurrent;
+  const isBehind = ({ entry }: Member): boolean =>
+    entry.wave < wave && entry.isHealthy && entry.defaultImage !== policy.image;
+  const rules = {
+    "a start keeps to its window, and to a pause": opensAt === null && rest === null,
+    "the limit holds": hasRoom,
+    "a failure halts the rest": running.every((one) => one.upgrade?.reason !== "UpgradeFailed"),
+    "lower waves go first": !others.some((one) => isBehind(one) && !isUnderWay(one.entry.upgrade)),
+    "a broken image reaches one healthy ensemble at a time":
+      isGood || !isHealthy || running.length === 0,
+  };
+  for (const [rule, holds] of Object.entries(rules)) if (!holds) throw new Violation(rule, key);
+}
