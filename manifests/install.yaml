@@ -134,6 +134,41 @@ spec:
                       default: []
                   description: The image of the members.
                   default: {}
+                upgrades:
+                  type: object
+                  properties:
+                    wave:
+                      type: integer
+                      minimum: -100
+                      maximum: 100
+                      description: Ensembles of lower waves are upgraded first; 0 by default.
+                      format: int32
+                    window:
+                      type: object
+                      properties:
+                        schedule:
+                          type: string
+                          maxLength: 100
+                          minLength: 1
+                          description: Cron schedule at which the window opens, such as '0 2 * * 6'.
+                        timeZone:
+                          type: string
+                          maxLength: 64
+                          minLength: 1
+                          description: The time zone of the schedule; UTC by default.
+                        minutes:
+                          type: integer
+                          minimum: 1
+                          maximum: 10080
+                          description: How long the window stays open.
+                          format: int32
+                      required:
+                        - schedule
+                        - minutes
+                      description: When an upgrade may start. One that has started continues.
+                  description: >-
+                    When the members get a new default image of the operator. Edits of the spec
+                    never wait.
                 storage:
                   type: object
                   properties:
@@ -1683,6 +1718,57 @@ spec:
                   type: string
                   maxLength: 512
                   description: The version of Ensemble that all members run; empty while they differ.
+                defaultImage:
+                  type: string
+                  maxLength: 512
+                  description: >-
+                    The default image in effect. It differs from the operator's until an upgrade
+                    starts.
+                upgrade:
+                  type: object
+                  properties:
+                    to:
+                      type: string
+                      maxLength: 512
+                      description: The default image to upgrade to.
+                    reason:
+                      enum:
+                        - Paused
+                        - Hibernated
+                        - Halted
+                        - AwaitsWindow
+                        - AwaitsTurn
+                        - Upgrading
+                        - UpgradeFailed
+                        - UpgradeStuck
+                        - Upgraded
+                      type: string
+                      description: Its state, as in the condition Upgraded.
+                    waitsFor:
+                      type: string
+                      maxLength: 512
+                      description: The Ensemble (namespace/name) that it waits for.
+                    notBefore:
+                      type: string
+                      maxLength: 64
+                      description: When the window that it waits for opens.
+                      format: date-time
+                    from:
+                      type: string
+                      maxLength: 512
+                      description: The default image before; present once the upgrade has started.
+                    wasHealthy:
+                      type: boolean
+                      description: Whether the ensemble was healthy at the start. Only then do others wait.
+                    readyTime:
+                      type: string
+                      maxLength: 64
+                      description: Since when all members have served with the new image.
+                      format: date-time
+                  required:
+                    - to
+                    - reason
+                  description: The latest upgrade to a default image of the operator.
                 volumeSizes:
                   type: object
                   properties:
@@ -1821,8 +1907,8 @@ spec:
                         maxLength: 316
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
-                          ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, TlsInSync,
-                          Imported, Recovered.
+                          ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
+                          TlsInSync, Imported, Recovered.
                       status:
                         enum:
                           - 'True'

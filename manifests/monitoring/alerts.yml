@@ -392,6 +392,18 @@ groups:
             First step: Find the Ensemble.
               kubectl get ensembles --all-namespaces
             Runbook: ensemble runbook EnsembleStalled{{ with $labels.pod }} --pod {{ . }}{{ end }}
+      - alert: EnsembleUpgradeFailed
+        expr: max without (job, instance, pod) (ensemble_operator_condition{controller="ensemble",type="Upgraded",reason="UpgradeFailed"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The upgrade of {{ $labels.object }} has failed
+          description: |-
+            It may lack a voter. Ensembles whose upgrade has not started keep their image.
+            First step: See which Ensembles wait for it.
+              kubectl ensemble list -A
+            Runbook: ensemble runbook EnsembleUpgradeFailed{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleMajorityInOnePlace
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",reason=~"MajorityOnNode|MajorityInZone"})
         for: 15m
