@@ -10,6 +10,8 @@ import { findFault, severityOf } from "./condition-severity.ts";
 const IMAGE_STATES = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
 const CRASH_STATES = ["CrashLoopBackOff", "Error", "OOMKilled"];
 
+const ROLL_BACK = "If the new image is at fault, roll back the operator's chart";
+
 const DAY_MS = 86_400_000;
 
 /** What the members report themselves, and when they were asked. */
@@ -37,7 +39,7 @@ export function chooseNextStep(
   const [ofPod = null] = (state.pods ?? []).flatMap((pod) => adviseOnPod(pod, state) ?? []);
   const ofNode = noOperator === null && resume === null ? adviseOnLostNode(state, members) : null;
   const ofUpgrade = state.conditions.some(({ reason }) => reason === "UpgradeFailed")
-    ? `${ofPod ?? "The upgrade has failed"}\nIf the new image is at fault, roll back the operator's chart`
+    ? `${ofPod ?? "The upgrade has failed"}\n${ROLL_BACK}`
     : null;
   const urgent = adviseOnDisks(members) ?? ofNode ?? ofUpgrade ?? ofPod ?? noOperator ?? resume;
   return (

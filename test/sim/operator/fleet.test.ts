@@ -1,7 +1,7 @@
 /** Upgrades of simulated fleets. For more seeds: `npm run sim:operator -- --fleet --count 1000`. */
 import { expect, test } from "vitest";
 import { decideUpgrade, type FleetEntry } from "../../../src/operator/plan/fleet.ts";
-import { IS_FULL_SCALE, scaled } from "../../support/scale.ts";
+import { IS_FULL_SCALE, SLOW, scaled } from "../../support/scale.ts";
 import { runFleet } from "./fleet.ts";
 
 test("all seeds keep the rules of upgrades, and end with one good image", () => {
@@ -31,18 +31,14 @@ const DEFECTS: Record<string, typeof decideUpgrade> = {
     own.upgrade?.reason === "UpgradeFailed" ? "continue" : decideUpgrade(own, fleet, policy),
 };
 
-test.each(Object.entries(DEFECTS))(
-  "a planted defect breaks: %s",
-  { tags: ["slow"] },
-  (rule, decide) => {
-    const breaks = (seed: number): boolean => {
-      try {
-        runFleet({ seed, decide });
-        return false;
-      } catch (error) {
-        return String(error).includes(rule);
-      }
-    };
-    expect(Array.from({ length: 40 }, (_, index) => index + 1).some(breaks)).toBe(true);
-  },
-);
+test.each(Object.entries(DEFECTS))("a planted defect breaks: %s", SLOW, (rule, decide) => {
+  const breaks = (seed: number): boolean => {
+    try {
+      runFleet({ seed, decide });
+      return false;
+    } catch (error) {
+      return String(error).includes(rule);
+    }
+  };
+  expect(Array.from({ length: 40 }, (_, index) => index + 1).some(breaks)).toBe(true);
+});
