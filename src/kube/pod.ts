@@ -4,11 +4,19 @@ import type { KubeObject } from "./kube-object.ts";
 export interface Container {
   readonly name: string;
   readonly image?: string;
+  /** `Always` makes an init container a sidecar. */
+  readonly restartPolicy?: string;
   readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly env?: readonly { readonly name: string; readonly value?: string | undefined }[];
   readonly resources?: Partial<Record<"requests" | "limits", { readonly memory?: string }>>;
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
+  readonly securityContext?: {
+    readonly runAsUser?: number;
+    readonly runAsGroup?: number;
+    readonly privileged?: boolean;
+    readonly capabilities?: { readonly add?: readonly string[] };
+  };
   readonly startupProbe?: { readonly httpGet?: { readonly path?: string } };
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }
@@ -21,6 +29,8 @@ export interface PodSpec {
     readonly emptyDir?: object;
     readonly persistentVolumeClaim?: { readonly claimName: string };
   }[];
+  readonly dnsConfig?: object;
+  readonly hostAliases?: readonly object[];
   readonly nodeName?: string;
   readonly nodeSelector?: Readonly<Record<string, string>>;
   readonly tolerations?: readonly object[];
@@ -33,9 +43,17 @@ export interface StatusReason {
 }
 
 interface ContainerState {
-  readonly running?: object;
+  readonly running?: { readonly startedAt?: string };
   readonly waiting?: StatusReason;
   readonly terminated?: StatusReason & { readonly exitCode: number; readonly finishedAt?: string };
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly ready?: boolean;
+  readonly restartCount?: number;
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
 }
 
 export interface PodStatus extends StatusReason {
@@ -46,12 +64,8 @@ export interface PodStatus extends StatusReason {
     readonly status: string;
     readonly lastTransitionTime?: string;
   })[];
-  readonly containerStatuses?: readonly {
-    readonly name: string;
-    readonly restartCount?: number;
-    readonly state?: ContainerState;
-    readonly lastState?: ContainerState;
-  }[];
+  readonly containerStatuses?: readonly ContainerStatus[];
+  readonly initContainerStatuses?: readonly ContainerStatus[];
 }
 
 /** Returns the `spec` of a pod, or of a template of pods. */

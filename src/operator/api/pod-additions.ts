@@ -1,5 +1,5 @@
 /**
- * What a user can add to the container of a pod: variables, Secrets as files, and further volumes.
+ * What a user can add to a pod: variables, Secrets as files, further volumes, and containers.
  * No field has a default, because an older operator refuses unknown fields.
  */
 import {
@@ -7,7 +7,9 @@ import {
   required,
   expecting,
   strictObject,
+  enumOf,
   flag,
+  intRange,
   line,
   text,
   matching,
@@ -32,13 +34,16 @@ export const VOLUME_KINDS = [
 /** Each Secret of `secrets` is a directory in this one. */
 export const SECRETS_FOLDER = "/etc/ensemble-secrets";
 
+export const USER_ID_MAX = 2_147_483_647;
 const PATH_LENGTH_MAX = 1024;
 const VALUE_LENGTH_MAX = 32_768;
 
-const VOLUME_NAME = matching("The name of the volume.", 63, {
+const DNS_LABEL = {
   pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
   expected: "a name of lower-case letters, digits and '-'",
-});
+};
+
+const VOLUME_NAME = matching("The name of the volume.", 63, DNS_LABEL);
 
 const VARIABLE = strictObject("A variable, as in a container.", {
   name: required(
@@ -83,7 +88,52 @@ export const ADDITION_FIELDS = {
   volumeMounts: optionalList("Where these volumes are mounted.", MOUNT, 64),
 };
 
-export type PodAdditions = Shape<typeof ADDITION_FIELDS>;
+const PORT = strictObject("A port, as in a container.", {
+  name: matching("The name of the port.", 15, DNS_LABEL),
+  containerPort: required(intRange("The number of the port.", [1, 65_535])),
+  protocol: enumOf("The protocol. Default: TCP.", ["TCP", "UDP", "SCTP"]),
+});
+
+const WORD = line("A word.", VALUE_LENGTH_MAX);
+
+const CONTAINER = strictObject("A container, as in a pod.", {
+  name: required(matching("The name of the container.", 63, DNS_LABEL)),
+  image: required(text("Its image.", 512)),
+  imagePullPolicy: enumOf("The image pull policy.", ["Always", "IfNotPresent", "Never"]),
+  command: optionalList("Replaces the image's entrypoint.", WORD, 64),
+  args: optionalList("The arguments.", WORD, 64),
+  workingDir: text("The working directory.", PATH_LENGTH_MAX),
+  env: ADDITION_FIELDS.env,
+  envFrom: optionalList("Secrets and ConfigMaps with variables.", SOURCE, 16),
+  ports: optionalList("Ports that the member does not use.", PORT, 16),
+  resources: passThrough("Requests and limits, as in a container."),
+  volumeMounts: optionalList("Mounts of volumes, or read-only ones of data and log.", MOUNT, 64),
+  startupProbe: passThrough("For sidecars. The member starts once it has passed."),
+  livenessProbe: passThrough("For sidecars, as in a container."),
+  // Kubernetes would drop an unknown field, perhaps without a word.
+  readinessProbe: passThrough("Rejected: it would remove a serving member from its Services."),
+  lifecycle: passThrough("For sidecars, as in a container."),
+  securityContext: strictObject("All other settings are the member's, which are restricted.", {
+    runAsUser: intRange("The UID of the process.", [1, USER_ID_MAX]),
+    runAsGroup: intRange("The GID of the process.", [1, USER_ID_MAX]),
+  }),
+});
+
+/** The fields that only the pods of members can get. */
+export const CONTAINER_FIELDS = {
+  initContainers: optionalList("Containers that must complete before all others.", CONTAINER, 8),
+  sidecars: optionalList("Containers that start before the member, and outlive it.", CONTAINER, 8),
+};
+
+/** Returns the added containers, each with the path of its field below `podTemplate`. */
+export function addedContainers(additions: PodAdditions): (readonly [string, AddedContainer])[] {
+  return (["initContainers", "sidecars"] as const).flatMap((field) =>
+    (additions[field] ?? []).map((container, index) => [`${field}.${index}`, container] as const),
+  );
+}
+
+export type PodAdditions = Shape<typeof ADDITION_FIELDS & typeof CONTAINER_FIELDS>;
+export type AddedContainer = Value<typeof CONTAINER>;
 export type AddedVariable = Value<typeof VARIABLE>;
 export type AddedVolume = Value<typeof VOLUME>;
 export type AddedMount = Value<typeof MOUNT>;

@@ -3,7 +3,7 @@
  * Pods are always restricted (no root, a read-only root file system, no capabilities), so only
  * settings that cannot undo this are offered.
  */
-import { ADDITION_FIELDS } from "./pod-additions.ts";
+import { ADDITION_FIELDS, CONTAINER_FIELDS, USER_ID_MAX } from "./pod-additions.ts";
 import {
   required,
   withDefault,
@@ -29,7 +29,6 @@ import type { Affinity, Term } from "./pod-placement.ts";
 /** The longest value of a label. */
 const LABEL_LENGTH_MAX = 63;
 const ANNOTATION_LENGTH_MAX = 4096;
-const USER_ID_MAX = 2_147_483_647;
 
 const PULL_SECRET = strictObject("A Secret.", {
   name: required(objectName("Name of the pull secret.")),
@@ -110,12 +109,17 @@ const ID_FIELDS = {
   ),
 };
 
+const DNS_FIELDS = {
+  dnsConfig: passThrough("Additions to the resolver's settings, as in a pod."),
+  hostAliases: optionalList("Entries for /etc/hosts.", passThrough("An entry, as in a pod."), 64),
+};
+
 /**
  * `spec.podTemplate` of a store. Unset fields fall back to the ensemble's, so none has a default.
  */
 export const STORE_POD_SCHEMA = strictObject(
   "Settings of the pods that use the store. Labels, annotations and pull Secrets are added to " +
-    "those of the Ensemble; scheduling fields and user and group ids override the Ensemble's.",
+    "those of the Ensemble; scheduling and DNS fields, and user and group ids, override them.",
   {
     ...POD_METADATA,
     imagePullSecrets: optionalList("Secrets for pulling the image.", PULL_SECRET, 16),
@@ -124,6 +128,7 @@ export const STORE_POD_SCHEMA = strictObject(
     nodeAffinity: passThrough("Node affinity, as in a pod."),
     priorityClassName: objectName("The priority class of the pods."),
     ...ID_FIELDS,
+    ...DNS_FIELDS,
     ...ADDITION_FIELDS,
   },
 );
@@ -158,7 +163,9 @@ export const POD_TEMPLATE_SCHEMA = group("Additional fields of the members' pods
   runAsGroup: withDefault(ID_FIELDS.runAsGroup, 1000),
   fsGroup: withDefault(ID_FIELDS.fsGroup, 1000),
   userFromCluster: ID_FIELDS.userFromCluster,
+  ...DNS_FIELDS,
   ...ADDITION_FIELDS,
+  ...CONTAINER_FIELDS,
 });
 
 /** `spec.probes` */

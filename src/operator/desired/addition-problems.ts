@@ -3,7 +3,8 @@
  * replace or hide something of the operator.
  */
 import type { CommonMetadata } from "../api/pod-schema.ts";
-import { SECRETS_FOLDER, VOLUME_KINDS, type PodAdditions } from "../api/pod-additions.ts";
+import { SECRETS_FOLDER, VOLUME_KINDS, addedContainers } from "../api/pod-additions.ts";
+import type { PodAdditions } from "../api/pod-additions.ts";
 import { OWN_VOLUME_PREFIX } from "./pod.ts";
 
 /** What the operator may use in one kind of pod, now or after a change of the spec. */
@@ -48,7 +49,9 @@ function findVariableProblems({ env = [] }: PodAdditions, reserved: ReservedName
 }
 
 function findVolumeProblems(additions: PodAdditions, reserved: ReservedNames): string[] {
-  const { volumes = [], volumeMounts = [] } = additions;
+  const { volumes = [] } = additions;
+  const users = [additions, ...addedContainers(additions).map(([, container]) => container)];
+  const volumeMounts = users.flatMap((user) => user.volumeMounts ?? []);
   return volumes.flatMap((volume, index) => {
     const { name } = volume;
     if (reserved.volumes.includes(name) || name.startsWith(OWN_VOLUME_PREFIX)) {

@@ -7,7 +7,7 @@ import { VERDICT_PATH } from "../../wire/index.ts";
 import { stallSecondsOf, totalSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/ensemble.ts";
-import { ADDITION_FIELDS } from "../api/pod-additions.ts";
+import { ADDITION_FIELDS, CONTAINER_FIELDS } from "../api/pod-additions.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
 import { observerPortOf } from "../member-settings.ts";
@@ -137,7 +137,8 @@ type Inherited = EnsembleSpec["podTemplate"] & Pick<EnsembleSpec["image"], "pull
 
 /** Leaves out the additions, which only members get. */
 function formatInherited({ spec: { podTemplate, image } }: Ensemble): string {
-  const shared = Object.entries(podTemplate).filter(([field]) => !(field in ADDITION_FIELDS));
+  const additions = { ...ADDITION_FIELDS, ...CONTAINER_FIELDS };
+  const shared = Object.entries(podTemplate).filter(([field]) => !(field in additions));
   return JSON.stringify({ ...Object.fromEntries(shared), pullSecrets: image.pullSecrets });
 }
 

@@ -42,6 +42,9 @@ export const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
 /** The member's container. Webhooks may have added others. */
 export const MEMBER_CONTAINER = "ensemble";
 
+/** The init container in which Velero waits until it has written a volume's files. */
+export const FILLING_CONTAINER = "restore-wait";
+
 /**
  * Annotation with the local volumes that a pod can lose. Others stop the autoscaler from removing
  * the node.

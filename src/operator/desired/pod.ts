@@ -40,6 +40,12 @@ export function buildPod(ensemble: Ensemble, parts: PodParts): object {
   const { podTemplate, image } = ensemble.spec;
   const { priorityClassName, runtimeClassName, schedulerName, tolerations } = podTemplate;
   const { container, additions } = parts;
+  const { initContainers = [], sidecars = [] } = additions;
+  // Native sidecars outlive a leadership transfer, and let a Job complete.
+  const others = [
+    ...initContainers,
+    ...sidecars.map((sidecar) => ({ ...sidecar, restartPolicy: "Always" })),
+  ].map((one) => ({ ...one, securityContext: { ...one.securityContext, ...CONTAINER_SECURITY } }));
   const added = addedFiles(additions);
   const annotations = { ...podTemplate.annotations, ...parts.annotations };
   return {
@@ -55,7 +61,10 @@ export function buildPod(ensemble: Ensemble, parts: PodParts): object {
       runtimeClassName,
       schedulerName,
       tolerations: nonEmpty(tolerations),
+      dnsConfig: podTemplate.dnsConfig,
+      hostAliases: nonEmpty(podTemplate.hostAliases ?? []),
       ...parts.spec,
+      initContainers: nonEmpty(others),
       containers: [
         {
           ...container,

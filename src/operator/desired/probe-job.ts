@@ -1,5 +1,5 @@
 /** The Job whose pod finds out whether a node can run a member. It prints its version, and ends. */
-import type { PodAdditions } from "../api/pod-additions.ts";
+import type { AddedContainer, PodAdditions } from "../api/pod-additions.ts";
 import { REQUIRED, requiredApartOf, requiredNodesOf } from "../api/pod-placement.ts";
 import type { Placement, Selector, Term } from "../api/pod-placement.ts";
 import { MANAGED_BY, SCHEDULED_LABEL, buildChild, type Owner, type SpecObject } from "./child.ts";
@@ -7,6 +7,7 @@ import { serviceAccountName } from "./identity.ts";
 import { ZONE_LABEL } from "./placement.ts";
 import { HOST, MEMBER_CONTAINER, placement, resourcesOf, type PodOptions } from "./pod-template.ts";
 import { buildPod } from "./pod.ts";
+import { volumesOf } from "./stateful-set.ts";
 
 /** The annotation with the placement constraints that the probe tests. */
 export const QUESTION = "ensemble.dev/question";
@@ -26,7 +27,8 @@ export interface ProbeOptions extends Pick<PodOptions, "component" | "image"> {
   readonly requiredZone?: string;
   /** The members' pods that have `SCHEDULED_LABEL`. */
   readonly scheduled: readonly string[];
-  readonly additions?: PodAdditions;
+  /** For a dry run, which validates them. @default stand-ins for the added containers */
+  readonly additions?: PodAdditions | undefined;
   /** That of the members' next pods. @default that of the spec */
   readonly placement?: Placement | undefined;
 }
@@ -51,6 +53,17 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
     ({ key, effect }) => effect !== "NoExecute" && (!key || LOST_TAINTS.includes(key)),
   );
   const apartFrom = [...options.apartFrom, ...(toleratesLostNodes ? [options.pod] : [])];
+  // The scheduler counts the requests of the user's containers, but none of them runs.
+  const standIns = (command: readonly string[], added: readonly AddedContainer[] = []) =>
+    added.map(({ name: own, resources = {} }) => {
+      return {
+        name: own,
+        image: options.image,
+        imagePullPolicy: image.pullPolicy,
+        command,
+        resources,
+      };
+    });
   const template = buildPod(ensemble, {
     // No Service, budget or StatefulSet of the members selects these labels.
     labels: {
@@ -67,8 +80,14 @@ export function buildProbeJob(owner: Owner, options: ProbeOptions): SpecObject {
       ...narrow(options.placement ?? placement(ensemble, options), { ...options, apartFrom }),
     },
     container: { ...container, imagePullPolicy: image.pullPolicy, env: [], volumeMounts: [] },
-    volumes: [],
-    additions: options.additions ?? {},
+    // Added containers may mount the members' volumes.
+    volumes: Object.keys(options.additions ? volumesOf(ensemble) : {}).map((volume) => {
+      return { name: volume, emptyDir: {} };
+    }),
+    additions: options.additions ?? {
+      initContainers: standIns(["true"], podTemplate.initContainers),
+      sidecars: standIns(["sleep", "infinity"], podTemplate.sidecars),
+    },
   });
   const annotations = { [QUESTION]: options.question };
   const content = { spec: { backoffLimit: 0, ...TIMES, template } };

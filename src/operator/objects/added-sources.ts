@@ -1,8 +1,8 @@
 /** Reads the Secrets and ConfigMaps that `spec.podTemplate` names, as a kubelet would. */
 import { toUtf8 } from "../../base/index.ts";
 import { CONFIG_MAP, SECRET, type KubeObject, type ResourceType } from "../../kube/index.ts";
-import { SECRETS_FOLDER, type AddedVariable, type AddedVolume } from "../api/pod-additions.ts";
-import type { PodAdditions } from "../api/pod-additions.ts";
+import { SECRETS_FOLDER, addedContainers, type PodAdditions } from "../api/pod-additions.ts";
+import type { AddedContainer, AddedVariable, AddedVolume } from "../api/pod-additions.ts";
 import { isWithin, normalPath } from "../desired/addition-problems.ts";
 import { addedFiles } from "../desired/pod.ts";
 import type { FileFinder, MemberFile } from "../member-file-problems.ts";
@@ -14,6 +14,8 @@ interface Reference {
   readonly type: ResourceType;
   readonly name: string;
   readonly isOptional: boolean;
+  /** The added container that uses it, for messages. */
+  readonly container?: string;
   /** The entries that are used, and their paths in the volume; undefined for all. */
   readonly items: readonly { readonly key?: unknown; readonly path?: unknown }[] | undefined;
 }
@@ -41,7 +43,8 @@ export async function readAddedSources(
 ): Promise<AddedSources> {
   const { volumes, mounts } = addedFiles(podTemplate);
   const variables = (podTemplate.env ?? []).flatMap(ofVariable);
-  const references = [...volumes.flatMap(ofVolume), ...variables];
+  const others = addedContainers(podTemplate).flatMap(([, one]) => referencesOf(one));
+  const references = [...volumes.flatMap(ofVolume), ...variables, ...others];
   const versions: unknown[] = [];
   const objects = new Map<string, Entries | undefined>();
   for (const reference of references) {
@@ -78,7 +81,8 @@ export async function readAddedSources(
 
 function findMissing(reference: Reference, entries: Entries | undefined): string[] {
   if (reference.isOptional) return [];
-  const field = "spec.podTemplate";
+  const { container } = reference;
+  const field = container ? `spec.podTemplate, container ${container}` : "spec.podTemplate";
   if (entries === undefined) return [`${field}: ${titleOf(reference)} not found`];
   return (reference.items ?? [])
     .filter(({ key }) => !entries.has(String(key)))
@@ -134,6 +138,19 @@ function ofVariable({ valueFrom = {} }: AddedVariable): Reference[] {
     ...one(SECRET, fieldsOf(valueFrom["secretKeyRef"])),
     ...one(CONFIG_MAP, fieldsOf(valueFrom["configMapKeyRef"])),
   ];
+}
+
+/** Returns what an added container reads: by its variables, and by its mounts of `volumes`. */
+export function referencesOf(
+  { name, env = [], envFrom = [], volumeMounts = [] }: AddedContainer,
+  volumes: readonly AddedVolume[] = [],
+): Reference[] {
+  return [
+    ...env.flatMap(ofVariable),
+    ...envFrom.flatMap((source) => refer(SECRET, fieldsOf(source["secretRef"]))),
+    ...envFrom.flatMap((source) => refer(CONFIG_MAP, fieldsOf(source["configMapRef"]))),
+    ...volumes.filter((one) => volumeMounts.some((it) => it.name === one.name)).flatMap(ofVolume),
+  ].map((reference) => ({ ...reference, container: name }));
 }
 
 function refer(type: ResourceType, fields: Fields): Reference[] {

@@ -2,8 +2,8 @@
 import { BackupError, Schedule } from "../../backup/index.ts";
 import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
-import { findAdditionProblems, findMetadataProblems } from "../desired/addition-problems.ts";
-import { RESERVED_IN_MEMBERS } from "../desired/pod-template.ts";
+import { findPodProblems } from "../container-problems.ts";
+import { findMetadataProblems } from "../desired/addition-problems.ts";
 import { millisOf } from "../desired/quantity.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { SASL_STEP_KEYS } from "../login-settings.ts";
@@ -20,9 +20,7 @@ import { readMemberSource } from "../in-pod/member-source.ts";
  */
 export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null): string[] {
   return [
-    ...findAdditionProblems(ensemble.spec.podTemplate, RESERVED_IN_MEMBERS).map(
-      (problem) => `spec.podTemplate.${problem}`,
-    ),
+    ...findPodProblems(ensemble),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findResourceProblems(ensemble),
     ...findWindowProblems(ensemble),

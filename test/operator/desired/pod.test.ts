@@ -1,12 +1,14 @@
 /** The template of all pods, and what users add to it. */
 import { describe, expect, test } from "vitest";
 import type { PodAdditions } from "../../../src/operator/api/pod-additions.ts";
+import { findPodProblems } from "../../../src/operator/container-problems.ts";
 import { findAdditionProblems } from "../../../src/operator/desired/addition-problems.ts";
 import { RESERVED_IN_BACKUPS, buildBackupPod } from "../../../src/operator/desired/backup-pods.ts";
 import {
   RESERVED_IN_MEMBERS,
   buildPodTemplate,
 } from "../../../src/operator/desired/pod-template.ts";
+import { buildProbeJob } from "../../../src/operator/desired/probe-job.ts";
 import { ownerWith } from "./support/owner.ts";
 
 interface Pod {
@@ -134,5 +136,147 @@ test("a volume that the restricted standard forbids is refused", () => {
   const volumes = [{ name: "host", hostPath: { path: "/" } }];
   expect(() => ownerWith({ podTemplate: { volumes } })).toThrow(
     "volumes.0.hostPath: unknown field",
+  );
+});
+
+describe("Sidecars, init containers and DNS settings", () => {
+  const AGENT = { name: "agent", image: "agent:1", resources: { requests: { cpu: "50m" } } };
+  const FETCH = { name: "fetch", image: "fetch:1", resources: { requests: { memory: "1Gi" } } };
+  const CONTAINERS = { sidecars: [AGENT], initContainers: [FETCH] };
+  const DNS = {
+    dnsConfig: { searches: ["corp.example"] },
+    hostAliases: [{ ip: "192.0.2.1", hostnames: ["kdc"] }],
+  };
+  const securityContext = {
+    allowPrivilegeEscalation: false,
+    readOnlyRootFilesystem: true,
+    capabilities: { drop: ["ALL"] },
+  };
+  const probePod = (podTemplate: object, additions?: PodAdditions) => {
+    const place = { pod: "demo-2", apartFrom: [], zones: [], scheduled: [], question: "" };
+    const options = { ...place, component: "member", image: "ensemble:1", additions } as const;
+    return (buildProbeJob(ownerWith({ podTemplate }), options).spec as { template: Pod }).template;
+  };
+  const problemsOf = (podTemplate: object, config = {}) =>
+    findPodProblems(ownerWith({ podTemplate, config }).ensemble);
+
+  test("members get restricted init containers, and then native sidecars", () => {
+    const sidecars = [{ ...AGENT, securityContext: { runAsUser: 7 } }];
+    expect(memberPod({ ...CONTAINERS, sidecars }).spec).toHaveProperty("initContainers", [
+      { ...FETCH, securityContext },
+      { ...AGENT, restartPolicy: "Always", securityContext: { ...securityContext, runAsUser: 7 } },
+    ]);
+  });
+
+  test("pods without them have none of their fields", () => {
+    const empty = { sidecars: [], initContainers: [], hostAliases: [] };
+    for (const podWith of [memberPod, probePod, (given: object) => backupPod({}, given)]) {
+      expect(JSON.stringify(podWith(empty))).toBe(JSON.stringify(podWith({})));
+      expect(JSON.stringify(podWith({}))).not.toMatch(/initContainers|dnsConfig|hostAliases/u);
+    }
+  });
+
+  test("backups inherit the DNS settings unless their store has its own, and no container", () => {
+    expect(memberPod(DNS).spec).toMatchObject(DNS);
+    expect(backupPod({}, DNS).spec).toMatchObject(DNS);
+    const own = { env: [], dnsConfig: { nameservers: ["192.0.2.2"] } };
+    expect(backupPod(own, DNS).spec).toHaveProperty("dnsConfig", own.dnsConfig);
+    expect(backupPod({}, CONTAINERS)).toEqual(backupPod({}));
+  });
+
+  test("a probe has their requests, but runs none of them", () => {
+    const sidecars = [{ ...AGENT, env: [{ name: "TOKEN", value: "a" }] }];
+    const standIn = { image: "ensemble:1", imagePullPolicy: "IfNotPresent", securityContext };
+    expect(probePod({ ...CONTAINERS, sidecars }).spec).toHaveProperty("initContainers", [
+      { ...FETCH, ...standIn, command: ["true"] },
+      { ...AGENT, ...standIn, command: ["sleep", "infinity"], restartPolicy: "Always" },
+    ]);
+  });
+
+  test("a dry run has the real containers, and a data volume for them to mount", () => {
+    expect(probePod(CONTAINERS, CONTAINERS).spec).toMatchObject({
+      initContainers: [FETCH, AGENT],
+      volumes: [{ name: "data" }],
+    });
+  });
+
+  const mount = (name: string, more = {}) => ({
+    volumeMounts: [{ name, mountPath: "/a", ...more }],
+  });
+
+  test("they may read the data, and have volumes that the member does not mount", () => {
+    const sidecars = [{ ...AGENT, ...mount("data", { readOnly: true }) }];
+    const initContainers = [{ ...FETCH, ...mount("work"), ports: [{ containerPort: 9000 }] }];
+    const volumes = [{ name: "work", emptyDir: {} }];
+    expect(problemsOf({ sidecars, initContainers, volumes })).toEqual([]);
+  });
+
+  const KEYS = ": expected no use of Secret demo-own-ca, which has the operator's private keys";
+
+  test.each<[object, string]>([
+    [{ name: "ensemble" }, ".name: expected another name, because 'ensemble' is reserved"],
+    [{ name: "restore-wait" }, ".name: expected another name"],
+    [{ readinessProbe: {} }, ".readinessProbe: expected none"],
+    [{ ports: [{ containerPort: 2181 }] }, ".ports.0.containerPort: expected another"],
+    [{ ports: [{ containerPort: 8080 }] }, ".ports.0.containerPort: expected another"],
+    [{ ports: [{ containerPort: 2191 }] }, ".ports.0.containerPort: expected another"],
+    [{ ports: [{ name: "metrics", containerPort: 9000 }] }, ".ports.0.name: expected another"],
+    [mount("data"), ".volumeMounts.0.readOnly: expected true"],
+    [mount("log", { readOnly: true }), ".volumeMounts.0.name: expected data or one of volumes"],
+    [mount("config"), ".volumeMounts.0.name: expected data or one of volumes, found 'config'"],
+    [mount("member-tls", { readOnly: true }), ".volumeMounts.0.name: expected data or one of"],
+    [{ envFrom: [{ secretRef: { name: "demo-own-ca" } }] }, KEYS],
+    [{ env: [{ name: "A", valueFrom: { secretKeyRef: { name: "demo-own-ca" } } }] }, KEYS],
+  ])("%j is refused", (fields, problem) => {
+    for (const field of ["sidecars", "initContainers"]) {
+      const podTemplate = { [field]: [{ ...AGENT, ...fields }] };
+      expect(problemsOf(podTemplate, { observerMasterPort: 2191 })).toEqual([
+        expect.stringContaining(`spec.podTemplate.${field}.0${problem}`),
+      ]);
+    }
+  });
+
+  test("a name used twice, a writable log and private keys in a volume are refused", () => {
+    const volumes = [
+      { name: "a", projected: { sources: [{ secret: { name: "demo-member-tls" } }] } },
+    ];
+    const podTemplate = {
+      volumes,
+      initContainers: [{ ...AGENT, ...mount("log") }],
+      sidecars: [{ ...AGENT, ...mount("a") }],
+    };
+    const { ensemble } = ownerWith({ podTemplate, storage: { logVolume: { size: "1Gi" } } });
+    expect(findPodProblems(ensemble)).toEqual([
+      expect.stringContaining("initContainers.0.name: expected another name"),
+      expect.stringContaining("initContainers.0.volumeMounts.0.readOnly: expected true"),
+      expect.stringContaining("sidecars.0: expected no use of Secret demo-member-tls"),
+    ]);
+  });
+
+  test.each<[object, string]>([
+    [{ securityContext: { privileged: true } }, "securityContext.privileged: unknown field"],
+    [{ securityContext: { runAsUser: 0 } }, "securityContext.runAsUser: expected a whole number"],
+    [{ ports: [{ containerPort: 1, hostPort: 1 }] }, "ports.0.hostPort: unknown field"],
+    [{ volumeMounts: "data" }, "volumeMounts: expected a list"],
+    [{ envFrom: [null] }, "envFrom.0: expected an object"],
+  ])("%j is invalid", (fields, problem) => {
+    expect(() => problemsOf({ sidecars: [{ ...AGENT, ...fields }] })).toThrow(
+      `sidecars.0.${problem}`,
+    );
+  });
+
+  test.each([[null], [7], ["text"], [[null]], [{ name: {} }]])(
+    "Kubernetes gets to judge a nested %j",
+    (odd) => {
+      const env = [{ name: "A", valueFrom: { secretKeyRef: odd } }];
+      const agent = { ...AGENT, env, envFrom: [{ secretRef: odd }], resources: { requests: odd } };
+      const podTemplate = { sidecars: [agent], dnsConfig: { options: odd } };
+      expect(problemsOf(podTemplate)).toEqual([]);
+      for (const podWith of [memberPod, probePod])
+        expect(podWith(podTemplate).spec).toHaveProperty(
+          "initContainers.0.resources.requests",
+          odd,
+        );
+    },
   );
 });

@@ -9,6 +9,15 @@ describe("findUnusedFields()", () => {
     expect(findUnusedFields({ ...spec, storage })).toEqual([]);
   });
 
+  test("returns added containers and DNS settings", () => {
+    const spec = defaultSpec();
+    const added = [{ name: "agent", image: "agent:1" }];
+    const fields = { sidecars: added, initContainers: added, dnsConfig: {}, hostAliases: [{}] };
+    expect(findUnusedFields({ ...spec, podTemplate: { ...spec.podTemplate, ...fields } })).toEqual(
+      Object.keys(fields).map((field) => `spec.podTemplate.${field}`),
+    );
+  });
+
   test("returns each unsupported field that differs from its default", () => {
     const spec = defaultSpec();
     expect(

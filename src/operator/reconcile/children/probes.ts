@@ -67,7 +67,7 @@ export async function placeProbe(
 export function buildProbe(
   subject: WithPods,
   probing: Omit<Probing, "kind"> & Pick<ProbeOptions, "placement">,
-  additions: PodAdditions = {},
+  additions?: PodAdditions,
 ): Manifest {
   const { ensemble, object, defaultImage } = subject;
   const { sid, question } = probing;
