@@ -138,7 +138,10 @@ const TABLE = {
         status: "True",
         meaning: "A member's node is not ready, or is gone. The message names it.",
       },
-      MemberFailing: { status: "True", meaning: "A member keeps crashing." },
+      MemberFailing: {
+        status: "True",
+        meaning: "A member, a sidecar or an init container keeps failing.",
+      },
       MemberFault: {
         status: "True",
         meaning:

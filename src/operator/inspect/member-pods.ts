@@ -16,6 +16,7 @@ import { memberIdOf } from "../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../desired/pod-template.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { declaredPortOf } from "../reconcile/observe/client-port.ts";
+import { findFailedContainer, type FailedContainer } from "../reconcile/observe/observe-pods.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 
 export interface MemberPod {
@@ -35,6 +36,7 @@ export interface MemberPod {
   readonly state: string;
   /** Kubernetes' explanation of a state other than `Running`. */
   readonly detail: string | null;
+  readonly failedContainer: FailedContainer | null;
 }
 
 /** Returns the pods by ascending id. */
@@ -75,6 +77,7 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
     restarts: container?.restartCount ?? 0,
     state: reason,
     detail: message,
+    failedContainer: findFailedContainer(pod),
   };
 }
 

@@ -89,6 +89,12 @@ function adviseOnPod(pod: PlacedPod, { name, namespace }: ClusterState): string 
   const describe = `kubectl describe pod ${pod.name} -n ${namespace}`;
   if (pod.state === "Unschedulable")
     return `${pod.name} is unschedulable. Add capacity, or uncordon a node: ${describe}`;
+  if (pod.failedContainer !== null) {
+    const { name: container, trouble, detail } = pod.failedContainer;
+    const log = `kubectl logs ${pod.name} -n ${namespace} -c ${container}`;
+    const hint = trouble === "crashLooping" ? log : describe;
+    return `In ${pod.name}, ${detail}. Correct or remove it in spec.podTemplate. See: ${hint}`;
+  }
   if (IMAGE_STATES.includes(pod.state)) {
     const fix = `Correct spec.image or spec.version: ${describe}`;
     return `The image of ${pod.name} cannot be pulled. ${fix}`;

@@ -18,7 +18,8 @@ export function commandErrorOf(log = ""): string | null {
 
 /** Whether a pod has a node, and none of its containers has been created. */
 function isBeingCreated(pod: KubeObject | undefined): pod is KubeObject {
-  const { containerStatuses = [] } = statusOf(pod);
+  const { containerStatuses = [], initContainerStatuses = [] } = statusOf(pod);
+  if (initContainerStatuses[0]?.state?.waiting?.reason === "PodInitializing") return true;
   return containerStatuses.some(({ state }) => state?.waiting?.reason === "ContainerCreating");
 }
 

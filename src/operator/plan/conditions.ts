@@ -14,15 +14,15 @@ import type {
   ObservedMember,
 } from "./ensemble-observed.ts";
 import {
+  describeUnavailable,
   hasQuorum,
   isCommitted,
   isOutOfDate,
-  isHealthy,
   isToHibernate,
-  expectedMembers,
   nameMembers,
   recordedVoters,
   sidsOf,
+  unavailableMembers,
   unhealthyVoters,
   viewEnsemble,
   type EnsembleView,
@@ -112,10 +112,9 @@ function describeReady(view: EnsembleView): ConditionFact<"Ready"> {
   if (recorded.phase === "Importing") {
     return { reason: "Importing", message: "The ensemble is being imported" };
   }
-  const unhealthy = unhealthyMembers(view);
-  if (unhealthy.length > 0) {
-    const message = `${nameMembers(view, unhealthy)} must become synchronised`;
-    return { reason: "MembersNotReady", message };
+  const unavailable = unavailableMembers(view);
+  if (unavailable.length > 0) {
+    return { reason: "MembersNotReady", message: describeUnavailable(view, unavailable) };
   }
   if (!isMembershipAsWanted(view, committed)) {
     return {
@@ -160,7 +159,7 @@ function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact
   if (common === null && !hasQuorum(view)) {
     return { reason: "Starting", message: "The members are restarting with the restored data" };
   }
-  const unhealthy = unhealthyMembers(view);
+  const unhealthy = unavailableMembers(view);
   const isPlanned = step.progress !== "AsWanted" && step.progress !== "Waiting" && !staging;
   if (common === null && unhealthy.length > 0 && !isPlanned && !wanted.isPaused) {
     const verb = unhealthy.length === 1 ? "is" : "are";
@@ -194,11 +193,16 @@ function findBroken(view: EnsembleView): ConditionFact<"Degraded"> | null {
         // A member that is still joining has no data on its volume yet.
         (isMember(member) && (member.report?.diskProblem ?? null) !== null),
     ],
+    [
+      "MemberFailing",
+      "A sidecar or an init container is failing",
+      ({ pod }) => pod?.containerTrouble === "crashLooping",
+    ],
     ["MemberFailing", "A member keeps crashing", ({ pod }) => pod?.trouble === "crashLooping"],
     [
       "ImageUnavailable",
       "The image cannot be pulled",
-      ({ pod }) => pod?.trouble === "imageUnavailable",
+      ({ pod }) => (pod?.trouble ?? pod?.containerTrouble) === "imageUnavailable",
     ],
     ["PodUnschedulable", "A pod is unschedulable", ({ pod }) => pod?.trouble === "unschedulable"],
     [
@@ -300,12 +304,6 @@ function findUnusable({
 }: EnsembleView): (ConditionFact<"TlsInSync"> & ConditionFact<"Degraded">) | null {
   const { problems = [] } = observed.certificates ?? {};
   return problems.length === 0 ? null : { reason: "SecretUnusable", message: problems.join("; ") };
-}
-
-function unhealthyMembers(view: EnsembleView): number[] {
-  return expectedMembers(view)
-    .filter((member) => !isHealthy(view, member))
-    .map(({ sid }) => sid);
 }
 
 function isMembershipAsWanted(

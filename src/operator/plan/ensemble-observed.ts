@@ -75,11 +75,15 @@ export interface ObservedPod {
   readonly lacksClaim?: boolean;
   /** Its age while it has no node; absent if an earlier pod may have used its new claims. */
   readonly unplacedForMs?: number | undefined;
-  /** Whether Kubernetes sends clients to it. */
+  /** Whether Kubernetes sends clients to it, or would do so without `containerTrouble`. */
   readonly isReady: boolean;
   /** Restarts of its container. */
   readonly restarts: number;
   readonly trouble: PodProblem | null;
+  /** That of a sidecar or an init container. It is `trouble` too if the member cannot start. */
+  readonly containerTrouble?: PodProblem | undefined;
+  /** True if it has sidecars, and has not been ready for long. */
+  readonly isSettling?: boolean | undefined;
   /** Present if its member has refused a volume that was made for another `Ensemble`. */
   readonly copiedFrom?: CopySource | undefined;
   /** True while a backup tool writes the files of its volume. */

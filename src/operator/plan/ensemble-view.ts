@@ -64,12 +64,29 @@ export function isCaughtUp({ leader, observed }: EnsembleView, member: ObservedM
   return member === leader || (report.lag !== null && report.lag <= LAG_MAX);
 }
 
-/** Whether the others can count on a member, and clients can reach it if they should. */
+/** Whether the others can count on a member, and it is ready for clients if it should be. */
 export function isHealthy(view: EnsembleView, member: ObservedMember): boolean {
   const { leader, observed, wanted } = view;
   const isForClients = member !== leader || wanted.isLeaderServing !== false;
   const isReady = member.pod?.isReady === true || isImported(observed, member.sid);
   return isCaughtUp(view, member) && (isReady || !isForClients);
+}
+
+/** Whether a member is healthy, and no failing sidecar keeps it out of its Services. */
+export function isAvailable(view: EnsembleView, member: ObservedMember): boolean {
+  return isHealthy(view, member) && member.pod?.containerTrouble === undefined;
+}
+
+/** Returns the expected members that are not available, by ascending id. */
+export function unavailableMembers(view: EnsembleView): number[] {
+  return expectedMembers(view).flatMap((member) => (isAvailable(view, member) ? [] : member.sid));
+}
+
+/** Says what members that are not available must do. */
+export function describeUnavailable(view: EnsembleView, sids: readonly number[]): string {
+  const areHealthy = sids.every((sid) => isHealthy(view, memberOf(view.observed, sid)));
+  const goal = areHealthy ? "have running sidecars" : "become synchronised";
+  return `${nameMembers(view, sids)} must ${goal}`;
 }
 
 /** Returns the member with an id. If it was not observed, nothing is known about it. */

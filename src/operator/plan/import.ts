@@ -19,7 +19,7 @@ import {
   hasQuorum,
   isCommitted,
   isImported,
-  isHealthy,
+  isAvailable,
   memberOf,
   nameMembers,
   sidsOf,
@@ -224,9 +224,9 @@ function wantedSids({ wanted, observed }: EnsembleView): number[] {
   return sidsOf(sizes, observed.recorded.firstSid);
 }
 
-/** Returns the wanted members that do not serve or lack data. */
+/** Returns the wanted members that clients cannot use, or that lack data. */
 export function missingMembers(view: EnsembleView): number[] {
-  return wantedSids(view).filter((sid) => !isHealthy(view, memberOf(view.observed, sid)));
+  return wantedSids(view).filter((sid) => !isAvailable(view, memberOf(view.observed, sid)));
 }
 
 /** Ranks members for removal: those without a vote first, then voters, the leader last. */

@@ -4,8 +4,8 @@ import { formatHex } from "../../wire/index.ts";
 import type { EnsembleObserved, ObservedMember, PodProblem } from "./ensemble-observed.ts";
 import {
   componentOf,
+  isAvailable,
   isImported,
-  isHealthy,
   expectedMembers,
   viewEnsemble,
 } from "./ensemble-view.ts";
@@ -44,7 +44,7 @@ const DISK_PROBLEMS = {
 export function describeMembers(wanted: EnsembleWanted, observed: EnsembleObserved): MembersStatus {
   const view = viewEnsemble(wanted, observed);
   const all = expectedMembers(view).filter(({ sid }) => !isImported(observed, sid));
-  const serving = all.filter((member) => isHealthy(view, member));
+  const serving = all.filter((member) => isAvailable(view, member));
   return {
     members: all.map((member) => describeMember(view, member)),
     leaderSid: all.find(({ sid }) => sid === view.leader?.sid)?.sid ?? null,
@@ -56,7 +56,7 @@ export function describeMembers(wanted: EnsembleWanted, observed: EnsembleObserv
 
 function describeMember(view: EnsembleView, member: ObservedMember): Omit<MemberStatus, "name"> {
   const { sid, report, node } = member;
-  const isReady = isHealthy(view, member);
+  const isReady = isAvailable(view, member);
   const reason = isReady ? {} : { reason: whyNotReady(view, member) };
   const zxid = lastZxidOf(member);
   const known = {
@@ -81,7 +81,8 @@ function whyNotReady(view: EnsembleView, member: ObservedMember): string {
   if (node?.state === "lost" && isStranded(view, member)) return "NodeLost";
   if (pod === null) return "PodMissing";
   if (pod.state === "terminating") return "PodTerminating";
-  if (pod.trouble !== null) return POD_PROBLEMS[pod.trouble];
+  const trouble = pod.trouble ?? pod.containerTrouble;
+  if (trouble !== undefined) return POD_PROBLEMS[trouble];
   if (pod.state === "pending") return "PodPending";
   if (report === null) return "NoAnswer";
   if (report.diskProblem !== null) return DISK_PROBLEMS[report.diskProblem];

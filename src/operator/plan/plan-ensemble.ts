@@ -33,8 +33,8 @@ import { planChildren, planSizes } from "./children.ts";
 import { planCopy, planCopyCertificates } from "./copy.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
 import type { EnsembleObserved } from "./ensemble-observed.ts";
-import { isHealthy, expectedMembers, nameMembers, viewEnsemble } from "./ensemble-view.ts";
-import type { EnsembleView } from "./ensemble-view.ts";
+import { describeUnavailable, expectedMembers, nameMembers } from "./ensemble-view.ts";
+import { unavailableMembers, viewEnsemble, type EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { withFencesFirst } from "./fence.ts";
 import { planBootstrap, planFormation, planFormed } from "./form.ts";
@@ -255,12 +255,9 @@ function planRest(view: EnsembleView): EnsembleStep {
     const reason = "The ensemble has no quorum, and the operator cannot restore it";
     return { action: { kind: "wait" }, reason, progress: "Waiting" };
   }
-  const unhealthy = expectedMembers(view).filter((member) => !isHealthy(view, member));
-  if (unhealthy.length > 0) {
-    const reason = `${nameMembers(
-      view,
-      unhealthy.map(({ sid }) => sid),
-    )} must become synchronised`;
+  const unavailable = unavailableMembers(view);
+  if (unavailable.length > 0) {
+    const reason = describeUnavailable(view, unavailable);
     return { action: { kind: "wait" }, reason, progress: "Waiting" };
   }
   const step = planVolumes(view);

@@ -10,10 +10,9 @@ import type { EnsembleObserved } from "./ensemble-observed.ts";
 import {
   componentOf,
   isImported,
-  isHealthy,
   isToHibernate,
-  expectedMembers,
   sidsOf,
+  unavailableMembers,
   viewEnsemble,
   type EnsembleView,
 } from "./ensemble-view.ts";
@@ -61,7 +60,7 @@ export function isOverdue({ since }: Progress, now: string, deadlineSeconds: num
 function countRemaining(view: EnsembleView): number {
   const { members } = view.observed;
   if (isToHibernate(view)) return members.filter(({ pod }) => pod !== null).length;
-  const unhealthy = expectedMembers(view).filter((member) => !isHealthy(view, member));
+  const unhealthy = unavailableMembers(view);
   const short = members.filter(({ claims }) => claims.some(({ growth }) => growth !== "none"));
   const { outgrown } = view.observed.children;
   const volumes = short.length + outgrown.length;

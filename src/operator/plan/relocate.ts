@@ -209,7 +209,11 @@ function planMove(view: EnsembleView, member: ObservedMember): EnsembleStep | nu
   if ((view.observed.recorded.staging ?? null) !== null && !isVolumeTerminating(member))
     return null;
   const leaving = view.observed.members.filter(isVolumeTerminating).map((one) => one.sid);
-  const others = [...awaitedVoters(view), ...terminatingMembers(view), ...leaving];
+  // The new pod would get the sidecar that fails in another one.
+  const failing = view.observed.members.flatMap((one) =>
+    one.pod?.containerTrouble ? one.sid : [],
+  );
+  const others = [...awaitedVoters(view), ...terminatingMembers(view), ...leaving, ...failing];
   if (others.some((other) => other !== sid) || !isDataElsewhere(view, sid)) return null;
   const reason = `${nameMembers(view, [sid])} is being moved on request`;
   const keeping = isStaying(view, member) ? planKeeping(member, claim, reason) : null;

@@ -6,6 +6,9 @@
  * A pod that serves is replaced only while all others are healthy, so a bad image stops at the
  * first pod that gets it. A pod that does not serve blocks nothing and is replaced first, so a
  * stuck rolling restart continues when the spec is fixed.
+ *
+ * A member whose sidecar fails still counts for the quorum. If its pod is up to date, the rolling
+ * restart stops there. Otherwise that pod goes before those that clients can reach.
  */
 import type { DeletionReason, EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember, ObservedPod } from "./ensemble-observed.ts";
@@ -22,6 +25,9 @@ import {
   type EnsembleView,
 } from "./ensemble-view.ts";
 import { planHandOver } from "./hand-over.ts";
+
+/** How long a pod with sidecars must stay ready, as they may crash after the member's start. */
+export const SETTLING_SECONDS = 30;
 
 /** A member whose pod must be replaced. */
 interface Candidate extends ObservedMember {
@@ -79,6 +85,13 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
       `${nameMembers(view, awaited)} must be synchronised before the next pod is replaced`,
     );
   }
+  const unproven = expectedMembers(view).flatMap((member) =>
+    isUnproven(member) ? member.sid : [],
+  );
+  if (unproven.length > 0) {
+    const sidecars = `The sidecars of ${nameMembers(view, unproven).toLowerCase()}`;
+    return wait(`${sidecars} must run for ${SETTLING_SECONDS} s before the next pod is replaced`);
+  }
   if (!isVolumeSafe(view, candidate)) {
     return wait(
       `Restarting ${nameMembers(view, [candidate.sid]).toLowerCase()} would destroy its volume`,
@@ -94,6 +107,12 @@ export function planRoll(view: EnsembleView): EnsembleStep | null {
     if (handOver !== null) return handOver;
   }
   return deletePod(candidate, isOutOfDate(candidate) ? "OutOfDate" : "VolumeGrown", reason);
+}
+
+/** Whether a pod is as wanted, but has yet to show that its sidecars work. */
+function isUnproven(member: ObservedMember): boolean {
+  const { containerTrouble, isSettling = false } = member.pod ?? {};
+  return !needsRestart(member) && (containerTrouble !== undefined || isSettling);
 }
 
 function describeRestartCause(view: EnsembleView, candidate: Candidate): string {
@@ -112,10 +131,12 @@ function describeObstacle(view: EnsembleView): string | null {
   return null;
 }
 
-/** Ranks members for replacement: those that do not serve, then the others, the leader last. */
+/** Ranks members: those that do not serve, those with failing sidecars, the others, the leader. */
 function rank(view: EnsembleView, candidate: Candidate): number {
-  if (candidate.sid === view.leader?.sid) return 2;
-  return isHealthy(view, candidate) ? 1 : 0;
+  const isLeader = candidate.sid === view.leader?.sid;
+  if (candidate.pod.containerTrouble !== undefined) return isLeader ? 2 : 1;
+  if (isLeader) return 4;
+  return isHealthy(view, candidate) ? 3 : 0;
 }
 
 /**

@@ -66,6 +66,11 @@ test.each([
   [crashing("OOMKilled"), "Raise spec.resources.limits.memory"],
   [container({ waiting: { reason: "ContainerCreating" } }), "--for pod/zk-2"],
   [container({ running: {} }), "Read the log of zk-2"],
+  [
+    { initContainerStatuses: [{ name: "agent", state: { terminated: { exitCode: 3 } } }] },
+    "In zk-2, container agent exited with code 3. Correct or remove it in spec.podTemplate. " +
+      "See: kubectl logs zk-2 -n prod -c agent",
+  ],
 ])("a pod in trouble has its own step: %j", (status, step) => {
   expect(look(status)).toMatchObject({ state: "degraded", next: expect.stringContaining(step) });
 });

@@ -317,3 +317,15 @@ test("a rollback cancels the pending moves before its record is released", () =>
   expect(actionFor(3, { 2: claiming({ isKept: true }), 3: pending }).kind).toBe("releaseVolumes");
   expect(actionFor(3, { 2: back, 3: (one) => pending(lost(one)) }).kind).toBe("releaseVolumes");
 });
+
+test("a failing sidecar holds up a move, but not the replacement of a lost member", () => {
+  const failing: Change = (member) => {
+    return { ...member, pod: member.pod && { ...member.pod, containerTrouble: "crashLooping" } };
+  };
+  const moving: Change = (member) => {
+    return { ...member, claims: member.claims.map((claim) => ({ ...claim, isToMove: true })) };
+  };
+  expect(actionFor(3, { 3: moving }).kind).toBe("deleteClaim");
+  expect(actionFor(3, { 2: failing, 3: moving }).kind).toBe("wait");
+  expect(actionFor(3, { 1: failing, 2: failing, 3: lost }).kind).toBe("fencePod");
+});

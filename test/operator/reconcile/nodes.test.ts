@@ -308,3 +308,23 @@ test("a colocated voter with a zonal volume probes only its zone", async () => {
   await world.until(() => world.server.all("jobs").length > 0);
   expect(JSON.stringify(world.server.all("jobs"))).toContain('"operator":"In","values":["b"]');
 });
+
+test("a failing sidecar does not make a member on a lost node count as ready", async () => {
+  const sidecars = [{ name: "agent", image: "agent" }];
+  const { world } = await formed({ spec: { podTemplate: { sidecars } } });
+  const { containers } = world.cluster;
+  containers.crashing.add("agent");
+  await world.until(() => world.condition("Degraded") === "True/MemberFailing");
+  // The kubelets of two nodes report nothing any more.
+  const report = containers.runningStatusOf.bind(containers);
+  containers.runningStatusOf = (pod, ...rest) =>
+    pod.metadata.name === "zk-2" ? report(pod, ...rest) : {};
+  for (const index of [0, 1]) {
+    const conditions = [{ type: "Ready", status: "Unknown", lastTransitionTime: world.now() }];
+    const node = world.server.get("nodes", `node-${index}`, "")!;
+    world.server.patch("nodes", node, { status: { conditions } });
+    world.members().stop(index + 1);
+  }
+  await pass(world, 10);
+  expect(world.condition("Degraded")).toBe("True/QuorumLost");
+});

@@ -65,7 +65,9 @@ export function withNodes(
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
       const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);
-      const facts = { canBeFenced, lacksClaim, unplacedForMs };
+      // Kubernetes marks only the pod on a lost node as unready, and not the member's container.
+      const isStale = node?.state === "lost" && pod?.containerTrouble !== undefined;
+      const facts = { canBeFenced, lacksClaim, unplacedForMs, ...(isStale && { isReady: false }) };
       return { ...member, pod: pod && { ...pod, ...facts }, node };
     }),
   );

@@ -2,17 +2,19 @@
  * Converts pods, claims and StatefulSets to the planner's input. Although they come from the API
  * server, fields may be missing: a new pod has hardly any status.
  */
+import { isFuture } from "../../../base/index.ts";
 import { conditionOf, containerOf, isPodReady, podSpecOf, statusOf } from "../../../kube/index.ts";
 import type { Container, KubeObject, PodStatus } from "../../../kube/index.ts";
 import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { parseCopyReport } from "../../desired/member-orders.ts";
-import { MEMBER_CONTAINER } from "../../desired/pod-template.ts";
+import { FILLING_CONTAINER, MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
 import { HOME, MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodProblem } from "../../plan/ensemble-observed.ts";
+import { SETTLING_SECONDS } from "../../plan/roll.ts";
 import { classOf, growthOf, type GrowthContext } from "../children/volumes.ts";
 import { readMarks } from "./claim-marks.ts";
 
@@ -33,8 +35,12 @@ export function observePod(
   pod: KubeObject,
   set: KubeObject | undefined,
   revision: string | null,
+  wallMs: number,
 ): ObservedPod {
   const status = statusOf(pod);
+  const member = containerOf(status, MEMBER_CONTAINER);
+  const containerTrouble = findFailedContainer(pod, wallMs)?.trouble;
+  const hasSidecar = podSpecOf(pod).initContainers?.some((one) => one.restartPolicy === "Always");
   const isRunning = status.phase === "Running";
   return {
     uid: pod.metadata.uid,
@@ -43,15 +49,53 @@ export function observePod(
     isCurrent: labelsOf(pod.metadata)["controller-revision-hash"] === revision,
     hasCertificates: hasCertificates(pod),
     isAbandoned: isAbandoned(pod),
-    isReady: isPodReady(pod),
-    restarts: containerOf(status, MEMBER_CONTAINER)?.restartCount ?? 0,
-    trouble: problemOf(status),
+    isReady: isPodReady(pod) || (containerTrouble !== undefined && member?.ready === true),
+    restarts: member?.restartCount ?? 0,
+    trouble: problemOf(status) ?? (isRunning ? null : (containerTrouble ?? null)),
+    containerTrouble,
+    isSettling: hasSidecar && isRecent(conditionOf(status, "Ready")?.lastTransitionTime, wallMs),
     ...copySignsOf(pod, status),
   };
 }
 
-/** The init container in which Velero waits until it has written a volume's files. */
-const FILLING_CONTAINER = "restore-wait";
+/** A sidecar or an init container that fails. */
+export interface FailedContainer {
+  readonly name: string;
+  readonly trouble: "imageUnavailable" | "crashLooping";
+  /** Such as "container agent exited with code 1". It quotes no log, which may have secrets. */
+  readonly detail: string;
+}
+
+/**
+ * Returns the first sidecar or init container that fails, also if a webhook has added it.
+ *
+ * @param wallMs - lets a container count that has only just been restarted.
+ */
+export function findFailedContainer(pod: KubeObject, wallMs = Infinity): FailedContainer | null {
+  const { initContainerStatuses = [] } = isBeingDeleted(pod) ? {} : statusOf(pod);
+  for (const { name, ready, state = {}, lastState } of initContainerStatuses) {
+    const { image, restartPolicy } =
+      podSpecOf(pod).initContainers?.find((one) => one.name === name) ?? {};
+    const failure = (what: string, trouble: FailedContainer["trouble"] = "crashLooping") => {
+      return { name, trouble, detail: `container ${name} ${what}` };
+    };
+    const { reason = "", message = reason } = state.waiting ?? {};
+    if (IMAGE_REASONS.has(reason)) return failure(`cannot pull ${image}`, "imageUnavailable");
+    if (reason.endsWith("Error")) return failure(`cannot start: ${message}`);
+    const end = state.terminated ?? lastState?.terminated;
+    if (end === undefined || (end.exitCode === 0 && restartPolicy !== "Always")) continue;
+    if (ready === true && !isRecent(state.running?.startedAt, wallMs)) continue;
+    return failure(
+      end.reason === "OOMKilled" ? "was OOMKilled" : `exited with code ${end.exitCode}`,
+    );
+  }
+  return null;
+}
+
+function isRecent(time: string | undefined, wallMs: number): boolean {
+  const timeMs = Date.parse(time ?? "");
+  return wallMs - timeMs < SETTLING_SECONDS * 1000 && !isFuture(timeMs, wallMs);
+}
 
 function copySignsOf(
   pod: KubeObject,

@@ -337,7 +337,7 @@ function joinMembers({
       const own = (claimsOf.get(sid) ?? []).map((claim) => observeClaim(claim, context));
       return {
         sid,
-        pod: pod === undefined ? null : observePod(pod, liveSets[component], revision),
+        pod: pod === undefined ? null : observePod(pod, context.set, revision, growth.wallMs),
         // "data-…" comes before "log-…".
         claims: own.sort((left, right) => (left.name < right.name ? -1 : 1)),
         report: reports.get(sid) ?? null,

@@ -9,13 +9,19 @@ import { podName } from "../../desired/member-names.ts";
 import { createdMsOf } from "../../objects/cluster-reader.ts";
 import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 import { componentOf, sidsOf } from "../../plan/ensemble-view.ts";
-import { lastLogOf, memberContainerOf, wasOomKilled, whyUnscheduled } from "./observe-pods.ts";
+import { findFailedContainer, lastLogOf, memberContainerOf } from "./observe-pods.ts";
+import { wasOomKilled, whyUnscheduled } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
 
 /** The cause that keeps a pod from running. */
 export interface PodCause {
   readonly reason:
-    "PodRefused" | "PodUnschedulable" | "ImageUnavailable" | "OOMKilled" | "MemberFailing";
+    | "PodRefused"
+    | "PodUnschedulable"
+    | "ImageUnavailable"
+    | "OOMKilled"
+    | "MemberFailing"
+    | "Container";
   readonly pod: string;
   readonly detail: string;
 }
@@ -52,6 +58,8 @@ export async function findPodCauses(
           : `OOMKilled at its memory limit of ${limit}`;
       return [{ reason: "OOMKilled", pod: name, detail }];
     }
+    const failed = findFailedContainer(object, wallMs);
+    if (failed !== null) return [{ reason: "Container", pod: name, detail: failed.detail }];
     const error = pod.trouble === "crashLooping" ? commandErrorOf(lastLogOf(object)) : null;
     if (error !== null) return [{ reason: "MemberFailing", pod: name, detail: error }];
     if (pod.trouble !== "imageUnavailable") return [];
@@ -97,8 +105,11 @@ export function withCauses(
   if (isUnexplained && refused.length > 0) {
     return { reason: "PodRefused", message: `Kubernetes rejected a pod: ${quoteCauses(refused)}` };
   }
+  // A failing sidecar or init container is named beside any worse problem, too.
   const same = causes.filter(({ reason }) =>
-    reason === "OOMKilled" ? EFFECTS_OF_KILLS.has(fact.reason) : reason === fact.reason,
+    reason === "OOMKilled"
+      ? EFFECTS_OF_KILLS.has(fact.reason)
+      : reason === fact.reason || reason === "Container",
   );
   return same.length === 0 ? fact : { ...fact, message: `${fact.message} (${quoteCauses(same)})` };
 }

@@ -27,7 +27,8 @@
  * claim=lost (or pending, terminating, none), mark=theirs (or none), first=4 (the first id on
  * record on its volume), volume=short (or refused, underway, awaitsRestart, failed),
  * settings=theirs (other settings than wanted; or restart, unsaid), staged=whole (or
- * nothing, part, full, other), renewed=new (a restore on record on its volume; or none).
+ * nothing, part, full, other), renewed=new (a restore on record on its volume; or none),
+ * sidecar=failing (or new).
  */
 import assert from "node:assert";
 import {
@@ -321,6 +322,8 @@ function changeMember(before: ObservedEnsembleMember, word: string): ObservedEns
       return withPod({ isCurrent: false });
     case "unready":
       return withPod({ isReady: false });
+    case "sidecar":
+      return withPod(value === "new" ? { isSettling: true } : { containerTrouble: "crashLooping" });
     case "restarts":
       return withPod({ restarts: Number(value) });
     case "crashLooping":

@@ -29,6 +29,8 @@ const podChangeAny: fc.Arbitrary<Partial<ObservedPod>> = fc.constantFrom(
   { state: "pending", isReady: false },
   { state: "terminating", isReady: false },
   { trouble: "crashLooping", restarts: 9, isReady: false },
+  { containerTrouble: "crashLooping" },
+  { containerTrouble: "crashLooping", isCurrent: false },
   { trouble: "imageUnavailable", isCurrent: false, isReady: false },
 );
 

@@ -9,6 +9,7 @@ import { hashText } from "../../../../src/base/index.ts";
 import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { MISSPELT, isForBackups } from "./fake-backups.ts";
+import { FakeContainers } from "./fake-containers.ts";
 import type { FakeMembers } from "./fake-members.ts";
 import { loadTls } from "./fake-tls.ts";
 
@@ -67,6 +68,7 @@ export class FakeCluster {
   hasRoom = true;
   /** The node label that new volumes are tied to; null if they can follow their pods anywhere. */
   volumeTopologyKey: string | null = "kubernetes.io/hostname";
+  readonly containers = new FakeContainers();
   #addresses = 0;
   #volumes = 0;
 
@@ -302,6 +304,11 @@ export class FakeCluster {
         this.#server.patch("pods", pod, { status: { ...status, conditions } });
         return;
       }
+      const blocked = this.containers.blockedStatusOf(pod);
+      if (blocked !== null) {
+        this.#server.patch("pods", pod, { status: { ...status, ...blocked } });
+        return;
+      }
       const settings = this.#settingsOf(ensemble, pod);
       const { source, verdict } = settings;
       const needsData = settings.survivor === sid && !members.hasData(sid, settings.ensembleUid);
@@ -327,9 +334,8 @@ export class FakeCluster {
     if (this.#marks.get(pod.metadata.uid) !== mark)
       members.mount(sid, this.#settingsOf(ensemble, pod));
     this.#marks.set(pod.metadata.uid, mark);
-    const ready = members.isReady(sid) ? "True" : "False";
-    const conditions = [{ type: "Ready", status: ready }];
-    this.#server.patch("pods", pod, { status: { ...status, conditions } });
+    const running = this.containers.runningStatusOf(pod, members.isReady(sid), this.#now());
+    this.#server.patch("pods", pod, { status: { ...status, ...running } });
   }
 
   #settingsOf(ensemble: string, pod: Stored) {
