@@ -108,6 +108,7 @@ function plan(given: Case = {}) {
   return {
     move,
     blockers,
+    findings,
     variables: move?.variables.map(({ name, value }) => `${name}=${value ?? ""}`),
   };
 }
@@ -127,6 +128,58 @@ test("the Ensemble gets the settings, the storage class and the names", () => {
       podAliases: { service: "zk-hs", hosts: ["zk-0", "zk-1", "zk-2"] },
     },
   });
+});
+
+function planWith(container: object, more: object = {}, field = "containers") {
+  const zk = { name: "zk", volumeMounts: [{ name: "data", mountPath: "/data" }] };
+  const agent = { name: "agent", image: "agent:1", ...container };
+  const own = field === "containers" ? { containers: [zk, agent] } : { [field]: [agent] };
+  const { move, findings, blockers } = plan({
+    set: { template: { spec: { containers: [zk], ...own, ...more } } },
+  });
+  expect(blockers).toEqual([]);
+  const said = findings.find(({ about }) => about === "Container agent")?.message;
+  return { podTemplate: move?.spec["podTemplate"], said };
+}
+
+test.each(["containers", "initContainers"])(
+  "a sidecar in %s is kept, with its volumes",
+  (field) => {
+    const kept = { args: ["-v"], volumeMounts: [{ name: "rules", mountPath: "/rules" }] };
+    const agent = {
+      ...kept,
+      ...(field === "initContainers" && { restartPolicy: "Always" }),
+      terminationMessagePath: "/dev/termination-log",
+      readinessProbe: { tcpSocket: { port: 9000 } },
+      securityContext: { runAsUser: 1001, runAsNonRoot: true },
+    };
+    const rules = { name: "rules", configMap: { name: "rules" } };
+    const dns = { dnsConfig: { searches: ["a"] }, hostAliases: [{ ip: "192.0.2.1" }] };
+    const volumes = [rules, { name: "unused", emptyDir: {} }];
+    const { podTemplate, said } = planWith(agent, { ...dns, volumes }, field);
+    const sidecar = {
+      name: "agent",
+      image: "agent:1",
+      ...kept,
+      securityContext: { runAsUser: 1001 },
+    };
+    expect(podTemplate).toEqual({ ...dns, sidecars: [sidecar], volumes: [rules] });
+    expect(said).toContain("Members get it as a sidecar");
+  },
+);
+
+test.each<[string, object, string?]>([
+  ["it prepares the pod", {}, "initContainers"],
+  ["it shares the volume data", { volumeMounts: [{ name: "data", mountPath: "/a" }] }],
+  ["it needs privileges", { securityContext: { capabilities: { add: ["NET_ADMIN"] } } }],
+  ["runAsUser: expected a whole number from 1", { securityContext: { runAsUser: 0 } }],
+  ["members use 7000", { ports: [{ containerPort: 7000 }] }],
+  ["hostPath: unknown field", { volumeMounts: [{ name: "host", mountPath: "/a" }] }],
+])("a container is left out, and the plan says: %s", (why, container, field) => {
+  const volumes = [{ name: "host", hostPath: { path: "/" } }];
+  const { podTemplate, said } = planWith(container, { volumes }, field);
+  expect(podTemplate).toBeUndefined();
+  expect(said).toContain(why);
 });
 
 test("variables of the official image are extended, not replaced", () => {

@@ -1,12 +1,14 @@
 /** Plans the migration of a StatefulSet to an Ensemble, from a survey. */
 import { parseMembership } from "../../../admin/index.ts";
 import { assertDefined } from "../../../base/index.ts";
-import { podSpecOf, type KubeObject } from "../../../kube/index.ts";
+import type { KubeObject } from "../../../kube/index.ts";
 import { readEnsemble } from "../../api/parse-ensemble.ts";
 import { MEMBER_PORTS, memberLabels } from "../../desired/child.ts";
+import { present } from "../../desired/pod.ts";
 import { finding, type Finding } from "../finding.ts";
 import { planAdoption } from "../plan-adoption.ts";
 import { carryPolicies, carryServices } from "./carry-network.ts";
+import { carrySidecars } from "./carry-sidecars.ts";
 import {
   findConflicts,
   findHealthProblems,
@@ -58,13 +60,11 @@ export function planMigration(survey: Survey): { move: Migration | null; finding
   const line = isStandalone ? `server.${process.id ?? 1}=${address};${clientPort}` : null;
   const { setUp, variables, findings: unprepared } = prepareServers(set, leader, line);
   const old = {
-    members: survey.pods.map(({ pod }) => {
-      return {
-        name: pod.metadata.name,
-        id: null,
-        address: { host: hostOf(pod), port: clientPort },
-      };
-    }),
+    members: survey.pods.map(({ pod }) => ({
+      name: pod.metadata.name,
+      id: null,
+      address: { host: hostOf(pod), port: clientPort },
+    })),
     config: line === null ? membershipOf(process) : parseMembership(line),
     servers: pods.map(({ server, process: { settings } }) => {
       return { ...server, settings: new Map([...settings].filter(([key]) => !LOG_KEY.test(key))) };
@@ -78,8 +78,9 @@ export function planMigration(survey: Survey): { move: Migration | null; finding
   const members = memberLabels(readEnsemble(adoption.manifest, "the new Ensemble"));
   const services = carryServices(survey, clientPort);
   const { networkPolicy, policies, findings: closed } = carryPolicies(survey, clientPort, members);
+  const sidecars = carrySidecars(template.spec, process.container);
   const spec = {
-    ...carryPods(survey, leader, adoption.manifest["spec"] as Sized),
+    ...carryPods(survey, leader, adoption.manifest["spec"] as Sized, sidecars.fields),
     service: services.service,
     ...(Object.keys(networkPolicy).length > 0 && { networkPolicy }),
   };
@@ -99,7 +100,8 @@ export function planMigration(survey: Survey): { move: Migration | null; finding
     ...findRestartRisks(move, processes, isStandalone),
     ...services.findings,
     ...adoption.findings.filter((one) => !isCovered(one)),
-    describePods(leader),
+    ...sidecars.findings,
+    describePods(),
   ];
   return { move, findings };
 }
@@ -127,8 +129,13 @@ interface Sized {
   readonly storage: { readonly logVolume?: object };
 }
 
-/** Adds the storage class and the nodes of the old pods to a spec. */
-function carryPods({ set, objects }: Survey, { pod, process }: Sample, spec: Sized): object {
+/** Adds the storage class, nodes, DNS settings and sidecars of the old pods to a spec. */
+function carryPods(
+  { set, objects }: Survey,
+  { pod, process }: Sample,
+  spec: Sized,
+  sidecars: object,
+): object {
   const claimOf = (key: string): string | undefined =>
     volumeOf(pod, process, process.settings.get(key) ?? "")?.persistentVolumeClaim?.claimName;
   const classOf = (key: string): object => {
@@ -146,11 +153,8 @@ function carryPods({ set, objects }: Survey, { pod, process }: Sample, spec: Siz
     ...(hasLogVolume && { logVolume: { ...logVolume, ...classOf("dataLogDir") } }),
   };
   const { clusterDomain } = process;
-  const { nodeSelector, tolerations } = setSpec(set).template.spec;
-  const podTemplate = {
-    ...(nodeSelector && { nodeSelector }),
-    ...(tolerations && { tolerations }),
-  };
+  const { nodeSelector, tolerations, dnsConfig, hostAliases } = setSpec(set).template.spec;
+  const podTemplate = present({ nodeSelector, tolerations, dnsConfig, hostAliases, ...sidecars });
   return {
     ...spec,
     storage,
@@ -159,10 +163,8 @@ function carryPods({ set, objects }: Survey, { pod, process }: Sample, spec: Siz
   };
 }
 
-function describePods({ pod, process }: Sample): Finding {
-  const others = podSpecOf(pod).containers.filter(({ name }) => name !== process.container);
-  const sidecars = others.map(({ name }) => `, nor container ${name}`).join("");
-  const message = `Members do not inherit the old pods' labels, annotations or affinity${sidecars}`;
+function describePods(): Finding {
+  const message = "Members do not inherit the old pods' labels, annotations or affinity";
   const fix = "To change the Ensemble, edit the YAML and apply it with kubectl before --apply.";
   return finding("differs", "spec.podTemplate", message, fix);
 }
