@@ -122,6 +122,7 @@ release pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.t
 extended pods-clients "${vitest[@]}" test/cluster/connect-string.test.ts
 extended pods-failed-move "${vitest[@]}" test/cluster/failed-move.test.ts
 extended pods-webhook "${vitest[@]}" test/cluster/webhook.test.ts
+extended pods-sidecars "${vitest[@]}" test/cluster/sidecars.test.ts
 extended pods-rejected-specs "${vitest[@]}" test/cluster/rejected-specs.test.ts
 extended pods-platform "${vitest[@]}" test/cluster/{many,policies}.test.ts
 extended pods-ipv6 CLUSTER_IPV6=yes CLUSTER_DOMAIN=corp.example "${vitest[@]}" test/cluster/other-network.test.ts
@@ -225,6 +226,7 @@ usual pods-healing 12m19s
 usual pods-clients 4m12s
 usual pods-failed-move 5m07s
 usual pods-webhook 3m28s
+usual pods-sidecars 5m30s
 usual pods-rejected-specs 3m36s
 usual pods-platform 18m51s
 usual pods-ipv6 3m27s
