@@ -327,6 +327,19 @@ spec:
                       description: >-
                         Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
                         them (OpenShift).
+                    dnsConfig:
+                      description: Additions to the resolver's settings, as in a pod.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    hostAliases:
+                      type: array
+                      items:
+                        description: An entry, as in a pod.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      maxItems: 64
+                      description: Entries for /etc/hosts.
+                      x-kubernetes-list-type: atomic
                     env:
                       type: array
                       items:
@@ -447,8 +460,8 @@ spec:
                       x-kubernetes-list-type: atomic
                   description: >-
                     Settings of the pods that use the store. Labels, annotations and pull Secrets
-                    are added to those of the Ensemble; scheduling fields and user and group ids
-                    override the Ensemble's.
+                    are added to those of the Ensemble; scheduling and DNS fields, and user and
+                    group ids, override them.
                 resources:
                   description: Resources of its pods. By default they derive from the members'.
                   type: object

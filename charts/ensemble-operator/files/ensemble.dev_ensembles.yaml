@@ -425,6 +425,19 @@ spec:
                       description: >-
                         Whether to omit runAsUser, runAsGroup and fsGroup, for clusters that assign
                         them (OpenShift).
+                    dnsConfig:
+                      description: Additions to the resolver's settings, as in a pod.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    hostAliases:
+                      type: array
+                      items:
+                        description: An entry, as in a pod.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      maxItems: 64
+                      description: Entries for /etc/hosts.
+                      x-kubernetes-list-type: atomic
                     env:
                       type: array
                       items:
@@ -542,6 +555,366 @@ spec:
                         description: A mount, as in a container.
                       maxItems: 64
                       description: Where these volumes are mounted.
+                      x-kubernetes-list-type: atomic
+                    initContainers:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 63
+                            description: The name of the container.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          image:
+                            type: string
+                            maxLength: 512
+                            minLength: 1
+                            description: Its image.
+                          imagePullPolicy:
+                            enum:
+                              - Always
+                              - IfNotPresent
+                              - Never
+                            type: string
+                            description: The image pull policy.
+                          command:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 32768
+                              description: A word.
+                            maxItems: 64
+                            description: Replaces the image's entrypoint.
+                            x-kubernetes-list-type: atomic
+                          args:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 32768
+                              description: A word.
+                            maxItems: 64
+                            description: The arguments.
+                            x-kubernetes-list-type: atomic
+                          workingDir:
+                            type: string
+                            maxLength: 1024
+                            minLength: 1
+                            description: The working directory.
+                          env:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 253
+                                  description: The name of the variable.
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                value:
+                                  type: string
+                                  maxLength: 32768
+                                  description: Its value.
+                                valueFrom:
+                                  description: Where its value comes from, such as secretKeyRef.
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              required:
+                                - name
+                              description: A variable, as in a container.
+                            maxItems: 64
+                            description: Environment variables.
+                            x-kubernetes-list-type: atomic
+                          envFrom:
+                            type: array
+                            items:
+                              description: A source, as in a pod.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            maxItems: 16
+                            description: Secrets and ConfigMaps with variables.
+                            x-kubernetes-list-type: atomic
+                          ports:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 15
+                                  description: The name of the port.
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                containerPort:
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 65535
+                                  description: The number of the port.
+                                  format: int32
+                                protocol:
+                                  enum:
+                                    - TCP
+                                    - UDP
+                                    - SCTP
+                                  type: string
+                                  description: 'The protocol. Default: TCP.'
+                              required:
+                                - containerPort
+                              description: A port, as in a container.
+                            maxItems: 16
+                            description: Ports that the member does not use.
+                            x-kubernetes-list-type: atomic
+                          resources:
+                            description: Requests and limits, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          volumeMounts:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 63
+                                  description: The name of the volume.
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                mountPath:
+                                  type: string
+                                  maxLength: 1024
+                                  description: The mount path in the container.
+                                  pattern: ^(/[^/:]+)+/?$
+                                subPath:
+                                  type: string
+                                  maxLength: 1024
+                                  minLength: 1
+                                  description: The part of the volume to mount. Its files are never updated.
+                                readOnly:
+                                  type: boolean
+                                  description: Whether to mount read-only.
+                              required:
+                                - name
+                                - mountPath
+                              description: A mount, as in a container.
+                            maxItems: 64
+                            description: Mounts of volumes, or read-only ones of data and log.
+                            x-kubernetes-list-type: atomic
+                          startupProbe:
+                            description: For sidecars. The member starts once it has passed.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          livenessProbe:
+                            description: For sidecars, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          readinessProbe:
+                            description: 'Rejected: it would remove a serving member from its Services.'
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          lifecycle:
+                            description: For sidecars, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          securityContext:
+                            type: object
+                            properties:
+                              runAsUser:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: The UID of the process.
+                                format: int32
+                              runAsGroup:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: The GID of the process.
+                                format: int32
+                            description: All other settings are the member's, which are restricted.
+                        required:
+                          - name
+                          - image
+                        description: A container, as in a pod.
+                      maxItems: 8
+                      description: Containers that must complete before all others.
+                      x-kubernetes-list-type: atomic
+                    sidecars:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 63
+                            description: The name of the container.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          image:
+                            type: string
+                            maxLength: 512
+                            minLength: 1
+                            description: Its image.
+                          imagePullPolicy:
+                            enum:
+                              - Always
+                              - IfNotPresent
+                              - Never
+                            type: string
+                            description: The image pull policy.
+                          command:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 32768
+                              description: A word.
+                            maxItems: 64
+                            description: Replaces the image's entrypoint.
+                            x-kubernetes-list-type: atomic
+                          args:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 32768
+                              description: A word.
+                            maxItems: 64
+                            description: The arguments.
+                            x-kubernetes-list-type: atomic
+                          workingDir:
+                            type: string
+                            maxLength: 1024
+                            minLength: 1
+                            description: The working directory.
+                          env:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 253
+                                  description: The name of the variable.
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                value:
+                                  type: string
+                                  maxLength: 32768
+                                  description: Its value.
+                                valueFrom:
+                                  description: Where its value comes from, such as secretKeyRef.
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              required:
+                                - name
+                              description: A variable, as in a container.
+                            maxItems: 64
+                            description: Environment variables.
+                            x-kubernetes-list-type: atomic
+                          envFrom:
+                            type: array
+                            items:
+                              description: A source, as in a pod.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            maxItems: 16
+                            description: Secrets and ConfigMaps with variables.
+                            x-kubernetes-list-type: atomic
+                          ports:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 15
+                                  description: The name of the port.
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                containerPort:
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 65535
+                                  description: The number of the port.
+                                  format: int32
+                                protocol:
+                                  enum:
+                                    - TCP
+                                    - UDP
+                                    - SCTP
+                                  type: string
+                                  description: 'The protocol. Default: TCP.'
+                              required:
+                                - containerPort
+                              description: A port, as in a container.
+                            maxItems: 16
+                            description: Ports that the member does not use.
+                            x-kubernetes-list-type: atomic
+                          resources:
+                            description: Requests and limits, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          volumeMounts:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 63
+                                  description: The name of the volume.
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                mountPath:
+                                  type: string
+                                  maxLength: 1024
+                                  description: The mount path in the container.
+                                  pattern: ^(/[^/:]+)+/?$
+                                subPath:
+                                  type: string
+                                  maxLength: 1024
+                                  minLength: 1
+                                  description: The part of the volume to mount. Its files are never updated.
+                                readOnly:
+                                  type: boolean
+                                  description: Whether to mount read-only.
+                              required:
+                                - name
+                                - mountPath
+                              description: A mount, as in a container.
+                            maxItems: 64
+                            description: Mounts of volumes, or read-only ones of data and log.
+                            x-kubernetes-list-type: atomic
+                          startupProbe:
+                            description: For sidecars. The member starts once it has passed.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          livenessProbe:
+                            description: For sidecars, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          readinessProbe:
+                            description: 'Rejected: it would remove a serving member from its Services.'
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          lifecycle:
+                            description: For sidecars, as in a container.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          securityContext:
+                            type: object
+                            properties:
+                              runAsUser:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: The UID of the process.
+                                format: int32
+                              runAsGroup:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: The GID of the process.
+                                format: int32
+                            description: All other settings are the member's, which are restricted.
+                        required:
+                          - name
+                          - image
+                        description: A container, as in a pod.
+                      maxItems: 8
+                      description: Containers that start before the member, and outlive it.
                       x-kubernetes-list-type: atomic
                   description: Additional fields of the members' pods.
                   default: {}
