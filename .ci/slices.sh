@@ -30,6 +30,7 @@ release servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-vulnerabilities,lost-log,digest-mismatch,graceful-shutdown,recover,slow-learner,write-history}.test.ts
 release servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
+  test/integration/external-port.test.ts \
   test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),bursts-and-restarts,sessions,throttles,watches}.test.ts
 release servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
 release servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
@@ -56,7 +57,7 @@ release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,impo
   test/compat/{rolling-upgrade-oldest,zk-server}.test.ts
 release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
   test/compat/{default-codes,differential,exactly-once,kazoo,other-clients,quotas}.test.ts \
-  test/compat/{session-keys,shared-recipes,support}.test.ts
+  test/compat/{outside-curator,session-keys,shared-recipes,support}.test.ts
 extended compat-security "${vitest[@]}" \
   test/compat/{audit,decrypt,*kerberos,operator-certificates,*sasl,stores,*tls,tokens}.test.ts
 extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,restore*,subtree}.test.ts

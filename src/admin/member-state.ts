@@ -39,6 +39,7 @@ export const memberState = v.union([
     ensemble_id: v.nullable(word),
     disk_problem: v.nullable(v.picklist(["foreign", "incomplete", "quarantined"])),
     volume_state: v.optional(word),
+    external_port: v.optional(whole),
     disk_keys: v.optional(v.array(v.pipe(text, v.regex(/^[0-9a-f]{16}$/u)))),
     fenced: v.optional(
       v.pipe(v.array(v.pipe(text, v.check(isEnsembleId))), v.maxLength(FENCED_MAX)),

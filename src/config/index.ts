@@ -17,6 +17,7 @@ export { findStrayProperties, readLaunch, type Variables } from "./launch/read-l
 export type { ConnectionThrottleSettings, LiveSettings, SessionWeights } from "./live-settings.ts";
 export { loadAsItsServer, loadFile, type Launch } from "./load-file.ts";
 export { loadServerConfig, readTextFile } from "./load-server-config.ts";
+export { advertisedAddressOf } from "./members/advertised-addresses.ts";
 export { quorumConfigOf } from "./members/quorum-config-of.ts";
 export {
   recoveredMainFile,

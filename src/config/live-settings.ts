@@ -41,6 +41,14 @@ export interface LiveSettings {
   readonly quorumTls: QuorumTlsSettings | null;
   /** Hosts that may log in to the ports between servers with Kerberos, besides the members. */
   readonly saslGuests: readonly string[];
+  readonly advertised: AdvertisedAddresses;
+}
+
+/** The members' addresses for clients of the external port, as `HOST:PORT` with placeholders. */
+export interface AdvertisedAddresses {
+  /** For all members that are not in `byId`. */
+  readonly pattern: string | null;
+  readonly byId: ReadonlyMap<bigint, string>;
 }
 
 /** How fast sessions may be opened, from the keys `connection_throttle_…`. */

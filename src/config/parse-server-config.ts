@@ -15,6 +15,7 @@ import { warnIfUnsafe, warnIfUnreachable } from "./checks/warn-of-settings.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { SESSION_KEY_FILE_KEY } from "./keys/config-keys-encryption.ts";
 import { accountForFlags } from "./launch/account-for-flags.ts";
+import { readExternalPort } from "./members/advertised-addresses.ts";
 import { readHost, readMembership } from "./members/membership.ts";
 import { readMetricsConfig } from "./metrics-config.ts";
 import { readLiveSettings } from "./read-live-settings.ts";
@@ -97,6 +98,7 @@ export function parseServerConfig(
     readOnlyModeEnabled: membership.replicated && values.boolean("readonlymode.enabled"),
     skipAcl: values.boolean("skipACL"),
     ...readSecurePort(values),
+    externalPort: readExternalPort(values, membership.clientPort),
     tls,
     auth: readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost }),
     quorumSasl,

@@ -5,6 +5,7 @@
 import { isInSubtree, isValidPath } from "../wire/index.ts";
 import { parseFourLetterWords } from "./four-letter-words.ts";
 import type { ConnectionThrottleSettings, LiveSettings } from "./live-settings.ts";
+import { readAdvertisedAddresses } from "./members/advertised-addresses.ts";
 import { readIdentityLimits } from "./security/read-identity-limits.ts";
 import type { ConfigValues } from "./syntax/config-values.ts";
 
@@ -27,6 +28,7 @@ export function readLiveSettings(
     globalOutstandingLimit: values.integer("globalOutstandingLimit"),
     connectionThrottle: readConnectionThrottle(values),
     identityLimits: readIdentityLimits(values),
+    advertised: readAdvertisedAddresses(values),
     fourLetterWords: parseFourLetterWords(
       values.text("4lw.commands.whitelist"),
       values.boolean("readonlymode.enabled"),

@@ -122,6 +122,11 @@ export interface ServerConfig {
   readonly secureClientPort: number | null;
   /** Address to listen on for clients with TLS; null means every interface. */
   readonly secureClientPortAddress: string | null;
+  /**
+   * Port whose clients see the advertised addresses; null when there is none. In all else it is
+   * like `clientPort`, or like `secureClientPort` if that is the only one.
+   */
+  readonly externalPort: number | null;
   /** TLS settings for clients; null when no client port accepts TLS. */
   readonly tls: TlsSettings | null;
   /** Maximum number of connections that wait to be accepted; null leaves it to the system. */

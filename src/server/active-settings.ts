@@ -41,7 +41,7 @@ export class ActiveSettings {
   #newest: ServerConfig;
   #failedReloads: Streak | undefined;
   #rereadKeys: () => void = () => undefined;
-  #changed: (reloaded: Reloaded) => void = () => undefined;
+  readonly #listeners: ((reloaded: Reloaded) => void)[] = [];
 
   /** @param read - reads the configuration again, or throws a ConfigError. */
   constructor(config: ServerConfig, read: () => ServerConfig, logger: Logger, tls?: ServerTls) {
@@ -84,9 +84,9 @@ export class ActiveSettings {
     this.#rereadKeys = reread;
   }
 
-  /** Sets the listener for each reload that has found a change. */
+  /** Adds a listener for each reload that has found a change. */
   onChange(listener: (reloaded: Reloaded) => void): void {
-    this.#changed = listener;
+    this.#listeners.push(listener);
   }
 
   /**
@@ -134,7 +134,7 @@ export class ActiveSettings {
       this.#apply(name, field, next);
     }
     if (applied.length > 0 || String(awaitingRestart) !== String(this.#awaitingRestart)) {
-      this.#changed({ applied, awaitingRestart });
+      for (const listener of this.#listeners) listener({ applied, awaitingRestart });
     }
     const known = new Set(this.#newest.warnings.map(({ message }) => message));
     for (const { message } of next.warnings) if (!known.has(message)) this.#logger.warn(message);

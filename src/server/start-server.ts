@@ -7,6 +7,7 @@ import type { LookupFunction } from "node:net";
 import type { StagedRestore } from "../admin/index.ts";
 import { formatAddress, messageOf, type Clock, type Logger } from "../base/index.ts";
 import { loadServerConfig, ConfigError, type ServerConfig } from "../config/index.ts";
+import { ADVERTISED_KEY } from "../config/keys/index.ts";
 import { Storage, readServerKeys, StorageError } from "../storage/index.ts";
 import { DISPLACED_VOTE, capabilitiesOf } from "../wire/index.ts";
 import { quarantineCheck } from "./admin/disk-checks.ts";
@@ -248,6 +249,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     resolve(undefined);
   });
   followCredentials(context);
+  followAdvertised(facts, processor);
   addPortChecks(context.readiness, replica, election);
   // Avoids an unhandled rejection while the ports open. The caller gets a derived promise.
   done.catch(() => undefined);
@@ -310,6 +312,15 @@ function followCredentials({ tls, gate, sasl, view }: MemberContext): void {
   // A proposed member's id may be in use by a guest, whose acknowledgements must not count for it.
   view.onChange(sweep);
   if (sasl !== null) view.onChange(() => sasl.sweep());
+}
+
+/** A member may join before its address is advertised. Clients must then read the members again. */
+function followAdvertised({ settings }: ServerFacts, processor: RequestProcessor): void {
+  settings.onChange(({ applied }) => {
+    if (!applied.some((key) => key.includes(ADVERTISED_KEY))) return;
+    for (const client of processor.connections)
+      if (client.view) processor.reads.viewChanged(client);
+  });
 }
 
 function addPortChecks(

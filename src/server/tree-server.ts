@@ -226,6 +226,7 @@ function settingsFor({ host, port, config }: TreeServerOptions): ServerConfig {
     clientPort: plain.clientPort,
     clientPortAddress: plain.clientPortAddress,
     secureClientPort: null,
+    externalPort: null,
     clientPortUnification: hasTls,
     isClientTlsRequired: hasTls && (config.clientPort === null || config.isClientTlsRequired),
     clientWorkers: 0,

@@ -6,6 +6,7 @@ export { StoredAcls } from "./access/stored-acls.ts";
 export { isTokenSubject, isUriId } from "./access/workload-ids.ts";
 export { setLongCrc32 } from "./crc32.ts";
 export { CONFIG_PATH, DataTree } from "./data-tree.ts";
+export type { ConfigView } from "./reads/config-view.ts";
 export { DigestCheck, isDone, newestChange } from "./digest-check.ts";
 export { DIGEST_VERSION } from "./digest.ts";
 export { NamespaceLoad } from "./namespace-load.ts";

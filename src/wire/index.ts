@@ -158,7 +158,7 @@ export {
 } from "./requests.ts";
 export type { LearnerHistory, MemoryLimit, ServerExtensions } from "./server-extensions.ts";
 export { capabilitiesOf, type Capabilities } from "./capabilities.ts";
-export { parseNumberedKey, parseRole, parseServerLine } from "./server-line.ts";
+export { parseNumber, parseNumberedKey, parseRole, parseServerLine } from "./server-line.ts";
 export type { ClientAddress, PeerAddress, ServerRole, ServerSpec } from "./server-line.ts";
 export { MANY_WATCHES, SESSION_ORDERS, SessionPage, matchesFilter } from "./session-list.ts";
 export type { ListedSession, SessionOrder, SessionQuery } from "./session-list.ts";

@@ -6,6 +6,9 @@ import { fromLine, noEffect, type ConfigKey } from "./config-key.ts";
 
 const ADDED_AT_ONCE = "metrics are aggregated immediately";
 
+export const EXTERNAL_PORT_KEY = "ensemble.externalPort";
+export const ADVERTISED_KEY = "ensemble.advertisedAddress";
+
 /** Keys about client connections, sessions and requests. */
 export const CLIENT_KEYS: readonly ConfigKey[] = [
   {
@@ -46,6 +49,28 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     doc: "Enables TCP keep-alive on client connections.",
   },
   noEffect("enableEagerACLCheck", "Checks ACLs before a write is forwarded.", "not supported yet"),
+  {
+    name: EXTERNAL_PORT_KEY,
+    kind: "integer",
+    default: null,
+    min: 1,
+    max: 65535,
+    doc: "A client port for [clients behind NAT](../operate/machines.md#clients-behind-nat).",
+  },
+  {
+    name: ADVERTISED_KEY,
+    kind: "text",
+    default: null,
+    live: "advertised",
+    doc: "The `HOST:PORT` of each member for clients of that port, with `{id}` or `{name}` in it.",
+  },
+  {
+    name: `${ADVERTISED_KEY}.*`,
+    kind: "text",
+    default: null,
+    live: "advertised",
+    doc: "The advertised address of the server with this id; it overrides the pattern.",
+  },
   {
     name: "ensemble.clickhouse",
     kind: "boolean",

@@ -13,3 +13,4 @@ export {
   suggestConfigKey,
 } from "./config-keys.ts";
 export { formatProperty } from "./format-property.ts";
+export { ADVERTISED_KEY, EXTERNAL_PORT_KEY } from "./config-keys-client.ts";

@@ -117,7 +117,7 @@ function* formatConnections(facts: ServerFacts, port: PortKind): Generator<strin
   yield "\n";
 }
 
-async function formatConfiguration(facts: ServerFacts): Promise<string> {
+async function formatConfiguration(facts: ServerFacts, port: PortKind): Promise<string> {
   const { config, folders, ports, ownLine: own } = facts;
   const lines = [
     `clientPort=${ports.plainPort || -1}`,
@@ -147,7 +147,8 @@ async function formatConfiguration(facts: ServerFacts): Promise<string> {
   );
   const text = `${lines.join("\n")}\n`;
   // ZooKeeper prints the membership as it is, without a line end.
-  return facts.isInQuorum ? `${text}membership: \n${formatQuorumConfig(facts.members)}` : text;
+  const members = formatQuorumConfig(facts.membersAt(port));
+  return facts.isInQuorum ? `${text}membership: \n${members}` : text;
 }
 
 async function formatFolders({ folders }: ServerFacts): Promise<string> {

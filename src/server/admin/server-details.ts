@@ -34,7 +34,7 @@ export function formatDetails(
   const scheme = facts.tls.admin === null ? "http" : "https";
   const learners = [...(parts?.replica.peer.leader?.learners() ?? [])];
   const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, caller);
-  const members = showsMembers ? formatQuorumConfig(facts.members).split("\n") : [];
+  const members = showsMembers ? formatQuorumConfig(facts.membersAt(caller)).split("\n") : [];
   const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
   const timing = { tickTime, initLimit, syncLimit };
   const usesMajority = config.replicated && parts !== undefined && facts.members.groups.size === 0;

@@ -64,6 +64,8 @@ export interface ClientSide {
 export interface PortKind {
   /** Whether the port is `secureClientPort`. */
   readonly isSecure: boolean;
+  /** Set for `ensemble.externalPort`. */
+  readonly view?: ClientConnection["view"];
 }
 
 /** The ports on which the server listens for clients; 0 for a port that does not exist. */
@@ -169,6 +171,11 @@ export class ServerFacts {
   /** Returns the connections of `secureClientPort`, or those of the plain port. */
   connectionsAt({ isSecure }: PortKind): readonly ClientConnection[] {
     return [...this.clients.connections].filter((connection) => connection.isSecure === isSecure);
+  }
+
+  /** Returns the membership as the clients of a port see it. */
+  membersAt({ view }: PortKind): QuorumConfig {
+    return view?.members(this.members) ?? this.members;
   }
 
   get tree(): DataTree {

@@ -28,6 +28,7 @@ import { ConnectionLease } from "../sessions/connection-lease.ts";
 import { pathOfRequest } from "../traffic/traffic-paths.ts";
 import { ClickHouseRequests } from "./clickhouse-requests.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
+import type { ExternalView } from "./external-view.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
 import { PendingRequests, type PendingRequest } from "./pending-requests.ts";
@@ -60,6 +61,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    * Whether the client came through `secureClientPort`; such connections are reported separately.
    */
   readonly isSecure: boolean;
+  /** Set if the client came through `ensemble.externalPort`. */
+  readonly view: ExternalView | undefined;
   readonly connectedAtMs: number;
   sessionId = 0n;
   timeoutMs = 0;
@@ -125,6 +128,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   ) {
     this.socket = socket;
     this.isSecure = client.isSecure;
+    this.view = client.view;
     this.#gate = gate;
     this.frameBytesMax = frameBytesMax;
     this.#wait = new RequestWait(gate.limits.settings.throttledOpWaitMs);
@@ -249,7 +253,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const isUnknown = this.isLocal && reply.err === ErrorCode.sessionExpired;
     const err = isUnknown ? ErrorCode.ephemeralOnLocalSession : reply.err;
     const frame = this.replies.begin(head.xid, header.zxid, err);
-    this.replies.writeResults(reply, head.type);
+    const view = head.type === OpCode.reconfig ? this.view : undefined;
+    if (view) view.writeResult(this.replies.out, reply.toLatin1());
+    else this.replies.writeResults(reply, head.type);
     this.endReply(frame);
     this.#pending.finish(head, err);
     if (head.type === OpCode.closeSession) this.#leaveSession();
@@ -531,7 +537,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
     const frame = this.replies.begin(xid, lastZxid, ErrorCode.ok);
     writeReplyHeader(this.replies.out, { xid, zxid: result.zxid, err: result.err });
-    this.replies.out.writeRaw(Buffer.from(result.body, "latin1"));
+    if (this.view) this.view.writeResult(this.replies.out, result.body);
+    else this.replies.out.writeRaw(Buffer.from(result.body, "latin1"));
     this.endReply(frame);
   }
 

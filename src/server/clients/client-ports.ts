@@ -1,7 +1,7 @@
 /**
  * All client ports of one server: `clientPort` and `secureClientPort` of its configuration, each
- * with its own limits on connections. An admitted socket goes to a worker if one runs, and
- * otherwise stays on this thread.
+ * with its own limits on connections, and the external port, which shares those of its model. An
+ * admitted socket goes to a worker if one runs, and otherwise stays on this thread.
  */
 import type { Socket } from "node:net";
 import { assert, isLoopback } from "../../base/index.ts";
@@ -20,6 +20,7 @@ import { ClientPort } from "./client-port.ts";
 import { ConnectionCount } from "./connection-count.ts";
 import type { AcceptedClient } from "./connection-gate.ts";
 import { DescriptorReserve } from "./descriptor-reserve.ts";
+import { ExternalView } from "./external-view.ts";
 
 export interface ClientPortsOptions {
   readonly config: ServerConfig;
@@ -47,6 +48,8 @@ export class ClientPorts {
   readonly #workers: WorkerPool;
   readonly #plain: ClientPort | null;
   readonly #secure: ClientPort | null;
+  readonly #external: ClientPort | null;
+  readonly #view: ExternalView;
   #isClosed = false;
 
   constructor({ config, limitedLog, gate, added, credentials }: ClientPortsOptions) {
@@ -73,8 +76,12 @@ export class ClientPorts {
     const forWorkers = { ...handlers, plain, silenceTimeoutMs, credentials, limitedLog };
     this.#workers = new WorkerPool(config.clientWorkers, forWorkers);
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = config;
-    this.#plain = this.#port(clientPort, clientPortAddress, kindOfClientPort(config));
-    this.#secure = this.#port(secureClientPort, secureClientPortAddress, "tls");
+    const likePlain = this.#portsAt(clientPortAddress, kindOfClientPort(config));
+    const likeSecure = this.#portsAt(secureClientPortAddress, "tls");
+    this.#plain = likePlain(clientPort);
+    this.#secure = likeSecure(secureClientPort);
+    this.#external = (clientPort === null ? likeSecure : likePlain)(config.externalPort);
+    this.#view = new ExternalView(config.live);
   }
 
   /** The port in use for plain clients once listening; 0 when there is none. */
@@ -90,7 +97,7 @@ export class ClientPorts {
   /** @throws ListenError when a port cannot be opened. */
   async listen(): Promise<void> {
     await this.#workers.start();
-    for (const port of [this.#plain, this.#secure]) {
+    for (const port of [this.#plain, this.#secure, this.#external]) {
       await port?.listen();
     }
   }
@@ -111,6 +118,7 @@ export class ClientPorts {
     this.#isClosed = true;
     this.#plain?.close();
     this.#secure?.close();
+    this.#external?.close();
   }
 
   /** Ends the workers and their connections, after the output so far. */
@@ -118,12 +126,16 @@ export class ClientPorts {
     return this.#workers.stop();
   }
 
-  #port(port: number | null, address: string | null, kind: PortKind): ClientPort | null {
-    if (port === null) return null;
+  /** Returns a maker of ports that share their limits on connections. */
+  #portsAt(address: string | null, kind: PortKind): (port: number | null) => ClientPort | null {
+    const count = new ConnectionCount(this.#config.live);
+    const host = address ?? "0.0.0.0";
+    return (port) => (port === null ? null : this.#port({ host, port }, kind, count));
+  }
+
+  #port(endpoint: Endpoint, kind: PortKind, count: ConnectionCount): ClientPort {
     const { clientPortListenBacklog: backlog, clientTcpKeepAlive: tcpKeepAlive } = this.#config;
     const pauseOnConnect = this.#config.clientWorkers > 0;
-    const endpoint = { host: address ?? "0.0.0.0", port };
-    const count = new ConnectionCount(this.#config.live);
     const admit = (socket: ClientSocket): boolean => {
       if (this.#reserve.admit(socket) && this.#isWithin(count, socket)) return true;
       this.#gate.metrics.connectionsRejected += 1;
@@ -165,7 +177,8 @@ export class ClientPorts {
         const subject = certificate && subjectName(certificate);
         const uris = certificate === null ? [] : certificateUris(certificate);
         // With `client.portUnification`, clients with TLS may use the plain port, too.
-        const isSecure = this.#secure !== null && socket.localPort === this.#secure.port;
+        const isSecure =
+          this.#secure !== null && (this.#plain === null || socket.localPort === this.#secure.port);
         this.#add(socket, { subject, uris, isSecure });
       },
       refused: (remoteAddress, refusal, speaksTls) => {
@@ -178,12 +191,14 @@ export class ClientPorts {
   }
 
   #add(socket: ClientSocket, client: AcceptedClient): void {
-    const { juteMaxBufferBytes, sessionlessTimeoutMs } = this.#config;
+    const { juteMaxBufferBytes, sessionlessTimeoutMs, externalPort } = this.#config;
     if (this.#isClosed) {
       socket.destroy();
       return;
     }
-    const connection = new ClientConnection(socket, this.#gate, juteMaxBufferBytes, client);
+    const isExternal = externalPort !== null && socket.localPort === externalPort;
+    const accepted = isExternal ? { ...client, view: this.#view } : client;
+    const connection = new ClientConnection(socket, this.#gate, juteMaxBufferBytes, accepted);
     connection.frames.setIdleTimeout(sessionlessTimeoutMs, () => {
       if (connection.isOpen) return;
       this.#gate.metrics.sessionlessExpired += 1;

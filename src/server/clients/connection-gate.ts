@@ -10,6 +10,7 @@ import type { AccessAudit } from "../audit/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { Feeds } from "../feeds/index.ts";
 import type { BulkRequests } from "./bulk-requests.ts";
+import type { ExternalView } from "./external-view.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { PendingRequest, ReadRound } from "./pending-requests.ts";
 import type { RequestLimits } from "../limits/index.ts";
@@ -25,6 +26,8 @@ export interface AcceptedClient {
   readonly uris?: readonly string[];
   /** Whether it connected to `secureClientPort`. */
   readonly isSecure: boolean;
+  /** Set if it connected to `ensemble.externalPort`. */
+  readonly view?: ExternalView | undefined;
 }
 
 /** The server's services for a connection. */

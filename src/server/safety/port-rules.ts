@@ -100,9 +100,10 @@ function hasPlainClients(facts: SafetyFacts): boolean {
 }
 
 function hasOpenClientPort({ config, own }: SafetyFacts): boolean {
-  // A reconfiguration may have moved the port since the start.
-  if (own?.clientAddress !== undefined) return isReachable(own.clientAddress.host);
-  return config.clientPort !== null && isReachable(config.clientPortAddress);
+  const wasOpen = config.clientPort !== null && isReachable(config.clientPortAddress);
+  if (own?.clientAddress === undefined) return wasOpen;
+  // A reconfiguration may have moved the port since the start. The external port stays.
+  return isReachable(own.clientAddress.host) || (wasOpen && config.externalPort !== null);
 }
 
 /** True if another machine can connect to a client port without a certificate. */

@@ -17,6 +17,7 @@ import { stringBytes } from "../writes/txn-size.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { NodeTable } from "../nodes/node-table.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
+import { seenThrough, type ConfigView } from "./config-view.ts";
 import type { ReplyBudget } from "./reply-budget.ts";
 
 /** ClickHouse's features in the order of their bits, with the option that each needs, if any. */
@@ -77,6 +78,7 @@ export function keeperNodes(options: KeeperOptions): NodeTable {
 /** The parts of the server that the reads use. */
 export interface KeeperReading {
   readonly room: ReplyBudget;
+  readonly view: ConfigView | undefined;
   nodeAt(path: string): ZNode | undefined;
   /** Called with the number of nodes scanned. */
   searched(nodeCount: number): void;
@@ -160,7 +162,8 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
 function searchChildren(node: ZNode, reading: KeeperReading): ZNode[] {
   reading.room.search(node.childCount);
   reading.searched(node.childCount);
-  return node.children;
+  const { view } = reading;
+  return view ? node.children.map((child) => seenThrough(view, child)) : node.children;
 }
 
 function isListed(child: ZNode, listType: number): boolean {

@@ -18,12 +18,13 @@ import type { Acl, Id, JuteReader, SetWatches } from "../../wire/index.ts";
 import { PROTECTION_PROBE, isInSubtree, parentPath, writeMultiHeader } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
 import { isAllowed, withoutHashes } from "../access/acl.ts";
-import type { DataTree } from "../data-tree.ts";
+import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
 import type { NamespaceLoad } from "../namespace-load.ts";
 import { isCounterExhausted } from "../nodes/child-counter.ts";
 import type { NodeTable } from "../nodes/node-table.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { writeNodeStat, type ZNode } from "../nodes/znode.ts";
+import { seenThrough, type ConfigView } from "./config-view.ts";
 import { keeperNodes, serveKeeperRead, type KeeperOptions } from "./keeper-reads.ts";
 import type { ReplyRest } from "./listings.ts";
 import { ReplySizeEstimator, ReplyBudget } from "./reply-budget.ts";
@@ -35,6 +36,8 @@ export interface ReadContext {
   readonly authInfo: readonly Id[];
   /** @default false */
   readonly isClickHouse?: boolean;
+  /** @default the client sees the stored membership */
+  readonly view?: ConfigView | undefined;
   /** Receives the events of the watches that the request sets. */
   readonly watcher: Watcher;
   /**
@@ -175,6 +178,13 @@ export class ReadService {
       this.#watches.addRecursive(path, watcher);
   }
 
+  /** Fires a client's data watch on `/zookeeper/config`, because its view has changed. */
+  viewChanged(watcher: Watcher): void {
+    const node = this.#tree.getNode(CONFIG_PATH);
+    if (node === undefined || !this.#watches.remove(CONFIG_PATH, WatcherType.data, watcher)) return;
+    watcher.process(EventType.nodeDataChanged, CONFIG_PATH, MISSED_ZXID, this.#tree.aclOf(node));
+  }
+
   #mayRead(node: ZNode, perms: number, authInfo: readonly Id[]): boolean {
     if (this.#skipAcl || node.aclIndex === OPEN_ACL_INDEX) return true;
     return isAllowed(this.#tree.aclOf(node), perms, authInfo);
@@ -185,14 +195,15 @@ export class ReadService {
     return watcher === null || this.#watches.request(path, type, watcher);
   }
 
-  #nodeAt(path: PathKey): ZNode | undefined {
-    return this.#tree.table.find(path) ?? this.#keeperNodes?.find(path);
+  #nodeAt(path: PathKey, { view }: Reading): ZNode | undefined {
+    const node = this.#tree.table.find(path) ?? this.#keeperNodes?.find(path);
+    return view === undefined ? node : node && seenThrough(view, node);
   }
 
   #getData(reader: JuteReader, writer: JuteWriter, context: Reading): number {
     const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
-    const node = this.#nodeAt(path);
+    const node = this.#nodeAt(path, context);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
     if (watch && !this.#watch(path.text, WatcherType.data, context)) return ErrorCode.quotaExceeded;
@@ -205,7 +216,7 @@ export class ReadService {
   #exists(reader: JuteReader, writer: JuteWriter, context: Reading): number {
     const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
-    const node = this.#nodeAt(path);
+    const node = this.#nodeAt(path, context);
     if (node === undefined && path.text.includes("\0")) return ErrorCode.badArguments;
     if (node !== undefined && !this.#mayRead(node, Perms.read, context.authInfo)) {
       return ErrorCode.noAuth;
@@ -225,7 +236,7 @@ export class ReadService {
   ): number {
     const path = reader.readStringInto(this.#path);
     const watch = reader.readBool();
-    const node = this.#nodeAt(path);
+    const node = this.#nodeAt(path, context);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
     if (watch && !this.#watch(path.text, WatcherType.children, context))
@@ -261,7 +272,7 @@ export class ReadService {
     const isAdmin = this.#mayRead(node, Perms.admin, authInfo);
     const acl = this.#tree.aclOf(node);
     writeAcl(writer, isAdmin ? acl : withoutHashes(acl));
-    writeNodeStat(writer, node);
+    writeNodeStat(writer, context.view ? seenThrough(context.view, node) : node);
     return ErrorCode.ok;
   }
 
@@ -272,7 +283,8 @@ export class ReadService {
     const start = writer.length;
     const room = new ReplyBudget(writer, context.replyBytesMax);
     const searched = (nodeCount: number): void => context.searched?.(nodeCount);
-    const unwatched = { authInfo: context.authInfo, watcher: null, room, searched };
+    const { authInfo, view } = context;
+    const unwatched = { authInfo, view, watcher: null, room, searched };
     const isKeepers = context.isClickHouse === true && this.#keeperNodes !== null;
     try {
       for (;;) {
@@ -323,7 +335,8 @@ export class ReadService {
   #keeperRead(type: number, reader: JuteReader, writer: JuteWriter, context: Reading): number {
     const { room = new ReplyBudget(writer, context.replyBytesMax) } = context;
     return serveKeeperRead(type, reader, writer, {
-      nodeAt: (path) => this.#nodeAt(this.#path.setText(path)),
+      nodeAt: (path) => this.#nodeAt(this.#path.setText(path), context),
+      view: context.view,
       room,
       searched: (nodeCount) => context.searched?.(nodeCount),
       listed: (path, bytes) => this.#namespaces?.read(this.#path.setText(path), bytes),

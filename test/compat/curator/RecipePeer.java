@@ -44,6 +44,7 @@ public class RecipePeer {
     switch (verb) {
       case "acquire" -> { return acquire(path, words[2]); }
       case "states" -> { return states; }
+      case "servers" -> { return client.getZookeeperClient().getCurrentConnectionString(); }
       case "leads" -> {
         var latch = (LeaderLatch) held.get(path);
         return latch.hasLeadership() ? latch.getOurPath() : "no";

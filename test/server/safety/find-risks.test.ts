@@ -85,6 +85,9 @@ test("the state of a running server counts", () => {
   expect(codesOf("", { plainFiles: unread })).toBe("plain_old_files");
   const moved = parseQuorumConfig("server.1=a:1:2;a:5").servers.get(1n);
   expect(codesOf("clientPort=4\nclientPortAddress=127.0.0.1", { own: moved })).toBe(PLAIN);
+  const hidden = { own: parseQuorumConfig("server.1=a:1:2;127.0.0.1:5").servers.get(1n) };
+  expect(codesOf("clientPort=4", hidden)).toBe("");
+  expect(codesOf("clientPort=4\nensemble.externalPort=6", hidden)).toBe(PLAIN);
 });
 
 test.each([

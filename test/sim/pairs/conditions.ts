@@ -3,7 +3,6 @@
  * strikes once for each wave.
  */
 import { assert } from "../../../src/base/index.ts";
-import { clientPort } from "../servers/config-files.ts";
 import { sleep, times } from "./application.ts";
 import type { Site } from "./site.ts";
 
@@ -21,7 +20,7 @@ export const CONDITIONS = {
   healthy: () => () => undefined,
 
   /** 100 kB/s for each client, in each direction. */
-  "slow-link"({ network }) {
+  "slow-link"({ network, port: clientPort }) {
     network.bytesPerMs = (...ends) =>
       ends.some(({ port }) => port === clientPort) ? 100 : Infinity;
     return () => undefined;

@@ -34,6 +34,7 @@ export const OPTIONS = {
   clickhouse: { server: { "ensemble.clickhouse": true } },
   localSessions: { server: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true } },
   clientWorkers: { server: { "ensemble.clientWorkers": 2 } },
+  externalPort: { server: { "ensemble.externalPort": 2183 } },
 } satisfies Record<string, Settings>;
 
 /** Turns off what is on by default. */

@@ -39,6 +39,8 @@ export class Site extends Stage {
   readonly app: Application;
   readonly neighbour: Application;
   readonly on: readonly OptionName[];
+  /** The port that clients connect to. */
+  readonly port: number;
   readonly #process = this.newProcess();
 
   constructor(
@@ -48,6 +50,7 @@ export class Site extends Stage {
     super(1, optionsOf(1), print);
     this.on = on;
     const { server, client } = settingsOf(on);
+    this.port = Number(server["ensemble.externalPort"] ?? clientPort);
     // With 4 MiB, the guard allows 1 MiB of data.
     const limitMiB = condition === "full-memory" ? 4 : 8192;
     const lines = formatZooCfg({ "ensemble.memoryLimitInMb": limitMiB, ...server });
@@ -58,8 +61,8 @@ export class Site extends Stage {
     }
     this.network.acceptsLast = true;
     this.network.latencyMs = (...ends) =>
-      ends.some(({ port }) => port === clientPort) ? CLIENT_LATENCY_MS : 0;
-    const addresses = [1, 2, 0].map((index) => `${this.servers[index]!.host}:${clientPort}`).join();
+      ends.some(({ port }) => port === this.port) ? CLIENT_LATENCY_MS : 0;
+    const addresses = [1, 2, 0].map((index) => `${this.servers[index]!.host}:${this.port}`).join();
     const timers = { ...systemTimers, ...this.#process.clock };
     this.app = new Application(addresses, { ...client, timers, logger: this.loggerOf(0n) });
     this.neighbour = new Application(addresses, { ...client, timers });

@@ -40,6 +40,7 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       volume_state: peer.volumeState,
       restraint: peer.restraint?.rule ?? null,
       fenced: peer.fenced,
+      external_port: facts.config.externalPort ?? undefined,
       settings,
       tls: summariseTls(facts),
       ...logins,

@@ -1,0 +1,50 @@
+/** The settings for clients that cannot reach the members' own addresses, such as behind NAT. */
+import { isWildcard, parsePort } from "../../base/index.ts";
+import { parseNumber, type ClientAddress, type ServerSpec } from "../../wire/index.ts";
+import type { AdvertisedAddresses } from "../live-settings.ts";
+import type { ConfigValues } from "../syntax/config-values.ts";
+import { ADVERTISED_KEY, EXTERNAL_PORT_KEY } from "../keys/index.ts";
+
+const ADDRESS = /^(?:\[(?<v6>[\da-f:.]+)\]|(?<name>[\w.-]+)):(?<port>\d+)$/iu;
+const EXPECTED = "HOST:PORT, such as zk{id}.example.com:2181; only {id} and {name} are replaced";
+
+/** Returns the address at which external clients reach a member; undefined if it has none. */
+export function advertisedAddressOf(
+  { pattern, byId }: AdvertisedAddresses,
+  { sid, addresses }: ServerSpec,
+): ClientAddress | undefined {
+  const [name = ""] = addresses[0]?.host.split(".") ?? [];
+  return expand(byId.get(sid) ?? pattern ?? "", sid, name);
+}
+
+function expand(pattern: string, sid: bigint, name: string): ClientAddress | undefined {
+  const text = pattern.replaceAll("{id}", String(sid)).replaceAll("{name}", name);
+  const parts = ADDRESS.exec(text)?.groups ?? {};
+  const [host, port] = [parts["v6"] ?? parts["name"], parsePort(parts["port"] ?? "")];
+  return host === undefined || port === null || isWildcard(host) ? undefined : { host, port };
+}
+
+/** @throws ConfigError */
+export function readAdvertisedAddresses(values: ConfigValues): AdvertisedAddresses {
+  const check = (key: string, text: string, sid: bigint): string => {
+    if (expand(text, sid, "name") === undefined) throw values.error(key, EXPECTED);
+    if (values.has(EXTERNAL_PORT_KEY)) return text;
+    throw values.error(key, `${EXTERNAL_PORT_KEY} to be set as well`);
+  };
+  const own = values.family(`${ADVERTISED_KEY}.*`).map(({ key, value }) => {
+    const sid = parseNumber(key.split(`${ADVERTISED_KEY}.`)[1] ?? "");
+    if (sid === undefined) throw values.error(key, "a server id at the end of the key");
+    return [sid, check(key, value, sid)] as const;
+  });
+  const pattern = values.text(ADVERTISED_KEY);
+  return { pattern: pattern && check(ADVERTISED_KEY, pattern, 1n), byId: new Map(own) };
+}
+
+/** @throws ConfigError */
+export function readExternalPort(values: ConfigValues, clientPort: number | null): number | null {
+  const port = values.integerOrNull(EXTERNAL_PORT_KEY);
+  if (port === null) return null;
+  const others = [clientPort, values.integerOrNull("secureClientPort")];
+  if (!others.includes(port) && others.some((other) => other !== null)) return port;
+  throw values.error(EXTERNAL_PORT_KEY, "a further port besides clientPort or secureClientPort");
+}
