@@ -121,6 +121,7 @@ extended pods-members "${vitest[@]}" test/cluster/{memory,volumes}.test.ts
 extended pods-lost-nodes "${vitest[@]}" test/cluster/lost-nodes.test.ts
 release pods-healing "${vitest[@]}" test/cluster/{healing,moving-volumes}.test.ts
 extended pods-clients "${vitest[@]}" test/cluster/connect-string.test.ts
+extended pods-outside "${vitest[@]}" test/cluster/outside.test.ts
 extended pods-failed-move "${vitest[@]}" test/cluster/failed-move.test.ts
 extended pods-webhook "${vitest[@]}" test/cluster/webhook.test.ts
 extended pods-sidecars "${vitest[@]}" test/cluster/sidecars.test.ts

@@ -8,7 +8,7 @@ import { installClickHouse } from "../compat/support/chdb.ts";
 import { installClickHouseServer } from "../compat/support/clickhouse-server.ts";
 import { compileGitOps } from "../compat/support/gitops.ts";
 import { installKazoo, installKerberosKazoo } from "../compat/support/kazoo.ts";
-import { compileGo, otherClients } from "../compat/support/other-clients.ts";
+import { compileGo, installCurator, otherClients } from "../compat/support/other-clients.ts";
 import { installS3Server } from "../compat/support/s3-server.ts";
 import { installSaslCClient } from "../compat/support/sasl-c-client.ts";
 import { installSecurityExtras } from "../compat/support/zookeeper-security-tests.ts";
@@ -54,6 +54,7 @@ const NEEDS: [RegExp, ...Install[]][] = [
   [/^kubernetes-api/u, controlPlane("api")],
   [/^kubernetes-/u, ...minors.map((minor) => controlPlane(minor, { CLUSTER_KUBERNETES: minor }))],
   [/^pods-cert-manager/u, installCertManager],
+  [/^pods-outside/u, () => installCurator("curator/RecipePeer.java")],
   [/^pods-release/u, installKrew],
   [/^systems-clickhouse/u, installReplicas, installS3Server],
   [/^systems-kafka/u, SYSTEMS.kafka],

@@ -56,12 +56,26 @@ const CLIENT_PORT =
   "The Service port; can be changed at any time. Members keep listening on 2181, or on the " +
   "port that they were created with.";
 
+const LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
+
 function dnsLabel(description: string) {
   return matching(description, LABEL_LENGTH_MAX, {
-    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
+    pattern: `^${LABEL}$`,
     expected: "a name of lower-case letters, digits and '-'",
   });
 }
+
+// One wildcard in the certificate covers all members. Clients refuse one such as *.com.
+const ADVERTISED_HOST = matching(
+  "The DNS name of each member's Service, such as {pod}.zk.example.com. Clients of these " +
+    "Services discover these names instead of the internal ones. {pod} is the pod's name, also " +
+    "in the annotations. Setting or removing it restarts the members.",
+  NAME_LENGTH_MAX,
+  {
+    pattern: `^([a-z0-9][-a-z0-9]*)?[{]pod[}]([-a-z0-9]*[a-z0-9])?([.]${LABEL}){2,}$`,
+    expected: "a DNS name of three or more labels, with {pod} in the first",
+  },
+);
 
 const ALIASES = keyedList(
   "Additional Services for the members, such as those of replaced servers. Created after any " +
@@ -117,9 +131,14 @@ export const SERVICE_SCHEMA = group("How clients reach the members.", {
         enumOf("The type of these Services.", ["NodePort", "LoadBalancer"]),
         "LoadBalancer",
       ),
+      advertisedHost: ADVERTISED_HOST,
       ...LOAD_BALANCER_FIELDS,
     },
     LOAD_BALANCER_RULES,
+  ),
+  ipFamilyPolicy: enumOf(
+    "The IP family policy of all Services except that of podAliases. Default: SingleStack.",
+    ["SingleStack", "PreferDualStack", "RequireDualStack"],
   ),
   aliases: ALIASES,
   podAliases: POD_ALIASES,

@@ -4,6 +4,7 @@
  * with a password. The members' own validation is not part of this file.
  */
 import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
+import { ADVERTISED_KEY, EXTERNAL_PORT_KEY } from "../../config/keys/index.ts";
 import { JAAS_KEY, KEY_FILE_KEY, SASL_STEP_KEYS, requiredSchemesOf } from "../login-settings.ts";
 import { isYes } from "../member-settings.ts";
 
@@ -20,6 +21,7 @@ const OPERATOR_KEYS: readonly string[] = [
   "db.autocreate",
   "dynamicConfigFile",
   "ensemble.bootstrap",
+  EXTERNAL_PORT_KEY,
   "ensemble.id",
   "ensemble.joiners",
   "ensemble.operatorDigest",
@@ -28,7 +30,7 @@ const OPERATOR_KEYS: readonly string[] = [
   "quorumListenOnAllIPs",
   "standaloneEnabled",
 ];
-const OPERATOR_KEY_PREFIXES: readonly string[] = ["server.", "group.", "weight."];
+const OPERATOR_KEY_PREFIXES: readonly string[] = ["server.", "group.", "weight.", ADVERTISED_KEY];
 
 type Config = Readonly<Record<string, string>>;
 

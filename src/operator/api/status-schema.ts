@@ -150,6 +150,12 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
       "Service if the certificate lacks the members' names.",
     2 ** 16,
   ),
+  externalConnectString: line(
+    "The connection string for clients outside the cluster, from " +
+      "spec.service.external.advertisedHost. Absent until all members can serve them, which " +
+      "takes version 0.6.0.",
+    2 ** 16,
+  ),
   replicas: int32("Voting members that exist."),
   readyReplicas: int32("Voting members that are ready."),
   updatedReplicas: int32("Voting members that are ready, and run with the accepted spec."),

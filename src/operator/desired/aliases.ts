@@ -4,7 +4,7 @@
  * that starts again is found neither by the other old servers nor by clients.
  */
 import { buildChild, memberLabels, type KubeObject, type Owner, type SpecObject } from "./child.ts";
-import { port } from "./services.ts";
+import { familyFields, port } from "./services.ts";
 
 /** Annotation of a Service: the name of the ensemble that may take it over. */
 export const SUCCESSOR = "ensemble.dev/successor";
@@ -45,7 +45,7 @@ export function buildAliases(owner: Owner): SpecObject[] {
   const services = aliases.map(({ name, port: number, clusterIP }) => {
     const ports = [port("client", number)];
     const address = clusterIP === undefined ? {} : { clusterIP };
-    const spec = { ...address, selector: memberLabels(ensemble), ports };
+    const spec = { ...address, selector: memberLabels(ensemble), ports, ...familyFields(owner) };
     return buildChild(owner, { ...kind, name, content: { spec } });
   });
   if (podAliases === undefined) return services;

@@ -19,7 +19,8 @@ import {
   withoutLiveSettings,
 } from "../member-settings.ts";
 import { MEMBER_PORTS, buildChild, type KubeObject, type Owner } from "./child.ts";
-import { memberHost, serverLine, wantedIds, type MemberRole } from "./member-names.ts";
+import { NOT_EXTERNAL, externalSettings, type ExternalState } from "./external.ts";
+import { memberHost, presentIds, serverLine, type MemberRole } from "./member-names.ts";
 import { formatRecoveryOrder, formatStagingOrder, formatSwitchOrder } from "./member-orders.ts";
 import type { RecoveryOrder, StagingOrder } from "./member-orders.ts";
 import { DATA_FOLDER, LOG_FOLDER } from "./pod-template.ts";
@@ -46,8 +47,10 @@ export interface MemberSettings {
 export function renderMemberSettings(
   ensemble: Ensemble,
   { ensembleUid, operatorDigest }: EnsembleIdentity,
+  external: ExternalState = NOT_EXTERNAL,
 ): MemberSettings {
   const { config, storage } = ensemble.spec;
+  const hosts = presentIds(ensemble).map((id) => memberHost(ensemble, id));
   const everywhere = "0.0.0.0";
   const settings = mergeSettings(withMetrics(config), {
     "admin.enableServer": "true",
@@ -65,21 +68,13 @@ export function renderMemberSettings(
     reconfigEnabled: "true",
     standaloneEnabled: "false",
     ...tlsSettings(ensemble),
-    ...loginSettings(config, ensemble.status?.quorumSaslStep ?? 0, hostsOf(ensemble)),
+    ...externalSettings(ensemble, external),
+    ...loginSettings(config, ensemble.status?.quorumSaslStep ?? 0, hosts),
   });
   const lines = renderSettings(settings).sort();
   const text = ["# Made by the operator from spec.config.", ...lines, ""].join("\n");
   const restartHash = hashText(withoutLiveSettings(text));
   return { text, digest: hashText(text), restartHash };
-}
-
-/** Returns the hosts of the wanted members, and of those that have yet to leave. */
-function hostsOf(ensemble: Ensemble): string[] {
-  const { spec, status } = ensemble;
-  const replicas = Math.max(spec.replicas, status?.sizes?.members ?? 0);
-  const observers = Math.max(spec.observers, status?.sizes?.observers ?? 0);
-  const ids = wantedIds({ ...ensemble, spec: { ...spec, replicas, observers } });
-  return ids.map((id) => memberHost(ensemble, id));
 }
 
 /** The input for the ConfigMap. */

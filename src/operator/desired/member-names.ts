@@ -44,6 +44,14 @@ export function wantedIds({ spec, status }: Ensemble): number[] {
   return [...from(status?.firstId ?? 1, spec.replicas), ...from(OBSERVER_ID_MIN, spec.observers)];
 }
 
+/** Returns the ids of the wanted members, and of those that have yet to leave. */
+export function presentIds(ensemble: Ensemble): number[] {
+  const { spec, status } = ensemble;
+  const replicas = Math.max(spec.replicas, status?.sizes?.members ?? 0);
+  const observers = Math.max(spec.observers, status?.sizes?.observers ?? 0);
+  return wantedIds({ ...ensemble, spec: { ...spec, replicas, observers } });
+}
+
 /** Returns the host name by which the others find a member, even if its IP address changes. */
 export function memberHost(ensemble: Ensemble, id: number): string {
   const { metadata, spec } = ensemble;

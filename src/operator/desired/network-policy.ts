@@ -16,6 +16,7 @@ import {
 } from "./child.ts";
 import type { SpecObject, Owner } from "./child.ts";
 import { ARCHIVES_LABEL } from "./backup-pods.ts";
+import { externalPorts } from "./external.ts";
 
 /** The operator, in whichever namespace it runs. */
 export const OPERATOR_PEER = {
@@ -32,6 +33,7 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
   const isImporting = ensemble.status?.phase === "Importing";
   // The port that the pod declares, and those that members of the first build of 0.1.0 may use.
   const clientPorts = ["client", ...new Set([CLIENT_PORT, service.client.port])];
+  clientPorts.push(...Object.values(externalPorts(ensemble)));
   const observerPort = observerPortOf(ensemble.spec.config);
   const archivers = {
     podSelector: { matchLabels: { [ARCHIVES_LABEL]: ensemble.metadata.name } },

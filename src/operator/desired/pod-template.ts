@@ -7,6 +7,7 @@ import { spreadsOverZones } from "../api/placement.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import type { ReservedNames } from "./addition-problems.ts";
 import { CLIENT_PORT, MEMBER_PORTS, memberLabels, type Labels } from "./child.ts";
+import { externalPorts } from "./external.ts";
 import { serviceAccountName } from "./identity.ts";
 import { POD_UID_VARIABLE, ZONE_LABEL, zoneSpread } from "./placement.ts";
 import { buildPod, nonEmpty, present, type PodParts } from "./pod.ts";
@@ -116,7 +117,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
   const { spec } = ensemble;
   const { image, args, clientPort = CLIENT_PORT } = options;
   const { probes, storage } = spec;
-  const ports = { client: clientPort, ...MEMBER_PORTS };
+  const ports = { client: clientPort, ...MEMBER_PORTS, ...externalPorts(ensemble) };
   return {
     name: MEMBER_CONTAINER,
     image,

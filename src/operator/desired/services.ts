@@ -2,6 +2,7 @@
  * The Services of an ensemble: one that gives members their DNS names, one for clients, and one for
  * each member if clients outside the cluster must reach it.
  */
+import type { Ensemble } from "../api/ensemble.ts";
 import type { ClientServiceSpec, ExternalServiceSpec } from "../api/spec-schema.ts";
 import {
   CLIENT_PORT,
@@ -11,24 +12,35 @@ import {
   membersServiceName,
 } from "./child.ts";
 import type { Owner, SpecObject } from "./child.ts";
-import { podName, wantedIds } from "./member-names.ts";
+import { EXTERNAL_PORT, withPod } from "./external.ts";
+import { podName, presentIds, wantedIds } from "./member-names.ts";
 
 /**
  * Returns all Services.
  *
  * @param clientPort - the port at which members listen for clients.
+ * @param isListening - whether they also listen at `EXTERNAL_PORT`.
  */
-export function buildServices(owner: Owner, clientPort: number = CLIENT_PORT): SpecObject[] {
+export function buildServices(
+  owner: Owner,
+  clientPort: number = CLIENT_PORT,
+  isListening = false,
+): SpecObject[] {
   const { external } = owner.ensemble.spec.service;
+  // Clients try an advertised address for as long as its member is in the membership.
+  const idsOf = external?.advertisedHost === undefined ? wantedIds : presentIds;
+  const target = isListening ? EXTERNAL_PORT.name : "client";
   return [
     buildMembersService(owner, clientPort),
     buildClientService(owner),
     ...(external === undefined
       ? []
-      : wantedIds(owner.ensemble).map((id) =>
-          buildExternalService(owner, podName(owner.ensemble, id), external),
-        )),
+      : idsOf(owner.ensemble).map((id) => buildExternalService(owner, id, external, target))),
   ];
+}
+
+export function externalServiceName(ensemble: Ensemble, id: number): string {
+  return `${podName(ensemble, id)}-external`;
 }
 
 /**
@@ -53,6 +65,7 @@ function buildMembersService(owner: Owner, clientPort: number): SpecObject {
           port("election", MEMBER_PORTS.election),
           port("metrics", MEMBER_PORTS.metrics),
         ],
+        ...familyFields(owner),
       },
     },
   });
@@ -75,6 +88,7 @@ function buildClientService(owner: Owner): SpecObject {
           client.nodePort === undefined ? clientPort : { ...clientPort, nodePort: client.nodePort },
         ],
         ...loadBalancerFields(client),
+        ...familyFields(owner),
       },
     },
   });
@@ -86,25 +100,34 @@ function buildClientService(owner: Owner): SpecObject {
  */
 function buildExternalService(
   owner: Owner,
-  pod: string,
+  id: number,
   external: ExternalServiceSpec,
+  targetPort: string,
 ): SpecObject {
   const { ensemble } = owner;
+  const pod = podName(ensemble, id);
+  const entries = Object.entries(external.annotations);
   return buildChild(owner, {
     apiVersion: "v1",
     kind: "Service",
-    name: `${pod}-external`,
-    annotations: external.annotations,
+    name: externalServiceName(ensemble, id),
+    annotations: Object.fromEntries(entries.map(([key, value]) => [key, withPod(value, pod)])),
     content: {
       spec: {
         type: external.type,
         externalTrafficPolicy: "Local",
         selector: { ...memberLabels(ensemble), "statefulset.kubernetes.io/pod-name": pod },
-        ports: [port("client", ensemble.spec.service.client.port)],
+        ports: [{ ...port("client", ensemble.spec.service.client.port), targetPort }],
         ...loadBalancerFields(external),
+        ...familyFields(owner),
       },
     },
   });
+}
+
+export function familyFields({ ensemble }: Owner): object {
+  const { ipFamilyPolicy } = ensemble.spec.service;
+  return ipFamilyPolicy === undefined ? {} : { ipFamilyPolicy };
 }
 
 function loadBalancerFields(spec: ClientServiceSpec | ExternalServiceSpec): object {

@@ -3,6 +3,7 @@ import type { Ensemble } from "../api/ensemble.ts";
 import type { TlsStage } from "../api/tls-schema.ts";
 import type { Settings } from "../member-settings.ts";
 import { buildChild, membersServiceName, type KubeObject, type Owner } from "./child.ts";
+import { advertisedHostOf } from "./external.ts";
 import { SECRET_MODE } from "./pod.ts";
 
 /** Members have one certificate for each other, and one for clients. */
@@ -96,7 +97,9 @@ export function ownHosts(ensemble: Ensemble, use: TlsUse): string[] {
   const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain}`];
   const pods = `*.${membersServiceName(ensemble)}`;
   const inCluster = domains.flatMap((domain) => [`${name}.${domain}`, `${pods}.${domain}`]);
-  return [...new Set([name, ...inCluster, "localhost", ...(spec.tls.dnsNames ?? [])])];
+  const advertised = advertisedHostOf(ensemble)?.replace(/^[^.]*/u, "*") ?? [];
+  const outside = [spec.tls.dnsNames ?? [], advertised].flat();
+  return [...new Set([name, ...inCluster, "localhost", ...outside])];
 }
 
 /** Returns the settings that name the stores of one use. */

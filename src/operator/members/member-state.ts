@@ -25,6 +25,7 @@ export interface MemberState {
   readonly volumeState?: string | undefined;
   /** Undefined if it does not report them, like servers of the first build of 0.1.0. */
   readonly settings?: ReportedSettings | undefined;
+  readonly hasExternalPort?: boolean | undefined;
   readonly tls?: ReportedTls | undefined;
   readonly staged?: ReportedStaging | null | undefined;
   readonly fenced?: readonly string[] | undefined;
@@ -70,6 +71,7 @@ export function toMemberState(answer: Answer): MemberState {
     ensembleUid: answer.ensemble_id,
     diskProblem: answer.disk_problem,
     volumeState: answer.volume_state,
+    hasExternalPort: answer.external_port !== undefined,
     settings: settings
       ? { digest: settings.digest, awaitsRestart: settings.awaiting_restart.length > 0 }
       : undefined,

@@ -190,6 +190,8 @@ export interface ObservedReport {
   readonly settings?: ReportedSettings | undefined;
   /** Absent while it starts, and for a version without TLS between members. */
   readonly tls?: ReportedTls | undefined;
+  /** Whether it listens for clients outside the cluster. Absent while it starts. */
+  readonly hasExternalPort?: boolean | undefined;
   /** Its step of SASL between the members. @default 0 */
   readonly saslStep?: number | undefined;
   /** The ids of the keys that its disk needs. @default none */

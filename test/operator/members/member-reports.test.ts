@@ -41,8 +41,13 @@ function parseMemberState(body: object) {
 }
 
 describe("the answer to member_state", () => {
+  test("tells whether a member has an external port", () => {
+    expect(parseMemberState({ ...FOLLOWER, external_port: 2183 })?.hasExternalPort).toBe(true);
+  });
+
   test("reads a member's state", () => {
     expect(parseMemberState(FOLLOWER)).toEqual({
+      hasExternalPort: false,
       sid: 2,
       role: "follower",
       zxid: 0x300000005n,

@@ -7,6 +7,7 @@ import type { Ensemble } from "../../api/index.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
 import { coversHost } from "../../certificates/stores.ts";
 import { buildChild, type Owner } from "../../desired/child.ts";
+import { externalAddress, type ExternalState } from "../../desired/external.ts";
 import { memberHost, memberIdOfHost } from "../../desired/member-names.ts";
 import { dialsTls, requiredHost } from "../../desired/tls.ts";
 import type { TlsSecrets } from "../../certificates/read-secrets.ts";
@@ -14,14 +15,17 @@ import type { Membership } from "../../plan/ensemble-observed.ts";
 import { isCommitted, sidsOf } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
 
-export type Connection = Pick<EnsembleStatus, "connectString" | "tlsConnectString">;
+export type Connection = Pick<
+  EnsembleStatus,
+  "connectString" | "tlsConnectString" | "externalConnectString"
+>;
 
 /** A member is listed from when it has joined until it is scaled away, whether or not it serves. */
 export function connectionOf(
   ensemble: Ensemble,
   committed: Membership | null,
   clientPort: number,
-  tlsSecrets: TlsSecrets | null,
+  { tlsSecrets, external }: { tlsSecrets: TlsSecrets | null; external: ExternalState },
 ): Connection {
   const { sizes, firstSid } = readRecord(ensemble);
   const { connectString: before = "", tlsConnectString: tlsBefore } = ensemble.status ?? {};
@@ -31,15 +35,19 @@ export function connectionOf(
   const joined = all.filter(
     (id) => listed.includes(id) || (committed && isCommitted(committed, id)),
   );
-  const hosts = (joined.length > 0 ? joined : all).map((id) => memberHost(ensemble, id));
+  const ids = joined.length > 0 ? joined : all;
+  const hosts = ids.map((id) => memberHost(ensemble, id));
   if (hosts.length === 0) return {};
   const connectString = hosts.map((host) => `${host}:${clientPort}`).join(",");
-  if (!dialsTls(ensemble)) return { connectString };
+  const outside = ids.flatMap((id) => externalAddress(ensemble, id, external) ?? []).join(",");
+  const isServed = external.isListening && outside !== "";
+  const plain = { connectString, ...(isServed && { externalConnectString: outside }) };
+  if (!dialsTls(ensemble)) return plain;
   // A user's certificate needs only the name of the Service.
   const own = tlsSecrets?.mounted?.client.chain[0];
   const areCovered = own ? hosts.every((host) => coversHost(own, host)) : tlsBefore === before;
   const service = `${requiredHost(ensemble, "client")}:${ensemble.spec.service.client.port}`;
-  return { connectString, tlsConnectString: areCovered ? connectString : service };
+  return { ...plain, tlsConnectString: areCovered ? connectString : service };
 }
 
 export function connectionName({ metadata }: Ensemble): string {

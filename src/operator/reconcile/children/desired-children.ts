@@ -8,6 +8,7 @@ import { replaceAfterSecondsOf } from "../../api/placement.ts";
 import { buildAliases } from "../../desired/aliases.ts";
 import { verdictAddress } from "../../desired/backup-children.ts";
 import { buildEgressPolicies } from "../../desired/egress-policies.ts";
+import type { ExternalState } from "../../desired/external.ts";
 import {
   buildConfigMap,
   buildDashboardMap,
@@ -63,6 +64,7 @@ export interface ChildDecisions {
   readonly committed: Membership | null;
   /** The port at which members listen for clients. */
   readonly clientPort: number;
+  readonly external: ExternalState;
   /** The last recovery from the loss of a quorum, and whether it is still in progress. */
   readonly recovery: RecordedRecovery | null;
   readonly isRecovering: boolean;
@@ -88,10 +90,8 @@ export interface ChildDecisions {
 export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest[] {
   const { ensemble } = owner;
   const { ensembleUid, adminPassword, clientPort, recovery, sizes, startupDigest } = decisions;
-  const settings = renderMemberSettings(ensemble, {
-    ensembleUid,
-    operatorDigest: operatorDigest(adminPassword),
-  });
+  const identity = { ensembleUid, operatorDigest: operatorDigest(adminPassword) };
+  const settings = renderMemberSettings(ensemble, identity, decisions.external);
   const pods = {
     image: imageOf(ensemble, decisions.defaultImage),
     args: recovery === null ? ["member"] : ["member", "--recovery", ensembleUid],
@@ -117,7 +117,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     verdict: founders && ensemble.spec.bootstrap.restore && verdictAddress(ensemble),
   });
   const children: (object | null)[] = [
-    ...buildServices(owner, clientPort),
+    ...buildServices(owner, clientPort, decisions.external.isListening),
     ...buildAliases(owner),
     buildServiceAccount(owner),
     members.size > 0 ? configMap : withLiveMembers(configMap, decisions.live.configMap),

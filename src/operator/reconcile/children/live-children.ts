@@ -10,6 +10,7 @@ import type { TlsSecrets } from "../../certificates/read-secrets.ts";
 import { formatCertificates } from "../../certificates/stores.ts";
 import { membersServiceName, type Owner } from "../../desired/child.ts";
 import { buildEgressPolicies } from "../../desired/egress-policies.ts";
+import type { ExternalState } from "../../desired/external.ts";
 import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
 import { bundleName } from "../../desired/tls.ts";
@@ -61,6 +62,8 @@ export interface Subject {
 
 /** A subject with its pods, by server id. */
 export type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
+
+type WithExternal = WithPods & { readonly external: ExternalState };
 
 export interface LiveChildren {
   readonly sets: LiveSets;
@@ -136,7 +139,7 @@ export interface ComparedChildren {
 
 /** Compares the existing children with the wanted ones. */
 export function compareChildren(
-  subject: WithPods,
+  subject: WithExternal,
   { live, committed }: ChildContext,
   decisions: { readonly sizes: Sizes; readonly isFounding: boolean },
 ): ComparedChildren {
@@ -151,7 +154,7 @@ export function compareChildren(
     return { wanted: policies as Manifest[], surplus: [] };
   }
   const clientPort = clientPortOf(live.sets, committed, imported);
-  const connection = connectionOf(ensemble, committed, clientPort, subject.tlsSecrets);
+  const connection = connectionOf(ensemble, committed, clientPort, subject);
   const wanted = buildChildren(owner, {
     ensembleUid,
     adminPassword,
@@ -162,6 +165,7 @@ export function compareChildren(
     // Until the survivor is known to serve, the members that it admits do not matter here.
     committed: phase === "Recovering" ? null : committed,
     clientPort,
+    external: subject.external,
     recovery,
     firstSid,
     isRecovering: phase === "Recovering",
@@ -196,7 +200,7 @@ export function liveOf({ sets, configMap, optional }: LiveChildren, child: Manif
 }
 
 /** Compares the children for the present sizes and the present permission to found an ensemble. */
-export function compareAtRest(subject: WithPods, context: ChildContext): ComparedChildren {
+export function compareAtRest(subject: WithExternal, context: ChildContext): ComparedChildren {
   const { configMap, sets } = context.live;
   const sizeOf = (set: KubeObject | undefined): number =>
     set === undefined ? 0 : observeSet(set).replicas;

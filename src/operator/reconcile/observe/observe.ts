@@ -6,6 +6,7 @@ import { CLAIM, POD, type KubeClient, type KubeObject } from "../../../kube/inde
 import type { Ensemble } from "../../api/index.ts";
 import { observeCertificates } from "../../certificates/observe-tls.ts";
 import { tlsOptionsOf } from "../../certificates/stores.ts";
+import type { ExternalState } from "../../desired/external.ts";
 import { memberIdOf, renderMemberSettings } from "../../desired/index.ts";
 import { homeOf } from "../../desired/member-names.ts";
 import { volumesOf } from "../../desired/stateful-set.ts";
@@ -41,6 +42,7 @@ import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
 import type { FileCheck } from "./file-check-cache.ts";
 import type { NodeCache } from "./node-cache.ts";
+import { observeExternal } from "./observe-external.ts";
 import { withNodes, withProbes } from "./observe-nodes.ts";
 import {
   hasCertificates,
@@ -82,6 +84,7 @@ export interface Observation extends Subject {
   readonly target: EnsembleTarget;
   /** By server id. */
   readonly pods: ReadonlyMap<number, KubeObject>;
+  readonly external: ExternalState;
   readonly claims: readonly KubeObject[];
   readonly kept: readonly KeptVolume[];
   /** The existing children, both those that members need and the optional ones. */
@@ -97,11 +100,10 @@ export async function observe(
   signal: AbortSignal,
 ): Promise<Observation> {
   const { ensemble, tlsSecrets } = subject;
-  const { reader, applied } = options;
+  const { reader, applied, refusals, wallMs } = options;
   const name: FullName = ensemble.metadata;
   const recorded = readRecord(ensemble);
-  const owner = { ensemble, uid: subject.object.metadata.uid };
-  const live = await readChildren(options, owner);
+  const live = await readChildren(options, { ensemble, uid: subject.object.metadata.uid });
   const pods = bySid(await reader.list(POD, name), ({ metadata }) => metadata.name);
   const claims = await reader.list(CLAIM, name);
   const plain = targetOf(subject, pods);
@@ -111,9 +113,9 @@ export async function observe(
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
   const sets = { members: setOf(live.sets.members), observers: setOf(live.sets.observers) };
-  const { refusals, wallMs } = options;
   const volumeClasses = await readVolumeClasses(ensemble, claims, options);
   const growth = { ensemble, refusals, wallMs, volumeClasses };
+  const external = observeExternal(ensemble, live.optional, pods, reports);
   const joined = joinMembers({
     pods,
     claims,
@@ -123,7 +125,7 @@ export async function observe(
     liveSets: live.sets,
     growth,
     lastZxids: lastZxidsOf(ensemble),
-    settingsDigest: settingsDigestOf(subject),
+    settingsDigest: settingsDigestOf(subject, external),
   });
   const mayLeave = joined.some(({ pod, claims: own }) => !pod?.isReady || own[0]?.isToMove);
   const isUrgent = options.isFresh && mayLeave && recorded.phase === "Running";
@@ -133,7 +135,8 @@ export async function observe(
   const files = isBeingDeleted(subject.object)
     ? { problems: [] }
     : await options.checkFiles(needsOf(recorded.saslStep, reports.values()));
-  const compared = compareAtRest({ ...subject, files, pods }, { live, committed });
+  const withPods = { ...subject, files, pods, external };
+  const compared = compareAtRest(withPods, { live, committed });
   const placed: EnsembleObserved = {
     recorded,
     children: {
@@ -159,7 +162,7 @@ export async function observe(
     fileProblems: files.problems,
   };
   const observed = await withProbes(viewEnsemble(wantedOf(subject), placed), context);
-  return { ...subject, files, observed, target, pods, claims, kept: kept ?? [], live, compared };
+  return { ...withPods, observed, target, claims, kept: kept ?? [], live, compared };
 }
 
 async function readVolumeClasses(
@@ -266,11 +269,14 @@ function credentialsOf({ importLogin }: Subject): string | null {
 }
 
 /** Returns the digest of the settings that all members must have. */
-function settingsDigestOf({ ensemble, adminPassword }: Subject): string | undefined {
+function settingsDigestOf(
+  { ensemble, adminPassword }: Subject,
+  external: ExternalState,
+): string | undefined {
   const { ensembleUid } = readRecord(ensemble);
   if (ensembleUid === null || adminPassword === null) return undefined;
   const identity = { ensembleUid, operatorDigest: operatorDigest(adminPassword) };
-  return renderMemberSettings(ensemble, identity).digest;
+  return renderMemberSettings(ensemble, identity, external).digest;
 }
 
 function setOf(set: KubeObject | undefined): ObservedSet | null {

@@ -38,7 +38,15 @@ const OLD_CRD_MS = 600_000;
 
 /** The status fields that each release has added, newest first. */
 const ADDED_FIELDS = [
-  ["updatedReplicas", "quorumLostTime", "spreading", "archiveEnds", "defaultImage", "upgrade"],
+  [
+    "updatedReplicas",
+    "quorumLostTime",
+    "spreading",
+    "archiveEnds",
+    "defaultImage",
+    "upgrade",
+    "externalConnectString",
+  ],
   ["connectString", "tlsConnectString"],
   ["acceptedSpec", "resourceDefaults", "restoreMemoryMiB"],
 ];

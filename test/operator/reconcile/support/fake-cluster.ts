@@ -353,6 +353,7 @@ export class FakeCluster {
     const [, survivor, source] =
       /^survivor=(\d+)\n.*\nsource=(.*)$/mu.exec(data?.recovery ?? "") ?? [];
     const restore = { survivor: Number(survivor), source, verdict: data?.verdict };
-    return { ensembleUid: uid, founders, copyOf, tls, saslStep, digest, ...restore };
+    const atStart = { saslStep, hasExternalPort: /externalPort=/u.test(data?.["zoo.cfg"] ?? "") };
+    return { ensembleUid: uid, founders, copyOf, tls, digest, ...atStart, ...restore };
   }
 }

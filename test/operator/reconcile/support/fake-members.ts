@@ -41,6 +41,8 @@ export interface MemberSettings {
   readonly tls: FakeTls;
   /** The step of SASL between servers, which changes only at a start. @default 0 */
   readonly saslStep?: number;
+  /** It changes only at a start, too. @default false */
+  readonly hasExternalPort?: boolean;
 }
 
 /** The identity of servers of another ensemble. They do not report it. */
@@ -77,6 +79,8 @@ export class FakeMembers implements MemberAccess {
   readonly inflexible = new Set<number>();
   /** Whether the members' version has TLS between servers. */
   knowsTls = true;
+  /** Whether members that start from now on have a version with an external port. */
+  knowsExternalPort = true;
   /** The ids of the keys that the disks of all members need. */
   diskKeys: readonly string[] = [];
   /** Whether logins between members fail, as without a KDC. */
@@ -137,7 +141,7 @@ export class FakeMembers implements MemberAccess {
   /** Starts the member of a new pod. */
   start(sid: number, settings: MemberSettings): void {
     this.starts += 1;
-    this.#load(sid, settings);
+    this.#load(sid, this.knowsExternalPort ? settings : { ...settings, hasExternalPort: false });
     this.#link([sid]);
     const volume = this.#volumeOf(sid);
     if (volume.ensembleUid === settings.copyOf) volume.ensembleUid = settings.ensembleUid;
@@ -165,6 +169,10 @@ export class FakeMembers implements MemberAccess {
     const isOther = digest !== settings.digest;
     const awaitRestart = settings.awaitRestart || (isOther && this.inflexible.has(sid));
     this.#load(sid, { ...settings, digest, tls, awaitRestart });
+  }
+
+  hasExternalPort(sid: number): boolean {
+    return this.#alive.get(sid)?.hasExternalPort === true;
   }
 
   /** Returns the TLS that a running member has in force. */
@@ -377,6 +385,7 @@ export class FakeMembers implements MemberAccess {
       diskProblem: null,
       fenced: this.knowsFences && !this.#old.has(sid) ? (this.#fenced.get(sid) ?? []) : undefined,
       diskKeys: this.diskKeys,
+      hasExternalPort: this.hasExternalPort(sid),
       saslStep: this.#alive.get(sid)?.saslStep,
       ...(this.#old.has(sid) ? {} : { settings: this.#settingsOf(sid) }),
     };
