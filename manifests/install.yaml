@@ -1074,6 +1074,15 @@ spec:
                           type: string
                           description: The type of these Services.
                           default: LoadBalancer
+                        advertisedHost:
+                          type: string
+                          maxLength: 253
+                          description: >-
+                            The DNS name of each member's Service, such as {pod}.zk.example.com.
+                            Clients of these Services discover these names instead of the internal
+                            ones. {pod} is the pod's name, also in the annotations. Setting or
+                            removing it restarts the members.
+                          pattern: ^([a-z0-9][-a-z0-9]*)?[{]pod[}]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?){2,}$
                         annotations:
                           type: object
                           maxProperties: 64
@@ -1108,6 +1117,15 @@ spec:
                             !has(self.loadBalancerSourceRanges) ||
                             size(self.loadBalancerSourceRanges) == 0 || self.type == 'LoadBalancer'
                           message: Expected loadBalancerSourceRanges to be set only with type LoadBalancer
+                    ipFamilyPolicy:
+                      enum:
+                        - SingleStack
+                        - PreferDualStack
+                        - RequireDualStack
+                      type: string
+                      description: >-
+                        The IP family policy of all Services except that of podAliases. Default:
+                        SingleStack.
                     aliases:
                       type: array
                       items:
@@ -2037,6 +2055,13 @@ spec:
                   description: >-
                     The same for TLS clients, as ENSEMBLE_TLS_SERVER; absent without TLS. It is the
                     client Service if the certificate lacks the members' names.
+                externalConnectString:
+                  type: string
+                  maxLength: 65536
+                  description: >-
+                    The connection string for clients outside the cluster, from
+                    spec.service.external.advertisedHost. Absent until all members can serve them,
+                    which takes version 0.6.0.
                 replicas:
                   type: integer
                   description: Voting members that exist.
