@@ -4,6 +4,7 @@ import type { Ensemble } from "./api/ensemble.ts";
 import { addedContainers, type AddedContainer } from "./api/pod-additions.ts";
 import { findAdditionProblems } from "./desired/addition-problems.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "./desired/child.ts";
+import { externalPorts } from "./desired/external.ts";
 import {
   FILLING_CONTAINER,
   MEMBER_CONTAINER,
@@ -36,8 +37,10 @@ function findContainerProblems(ensemble: Ensemble): string[] {
   });
 }
 
-function findPortProblems({ ports = [] }: AddedContainer, { spec }: Ensemble): string[] {
-  const own = Object.entries({ client: CLIENT_PORT, ...MEMBER_PORTS }).flat();
+function findPortProblems({ ports = [] }: AddedContainer, ensemble: Ensemble): string[] {
+  const { spec } = ensemble;
+  const named = { client: CLIENT_PORT, ...MEMBER_PORTS, ...externalPorts(ensemble) };
+  const own = Object.entries(named).flat();
   const secure = Number(readSettings(spec.config)["secureClientPort"]);
   const taken = [...own, secure, observerPortOf(spec.config)];
   return ports.flatMap((port, index) =>

@@ -236,6 +236,15 @@ describe("Sidecars, init containers and DNS settings", () => {
     }
   });
 
+  test("the port for outside clients is reserved only if members listen on it", () => {
+    const podTemplate = { sidecars: [{ ...AGENT, ports: [{ containerPort: 2183 }] }] };
+    const service = { external: { advertisedHost: "{pod}.zk.example.com" } };
+    expect(problemsOf(podTemplate)).toEqual([]);
+    expect(findPodProblems(ownerWith({ podTemplate, service }).ensemble)).toEqual([
+      expect.stringContaining("containerPort: expected another, because members use 2183"),
+    ]);
+  });
+
   test("a name used twice, a writable log and private keys in a volume are refused", () => {
     const volumes = [
       { name: "a", projected: { sources: [{ secret: { name: "demo-member-tls" } }] } },
