@@ -8,7 +8,9 @@
  * 3. Lower waves go first. A window holds back its own ensemble, and so the later waves.
  * 4. An unhealthy ensemble goes last, and no healthy one waits for it. Nobody waits for one that is
  *    paused, hibernated or pinned.
- * 5. A rollback or a corrected image reaches a failed upgrade at once.
+ * 5. A rollback or a corrected image reaches a failed upgrade at once, and so an ensemble whose
+ *    failing pods leave it without a quorum. Any other waits for its quorum, because all pods that
+ *    start meanwhile would get the image.
  */
 import type { UpgradeRecord, UpgradeStatus } from "../api/upgrades-schema.ts";
 
@@ -23,6 +25,7 @@ export interface FleetEntry {
   readonly isPinned: boolean;
   readonly rest: "Paused" | "Hibernated" | null;
   readonly isHealthy: boolean;
+  readonly quorum: "available" | "absent" | "lostToFailingPods";
   /** Whether its quorum survives the loss of a voter. */
   readonly isTolerant: boolean;
   readonly wave: number;
@@ -57,14 +60,19 @@ export function decideUpgrade(
   const isLimited = policy.maxConcurrent > 0;
   const others = fleet.filter(({ key }) => key !== own.key);
   if (own.isPinned) return (isLimited && awaitProof(others, policy)) || "start";
-  if (isUnderWay(upgrade)) {
-    const goesWell = upgrade.reason === "Upgrading" && upgrade.wasHealthy === true;
-    return isLimited && goesWell && upgrade.from !== policy.image ? "continue" : "start";
+  const hasStarted = isUnderWay(upgrade);
+  if (hasStarted) {
+    const needsRepair = upgrade.reason === "UpgradeFailed" || upgrade.from === policy.image;
+    if (needsRepair || !isLimited) return "start";
+    if (upgrade.wasHealthy === true || own.isHealthy) return "continue";
   }
   if (own.rest !== null && (isLimited || own.opensAt !== null)) return { reason: own.rest };
   const halt = isLimited ? findHalt(others) : null;
   if (halt !== null) return halt;
-  if (own.opensAt !== null) return { reason: "AwaitsWindow", notBefore: own.opensAt };
+  if (own.quorum === "lostToFailingPods") return "start";
+  if (own.opensAt !== null && !hasStarted)
+    return { reason: "AwaitsWindow", notBefore: own.opensAt };
+  if (own.quorum === "absent" && isLimited) return { reason: "AwaitsQuorum" };
   const earlier = others.filter((one) => one.wave < own.wave && isAwaited(one, policy));
   return after(earlier) ?? (isLimited ? awaitSlot(own, others, policy) : null) ?? "start";
 }
@@ -92,7 +100,8 @@ function awaitSlot(own: FleetEntry, others: readonly FleetEntry[], policy: Fleet
   const hasProof = isProven(others, policy);
   const running = others.filter((one) => {
     if (!isActive(one) || !isUnderWay(one.upgrade)) return false;
-    const isGivenUp = hasProof && one.upgrade.reason === "UpgradeStuck";
+    const { to, reason } = one.upgrade;
+    const isGivenUp = to !== policy.image || (hasProof && reason === "UpgradeStuck");
     return one.upgrade.wasHealthy === true || (!own.isHealthy && !isGivenUp);
   });
   // The order is total, so two operators that read the same statuses choose the same ensembles.

@@ -8,7 +8,7 @@ import { isBootstrapping } from "./record.ts";
 import { outdatedMembers } from "./roll.ts";
 
 /** An upgrade is complete once all members have served for so long: a bad one may crash late. */
-export const SOAK_SECONDS = 30;
+const SOAK_SECONDS = 30;
 
 /** A member that keeps crashing this soon after an upgrade makes it fail after all. */
 const RELAPSE_SECONDS = 3600;
@@ -46,15 +46,28 @@ export function followUpgrade(before: UpgradeStatus, signs: UpgradeSigns): Upgra
   const seconds = (Date.parse(now) - Date.parse(since)) / 1000;
   const counts = before.wasHealthy === true;
   if (before.reason === "Upgraded") {
-    const hasRelapsed = counts && degraded === "MemberFailing" && seconds < RELAPSE_SECONDS;
+    const hasRelapsed = counts && isCrashing(view) && seconds < RELAPSE_SECONDS;
     return hasRelapsed ? { ...rest, reason: "UpgradeFailed" } : before;
   }
-  const isBroken = !HARMLESS.includes(degraded) && !isBeingRepaired(view);
+  const isRestarting = degraded === "QuorumLost" && isPlannedOutage(view);
+  const isBroken = !HARMLESS.includes(degraded) && !isRestarting && !isBeingRepaired(view);
   if (counts && isBroken) return { ...rest, reason: "UpgradeFailed" };
   if (isRolledOut(view)) {
     return { ...rest, readyTime: since, ...(seconds >= SOAK_SECONDS && { reason: "Upgraded" }) };
   }
   return isStalled ? { ...rest, reason: counts ? "UpgradeFailed" : "UpgradeStuck" } : rest;
+}
+
+/** Whether a member's own container keeps crashing. Other containers do not run the image. */
+function isCrashing({ observed }: EnsembleView): boolean {
+  return observed.members.some(
+    ({ pod }) => pod?.trouble === "crashLooping" && pod.containerTrouble === undefined,
+  );
+}
+
+/** Fewer than three voters have no quorum while one of them restarts. */
+function isPlannedOutage({ wanted, observed }: EnsembleView): boolean {
+  return wanted.replicas < 3 && observed.members.every(({ pod }) => !pod?.trouble);
 }
 
 /** Whether a failing pod is about to be replaced, as after a rollback. */
@@ -76,6 +89,7 @@ export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded
     Hibernated: "waits, because the ensemble is hibernated",
     Halted: `is halted, because that of ${waitsFor} has failed`,
     AwaitsWindow: `waits for the window at ${notBefore}`,
+    AwaitsQuorum: "waits until the ensemble has a quorum",
     AwaitsTurn: waitsFor === "" ? "is about to start" : `waits for that of ${waitsFor}`,
     Upgrading: "is in progress",
     UpgradeFailed: "has failed. See 'ensemble runbook EnsembleUpgradeFailed'",

@@ -21,6 +21,9 @@ import type { Subject } from "./children/live-children.ts";
 import { withUnstored, type EnsembleMemories } from "./ensemble-memory.ts";
 import { SpecGate } from "./spec-gate.ts";
 
+/** The reasons of members that another image may repair. */
+const FAILING: readonly string[] = ["MemberFailing", "ImageUnavailable"];
+
 export interface UpgradeGateOptions {
   readonly client: KubeClient;
   readonly timers: Timers;
@@ -60,6 +63,9 @@ export class UpgradeGate {
     }
     const own = this.#entryOf(ensemble);
     const { defaultImage, upgrade } = own;
+    // The pin has ended the upgrade. Neither the archiver nor an unpinned member keeps its image.
+    if (own.isPinned && isUnderWay(upgrade))
+      return { record: { defaultImage: upgrade.from ?? defaultImage }, mayStart: false };
     const started = upgrade?.from !== undefined && !own.isPinned ? { upgrade } : {};
     if (defaultImage === to) return { record: { defaultImage, ...started }, mayStart: false };
     const turn = decideUpgrade(own, await this.#read(this.#options.ensembles()), this.#policy);
@@ -143,6 +149,8 @@ export class UpgradeGate {
       status?.conditions?.find((condition) => condition.type === type)?.reason;
     const areInSync = reasonOf("Ready") === "AsWanted" || reasonOf("Ready") === "PodsDiffer";
     const isStalled = (reasonOf("Stalled") ?? "NotStalled") !== "NotStalled";
+    const isFailing = status?.members?.some(({ reason = "" }) => FAILING.includes(reason));
+    const outage = isFailing === true ? "lostToFailingPods" : "absent";
     return {
       key: keyOf(metadata),
       defaultImage,
@@ -150,6 +158,7 @@ export class UpgradeGate {
       isPinned: isUnaffected && (spec.version !== undefined || defaultImage !== image),
       rest: spec.paused ? "Paused" : spec.hibernated ? "Hibernated" : null,
       isHealthy: areInSync && reasonOf("Degraded") === "AsExpected" && !isStalled,
+      quorum: reasonOf("QuorumAvailable") === "QuorumServes" ? "available" : outage,
       isTolerant: spec.replicas >= 3,
       wave: spec.upgrades?.wave ?? 0,
       opensAt: findOpening(spec, this.#options.timers.wallMs()),

@@ -9,13 +9,15 @@ const started = (reason: string, more = {}) => ({
 const [DONE, RUNS, FAILED] = ["Upgraded", "Upgrading", "UpgradeFailed"].map((one) => started(one));
 const ILL = { isHealthy: false };
 const ill = (reason: string) => ({ ...ILL, ...started(reason, { wasHealthy: false }) });
+const DOWN = { ...ILL, quorum: "lostToFailingPods" };
 const [PINNED, CLOSED] = [{ isPinned: true }, { opensAt: "later" }];
 
 /** Returns the decisions for the ensembles a, b, …; "-" for one that has the image. */
 function decide(fields: readonly object[], policy = {}): string {
   const fleet = fields.map((some, index): FleetEntry => ({
     ...{ key: "abcdefg"[index]!, defaultImage: "old", upgrade: undefined, isPinned: false },
-    ...{ rest: null, isHealthy: true, isTolerant: true, wave: 0, opensAt: null, ...some },
+    ...{ rest: null, isHealthy: true, quorum: "available", isTolerant: true, wave: 0 },
+    ...{ opensAt: null, ...some },
   }));
   const full = { image: "new", maxConcurrent: 2, ...policy };
   const turns = fleet.map((own) => {
@@ -64,6 +66,22 @@ test.each<[string, object[], string, object?]>([
     "- - - start",
   ],
   ["but not at once", [DONE, ill("Upgrading"), ill("Upgrading"), ILL], "- - - AwaitsTurn:b"],
+  ["one without a quorum waits for it", [{ ...ILL, quorum: "absent" }], "AwaitsQuorum"],
+  ["unless its pods fail", [{ ...DOWN, ...CLOSED, wave: 1 }, CLOSED], "start AwaitsWindow"],
+  ["but a halt holds for it too", [FAILED, DOWN], "- Halted:a"],
+  [
+    "a stuck upgrade takes the next image last",
+    [ill("UpgradeStuck"), {}],
+    "AwaitsTurn:b start",
+    { image: "third" },
+  ],
+  [
+    "two stuck upgrades do not wait for each other",
+    [ill("UpgradeStuck"), { ...ill("UpgradeStuck"), ...CLOSED }],
+    "start start",
+    { image: "third" },
+  ],
+  ["a rollback reaches it at once", [ill("UpgradeStuck"), DONE], "start start", { image: "old" }],
   ["pinned archivers wait for a proof", [PINNED, {}], "AwaitsTurn:b start"],
   ["unless nobody can give one", [PINNED, PINNED], "start start"],
   [

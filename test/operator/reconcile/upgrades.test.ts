@@ -116,6 +116,79 @@ test.each(["ImagePullBackOff", "ContainerCreating"])(
   },
 );
 
+test.each([
+  ["within the hour", 0, "UpgradeFailed"],
+  ["later", 3_600_000, "Upgraded"],
+])("a rollback reaches an ensemble whose members all crash %s", async (_, waitMs, reason) => {
+  const { world, until, pass, imageOf, reasons } = await openFleet({
+    ea: { upgrades: { wave: 1 } },
+    eb: { image: { repository: "mirror" } },
+  });
+  await world.upgradeOperator(NEW);
+  await until(["Upgraded", "Upgraded"]);
+  world.apply({ upgrades: NEVER }, "eb");
+  world.apply({ upgrades: { ...NEVER, wave: 1 } }, "ea");
+  world.skip(waitMs);
+  await pass(20);
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  for (const ordinal of [0, 1, 2]) world.server.delete("pods", `ea-${ordinal}`);
+  await pass(30);
+  expect([world.condition("Degraded", "ea"), reasons()[0]]).toEqual(["True/QuorumLost", reason]);
+  await world.upgradeOperator(OLD);
+  await pass(200, () => world.condition("Ready", "ea") === "True/AsWanted");
+  await until(["Upgraded", "AwaitsWindow"]);
+  expect([imageOf("ea"), world.condition("Ready", "ea")]).toEqual([OLD, "True/AsWanted"]);
+});
+
+test("a sidecar that crashes after an upgrade halts nothing", async () => {
+  const { world, until, pass } = await openFleet({ ea: {}, eb: { upgrades: NEVER } });
+  await world.upgradeOperator(NEW);
+  await until(["Upgraded", "AwaitsWindow"]);
+  world.cluster.containers.crashing.add("bad");
+  world.apply({ podTemplate: { sidecars: [{ name: "agent", image: "bad" }] } }, "ea");
+  expect(await pass(60, () => world.condition("Degraded", "ea").endsWith("Failing"))).toBe(true);
+  world.apply({ upgrades: undefined }, "eb");
+  await until(["Upgraded", "Upgraded"]);
+  expect(world.events("ea")).not.toContain("UpgradeFailed");
+});
+
+test("the slow restart of a single voter is no failure", async () => {
+  const { world, until, pass } = await fleetOf(1, { replicas: 1 });
+  world.cluster.brokenImages.set(NEW, "ContainerCreating");
+  await world.upgradeOperator(NEW);
+  await pass(20);
+  expect(world.condition("Degraded", "ea")).toBe("True/QuorumLost");
+  world.cluster.brokenImages.clear();
+  await until(["Upgraded"]);
+  expect(world.events("ea")).not.toContain("UpgradeFailed");
+});
+
+test("an ensemble wakes with its former image, so a broken one costs one pod", async () => {
+  const { world, until, pass } = await fleetOf(1);
+  world.apply({ hibernated: true }, "ea");
+  await pass(30);
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until(["Hibernated"]);
+  world.apply({ hibernated: false }, "ea");
+  await until(["UpgradeFailed"]);
+  const images = world.server.all("pods").map(({ spec }) => spec.containers[0].image);
+  expect(images.toSorted()).toEqual([OLD, OLD, NEW]);
+});
+
+test("a pin returns the failed ensemble to its former default", async () => {
+  const { world, until, statusOf } = await fleetOf(2);
+  world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
+  await world.upgradeOperator(NEW);
+  await until(["UpgradeFailed", "Halted"]);
+  world.apply({ version: "1.0.0" }, "ea");
+  await until(["", "UpgradeFailed"]);
+  expect(statusOf("ea").defaultImage).toBe(OLD);
+  world.apply({ version: undefined }, "ea");
+  await until(["Halted", "UpgradeFailed"]);
+  await world.until(() => world.condition("Ready", "ea") === "True/AsWanted");
+});
+
 test("an image that a policy rejects halts the fleet", async () => {
   const { world, until } = await fleetOf(2);
   world.server.refuses = ({ path, body }) =>
@@ -128,7 +201,7 @@ test("an image that a policy rejects halts the fleet", async () => {
   await until(["Upgraded", ""]);
 });
 
-test("a halted ensemble is still edited, healed and pinned", async () => {
+test("a halted ensemble is still edited, renewed, healed and pinned", async () => {
   const { world, until, imageOf, statusOf, rolling } = await fleetOf(3);
   world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
   await world.upgradeOperator(NEW);
@@ -138,6 +211,13 @@ test("a halted ensemble is still edited, healed and pinned", async () => {
     statusOf(name).observedGeneration === world.ensemble(name).metadata.generation;
   world.apply({ replicas: 5, config: { tickTime: 1500 }, tls: { enabled: true } }, "eb");
   await world.until(() => isReady("eb") && statusOf("eb").tls?.stage === "Required");
+  const certificates = () => JSON.stringify(world.server.get("secrets", "eb-member-tls")!.data);
+  const issued = certificates();
+  await world.stopOperators();
+  world.moveClock(61 * 86_400_000);
+  world.startOperator();
+  await world.until(() => certificates() !== issued && isReady("eb"));
+  expect(world.condition("Upgraded", "eb")).toBe("False/Halted");
   const claim = world.server.get("persistentvolumeclaims", "data-eb-0")!;
   world.server.patch("persistentvolumeclaims", claim, {
     status: { ...claim.status, phase: "Lost" },

@@ -36,6 +36,7 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
     const entry = {
       ...{ key: `e${index}`, defaultImage: "1", upgrade: undefined, isPinned: false, rest: null },
       ...{ isHealthy: true, isTolerant: true, wave: below(2), opensAt: null },
+      quorum: "available" as const,
     };
     return { stage: openStage({ seed: seed * 10 + index, override }), entry, startTick: 0 };
   });
@@ -72,7 +73,8 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
     const isStalled = tick - member.startTick > DEADLINE_TICKS;
     const upgrade = before && followUpgrade(before, { view, degraded, isStalled, now });
     const areInSync = ["AsWanted", "PodsDiffer"].includes(facts.Ready.reason);
-    change(member, { upgrade, isHealthy: areInSync && degraded === "AsExpected" });
+    const quorum = facts.QuorumAvailable.reason === "QuorumServes" ? "available" : "absent";
+    change(member, { upgrade, quorum, isHealthy: areInSync && degraded === "AsExpected" });
     const entries = fleet.map(({ entry }) => entry);
     if (member.entry.defaultImage !== policy.image) {
       const turn = decide(member.entry, entries, policy);
