@@ -18,6 +18,7 @@ export interface Container {
     readonly capabilities?: { readonly add?: readonly string[] };
   };
   readonly startupProbe?: { readonly httpGet?: { readonly path?: string } };
+  readonly lifecycle?: { readonly postStart?: object };
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }
 

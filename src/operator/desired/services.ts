@@ -116,6 +116,8 @@ function buildExternalService(
       spec: {
         type: external.type,
         externalTrafficPolicy: "Local",
+        // Like its internal name, an advertised one reaches a member whose sidecar is failing.
+        ...(external.advertisedHost !== undefined && { publishNotReadyAddresses: true }),
         selector: { ...memberLabels(ensemble), "statefulset.kubernetes.io/pod-name": pod },
         ports: [{ ...port("client", ensemble.spec.service.client.port), targetPort }],
         ...loadBalancerFields(external),

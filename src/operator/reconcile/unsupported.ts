@@ -4,6 +4,7 @@ import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findPodProblems } from "../container-problems.ts";
 import { findMetadataProblems } from "../desired/addition-problems.ts";
+import { externalPorts } from "../desired/external.ts";
 import { millisOf } from "../desired/quantity.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { SASL_STEP_KEYS } from "../login-settings.ts";
@@ -24,6 +25,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findResourceProblems(ensemble),
     ...findWindowProblems(ensemble),
+    ...findPortClashes(ensemble),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
@@ -52,6 +54,14 @@ function findWindowProblems({ spec }: Ensemble): string[] {
     if (!(error instanceof BackupError)) throw error;
     return [error.message];
   }
+}
+
+function findPortClashes(ensemble: Ensemble): string[] {
+  const taken = Object.values(externalPorts(ensemble));
+  const settings = readSettings(ensemble.spec.config);
+  return ["secureClientPort", "observerMasterPort"]
+    .filter((key) => taken.includes(Number(settings[key])))
+    .map((key) => `spec.config.${key}: expected another port, as advertisedHost uses this one`);
 }
 
 /** Reads the Java flags that are written in the spec, as a member would. */

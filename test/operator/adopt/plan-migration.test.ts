@@ -173,6 +173,8 @@ test.each<[string, object, string?]>([
   ["it shares the volume data", { volumeMounts: [{ name: "data", mountPath: "/a" }] }],
   ["it needs privileges", { securityContext: { capabilities: { add: ["NET_ADMIN"] } } }],
   ["runAsUser: expected a whole number from 1", { securityContext: { runAsUser: 0 } }],
+  ["may need a running server", { startupProbe: { tcpSocket: { port: 9000 } } }],
+  ["may need a running server", { lifecycle: { postStart: { exec: { command: ["a"] } } } }],
   ["members use 7000", { ports: [{ containerPort: 7000 }] }],
   ["hostPath: unknown field", { volumeMounts: [{ name: "host", mountPath: "/a" }] }],
 ])("a container is left out, and the plan says: %s", (why, container, field) => {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { buildNetworkPolicy, buildServices } from "../../../src/operator/desired/index.ts";
 import { findUnusedFields } from "../../../src/operator/index.ts";
+import { findUnsupported } from "../../../src/operator/reconcile/unsupported.ts";
 import { ownerWith } from "./support/owner.ts";
 
 const advertisedHost = "{pod}.zk.example.com";
@@ -45,6 +46,21 @@ test.for(["zk.example.com", "{pod}.com", "zk.{pod}.example.com", "{pod}.example.
 
 test.for(["ensemble.externalPort", "ensemble.advertisedAddress.1"])("%s is reserved", (key) => {
   expect(() => ownerWith({ config: { [key]: "2183" } })).toThrow("the operator sets it");
+});
+
+test("another port may not be the external one", () => {
+  const key = "observerMasterPort";
+  const problemsWith = (external: object) => {
+    const spec = { config: { [key]: "2183" }, service: { external } };
+    return findUnsupported(ownerWith(spec).ensemble, null);
+  };
+  expect(problemsWith({})).toEqual([]);
+  expect(problemsWith({ advertisedHost })).toEqual([expect.stringContaining(`config.${key}`)]);
+});
+
+test.for([{}, { advertisedHost }])("an advertised name reaches an unready pod: %o", (external) => {
+  const { spec } = buildServices(ownerWith({ service: { external } })).at(-1)!;
+  expect("publishNotReadyAddresses" in spec).toBe("advertisedHost" in external);
 });
 
 test("'ensemble up' names the fields as unsupported", () => {

@@ -29,6 +29,9 @@ export function carrySidecars(
     if (shared !== undefined) return `it shares the volume ${shared} with ZooKeeper`;
     const { privileged, capabilities } = one.securityContext ?? {};
     if (privileged === true || capabilities?.add?.length) return "it needs privileges";
+    // A native sidecar starts before the member, which it would wait for forever.
+    if (containers.includes(one) && (one.startupProbe ?? one.lifecycle?.postStart) !== undefined)
+      return "its startupProbe or postStart hook may need a running server";
     return findProblem(fieldsOf([...kept, one]));
   };
   const others = [...initContainers, ...containers].filter(({ name }) => name !== server);
