@@ -2135,6 +2135,7 @@ spec:
                         - Hibernated
                         - Halted
                         - AwaitsWindow
+                        - AwaitsQuorum
                         - AwaitsTurn
                         - Upgrading
                         - UpgradeFailed
