@@ -1,5 +1,6 @@
 /** Ten ensembles of 0.5.0 meet a broken image, a rollback of the chart, and a good image. */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import type { PodSpec } from "../../src/kube/index.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { BackupObjects } from "./support/backup-objects.ts";
 import { EnsembleOnCluster, OPERATOR_NAMESPACE } from "./support/ensemble-on-cluster.ts";
@@ -19,12 +20,19 @@ const SMALL = {
 };
 
 /** The last two have three voters, so one of them goes first despite its name. */
-const fleet = [..."abcdefghij"].map((name) => new EnsembleOnCluster(NAMESPACE, name));
+const fleet = Array.from("abcdefghij").map((name) => new EnsembleOnCluster(NAMESPACE, name));
 const [first, second] = fleet.slice(-2) as [EnsembleOnCluster, EnsembleOnCluster];
 const backups = new BackupObjects(NAMESPACE);
 let load: UnderLoad;
 
-const list = async (kind: string) => (await get(`${kind} -n ${NAMESPACE}`)).items;
+interface Listed {
+  metadata: { name: string };
+  spec: { template: { spec: PodSpec } };
+  status: { upgrade: { reason: string } };
+}
+
+const list = async (kind: string) =>
+  (await get<{ items: Listed[] }>(`${kind} -n ${NAMESPACE}`)).items;
 const templates = async () =>
   Object.fromEntries(
     (await list("statefulsets")).map((set) => [set.metadata.name, set.spec.template]),
@@ -111,7 +119,9 @@ test(
     };
     await expect.poll(countUpgraded, { timeout: PATIENCE_MS, interval: 2000 }).toBe(10);
     expect(most).toEqual({ before: 1, after: 4 });
-    const { ensembles } = JSON.parse(await plugin("--json"));
+    const { ensembles } = JSON.parse(await plugin("--json")) as {
+      ensembles: Record<string, string>[];
+    };
     expect(ensembles.map(({ version, health }) => `${version} ${health}`)).toEqual(
       Array(10).fill(`${VERSION} well`),
     );

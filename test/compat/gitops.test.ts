@@ -57,6 +57,10 @@ test("an ensemble is evaluated by what it does", async () => {
   world.startOperator();
   expect(await after("Progressing", "True/Forming")).toBe("Progressing InProgress");
   expect(await after("Ready", "True/AsWanted")).toBe("Healthy Current");
+  // An ensemble that waits for its upgrade passes `helm --wait`, which uses kstatus.
+  world.apply({ upgrades: { window: { schedule: "0 0 29 2 *", minutes: 1 } } });
+  await world.upgradeOperator("ensemble:2.0.0");
+  expect(await after("Upgraded", "False/AwaitsWindow")).toBe("Healthy Current");
   world.apply({ config: { tickTime: 1000 } });
   expect(evaluate(world.ensemble())).toBe("Progressing InProgress");
   expect(await after("Progressing", "True/Rolling")).toBe("Progressing InProgress");

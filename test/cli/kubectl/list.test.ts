@@ -12,9 +12,13 @@ async function healthOf(conditions: readonly string[], more = {}, lease?: Ensemb
   const status = { observedGeneration: 1, conditions: conditions.map(condition), ...more };
   const object = { metadata: { name: "zk", namespace: "shop", generation: 1 }, spec: {}, status };
   const cluster = {
-    ...{ namespace: "shop", in: () => cluster, get: () => Promise.reject(lease) },
+    ...{
+      namespace: "shop",
+      in: () => cluster,
+      get: () => Promise.reject(lease ?? new Error("unread")),
+    },
     listAll: () => Promise.resolve([object]),
-  };
+  } as unknown as Parameters<typeof readFleet>[0];
   const [row] = await readFleet(cluster, { isGlobal: true, wallMs: Date.parse(NOW) });
   return row.health;
 }

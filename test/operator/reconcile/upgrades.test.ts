@@ -3,7 +3,8 @@
  * @module-tag slow
  */
 import { expect, onTestFinished, test } from "vitest";
-import { templateOf } from "../../../src/kube/index.ts";
+import { podSpecOf, templateOf } from "../../../src/kube/index.ts";
+import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { openBackupWorld } from "./support/backup-world.ts";
 import { unknownField } from "./support/invalid-specs.ts";
@@ -11,6 +12,8 @@ import { World } from "./support/world.ts";
 
 const [OLD, NEW, FIXED] = ["ensemble:1.0.0", "ensemble:2.0.0", "ensemble:2.0.1"];
 const NEVER = { window: { schedule: "0 0 29 2 *", minutes: 1 } };
+
+const imageIn = (pod?: object): string => podSpecOf(pod ?? {}).containers[0]?.image ?? "";
 
 const namesOf = (count: number) =>
   Array.from({ length: count }, (_, index) => `e${"abcdefghij"[index]}`);
@@ -25,14 +28,14 @@ async function openFleet(specs: Record<string, Json>) {
   await world.until(() => all("Ready").every((one) => one === "True/AsWanted"));
   const templateOfSet = (name: string) =>
     templateOf(world.server.get("statefulsets", name)) as Json;
-  const imageOf = (name: string): string => templateOfSet(name).spec.containers[0].image;
+  const imageOf = (name: string): string => imageIn(templateOfSet(name));
   const reasons = () => all("Upgraded").map((one) => one.split("/")[1] ?? "");
   /** The ensembles whose template has an image that not all their members serve with. */
   const rolling = () =>
     names.filter((name) =>
       [0, 1, 2].some((ordinal) => {
         const pod = world.server.get("pods", `${name}-${ordinal}`);
-        return pod?.spec.containers[0].image !== imageOf(name) || pod.status.phase !== "Running";
+        return !pod || imageIn(pod) !== imageOf(name) || (pod.status as Json).phase !== "Running";
       }),
     );
   /** Lets time pass in steps of a second. */
@@ -48,7 +51,7 @@ async function openFleet(specs: Record<string, Json>) {
     await pass(1500, () => (look(), String(reasons()) === String(expected)));
     expect(reasons()).toEqual(expected);
   };
-  const statusOf = (name: string) => world.ensemble(name).status;
+  const statusOf = (name: string) => world.ensemble(name).status as EnsembleStatus;
   return { world, names, all, templateOfSet, imageOf, reasons, rolling, pass, until, statusOf };
 }
 
@@ -172,7 +175,7 @@ test("an ensemble wakes with its former image, so a broken one costs one pod", a
   await until(["Hibernated"]);
   world.apply({ hibernated: false }, "ea");
   await until(["UpgradeFailed"]);
-  const images = world.server.all("pods").map(({ spec }) => spec.containers[0].image);
+  const images = world.server.all("pods").map(imageIn);
   expect(images.toSorted()).toEqual([OLD, OLD, NEW]);
 });
 
@@ -316,7 +319,9 @@ test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", asyn
   const templates = names.map(templateOfSet);
   await world.stopOperators();
   for (const name of names) {
-    const { defaultImage: _, updatedReplicas: __, ...status } = world.ensemble(name).status;
+    const status = { ...(world.ensemble(name).status as Json) };
+    delete status.defaultImage;
+    delete status.updatedReplicas;
     world.server.patch("ensembles", world.ensemble(name), { status });
   }
   world.server.refuses = ({ body }) =>
@@ -347,7 +352,7 @@ test.each([{}, { version: "1.0.0" }])(
   async (spec) => {
     const rig = await openBackupWorld();
     const { world, backups, statusOf } = rig;
-    const archiver = () => backups.podOf("zk-archiver")?.spec.containers[0].image;
+    const archiver = () => imageIn(backups.podOf("zk-archiver"));
     rig.want(spec);
     world.apply({ tls: { enabled: false } }, "first");
     rig.create("EnsembleBackupSchedule");

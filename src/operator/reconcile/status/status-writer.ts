@@ -116,7 +116,8 @@ export class StatusWriter {
     record: UpgradeRecord,
     memory: EnsembleMemory,
   ): Promise<void> {
-    const { upgrade: _before, ...status } = { ...memory.unstored, ...statusOf(object) };
+    const status = { ...memory.unstored, ...statusOf(object) };
+    Reflect.deleteProperty(status, "upgrade");
     await this.#save(object, { ...status, ...record }, memory);
   }
 

@@ -6,6 +6,7 @@
 
 import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
+import { podSpecOf } from "../../../../src/kube/index.ts";
 import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { MISSPELT, isForBackups } from "./fake-backups.ts";
@@ -291,7 +292,7 @@ export class FakeCluster {
     const sid = Number(ordinal) + (set === undefined ? 1 : 101);
     const members = this.#members(ensemble);
     const status = pod["status"] as { phase: string; podIP?: string };
-    const reason = this.brokenImages.get(pod["spec"]?.containers?.[0]?.image);
+    const reason = this.brokenImages.get(podSpecOf(pod).containers[0]?.image ?? "");
     if (reason !== undefined) {
       const containerStatuses = [{ name: "ensemble", state: { waiting: { reason } } }];
       this.#server.patch("pods", pod, { status: { phase: "Pending", containerStatuses } });
