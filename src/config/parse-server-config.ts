@@ -98,7 +98,7 @@ export function parseServerConfig(
     readOnlyModeEnabled: membership.replicated && values.boolean("readonlymode.enabled"),
     skipAcl: values.boolean("skipACL"),
     ...readSecurePort(values),
-    externalPort: readExternalPort(values, membership.clientPort),
+    externalPort: readExternalPort(values, membership, warnings),
     tls,
     auth: readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost }),
     quorumSasl,

@@ -47,8 +47,27 @@ test.for([
   [`${PORTS}\n${KEY}.one=zk:2181`, "a server id at the end of the key"],
   [`clientPort=2181\n${KEY}=zk:2181`, "ensemble.externalPort to be set as well"],
   ["clientPort=2181\nensemble.externalPort=2181", "a further port besides clientPort"],
+  ["clientPort=2181\nensemble.externalPort=8080", "another port than the quorum, election and"],
   ["ensemble.externalPort=2183", "a further port besides clientPort"],
   ["clientPort=2181\nensemble.externalPort=0", "from 1 to 65535"],
 ])("%j is refused", ([text = "", expected]) => {
   expect(() => parse(text)).toThrow(expected);
+});
+
+test.for([
+  ["zk.example.com:2181", ["gives several members zk.example.com:2181"]],
+  ["{name}.example.com:2181", ["gives several members 10.example.com:2181"]],
+  ["zk{id}.example.com:2181", []],
+] as const)("members must not share the address %s", ([pattern, remarks]) => {
+  const servers = [1, 2, 3].map((id) => `server.${id}=10.0.0.${id}:2888:3888`);
+  const lines = [
+    "dataDir=/d",
+    "initLimit=5",
+    "syncLimit=2",
+    ...servers,
+    PORTS,
+    `${KEY}=${pattern}`,
+  ];
+  const { warnings } = parseServerConfig(lines.join("\n"), "zoo.cfg", () => "1");
+  expect(warnings.filter(({ key }) => key === KEY).map(({ remark }) => remark)).toEqual(remarks);
 });

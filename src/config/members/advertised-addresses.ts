@@ -1,12 +1,14 @@
 /** The settings for clients that cannot reach the members' own addresses, such as behind NAT. */
-import { isWildcard, parsePort } from "../../base/index.ts";
+import { formatHost, isWildcard, parsePort } from "../../base/index.ts";
 import { parseNumber, type ClientAddress, type ServerSpec } from "../../wire/index.ts";
+import type { ConfigWarning } from "../config-warning.ts";
 import type { AdvertisedAddresses } from "../live-settings.ts";
+import type { ServerConfig } from "../server-config.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { ADVERTISED_KEY, EXTERNAL_PORT_KEY } from "../keys/index.ts";
 
 const ADDRESS = /^(?:\[(?<v6>[\da-f:.]+)\]|(?<name>[\w.-]+)):(?<port>\d+)$/iu;
-const EXPECTED = "HOST:PORT, such as zk{id}.example.com:2181; only {id} and {name} are replaced";
+const EXPECTED = "HOST:PORT up to port 65535, in which only {id} and {name} are replaced";
 
 /** Returns the address at which external clients reach a member; undefined if it has none. */
 export function advertisedAddressOf(
@@ -41,9 +43,24 @@ export function readAdvertisedAddresses(values: ConfigValues): AdvertisedAddress
 }
 
 /** @throws ConfigError */
-export function readExternalPort(values: ConfigValues, clientPort: number | null): number | null {
+export function readExternalPort(
+  values: ConfigValues,
+  { clientPort, servers, myId }: Pick<ServerConfig, "clientPort" | "servers" | "myId">,
+  warnings: ConfigWarning[],
+): number | null {
   const port = values.integerOrNull(EXTERNAL_PORT_KEY);
   if (port === null) return null;
+  const own = servers.get(myId ?? -1n)?.addresses ?? [];
+  const taken = own.flatMap(({ quorumPort, electionPort }) => [quorumPort, electionPort]);
+  if (values.boolean("admin.enableServer")) taken.push(values.integer("admin.serverPort"));
+  if (taken.includes(port))
+    throw values.error(EXTERNAL_PORT_KEY, "another port than the quorum, election and admin ports");
+  const advertised = readAdvertisedAddresses(values);
+  const all = [...servers.values()].flatMap((one) => advertisedAddressOf(advertised, one) ?? []);
+  const texts = all.map(({ host, port: number }) => `${formatHost(host)}:${number}`);
+  const shared = texts.find((text, at) => texts.indexOf(text) !== at);
+  if (shared !== undefined)
+    warnings.push(values.warning("no_clients", ADVERTISED_KEY, `gives several members ${shared}`));
   const others = [clientPort, values.integerOrNull("secureClientPort")];
   if (!others.includes(port) && others.some((other) => other !== null)) return port;
   throw values.error(EXTERNAL_PORT_KEY, "a further port besides clientPort or secureClientPort");
