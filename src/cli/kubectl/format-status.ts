@@ -93,10 +93,13 @@ function describeConditions({ conditions, backups }: EnsembleStatus): string[] {
   return lines.length > 0 || conditions.length === 0 ? lines : ["all normal"];
 }
 
-function describeConnection({ connectString, tlsConnectString: tls }: EnsembleStatus): string[] {
+function describeConnection(status: EnsembleStatus): string[] {
+  const { connectString, tlsConnectString: tls, externalConnectString: external } = status;
   if (connectString === null) return [];
-  if (tls === null || tls === connectString) return [connectString];
-  return [connectString, `with TLS: ${tls}, because the certificate lacks the members' names`];
+  const lines = [connectString];
+  if (tls !== null && tls !== connectString)
+    lines.push(`with TLS: ${tls}, because the certificate lacks the members' names`);
+  return external ? [...lines, `from outside: ${external}`] : lines;
 }
 
 function describeOperator({ operator, isPaused, isHibernated, version }: EnsembleStatus): string[] {

@@ -68,6 +68,10 @@ export const FEATURE_CONDITIONS = {
       Upgraded: { status: "True", meaning: "The upgrade is complete." },
       AwaitsTurn: { status: "False", meaning: "Other ensembles are upgraded first." },
       AwaitsWindow: { status: "False", meaning: "`spec.upgrades.window` is closed." },
+      AwaitsSpec: {
+        status: "False",
+        meaning: "A change of `spec.upgrades` or `spec.version` is not accepted.",
+      },
       AwaitsQuorum: { status: "False", meaning: "The ensemble has to serve first." },
       Halted: { status: "False", meaning: "The upgrade of another ensemble has failed." },
       Upgrading: { status: "False", meaning: "The members are getting the new image." },

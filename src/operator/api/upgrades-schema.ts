@@ -22,14 +22,8 @@ export const UPGRADE_STATUS = open("The latest upgrade to a default image of the
   to: required(line("The default image to upgrade to.")),
   reason: required(
     enumOf("Its state, as in the condition Upgraded.", [
-      ...([
-        "Paused",
-        "Hibernated",
-        "Halted",
-        "AwaitsWindow",
-        "AwaitsQuorum",
-        "AwaitsTurn",
-      ] as const),
+      ...(["Paused", "Hibernated", "Halted", "AwaitsWindow"] as const),
+      ...(["AwaitsSpec", "AwaitsQuorum", "AwaitsTurn"] as const),
       ...(["Upgrading", "UpgradeFailed", "UpgradeStuck", "Upgraded"] as const),
     ]),
   ),

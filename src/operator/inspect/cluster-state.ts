@@ -37,6 +37,7 @@ export interface ClusterState {
   readonly version: string | null;
   readonly connectString: string | null;
   readonly tlsConnectString: string | null;
+  readonly externalConnectString: string | null;
   readonly isPaused: boolean;
   readonly isHibernated: boolean;
   readonly conditions: readonly Condition[];
@@ -68,6 +69,7 @@ export async function readClusterState(
     version: ensemble.status?.version || null,
     connectString: ensemble.status?.connectString ?? null,
     tlsConnectString: ensemble.status?.tlsConnectString ?? null,
+    externalConnectString: ensemble.status?.externalConnectString ?? null,
     isPaused: ensemble.spec.paused,
     isHibernated: ensemble.spec.hibernated,
     conditions: ensemble.status?.conditions ?? [],

@@ -16,7 +16,11 @@ import { memberIdOf } from "../desired/member-names.ts";
 import { MEMBER_CONTAINER } from "../desired/pod-template.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { declaredPortOf } from "../reconcile/observe/client-port.ts";
-import { findFailedContainer, type FailedContainer } from "../reconcile/observe/observe-pods.ts";
+import {
+  findAwaitedContainer,
+  findFailedContainer,
+  type FailedContainer,
+} from "../reconcile/observe/observe-pods.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 
 export interface MemberPod {
@@ -37,6 +41,7 @@ export interface MemberPod {
   /** Kubernetes' explanation of a state other than `Running`. */
   readonly detail: string | null;
   readonly failedContainer: FailedContainer | null;
+  readonly awaitedContainer: string | null;
 }
 
 /** Returns the pods by ascending id. */
@@ -78,6 +83,7 @@ export function readMemberPod(pod: KubeObject): MemberPod | null {
     state: reason,
     detail: message,
     failedContainer: findFailedContainer(pod),
+    awaitedContainer: findAwaitedContainer(pod),
   };
 }
 

@@ -95,6 +95,10 @@ function adviseOnPod(pod: PlacedPod, { name, namespace }: ClusterState): string 
     const hint = trouble === "crashLooping" ? log : describe;
     return `In ${pod.name}, ${detail}. Correct or remove it in spec.podTemplate. See: ${hint}`;
   }
+  if (pod.awaitedContainer !== null) {
+    const log = `kubectl logs ${pod.name} -n ${namespace} -c ${pod.awaitedContainer}`;
+    return `${pod.name} waits for container ${pod.awaitedContainer}. If it hangs, see: ${log}`;
+  }
   if (IMAGE_STATES.includes(pod.state)) {
     const fix = `Correct spec.image or spec.version: ${describe}`;
     return `The image of ${pod.name} cannot be pulled. ${fix}`;

@@ -23,7 +23,8 @@ export interface FleetEntry {
   readonly upgrade: UpgradeStatus | undefined;
   /** Whether the spec alone determines the members' image. Its archivers still follow. */
   readonly isPinned: boolean;
-  readonly rest: "Paused" | "Hibernated" | null;
+  /** `AwaitsSpec`: a spec that is not accepted has another wave, window or version. */
+  readonly rest: "Paused" | "Hibernated" | "AwaitsSpec" | null;
   readonly isHealthy: boolean;
   readonly quorum: "available" | "absent" | "lostToFailingPods";
   /** Whether its quorum survives the loss of a voter. */
@@ -66,7 +67,8 @@ export function decideUpgrade(
     if (needsRepair || !isLimited) return "start";
     if (upgrade.wasHealthy === true || own.isHealthy) return "continue";
   }
-  if (own.rest !== null && (isLimited || own.opensAt !== null)) return { reason: own.rest };
+  if (own.rest !== null && (isLimited || own.opensAt !== null || own.rest === "AwaitsSpec"))
+    return { reason: own.rest };
   const halt = isLimited ? findHalt(others) : null;
   if (halt !== null) return halt;
   if (own.quorum === "lostToFailingPods") return "start";

@@ -89,6 +89,7 @@ export function describeUpgrade(upgrade: UpgradeStatus): ConditionFact<"Upgraded
     Hibernated: "waits, because the ensemble is hibernated",
     Halted: `is halted, because that of ${waitsFor} has failed`,
     AwaitsWindow: `waits for the window at ${notBefore}`,
+    AwaitsSpec: "waits, because a change of spec.upgrades or spec.version is not accepted",
     AwaitsQuorum: "waits until the ensemble has a quorum",
     AwaitsTurn: waitsFor === "" ? "is about to start" : `waits for that of ${waitsFor}`,
     Upgrading: "is in progress",

@@ -3,6 +3,7 @@
  * whether it may be an ensemble's turn. The start is decided on the current statuses, for one
  * ensemble at a time, and is recorded before any pod gets the image.
  */
+import { isDeepStrictEqual } from "node:util";
 import { Schedule } from "../../backup/index.ts";
 import { KubeError, keyOf, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import type { Timers } from "../../system/index.ts";
@@ -61,7 +62,7 @@ export class UpgradeGate {
       const record = { defaultImage: defaultImageOf(ensemble, to), ...(upgrade && { upgrade }) };
       return { record, mayStart: false };
     }
-    const own = this.#entryOf(ensemble);
+    const own = this.#entryOf(ensemble, object);
     const { defaultImage, upgrade } = own;
     // The pin has ended the upgrade. Neither the archiver nor an unpinned member keeps its image.
     if (own.isPinned && isUnderWay(upgrade))
@@ -121,7 +122,7 @@ export class UpgradeGate {
       const ensemble = this.#parse(object);
       if (ensemble === null) continue;
       const unstored = this.#memories.unstoredOf(keyOf(object.metadata), object.metadata.uid);
-      fleet.push(this.#entryOf(withUnstored({ ensemble }, { unstored }).ensemble));
+      fleet.push(this.#entryOf(withUnstored({ ensemble }, { unstored }).ensemble, object));
     }
     return fleet;
   }
@@ -138,8 +139,13 @@ export class UpgradeGate {
     return this.#parsed.get(object) ?? null;
   }
 
-  #entryOf(ensemble: Ensemble): FleetEntry {
+  /** @param ensemble - has the spec in effect, and `object` the latest one. */
+  #entryOf(ensemble: Ensemble, object: KubeObject): FleetEntry {
     const { metadata, spec, status } = ensemble;
+    const latest = (object["spec"] ?? {}) as Partial<typeof spec>;
+    const isUnsettled =
+      latest.version !== spec.version || !isDeepStrictEqual(latest.upgrades, spec.upgrades);
+    const rest = spec.paused ? "Paused" : spec.hibernated ? "Hibernated" : null;
     const defaultImage = defaultImageOf(ensemble, this.#policy.image);
     const upgrade = status?.upgrade;
     const { image } = this.#policy;
@@ -156,7 +162,7 @@ export class UpgradeGate {
       defaultImage,
       upgrade,
       isPinned: isUnaffected && (spec.version !== undefined || defaultImage !== image),
-      rest: spec.paused ? "Paused" : spec.hibernated ? "Hibernated" : null,
+      rest: rest ?? (isUnsettled ? "AwaitsSpec" : null),
       isHealthy: areInSync && reasonOf("Degraded") === "AsExpected" && !isStalled,
       quorum: reasonOf("QuorumAvailable") === "QuorumServes" ? "available" : outage,
       isTolerant: spec.replicas >= 3,

@@ -71,6 +71,13 @@ test.each([
     "In zk-2, container agent exited with code 3. Correct or remove it in spec.podTemplate. " +
       "See: kubectl logs zk-2 -n prod -c agent",
   ],
+  [
+    {
+      conditions: [{ type: "Initialized", status: "False" }],
+      initContainerStatuses: ["agent", "fetch"].map((name) => ({ name, state: { running: {} } })),
+    },
+    "zk-2 waits for container fetch. If it hangs, see: kubectl logs zk-2 -n prod -c fetch",
+  ],
 ])("a pod in trouble has its own step: %j", (status, step) => {
   expect(look(status)).toMatchObject({ state: "degraded", next: expect.stringContaining(step) });
 });

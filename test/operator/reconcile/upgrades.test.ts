@@ -276,12 +276,15 @@ test("a closed window holds back later waves only, and does not stop a started u
   await until(["Upgraded", "Upgraded", "Upgraded"]);
 });
 
-test("a malformed window is refused, and the accepted spec still upgrades", async () => {
+test("a refused window holds the upgrade, and another refused edit does not", async () => {
   const { world, until, statusOf } = await fleetOf(2);
   world.apply({ upgrades: { window: { schedule: "saturday", minutes: 60 } } }, "ea");
   await world.until(() => world.condition("Stalled", "ea") === "True/SpecRefused");
   expect(JSON.stringify(statusOf("ea"))).toContain("spec.upgrades.window.schedule is 'saturday'");
+  world.apply({ config: { tickTime: "soon" } }, "eb");
   await world.upgradeOperator(NEW);
+  await until(["AwaitsSpec", "Upgraded"]);
+  world.apply({ upgrades: undefined }, "ea");
   await until(["Upgraded", "Upgraded"]);
 });
 

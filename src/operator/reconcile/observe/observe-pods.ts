@@ -92,6 +92,15 @@ export function findFailedContainer(pod: KubeObject, wallMs = Infinity): FailedC
   return null;
 }
 
+/** Returns the user's container that the member has to wait for; it may be slow, or hang. */
+export function findAwaitedContainer(pod: KubeObject): string | null {
+  const status = isBeingDeleted(pod) ? {} : statusOf(pod);
+  if (conditionOf(status, "Initialized")?.status !== "False") return null;
+  // They start in order, so the last one that runs holds up the rest.
+  const { name } = status.initContainerStatuses?.findLast(({ state }) => state?.running) ?? {};
+  return name === undefined || name === FILLING_CONTAINER ? null : name;
+}
+
 function isRecent(time: string | undefined, wallMs: number): boolean {
   const timeMs = Date.parse(time ?? "");
   return wallMs - timeMs < SETTLING_SECONDS * 1000 && !isFuture(timeMs, wallMs);

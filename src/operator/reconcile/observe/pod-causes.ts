@@ -9,7 +9,12 @@ import { podName } from "../../desired/member-names.ts";
 import { createdMsOf } from "../../objects/cluster-reader.ts";
 import { commandErrorOf, findMountFailure, readEvents } from "../../objects/pod-failures.ts";
 import { componentOf, sidsOf } from "../../plan/ensemble-view.ts";
-import { findFailedContainer, lastLogOf, memberContainerOf } from "./observe-pods.ts";
+import {
+  findAwaitedContainer,
+  findFailedContainer,
+  lastLogOf,
+  memberContainerOf,
+} from "./observe-pods.ts";
 import { wasOomKilled, whyUnscheduled } from "./observe-pods.ts";
 import type { Observation } from "./observe.ts";
 
@@ -60,6 +65,9 @@ export async function findPodCauses(
     }
     const failed = findFailedContainer(object, wallMs);
     if (failed !== null) return [{ reason: "Container", pod: name, detail: failed.detail }];
+    const awaited = findAwaitedContainer(object);
+    if (awaited !== null)
+      return [{ reason: "Container", pod: name, detail: `waiting for container ${awaited}` }];
     const error = pod.trouble === "crashLooping" ? commandErrorOf(lastLogOf(object)) : null;
     if (error !== null) return [{ reason: "MemberFailing", pod: name, detail: error }];
     if (pod.trouble !== "imageUnavailable") return [];
