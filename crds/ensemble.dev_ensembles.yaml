@@ -2125,6 +2125,7 @@ spec:
                         - Hibernated
                         - Halted
                         - AwaitsWindow
+                        - AwaitsSpec
                         - AwaitsQuorum
                         - AwaitsTurn
                         - Upgrading

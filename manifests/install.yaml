@@ -2135,6 +2135,7 @@ spec:
                         - Hibernated
                         - Halted
                         - AwaitsWindow
+                        - AwaitsSpec
                         - AwaitsQuorum
                         - AwaitsTurn
                         - Upgrading
