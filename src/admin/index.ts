@@ -32,6 +32,7 @@ export {
   acceptsClients,
 } from "./parse-words.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
+export type { TenantReport } from "./tenant-report.ts";
 export type {
   Cause,
   Connection,

@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { FENCED_MAX, isEnsembleId } from "../wire/index.ts";
 import { flag, number, text, whole } from "./fields.ts";
+import { tenantReport } from "./tenant-report.ts";
 
 const VOTERS_MAX = 255;
 const ALERTS_MAX = 100;
@@ -63,6 +64,7 @@ export const memberState = v.union([
         largest: v.array(v.object({ path: text })),
       }),
     ),
+    tenants: v.optional(v.array(tenantReport)),
     load: v.optional(
       v.object({ clients: whole, uptime_ms: whole, shed_ago_ms: v.nullable(whole) }),
     ),

@@ -25,6 +25,7 @@ import { readDiskEncryption } from "./security/disk-encryption.ts";
 import { readAdminHttps } from "./security/https-settings.ts";
 import { SASL_GUESTS_KEY, readQuorumSasl } from "./security/quorum-sasl-settings.ts";
 import { readGuests, readQuorumTls } from "./security/quorum-tls-settings.ts";
+import { withTenantRules } from "./security/tenants.ts";
 import { readTlsSettings } from "./security/tls-settings.ts";
 import type { AdminConfig, ServerConfig } from "./server-config.ts";
 import { showEntry, showProperties } from "./shown-entries.ts";
@@ -69,9 +70,11 @@ export function parseServerConfig(
   const saslGuests = quorumSasl === null ? [] : readGuests(values, SASL_GUESTS_KEY);
   warnIfUnreachable(values, membership.clientPort, warnings);
   const tls = readTlsSettings(values);
+  const live = readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests });
+  const auth = readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost });
   return {
     file,
-    live: readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests }),
+    live: { ...live, identityLimits: withTenantRules(live.identityLimits, auth.tenancy) },
     settings: values.texts(),
     settingSources: values.sources(),
     settingsDigest: null,
@@ -100,7 +103,7 @@ export function parseServerConfig(
     ...readSecurePort(values),
     externalPort: readExternalPort(values, membership, warnings),
     tls,
-    auth: readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost }),
+    auth,
     quorumSasl,
     ...readNodeKinds(values),
     ...readNodeLimits(values),

@@ -5,7 +5,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
-import { JAAS_KEY, quorumConfigOf, type LiveSettings, type ServerConfig } from "../config/index.ts";
+import { JAAS_KEY, TENANTS_KEY, quorumConfigOf } from "../config/index.ts";
+import type { LiveSettings, ServerConfig } from "../config/index.ts";
 import { findConfigKey } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
 import { SessionKeys } from "./auth/index.ts";
@@ -121,6 +122,7 @@ export class ActiveSettings {
     commitTls?.();
     commitKeys();
     const applied = changed.some((name) => USER_KEYS.includes(name)) ? [] : this.#applyUsers(next);
+    if (!changed.includes(TENANTS_KEY)) applied.push(...this.#applyTenants(next));
     const keepsLogins = isDeepStrictEqual(loginsOf(this.#config), loginsOf(next));
     if (!keepsLogins && !changed.includes(JAAS_KEY)) changed.push(JAAS_KEY);
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
@@ -158,6 +160,13 @@ export class ActiveSettings {
     if (!before || !saslPasswords || isDeepStrictEqual(before, saslPasswords)) return [];
     Object.assign(this.#config.auth, { saslPasswords });
     return [JAAS_KEY];
+  }
+
+  #applyTenants({ auth: { tenancy }, live: { identityLimits } }: ServerConfig): string[] {
+    if (isDeepStrictEqual(this.#config.auth.tenancy, tenancy)) return [];
+    Object.assign(this.#config.auth, { tenancy });
+    Object.assign(this.#config.live, { identityLimits });
+    return [TENANTS_KEY];
   }
 
   #changedKeys({ settings, clientPort }: ServerConfig): string[] {

@@ -18,6 +18,7 @@ import type { EnsembleView } from "./reconfig/index.ts";
 import type { Replica } from "./replica/replica.ts";
 import type { RequestProcessor } from "./requests/request-processor.ts";
 import type { FileWatch } from "./safety/index.ts";
+import { reportTenants } from "./tenants/index.ts";
 import type { ServerTls } from "./tls/index.ts";
 
 /** The parts of a server from which its metrics are read. */
@@ -57,6 +58,7 @@ function readGauges(parts: ServerParts): ServerGauges {
   for (const connection of connections) outstandingRequests += connection.pendingCount;
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
+  const tenants = reportTenants(config, tree, processor);
   return {
     latencyMinMs: statistics.latency.minMs,
     latencyMeanMs: statistics.latency.meanMs,
@@ -93,7 +95,8 @@ function readGauges(parts: ServerParts): ServerGauges {
       room: memory.room,
       refusedCount: memory.refusedCount,
     },
-    quotas: readQuotaGauges(tree),
+    quotas: readQuotaGauges(tree, tenants),
+    tenants,
     quotaRefusals: quotaReport.refusals,
     isQuorumPortMissing: replica.ports.problem !== undefined,
     tls: readTlsGauges(parts.tls, parts.gate, parts.clock.wallMs()),

@@ -47,6 +47,7 @@ import type { Replica } from "./replica/replica.ts";
 import { NodeReaper } from "./requests/node-reaper.ts";
 import { RequestProcessor, type RequestProcessorOptions } from "./requests/request-processor.ts";
 import { ActiveSettings, type Reloaded } from "./active-settings.ts";
+import { TenantKeeper } from "./tenants/index.ts";
 import { ServerTls } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
 
@@ -228,6 +229,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(processor, config, clock);
+  const tenants = new TenantKeeper(replica, config.auth, clock);
   followEnsemble(context, election, clients);
   const stop = createStop(processor, async () => {
     admin.close();
@@ -238,6 +240,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     metricsService.stop();
     recorder.stop();
     reaper.stop();
+    tenants.stop();
     memory.stop();
     context.unwatchGarbage();
     processor.authenticator.tokens?.keys.stop();
@@ -258,6 +261,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   replica.start(election);
   if (context.triesPeers !== false) reach.start();
   reaper.start();
+  tenants.start();
   memory.start();
   const recorder = recordHistory(facts, context.readiness, storage.stats.syncMs);
   processor.authenticator.tokens?.keys.start();

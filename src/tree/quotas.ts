@@ -7,6 +7,8 @@
  *
  * A change counts only for the innermost quota above it. The root cannot have a quota. The preparer
  * checks whether a change is within the limits.
+ *
+ * The limits of a tenant are not in the tree. Its usage is only in memory, and includes the paths.
  */
 import { baseName, parentPath } from "../wire/index.ts";
 import type { NodeTable } from "./nodes/node-table.ts";
@@ -14,6 +16,7 @@ import type { PathKey } from "./nodes/path-key.ts";
 import type { ZNode } from "./nodes/znode.ts";
 import { quotaValue, formatQuotaValues, parseQuotaValues } from "./quota-values.ts";
 import type { QuotaValues } from "./quota-values.ts";
+import { SubtreeIndex } from "./subtree-index.ts";
 
 const QUOTA_FOLDER = "/zookeeper/quota/";
 const LIMITS_NAME = "zookeeper_limits";
@@ -31,6 +34,7 @@ export class Quotas {
   readonly #paths = new Set<string>();
   /** The lengths that these paths have or had, so that a deep path is not hashed at each level. */
   readonly #lengths = new Set<number>();
+  readonly #sizes = new SubtreeIndex<{ count: number; bytes: number }>();
 
   constructor(tree: QuotaNodes) {
     this.#tree = tree;
@@ -43,7 +47,20 @@ export class Quotas {
 
   /** False if a change at `path` neither counts for a quota nor changes one. */
   mayConcern(path: PathKey): boolean {
-    return this.#paths.size > 0 || path.isSystem;
+    return this.#paths.size > 0 || path.isSystem || !this.#sizes.isEmpty;
+  }
+
+  /** Returns the nodes of a subtree, and the bytes of their paths and data. It is walked once. */
+  sizeOf(top: string): { readonly count: number; readonly bytes: number } {
+    const known = this.#sizes.get(top);
+    if (known !== undefined) return known;
+    const size = { count: 0, bytes: 0 };
+    for (const { path, dataLength } of this.#tree.nodes.walk(top)) {
+      size.count += 1;
+      size.bytes += Buffer.byteLength(path) + dataLength;
+    }
+    this.#sizes.set(top, size);
+    return size;
   }
 
   /** Returns the path of the innermost quota that a node at `path` counts for. */
@@ -105,6 +122,10 @@ export class Quotas {
   }
 
   #count(path: string, count: number, bytes: number): void {
+    for (const size of this.#sizes.above(path)) {
+      size.count += count;
+      size.bytes += count * Buffer.byteLength(path) + bytes;
+    }
     const limited = this.innermost(path);
     if (limited === undefined) return;
     const stats = this.#tree.nodes.get(quotaNode(limited, STATS_NAME));

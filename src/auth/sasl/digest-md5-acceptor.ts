@@ -13,17 +13,20 @@ import { parseDirectives } from "./sasl-directives.ts";
 /** Longest response that is accepted, in bytes. */
 const RESPONSE_BYTES_MAX = 4096;
 
+/** Passwords by user. A user has several during a rotation. */
+interface Passwords {
+  get(user: string): string | readonly string[] | undefined;
+}
+
 export class DigestMd5Acceptor implements SaslAcceptor {
-  readonly #passwords: ReadonlyMap<string, string>;
+  password: string | undefined;
+  readonly #passwords: Passwords;
   readonly #nonce: string;
   readonly #service: DigestService;
   #stage: "initial" | "challenged" | "over" = "initial";
 
-  /**
-   * @param passwords - by user.
-   * @param nonce - unpredictable, never used before, without quotes or backslashes.
-   */
-  constructor(passwords: ReadonlyMap<string, string>, nonce: string, service = CLIENT_SERVICE) {
+  /** @param nonce - unpredictable, never used before, without quotes or backslashes. */
+  constructor(passwords: Passwords, nonce: string, service = CLIENT_SERVICE) {
     this.#passwords = passwords;
     this.#nonce = nonce;
     this.#service = service;
@@ -55,13 +58,16 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     const problem = this.#problemOf(response);
     if (problem !== null) return failed(problem);
     const user = response.get("username") ?? "";
-    const password = this.#passwords.get(user);
-    const proof = password === undefined ? null : this.#proofOf(response, user, password);
-    if (proof === null || !isEqual(response.get("response") ?? "", proof.client)) {
-      return failed(`unknown user or wrong password: '${user}'`);
-    }
+    const password = [this.#passwords.get(user) ?? []]
+      .flat()
+      .find((one) =>
+        isEqual(response.get("response") ?? "", this.#proofOf(response, user, one).client),
+      );
+    if (password === undefined) return failed(`unknown user or wrong password: '${user}'`);
     if ((response.get("authzid") ?? user) !== user)
       return failed(`'${user}' may not impersonate another user`);
+    this.password = password;
+    const proof = this.#proofOf(response, user, password);
     return { kind: "accepted", token: Buffer.from(`rspauth=${proof.server}`), user };
   }
 

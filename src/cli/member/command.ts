@@ -129,7 +129,11 @@ async function runMember(
       accompany: (server) => {
         // Without this port, the operator could not see the member's state.
         if (server.adminPort === null) throw adminPortTaken(config);
-        const keyFiles = [config.diskEncryption?.keyFile ?? [], config.sessionKeyFile ?? []].flat();
+        const keyFiles = [
+          config.diskEncryption?.keyFile,
+          config.sessionKeyFile,
+          config.settings.get("ensemble.tenants.file"),
+        ].flatMap((file) => file ?? []);
         const followers = [
           followSettings({ file: settingsFile, text: settings, keyFiles }, server),
           restores.start(server),

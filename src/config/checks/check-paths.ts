@@ -13,6 +13,7 @@ const FILES: readonly string[] = [
   "ensemble.audit.file",
   "ensemble.encryption.keyFile",
   SESSION_KEY_FILE_KEY,
+  "ensemble.tenants.file",
   "java.security.auth.login.config",
   "ssl.keyStore.location",
   "ssl.keyStore.passwordPath",

@@ -25,4 +25,10 @@ export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
     live: "identityLimits",
     doc: "[Rules](../security/limits.md#rules) that override the limits for `<rule>.identity`.",
   },
+  {
+    name: "ensemble.tenants.file",
+    kind: "text",
+    default: null,
+    doc: "The file of [tenants](../security/teams.md). A reload applies changes of its content.",
+  },
 ];

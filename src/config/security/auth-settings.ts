@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import type { ReadTextFile } from "../read-text-file.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { readSaslSettings, type SaslSettings } from "./sasl-settings.ts";
+import { TENANTS_KEY, parseTenancy, type Tenancy } from "./tenants.ts";
 import { readTokenSettings, type TokenSettings } from "./token-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
@@ -39,6 +40,8 @@ export interface AuthSettings extends SaslSettings {
   readonly x509SuperUser: string | null;
   /** Null when there is no scheme `jwt`. */
   readonly tokens: TokenSettings | null;
+  /** Absent without a file of tenants. A reload replaces it. */
+  readonly tenancy?: Tenancy;
 }
 
 /** ZooKeeper's own providers, by class name in lower case. */
@@ -90,6 +93,9 @@ export function readAuthSettings(
   { hasTls, ownHost }: { readonly hasTls: boolean; readonly ownHost: string | undefined },
 ): AuthSettings {
   const schemes = readSchemes(values, hasTls);
+  const isWanted = schemes.has("sasl");
+  const tenancy = readTenancy(values, readFile);
+  if (tenancy !== undefined) schemes.add("sasl");
   const tokens = readTokenSettings(values);
   if (tokens !== null) schemes.add("jwt");
   const ensembleNames = splitList(values.text("ensembleAuthName"));
@@ -105,19 +111,33 @@ export function readAuthSettings(
   const digestAlgorithm = readDigestAlgorithm(values);
   const superUsers = [...values.family("superUser.*").map(({ value }) => value)];
   const superUser = values.text("superUser");
+  const saslSuperUsers = new Set(superUser === null ? superUsers : [superUser, ...superUsers]);
+  const clash = tenancy?.tenants.find(({ name }) => saslSuperUsers.has(name));
+  if (clash !== undefined)
+    throw values.error(TENANTS_KEY, `no tenant with the name of the superuser ${clash.name}`);
   return {
+    ...(tenancy && { tenancy }),
     schemes,
     digestAlgorithm,
     superDigest: readDigest(values, "DigestAuthenticationProvider.superDigest", digestAlgorithm),
     operatorDigest: readDigest(values, "ensemble.operatorDigest", OPERATOR_DIGEST_ALGORITHM),
-    ...readSaslSettings(values, readFile, { isWanted: schemes.has("sasl"), warnings, ownHost }),
-    saslSuperUsers: new Set(superUser === null ? superUsers : [superUser, ...superUsers]),
+    ...readSaslSettings(values, readFile, { isWanted: isWanted && !tenancy, warnings, ownHost }),
+    saslSuperUsers,
     allowSaslFailedClients: values.boolean("allowSaslFailedClients"),
     requiredSchemes: readRequiredSchemes(values, schemes),
     ensembleNames,
     x509SuperUser: values.text("X509AuthenticationProvider.superUser"),
     tokens,
   };
+}
+
+function readTenancy(values: ConfigValues, readFile: ReadTextFile): Tenancy | undefined {
+  const file = values.nonEmptyText(TENANTS_KEY, "the path of a file of tenants");
+  if (file === null) return undefined;
+  if (values.boolean("skipACL")) throw values.error("skipACL", `no value with ${TENANTS_KEY}`);
+  const text = readFile(file);
+  if (text === null) throw values.error(TENANTS_KEY, "an existing file");
+  return parseTenancy(text, file);
 }
 
 function readSchemes(values: ConfigValues, hasTls: boolean): Set<string> {

@@ -1,9 +1,9 @@
 /**
  * Access control for the admin commands with `needsRoot`, such as `snapshot`. The caller must prove
  * an identity in the `Authorization` header. The root node's ACL must grant this identity every
- * single permission (CVE-2025-58457).
+ * single permission (CVE-2025-58457). With tenants, it must be a superuser.
  */
-import { isAllowed } from "../../tree/index.ts";
+import { isAllowed, isSuper } from "../../tree/index.ts";
 import { Perms, type Id } from "../../wire/index.ts";
 import { logIn, type Caller } from "./admin-logins.ts";
 import type { ServerFacts } from "./server-facts.ts";
@@ -39,7 +39,9 @@ export async function evaluateCaller(facts: ServerFacts, caller: Caller): Promis
   const isGranted = everyPermission.every((permission) => isAllowed(acl, permission, ids));
   // Credentials without a colon may be a password alone.
   const authInfo = /^digest [^:]*$/u.test(authorization) ? [] : ids;
-  if (isGranted || facts.config.skipAcl) return { authInfo };
+  // A snapshot has the data of all tenants, and the root may be open.
+  const needsSuper = facts.config.auth.tenancy !== undefined;
+  if (needsSuper ? isSuper(ids) : isGranted || facts.config.skipAcl) return { authInfo };
   return { ...refuse(403, "Not authorized"), authInfo };
 }
 

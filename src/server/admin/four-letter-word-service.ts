@@ -10,6 +10,7 @@ import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
+import { hideTenantLines } from "../tenants/index.ts";
 import { withCappedTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
@@ -105,7 +106,8 @@ export class FourLetterWordService {
     } else {
       this.#longAnswers += 1;
       try {
-        await sendInChunks(socket, answer);
+        const { tenancy } = this.#facts.config.auth;
+        await sendInChunks(socket, tenancy ? hideTenantLines(answer, tenancy) : answer);
       } finally {
         this.#longAnswers -= 1;
       }

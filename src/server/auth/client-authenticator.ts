@@ -12,13 +12,16 @@ import { idBytes } from "../../tree/index.ts";
 import { ErrorCode, OpCode, readAuthPacket, readSaslToken } from "../../wire/index.ts";
 import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
-import { addressId, digestIds, saslIds } from "./identities.ts";
+import { addressId, digestId, digestIds, saslIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 import { SessionKeys } from "./session-keys.ts";
+import { TenantLogins, type TenantLogin } from "./tenant-logins.ts";
 import type { TokenLogins } from "./tokens/token-logins.ts";
 
 /** Identities are forwarded with each write, and an oversized packet would close the link. */
 const IDS_BYTES_MAX = 64 * 1024;
+
+const NO_TENANTS: readonly TenantLogin[] = [];
 
 /** The answer to an `auth` or `sasl` request. */
 export interface AuthReply {
@@ -43,11 +46,13 @@ export class ClientAuthenticator {
   readonly tokens: TokenLogins | undefined;
   readonly kerberos: KerberosLogins | undefined;
   readonly sessionKeys: SessionKeys;
+  readonly tenants: TenantLogins;
   readonly #logger: Logger;
 
   constructor(settings: AuthSettings, logger: Logger, logins: Logins = {}) {
     this.sessionKeys = logins.sessionKeys ?? new SessionKeys({ file: "", sessionKeyFile: null });
     this.settings = settings;
+    this.tenants = new TenantLogins(settings);
     this.tokens = logins.tokens;
     this.#logger = logger;
     this.kerberos = logins.kerberos;
@@ -106,9 +111,10 @@ export class ClientAuthenticator {
   /** Starts a SASL exchange; returns null when clients cannot use SASL. */
   beginSasl(): SaslAcceptor | null {
     if (this.kerberos !== undefined) return this.kerberos.begin();
-    const { saslPasswords } = this.settings;
-    if (saslPasswords === null) return null;
-    return new DigestMd5Acceptor(saslPasswords, randomBytes(30).toString("base64"));
+    if (this.settings.saslPasswords === null && this.settings.tenancy === undefined) return null;
+    const get = (user: string): string[] =>
+      this.tenants.passwordsOf(user).concat(this.settings.saslPasswords?.get(user) ?? []);
+    return new DigestMd5Acceptor({ get }, randomBytes(30).toString("base64"));
   }
 
   /** Logs a failed SASL authentication, and returns the answer to the client. */
@@ -129,9 +135,14 @@ export class ClientAuthenticator {
 export class Identity {
   readonly #authenticator: ClientAuthenticator;
   readonly #remoteAddress: string;
-  #ids: readonly Id[];
-  #bytes: number;
-  #isAdmitted: boolean;
+  /** The identities that no reload takes away. */
+  #ownIds: readonly Id[];
+  /** The tenant's password of a SASL login, which gives no digest identity. */
+  #saslProof: Id | undefined;
+  #tenants: readonly TenantLogin[] = NO_TENANTS;
+  #ids: readonly Id[] = [];
+  #bytes = 0;
+  #isAdmitted = false;
   /** Undefined before the first SASL request. */
   #sasl: SaslAcceptor | null | undefined;
   /** The error for requests while the client has sent tokens, but no valid one; else null. */
@@ -140,9 +151,28 @@ export class Identity {
   constructor(authenticator: ClientAuthenticator, remoteAddress: string, ids: readonly Id[]) {
     this.#authenticator = authenticator;
     this.#remoteAddress = remoteAddress;
-    this.#ids = ids;
-    this.#bytes = bytesOf(ids);
-    this.#isAdmitted = authenticator.admits(ids);
+    this.#ownIds = ids;
+    this.renew();
+  }
+
+  get ownIds(): readonly Id[] {
+    return this.#ownIds;
+  }
+
+  get tenants(): readonly TenantLogin[] {
+    return this.#tenants;
+  }
+
+  /** Applies the present tenants. Returns false if the client has lost one. */
+  renew(): boolean {
+    const { settings, tenants } = this.#authenticator;
+    const before = this.#tenants;
+    if (settings.tenancy) this.#tenants = tenants.find(this.#ownIds.concat(this.#saslProof ?? []));
+    const granted = this.#tenants.map(({ tenant }) => ({ scheme: "sasl", id: tenant.name }));
+    this.#ids = withNew(this.#ownIds, granted);
+    this.#bytes = bytesOf(this.#ids);
+    this.#isAdmitted = this.#authenticator.admits(this.#ids);
+    return before.every(({ tenant }) => granted.some(({ id }) => id === tenant.name));
   }
 
   /** Never changed in place, so that pending requests keep the identities that they came with. */
@@ -221,7 +251,12 @@ export class Identity {
     if (step.kind === "failed")
       return this.#authenticator.refuseSasl(step.reason, this.#remoteAddress);
     if (step.kind === "accepted") {
-      if (!this.#add(saslIds(step.user, this.#authenticator.settings))) {
+      const { settings, tenants } = this.#authenticator;
+      const { password = "" } = this.#sasl;
+      const isTenant = tenants.passwordsOf(step.user).includes(password);
+      if (isTenant)
+        this.#saslProof = digestId(`${step.user}:${password}`, settings.digestAlgorithm);
+      if (!this.#add(isTenant ? [] : saslIds(step.user, settings))) {
         return { ...tooMany("sasl"), token: null };
       }
     }
@@ -230,16 +265,20 @@ export class Identity {
 
   /** Returns false, and adds nothing, if there is no room. */
   #add(ids: readonly Id[]): boolean {
-    const isNew = (id: Id): boolean =>
-      !this.#ids.some((known) => known.scheme === id.scheme && known.id === id.id);
-    const all = [...this.#ids, ...ids.filter(isNew)];
-    const bytes = bytesOf(all);
-    if (bytes > IDS_BYTES_MAX) return false;
-    this.#bytes = bytes;
-    this.#ids = all;
-    this.#isAdmitted = this.#authenticator.admits(all);
+    const all = withNew(this.#ownIds, ids);
+    if (bytesOf(all) > IDS_BYTES_MAX) return false;
+    this.#ownIds = all;
+    this.renew();
     return true;
   }
+}
+
+/** Returns `known` itself if it has all `ids`. */
+function withNew(known: readonly Id[], ids: readonly Id[]): readonly Id[] {
+  const isNew = ({ scheme, id }: Id): boolean =>
+    !known.some((one) => one.scheme === scheme && one.id === id);
+  const added = ids.filter(isNew);
+  return added.length === 0 ? known : [...known, ...added];
 }
 
 function bytesOf(ids: readonly Id[]): number {

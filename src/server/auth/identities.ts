@@ -32,6 +32,10 @@ export function saslIds(user: string, settings: Pick<AuthSettings, "saslSuperUse
   return settings.saslSuperUsers.has(user) ? [own, { scheme: "super", id: "" }] : [own];
 }
 
+export function digestId(credentials: string, algorithm: string): Id {
+  return { scheme: "digest", id: digestOf(credentials, algorithm) };
+}
+
 function digestOf(credentials: string, algorithm: string): string {
   const [user = ""] = credentials.split(":", 1);
   return `${user}:${createHash(algorithm).update(credentials, "utf8").digest("base64")}`;

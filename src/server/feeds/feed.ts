@@ -35,6 +35,8 @@ export interface FeedClient {
   readonly remoteAddress: string;
   readonly sessionId: bigint;
   readonly authInfo: readonly Id[];
+  /** A feed outlives its connection, so it does not get the rights of a tenant, which can end. */
+  readonly identity: { readonly ownIds: readonly Id[] };
 }
 
 /** How an archiver is brought up to date. */
@@ -90,11 +92,11 @@ export class Feed {
 
   /** @param link an id that no quorum link has. */
   constructor(client: FeedClient, link: LinkId, host: FeedHost) {
-    const { socket, authInfo } = client;
+    const { socket, identity } = client;
     this.#client = client;
     this.#link = link;
     this.#host = host;
-    this.#access = new FeedAccess(authInfo, host.config.skipAcl);
+    this.#access = new FeedAccess(identity.ownIds, host.config.skipAcl);
     this.#heardAtMs = host.replica.turns.nowMs();
     this.#output = new LinkOutput(socket, {
       progress: () => this.#heard(),

@@ -10,6 +10,7 @@
 import { Summary } from "../../base/index.ts";
 import { EventType, errorCodeName } from "../../wire/index.ts";
 import { accountRows } from "./account-metric-rows.ts";
+import { tenantRows } from "./tenant-metric-rows.ts";
 import { clientRows } from "./client-metric-rows.ts";
 import { counterRows } from "./counter-metric-rows.ts";
 import { machineRows } from "./machine-metric-rows.ts";
@@ -363,6 +364,7 @@ export const METRIC_ROWS: readonly MetricRow[] = [
   ...memoryRows,
   ...machineRows,
   ...accountRows,
+  ...tenantRows,
   ...safetyRows,
   ...tlsRows,
 ];

@@ -1,4 +1,5 @@
 /** The limits and usage of all quotas, for metrics and alerts. */
+import type { TenantReport } from "../../admin/index.ts";
 import type { DataTree } from "../../tree/index.ts";
 
 /** One quota. A limit is the hard limit if set, else the soft limit; -1 if there is none. */
@@ -10,8 +11,17 @@ export interface QuotaGauge {
   readonly bytesUsage: number;
 }
 
-export function readQuotaGauges({ quotas }: DataTree): readonly QuotaGauge[] {
-  return [...quotas.paths].sort().map((path) => {
+/** Tenants' quotas are among them, so the same alert covers both kinds. */
+export function readQuotaGauges(
+  { quotas }: DataTree,
+  tenants: readonly TenantReport[] = [],
+): readonly QuotaGauge[] {
+  const limited = tenants.filter(({ limits }) => (limits.znodes ?? limits.bytes) !== null);
+  const ofTenants = limited.map(({ path, limits, usage }) => ({
+    ...{ path, countLimit: limits.znodes ?? -1, bytesLimit: limits.bytes ?? -1 },
+    ...{ countUsage: usage.znodes, bytesUsage: usage.bytes },
+  }));
+  const stored = [...quotas.paths].sort().map((path) => {
     const limits = quotas.limitsOf(path);
     const usage = quotas.usageOf(path);
     const limit = (hard: string, soft: string): number => {
@@ -26,6 +36,7 @@ export function readQuotaGauges({ quotas }: DataTree): readonly QuotaGauge[] {
       bytesUsage: Number(usage.get("bytes") ?? 0n),
     };
   });
+  return [...stored, ...ofTenants.filter(({ path }) => !quotas.paths.has(path))];
 }
 
 /** Returns the used share of each limit of these kinds, the fullest first. */

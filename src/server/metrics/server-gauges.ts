@@ -2,6 +2,7 @@
  * Values that are read from a server's state when its metrics are requested. The server provides
  * them; `metric-table.ts` defines the names under which they are exported.
  */
+import type { TenantReport } from "../../admin/index.ts";
 import type { Summary } from "../../base/index.ts";
 import type { BusyParent } from "../../tree/index.ts";
 import type { Usage } from "../accounts/index.ts";
@@ -67,6 +68,7 @@ export interface ServerGauges {
     readonly refusedCount: number;
   };
   readonly quotas: readonly QuotaGauge[];
+  readonly tenants: readonly TenantReport[];
   /** Requests refused because of a quota, by the first component of the quota's path. */
   readonly quotaRefusals: ReadonlyMap<string, number>;
   /** The sums of the accounts under each rule of `ensemble.limits`. */

@@ -5,7 +5,7 @@
  * threads). This class decides nothing that the tree or the core could decide.
  */
 import type { Clock, Logger } from "../../base/index.ts";
-import type { ServerConfig } from "../../config/index.ts";
+import type { ServerConfig, Tenancy } from "../../config/index.ts";
 import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
 import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
 import { OpCode, Perms, makeZxid } from "../../wire/index.ts";
@@ -106,6 +106,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #reads: ReadService;
   /** The core may be serving for up to a turn before its role event sets up the sessions. */
   #isRoleReady = false;
+  #tenancy: Tenancy | undefined;
 
   /** Fires the watches of each change, and counts them. */
   readonly treeListener: TreeListener = {
@@ -415,6 +416,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.sessions.begin(true);
     }
     if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.bulk.closingCost);
+    this.#revokeTenants();
     this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.bulk.tick();
@@ -444,6 +446,15 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   close(): void {
     this.#dropClients();
+  }
+
+  /** Closes the connections whose login no longer proves their tenant, with all that they read. */
+  #revokeTenants(): void {
+    const { tenancy } = this.#options.config.auth;
+    if (tenancy === this.#tenancy) return;
+    this.#tenancy = tenancy;
+    for (const connection of this.#connections)
+      if (!connection.identity.renew()) connection.destroy();
   }
 
   /** Whether this server accepts clients in its current role. */
@@ -479,7 +490,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const { namespaces } = this.metrics;
     const options = { skipAcl, namespaces, clickHouse, requestBytesMax, hasWrites: false };
     warnOfLargeNodes(this.replica.tree, requestBytesMax, this.#options.logger);
-    const inheritingPaths = () => this.#options.config.live.inheritingPaths;
+    const { live, auth } = this.#options.config;
+    const inheritingPaths = () => [
+      ...live.inheritingPaths,
+      ...(auth.tenancy?.tenants ?? []).flatMap(({ acl, path }) => (acl === "Open" ? [] : path)),
+    ];
     return new ReadService(this.replica.tree, this.#watches, { ...options, inheritingPaths });
   }
 

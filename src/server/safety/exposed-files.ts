@@ -47,6 +47,7 @@ function secretFilesOf(config: ServerConfig): string[] {
   return [
     config.diskEncryption?.keyFile,
     config.sessionKeyFile,
+    config.settings.get("ensemble.tenants.file"),
     ...stores.flatMap((store) => [store?.location, store?.passwordPath]),
     ...kerberos.map((one) => one?.keytab),
     hasLogins ? jaasPathOf(config.settings.get("java.security.auth.login.config") ?? null) : null,

@@ -13,6 +13,7 @@ import { QUOTA_BYTES_MAX, quotaValue, type QuotaValues } from "../quota-values.t
 import { holdsQuotaValues } from "../quotas.ts";
 import type { PendingNode } from "./pending-node.ts";
 import { PendingSums, type Amount } from "./pending-sums.ts";
+import type { TenantRules } from "./tenant-rules.ts";
 import { bytesLeftAfter } from "./txn-size.ts";
 
 /** A request that exceeds a limit of a quota. */
@@ -54,8 +55,11 @@ export class Limits {
   readonly #options: LimitOptions;
   readonly #inQuotas = new PendingSums<string>();
   readonly #ofSessions = new PendingSums<bigint>();
+  readonly #ofTenants = new PendingSums<string>();
+  readonly #tenants: TenantRules | undefined;
 
-  constructor(tree: DataTree, options: LimitOptions) {
+  constructor(tree: DataTree, options: LimitOptions, tenants?: TenantRules) {
+    this.#tenants = tenants;
     this.#tree = tree;
     this.#options = options;
   }
@@ -113,12 +117,14 @@ export class Limits {
   applied(zxid: bigint): void {
     this.#inQuotas.applied(zxid);
     this.#ofSessions.applied(zxid);
+    this.#ofTenants.applied(zxid);
   }
 
   /** Drops the pending amounts of the multi `zxid`, because it failed. */
   rollBack(zxid: bigint): void {
     this.#inQuotas.rollBack(zxid);
     this.#ofSessions.rollBack(zxid);
+    this.#ofTenants.rollBack(zxid);
   }
 
   #quotaOf(path: PathKey): string | undefined {
@@ -129,9 +135,33 @@ export class Limits {
   #add(zxid: bigint, path: PathKey, count: number, bytes: number): void {
     const quota = this.#quotaOf(path);
     if (quota !== undefined) this.#inQuotas.add(zxid, quota, { count, bytes });
+    const tenant = this.#tenants?.ownerOf(path);
+    if (tenant === undefined) return;
+    this.#ofTenants.add(zxid, tenant.path, { count, bytes: count * path.length + bytes });
+  }
+
+  /** A tenant's quota is always enforced. One that is above it can still shrink. */
+  #fitsTenant(path: PathKey, count: number, bytes: number): boolean {
+    const tenant = this.#tenants?.ownerOf(path);
+    if (tenant === undefined) return true;
+    const more = { count, bytes: count * path.length + bytes };
+    const [size, pending] = [
+      this.#tree.quotas.sizeOf(tenant.path),
+      this.#ofTenants.of(tenant.path),
+    ];
+    for (const unit of ["count", "bytes"] as const) {
+      const used = size[unit] + pending[unit] + more[unit];
+      const limit = (unit === "count" ? tenant.znodes : tenant.bytes) ?? Infinity;
+      if (more[unit] <= 0 || used <= limit) continue;
+      const excess = { unit, isHard: true, used: BigInt(used), limit: BigInt(limit) };
+      this.#options.quotaExceeded({ path: tenant.path, ...excess, refused: true });
+      return false;
+    }
+    return true;
   }
 
   #allows(path: PathKey, count: number, bytes: number): boolean {
+    if (!this.#fitsTenant(path, count, bytes)) return false;
     const quota = this.#quotaOf(path);
     return quota === undefined || this.#isWithin(quota, { count, bytes });
   }

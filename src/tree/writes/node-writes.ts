@@ -5,8 +5,9 @@
  */
 import { ErrorCode, OpCode, Perms, dataLengthOf, openAcl } from "../../wire/index.ts";
 import { isInSubtree, parentPath } from "../../wire/index.ts";
-import type { CreateOp, EncodedData, Operation } from "../../wire/index.ts";
+import type { Acl, CreateOp, EncodedData, Operation } from "../../wire/index.ts";
 import { defaultAclSchemes, fixAcl, isAllowed } from "../access/acl.ts";
+import { grantedAcl } from "../access/tenant-acls.ts";
 import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
 import { nextCounter } from "../nodes/child-counter.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
@@ -20,6 +21,7 @@ import type { PendingNode } from "./pending-node.ts";
 import type { PrepareOptions, PrepareRequest } from "./prepare-request.ts";
 import { isKeeperKey, isPermanentKey, isValidKey, hasParentPath } from "./request-checks.ts";
 import { isVersion, nextVersion } from "./request-checks.ts";
+import { TenantRules } from "./tenant-rules.ts";
 import { TxnOutput } from "./txn-output.ts";
 
 export class NodeWrites {
@@ -35,11 +37,13 @@ export class NodeWrites {
   readonly #extendedTypesEnabled: boolean;
   readonly #aclSchemes: ReadonlySet<string>;
   readonly #inheritingPaths: () => readonly string[];
+  readonly #tenants: TenantRules | undefined;
 
   constructor(tree: DataTree, options: PrepareOptions) {
     this.#tree = tree;
     this.changes = new PendingChanges(tree);
-    this.limits = new Limits(tree, options.limits ?? noLimits);
+    this.#tenants = options.tenancy && new TenantRules(this.changes, options.tenancy);
+    this.limits = new Limits(tree, options.limits ?? noLimits, this.#tenants);
     this.memory = new FootprintLimit(tree, options.memory);
     this.#clickHouse = options.clickHouse ?? false;
     this.#skipAcl = options.skipAcl;
@@ -66,9 +70,14 @@ export class NodeWrites {
     if (asked === null) return ErrorCode.invalidAcl;
     const parent = this.changes.parentOf(path);
     if (parent === undefined) return ErrorCode.noNode;
-    const acl = asked === openAcl && this.#inherits(parent) ? parent.acl : asked;
-    if (!this.mayDo(parent, Perms.create, request)) return ErrorCode.noAuth;
     if (isSequential(op.flags)) path.appendSequence(parent.cversion);
+    if (!this.mayDo(parent, Perms.create, request)) {
+      // Kafka creates its chroot at each start.
+      const isChroot =
+        this.#tenants !== undefined && this.#tenants.ownerOf(path)?.path === path.text;
+      return isChroot && this.changes.get(path) ? ErrorCode.nodeExists : ErrorCode.noAuth;
+    }
+    const acl = this.#granted(asked === openAcl && this.#inherits(parent) ? parent.acl : asked);
     if (!isValidKey(path)) return ErrorCode.badArguments;
     if (this.changes.get(path) !== undefined) return ErrorCode.nodeExists;
     if (parent.hasOwner && this.#tree.kindOf(parent.ephemeralOwner) === NodeKind.ephemeral) {
@@ -159,8 +168,9 @@ export class NodeWrites {
   setAcl(request: PrepareRequest, op: Operation): number {
     const path = this.pathOf(op);
     if (!isValidKey(path)) return ErrorCode.badArguments;
-    const acl = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
-    if (acl === null) return ErrorCode.invalidAcl;
+    const asked = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
+    if (asked === null) return ErrorCode.invalidAcl;
+    const acl = this.#granted(asked);
     const node = this.#checked(Perms.admin, request);
     if (typeof node === "number") return node;
     if (!isVersion(op.version, node.aversion)) return ErrorCode.badVersion;
@@ -181,8 +191,15 @@ export class NodeWrites {
     return ErrorCode.ok;
   }
 
+  /** @param node - the node at `path`, or its parent. */
   mayDo(node: PendingNode, perms: number, { authInfo }: PrepareRequest): boolean {
+    if (this.#tenants?.forbids(this.path, perms, authInfo) === true) return false;
     return this.#skipAcl || node.acl === openAcl || isAllowed(node.acl, perms, authInfo);
+  }
+
+  #granted(asked: readonly Acl[]): readonly Acl[] {
+    const tenant = this.#tenants?.ownerOf(this.path);
+    return tenant ? grantedAcl(tenant, asked, tenant.path === this.path.text) : asked;
   }
 
   /** Whether the new node at `path` takes its parent's ACL in the place of the open one. */

@@ -1,5 +1,6 @@
 /** Types for the input and the settings of a `Preparer`. */
 import type { Id, QuorumConfig } from "../../wire/index.ts";
+import type { TreeTenancy } from "../access/tenant-acls.ts";
 import type { LimitOptions } from "./limits.ts";
 import type { FootprintLimitOptions } from "./footprint-limit.ts";
 
@@ -44,6 +45,8 @@ export interface PrepareOptions {
   readonly aclSchemes?: ReadonlySet<string>;
   /** Returns the paths below which a new open node gets its parent's ACL. @default none */
   readonly inheritingPaths?: () => readonly string[];
+  /** Returns another object after each change. @default no tenants, and no rules for them */
+  readonly tenancy?: (() => TreeTenancy) | undefined;
   /** @default no limits */
   readonly limits?: LimitOptions;
   /** @default no limit */

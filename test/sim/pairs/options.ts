@@ -9,12 +9,14 @@ interface Settings {
 
 /** Each server has these files. */
 export const [KEY_FILE, PEM_FILE] = ["/conf/keys", "/conf/server.pem"];
+export const [TENANTS_FILE, TENANTS] = ["/conf/tenants", "app.path=/app\napp.password=secret\n"];
 
 /** Low enough to throttle the workloads. */
 const LIMITS = {
   "ensemble.limits.requestsPerSecond": 30,
   "ensemble.limits.bytesPerSecond": 200_000,
 };
+const LOGIN = [{ scheme: "digest", auth: "app:secret" }];
 const TLS = {
   "client.portUnification": true,
   "ensemble.ssl.required": true,
@@ -31,6 +33,7 @@ export const OPTIONS = {
   tls: { server: TLS, client: { tls: {} } },
   encryption: { server: { "ensemble.encryption.keyFile": KEY_FILE } },
   aclInheritance: { server: { "ensemble.acl.inherit": "/app" } },
+  tenancy: { server: { "ensemble.tenants.file": TENANTS_FILE }, client: { auth: LOGIN } },
   clickhouse: { server: { "ensemble.clickhouse": true } },
   localSessions: { server: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true } },
   clientWorkers: { server: { "ensemble.clientWorkers": 2 } },

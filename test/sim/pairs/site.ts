@@ -13,7 +13,14 @@ import { ServerMachine, configFile } from "../servers/server-machine.ts";
 import { lan, manualSettings } from "../servers/stage.ts";
 import { Violation } from "../violation.ts";
 import { Application } from "./application.ts";
-import { KEY_FILE, PEM_FILE, settingsOf, type OptionName } from "./options.ts";
+import {
+  KEY_FILE,
+  PEM_FILE,
+  TENANTS,
+  TENANTS_FILE,
+  settingsOf,
+  type OptionName,
+} from "./options.ts";
 
 const CLIENT_LATENCY_MS = 10;
 const WAIT_MS_MAX = 300_000;
@@ -57,6 +64,7 @@ export class Site extends Stage {
     for (const { disk } of this.servers) {
       disk.install(configFile, disk.file(configFile, "open").bytes.toString() + lines);
       disk.install(KEY_FILE, Buffer.alloc(32, 1).toString("base64"));
+      disk.install(TENANTS_FILE, TENANTS);
       disk.install(PEM_FILE, key + cert);
     }
     this.network.acceptsLast = true;

@@ -9,6 +9,7 @@ import type { Method } from "../allowed-methods.ts";
 import { formatHomePage } from "../home-page.ts";
 import type { ProbeAnswer } from "../probes.ts";
 import { NOT_SERVING, type ServerFacts } from "../server-facts.ts";
+import { hideTenantPaths } from "../../tenants/index.ts";
 import type { TraceMask } from "../trace-mask.ts";
 import { accountCommands } from "./account-commands.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
@@ -117,7 +118,8 @@ export class AdminCommands {
       };
       facts.tls.audit.adminChanged({ remoteAddress, authInfo }, change);
     }
-    return answer(refusal === undefined ? mainName : name, result);
+    const data = isSuper ? result.data : hideTenantPaths(result.data, facts.config.auth.tenancy);
+    return answer(refusal === undefined ? mainName : name, { ...result, ...(data && { data }) });
   }
 
   async #evaluate(command: AdminCommand, request: CommandRequest): Promise<Verdict> {

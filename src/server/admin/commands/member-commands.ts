@@ -6,6 +6,7 @@
  */
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
+import { reportTenants } from "../../tenants/index.ts";
 import type { ServerFacts, ServerParts } from "../server-facts.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 import { summariseTls } from "./tls-commands.ts";
@@ -49,6 +50,9 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       data_room: roomOf(parts),
       alerts: alertsOf(facts),
       load: loadOf(facts),
+      ...(facts.config.auth.tenancy && {
+        tenants: reportTenants(facts.config, facts.tree, facts.clients),
+      }),
       ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
     },
   };

@@ -1,0 +1,166 @@
+/**
+ * The file of `ensemble.tenants.file`: who owns which subtree, with which logins and limits. Its
+ * keys are `closeRoot` and `<tenant>.<field>`, in the syntax of `zoo.cfg`.
+ */
+import { nearestName } from "../../base/index.ts";
+import { isInSubtree, isValidPath, type Id } from "../../wire/index.ts";
+import { ConfigError } from "../config-error.ts";
+import { formatProperty } from "../keys/format-property.ts";
+import { parseProperties, type Property } from "../syntax/properties.ts";
+import { LIMIT_NAMES, type IdentityLimits, type Limits } from "./identity-limits.ts";
+
+export const TENANTS_KEY = "ensemble.tenants.file";
+
+export interface Tenant extends Partial<Limits> {
+  /** Its user name. Each of its logins proves the identity `sasl:<name>`. */
+  readonly name: string;
+  readonly path: string;
+  readonly password?: string;
+  /** Still accepted during a rotation. */
+  readonly previousPassword?: string;
+  /** Other logins that prove it, such as `x509:CN=shop`. */
+  readonly identities: readonly Id[];
+  /** `Enforced`: all its znodes have its ACL. `Open`: they have the ACL that is asked for. */
+  readonly acl: "Enforced" | "Open";
+  /** Whether it may take over a subtree that was not created for it. */
+  readonly adopt: boolean;
+  /** The most znodes at and below `path`, and the most bytes of their paths and data. */
+  readonly znodes?: number;
+  readonly bytes?: number;
+  /** Any text. Servers report it, so that its writer sees when they have loaded a change. */
+  readonly revision?: string;
+}
+
+export interface Tenancy {
+  /** Whether only superusers may change `/`, and create or delete its children. */
+  readonly closeRoot: boolean;
+  readonly tenants: readonly Tenant[];
+}
+
+const TEXTS = ["password", "previousPassword", "revision"] as const;
+const NUMBERS = ["znodes", "bytes", ...LIMIT_NAMES] as const;
+const FIELDS = ["path", "acl", "adopt", "identity", ...TEXTS, ...NUMBERS];
+const NAME = /^(?!super$)[A-Za-z0-9][\w.-]{0,127}$/u;
+const RESERVED_PATHS = ["/zookeeper", "/keeper", "/ensemble-mirror"];
+
+/** Returns what is expected of a tenant's path instead; null if it is valid beside `others`. */
+export function findPathProblem(
+  path: string,
+  others: readonly Pick<Tenant, "name" | "path">[],
+): string | null {
+  if (!isValidPath(path) || path === "/" || /\s/u.test(path)) return "a path such as /shop";
+  const overlaps = (top: string): boolean => isInSubtree(path, top) || isInSubtree(top, path);
+  const reserved = RESERVED_PATHS.find(overlaps);
+  if (reserved !== undefined) return `a path outside ${reserved}`;
+  const other = others.find((one) => overlaps(one.path));
+  return other ? `a path that neither contains nor lies in ${other.path} of ${other.name}` : null;
+}
+
+/** Returns null unless `text` is the scheme and id of a login that proves something. */
+export function parseLogin(text: string): Id | null {
+  const [, scheme, id] = /^(sasl|x509|uri|jwt):(\S.*)$/u.exec(text) ?? [];
+  return scheme === undefined || id === undefined ? null : { scheme, id };
+}
+
+/** @throws ConfigError, which quotes no value that could be a password. */
+export function parseTenancy(text: string, file: string): Tenancy {
+  const refuse = ({ key, line }: Property, expected: string, found?: string): ConfigError =>
+    new ConfigError({ file, line, key, expected, ...(found !== undefined && { found }) });
+  const byName = new Map<string, Map<string, Property>>();
+  for (const entry of parseProperties(text, file)) {
+    const [, name = "", field = entry.key] = /^(.+)\.([^.]+)$/u.exec(entry.key) ?? [];
+    const isKnown = FIELDS.includes(field.replace(/^identity\d+$/u, "identity")) && NAME.test(name);
+    if (!isKnown && entry.key !== "closeRoot") {
+      const nearest = NAME.test(name) ? nearestName(field, FIELDS) : null;
+      const hint = nearest ? `such as ${name}.${nearest}` : `with a field of: ${FIELDS.join(", ")}`;
+      // A line that is broken in two would show a part of a password as its key.
+      const expected = `closeRoot or <tenant>.<field>, ${hint}`;
+      throw new ConfigError({ file, line: entry.line, expected });
+    }
+    const fields = byName.get(name) ?? new Map<string, Property>();
+    if (fields.has(field)) throw refuse(entry, "each key only once");
+    if (entry.value === "") throw refuse(entry, "a value");
+    byName.set(name, fields.set(field, entry));
+  }
+  const closeRoot = readChoice(byName.get("")?.get("closeRoot"), BOOLEANS, refuse) === "true";
+  byName.delete("");
+  const tenants: Tenant[] = [];
+  for (const [name, fields] of byName) tenants.push(readTenant(name, fields, tenants, refuse));
+  return { closeRoot, tenants };
+}
+
+type Refuse = (entry: Property, expected: string, found?: string) => ConfigError;
+
+const BOOLEANS = ["false", "true"] as const;
+
+function readTenant(
+  name: string,
+  fields: ReadonlyMap<string, Property>,
+  earlier: readonly Tenant[],
+  refuse: Refuse,
+): Tenant {
+  const path = fields.get("path");
+  if (path === undefined) throw refuse([...fields.values()][0]!, `${name}.path to be set too`);
+  const problem = findPathProblem(path.value, earlier);
+  if (problem !== null) throw refuse(path, problem, path.value);
+  const numbers = NUMBERS.flatMap((field): [string, number][] => {
+    const entry = fields.get(field);
+    if (entry === undefined) return [];
+    if (/^[1-9]\d{0,14}$/u.test(entry.value)) return [[field, Number(entry.value)]];
+    throw refuse(entry, "a whole number above 0; leave the key out for no limit", entry.value);
+  });
+  const texts = TEXTS.filter((field) => fields.has(field)).map((field): [string, string] => {
+    return [field, fields.get(field)!.value];
+  });
+  const logins = [...fields].filter(([field]) => field.startsWith("identity"));
+  const identities = logins.map(([, entry]) => {
+    const id = parseLogin(entry.value);
+    if (id !== null) return id;
+    throw refuse(entry, "sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop");
+  });
+  const acl = readChoice(fields.get("acl"), ["Enforced", "Open"] as const, refuse);
+  if (acl === "Enforced" && !fields.has("password") && identities.length === 0)
+    throw refuse(path, `${name}.password or ${name}.identity to be set too`);
+  const adopt = readChoice(fields.get("adopt"), BOOLEANS, refuse) === "true";
+  const optional = Object.fromEntries<string | number>([...numbers, ...texts]);
+  return { name, path: path.value, identities, acl, adopt, ...optional };
+}
+
+/** The first choice is the default. */
+function readChoice<T extends string>(
+  entry: Property | undefined,
+  choices: readonly [T, T],
+  refuse: Refuse,
+): T {
+  if (entry === undefined) return choices[0];
+  const choice = choices.find((one) => one.toLowerCase() === entry.value.toLowerCase());
+  if (choice === undefined) throw refuse(entry, choices.join(" or "), entry.value);
+  return choice;
+}
+
+/** Returns the text that `parseTenancy` reads as `tenancy`. */
+export function formatTenancy({ closeRoot, tenants }: Tenancy): string {
+  const lines = tenants.flatMap(({ name, identities, ...fields }) => [
+    ...Object.entries(fields).map(([key, value]) => formatProperty(`${name}.${key}`, `${value}`)),
+    ...identities.map(({ scheme, id }, index) =>
+      formatProperty(`${name}.identity${index + 1}`, `${scheme}:${id}`),
+    ),
+  ]);
+  return [`closeRoot=${closeRoot}`, ...lines, ""].join("\n");
+}
+
+/** Returns the name of the rule that all connections of a tenant are charged under. */
+export function ruleOfTenant(name: string): string {
+  return `tenant:${name}`;
+}
+
+/** Puts a rule for each tenant before all others. */
+export function withTenantRules(limits: IdentityLimits, tenancy?: Tenancy): IdentityLimits {
+  const rules = (tenancy?.tenants ?? []).map((tenant) => ({
+    ...{ name: ruleOfTenant(tenant.name), scheme: "sasl", id: tenant.name, isPrefix: false },
+    limits: Object.fromEntries(
+      LIMIT_NAMES.map((limit) => [limit, tenant[limit] ?? limits.defaults[limit]]),
+    ) as Limits,
+  }));
+  return { ...limits, rules: [...rules, ...limits.rules] };
+}

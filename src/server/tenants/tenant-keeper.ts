@@ -1,0 +1,146 @@
+/**
+ * Creates the roots of tenants and rewrites the ACLs below them, while this server leads. It checks
+ * all their znodes once after each election and each reload, because another leader may have had
+ * other tenants. A root gets its ACL only after a pass that found nothing else to do, so its ACL
+ * records that an adoption is complete. Nothing is ever deleted.
+ */
+import type { Clock } from "../../base/index.ts";
+import type { AuthSettings, Tenancy, Tenant } from "../../config/index.ts";
+import { NodeKind, correctedAcl, stateOfTenant, type DataTree } from "../../tree/index.ts";
+import { ErrorCode, JuteWriter, OpCode, Perms, openAcl, parentPath } from "../../wire/index.ts";
+import { writeCreateRequest, writeSetAclRequest } from "../../wire/index.ts";
+import type { Replica } from "../replica/replica.ts";
+
+/** The work of one step: about a millisecond's, and few enough writes for clients to wait behind. */
+const EXAMINED_MAX = 2000;
+const PROPOSED_MAX = 200;
+const STEP_MS = 20;
+const IDLE_MS = 250;
+
+/** Each failed write is logged. One may fail for as long as the memory is full. */
+const RETRY_MS = 2000;
+
+const SUPER = [{ scheme: "super", id: "" }];
+const READABLE = [{ perms: Perms.read, id: { scheme: "world", id: "anyone" } }];
+
+export class TenantKeeper {
+  readonly #replica: Replica;
+  readonly #auth: Pick<AuthSettings, "tenancy">;
+  readonly #clock: Clock;
+  readonly #writer = new JuteWriter(256);
+  /** What `#checked` and `#round` are about. */
+  #term: readonly [leader: object, tree: DataTree, tenancy: Tenancy] | undefined;
+  readonly #checked = new Set<Tenant>();
+  #round: Iterator<"examined" | "proposed"> | undefined;
+  #nextRoundMs = 0;
+  /** A step waits until this is applied, so that it sees all that was proposed before it. */
+  #awaitedZxid = 0n;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(replica: Replica, auth: Pick<AuthSettings, "tenancy">, clock: Clock) {
+    this.#replica = replica;
+    this.#auth = auth;
+    this.#clock = clock;
+  }
+
+  start(): void {
+    if (this.#auth.tenancy !== undefined) this.#timer = setTimeout(this.#step, STEP_MS);
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  readonly #step = (): void => {
+    const { tree, isServing, peer } = this.#replica;
+    const { tenancy } = this.#auth;
+    if (!isServing || peer.leader === undefined || tenancy === undefined) {
+      [this.#term, this.#round] = [undefined, undefined];
+    } else {
+      const term = [peer.leader, tree, tenancy] as const;
+      if (term.some((part, index) => part !== this.#term?.[index])) this.#begin(term);
+      if (tree.lastProcessedZxid >= this.#awaitedZxid) this.#work(tenancy);
+    }
+    this.#timer = setTimeout(this.#step, this.#round === undefined ? IDLE_MS : STEP_MS);
+  };
+
+  #begin(term: readonly [object, DataTree, Tenancy]): void {
+    const nextZxid = this.#replica.peer.leader?.nextZxid ?? 0n;
+    // The first zxid of an epoch has no transaction before it.
+    this.#awaitedZxid = BigInt.asUintN(32, nextZxid) > 1n ? nextZxid - 1n : 0n;
+    [this.#term, this.#round, this.#nextRoundMs] = [term, undefined, 0];
+    this.#checked.clear();
+  }
+
+  #work({ tenants }: Tenancy): void {
+    if (this.#round === undefined && this.#clock.monotonicMs() < this.#nextRoundMs) return;
+    this.#round ??= this.#keepAll(tenants);
+    const done = { examined: 0, proposed: 0 };
+    while (this.#round && done.examined < EXAMINED_MAX && done.proposed < PROPOSED_MAX) {
+      const next = this.#round.next();
+      if (next.done === true) this.#round = undefined;
+      else done[next.value] += 1;
+    }
+    this.#nextRoundMs = this.#clock.monotonicMs() + RETRY_MS;
+  }
+
+  /** New tenants do not wait for the znodes of the others. */
+  *#keepAll(tenants: readonly Tenant[]): Generator<"examined" | "proposed"> {
+    const { tree } = this.#replica;
+    const byRoot = Map.groupBy(tenants, ({ path }) => tree.getNode(path) !== undefined);
+    for (const { path } of byRoot.get(false) ?? []) yield* this.#create(path);
+    for (const tenant of byRoot.get(true) ?? [])
+      if (!this.#checked.has(tenant)) yield* this.#check(tenant);
+  }
+
+  /** The leader's own rules add the tenant's entry to the ACL of its root. */
+  *#create(path: string, acl = openAcl): Generator<"proposed"> {
+    const parent = this.#replica.tree.getNode(parentPath(path));
+    if (parent === undefined) yield* this.#create(parentPath(path), READABLE);
+    else if (parent.kind === NodeKind.ephemeral) return;
+    writeCreateRequest(this.#writer, {
+      path,
+      data: Buffer.alloc(0),
+      acl,
+      flags: 0,
+      ttlMs: undefined,
+    });
+    yield this.#propose(OpCode.create);
+  }
+
+  *#check(tenant: Tenant): Generator<"examined" | "proposed"> {
+    const { tree } = this.#replica;
+    const rootAcl = () => {
+      const root = tree.getNode(tenant.path);
+      return root && tree.aclOf(root);
+    };
+    if (stateOfTenant(tenant, rootAcl()) === "PathTaken") return;
+    let isClean = true;
+    for (const node of tree.table.walk(tenant.path)) {
+      const acl = correctedAcl(tenant, tree.aclOf(node), false);
+      if (acl === null || node.path === tenant.path) {
+        yield "examined";
+        continue;
+      }
+      isClean = false;
+      writeSetAclRequest(this.#writer, { path: node.path, acl, version: node.aversion });
+      yield this.#propose(OpCode.setACL);
+    }
+    const stored = rootAcl();
+    if (!isClean || stored === undefined) return;
+    const acl = correctedAcl(tenant, stored, true);
+    if (acl === null) return void this.#checked.add(tenant);
+    writeSetAclRequest(this.#writer, { path: tenant.path, acl, version: -1 });
+    yield this.#propose(OpCode.setACL);
+  }
+
+  /** Proposes the request in `#writer` with session 0, which belongs to no client. */
+  #propose(type: number): "proposed" {
+    const [zxid, body] = [this.#replica.peer.leader?.nextZxid, this.#writer.takeCopy()];
+    if (zxid === undefined) return "proposed";
+    this.#awaitedZxid = zxid;
+    const request = { sessionId: 0n, cxid: 0, authInfo: SUPER, type, body, zxid };
+    this.#replica.propose({ ...request, timeMs: this.#clock.wallMs() }, ErrorCode.ok);
+    return "proposed";
+  }
+}

@@ -1,0 +1,45 @@
+/** Each tenant's state, and its usage beside its limits. Connections are those of this server. */
+import type { TenantReport } from "../../admin/index.ts";
+import { ruleOfTenant, type ServerConfig } from "../../config/index.ts";
+import { stateOfTenant, type DataTree } from "../../tree/index.ts";
+import type { Accounts } from "../accounts/index.ts";
+import type { Identity } from "../auth/index.ts";
+
+interface Clients {
+  readonly accounts: Accounts;
+  readonly connections: Iterable<{ readonly identity: Identity }>;
+}
+
+export function reportTenants(
+  { auth, live }: ServerConfig,
+  tree: DataTree,
+  { accounts, connections }: Clients,
+): TenantReport[] {
+  if (auth.tenancy === undefined) return [];
+  const logins = [...connections].flatMap(({ identity }) => identity.tenants);
+  const outdated = Map.groupBy(logins, ({ tenant, isOutdated }) => isOutdated && tenant.name);
+  const rules = new Map(live.identityLimits.rules.map(({ name, limits }) => [name, limits]));
+  const { usageByRule } = accounts;
+  return auth.tenancy.tenants.map((tenant) => {
+    const { name, path, acl } = tenant;
+    const root = tree.getNode(path);
+    const [limits, usage] = [rules.get(ruleOfTenant(name)), usageByRule.get(ruleOfTenant(name))];
+    const { count, bytes } = tree.quotas.sizeOf(path);
+    return {
+      ...{ name, path, acl, revision: tenant.revision ?? null },
+      state: stateOfTenant(tenant, root && tree.aclOf(root)),
+      usage: {
+        ...{ znodes: count, bytes },
+        ...{ connections: usage?.connections ?? 0, watches: usage?.watches ?? 0 },
+        ...{ requests: usage?.requests ?? 0, delayed_requests: usage?.delayedRequests ?? 0 },
+        previous_password_connections: outdated.get(name)?.length ?? 0,
+      },
+      limits: {
+        ...{ znodes: tenant.znodes ?? null, bytes: tenant.bytes ?? null },
+        ...{ connections: limits?.connections || null, watches: limits?.watches || null },
+        requests_per_second: limits?.requestsPerSecond || null,
+        bytes_per_second: limits?.bytesPerSecond || null,
+      },
+    };
+  });
+}
