@@ -6,6 +6,7 @@
  */
 import * as v from "valibot";
 import { METRICS_SCHEMA, NETWORK_POLICY_SCHEMA, SERVICE_SCHEMA } from "./access-schema.ts";
+import { TENANCY_SCHEMA } from "./tenancy-schema.ts";
 import { TLS_SCHEMA } from "./tls-schema.ts";
 import { UPGRADES_SCHEMA } from "./upgrades-schema.ts";
 import { RECOVERY_TARGET_FIELDS, RECOVERY_TARGET_RULES } from "./backup-schemas.ts";
@@ -138,6 +139,7 @@ export const SPEC_FIELDS = {
   probes: PROBES_SCHEMA,
   tls: TLS_SCHEMA,
   sessionKeySecret: objectName("A Secret whose entry 'keys' has the keys for session passwords."),
+  tenancy: TENANCY_SCHEMA,
   metrics: METRICS_SCHEMA,
   networkPolicy: NETWORK_POLICY_SCHEMA,
   clusterDomain: withDefault(

@@ -121,7 +121,7 @@ function sizeRule(path: string, volume: "data" | "log"): Rule {
   };
 }
 
-function size(description: string) {
+export function size(description: string) {
   return matching(description, QUANTITY_LENGTH_MAX, {
     pattern: QUANTITY_PATTERN,
     expected: "a quantity such as 10Gi",

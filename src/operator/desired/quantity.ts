@@ -28,7 +28,7 @@ export function isLess(left: string, right: string): boolean {
 }
 
 /** Returns whole bytes, rounded up as Kubernetes does; NaN if the text is no quantity. */
-function bytesOf(quantity: string): number {
+export function bytesOf(quantity: string): number {
   return Math.ceil(amountOf(quantity));
 }
 

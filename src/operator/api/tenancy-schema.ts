@@ -1,0 +1,51 @@
+/** The schema of `spec.tenancy`. It has no defaults: an older operator refuses unknown fields. */
+import { enumOf, flag, intRange, matching, optionalList, required } from "./fields.ts";
+import { strictObject, text, type Value } from "./fields.ts";
+import { size } from "./storage-schema.ts";
+
+const TENANTS_MAX = 200;
+const COUNT = [1, 0x7fffffff] as const;
+
+const label = (description: string) =>
+  matching(description, 63, {
+    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
+    expected: "at most 63 lower-case letters, digits and '-', not '-' at either end",
+  });
+
+const GRANT = strictObject("A subtree for the EnsembleTenant of this namespace and name.", {
+  namespace: required(label("The namespace of the EnsembleTenant.")),
+  name: required(label("Its name. The tenant's user name is NAMESPACE.NAME.")),
+  path: required(text("The root of its subtree, such as /shop. Another path moves no data.", 256)),
+  acl: enumOf(
+    "Enforced (the default): only the tenant can use its znodes, whatever ACL a client asks " +
+      "for. Open: znodes get the ACL that is asked for, as for clients without a login.",
+    ["Enforced", "Open"],
+  ),
+  adopt: flag("Whether to take over an existing subtree, and rewrite its ACLs."),
+  identities: optionalList(
+    "Other logins that prove the tenant.",
+    text("sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop.", 512),
+    8,
+  ),
+  quota: strictObject("The most that its subtree may hold. No limit by default.", {
+    znodes: intRange("Znodes, including the root.", COUNT),
+    bytes: size("Bytes of their paths and data, such as 100Mi."),
+  }),
+  limits: strictObject("Its limits on each member. They default to those of ensemble.limits.", {
+    requestsPerSecond: intRange("Requests per second.", COUNT),
+    bytesPerSecond: intRange("Bytes per second, in both directions.", COUNT),
+    watches: intRange("Watches.", COUNT),
+    connections: intRange("Connections.", COUNT),
+  }),
+});
+
+/** `spec.tenancy` */
+export const TENANCY_SCHEMA = strictObject(
+  "Subtrees for teams. Adding or removing this field restarts the members; changing it does not.",
+  {
+    closeRoot: flag("Whether only administrators may create and delete top-level znodes."),
+    tenants: optionalList("The grants.", GRANT, TENANTS_MAX),
+  },
+);
+
+export type Grant = Value<typeof GRANT>;
