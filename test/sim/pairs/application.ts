@@ -71,7 +71,9 @@ export class Application {
   async createRoot(path: string): Promise<void> {
     await using client = await this.connect();
     const quota = `/zookeeper/quota${path}`;
-    await client.create(path, "", { acl: [digestAcl("app", "password")] });
+    await client.addAuth("digest", "super:test");
+    // With tenancy, the leader may have been faster.
+    await client.createOrSet(path, "", { acl: [digestAcl("app", "password")] });
     await client.create(quota);
     await client.create(`${quota}/zookeeper_limits`, "count=-1,bytes=-1=;countHardLimit=200");
     await client.create(`${quota}/zookeeper_stats`, "count=0,bytes=0");

@@ -9,14 +9,13 @@ interface Settings {
 
 /** Each server has these files. */
 export const [KEY_FILE, PEM_FILE] = ["/conf/keys", "/conf/server.pem"];
-export const [TENANTS_FILE, TENANTS] = ["/conf/tenants", "app.path=/app\napp.password=secret\n"];
+export const [TENANTS_FILE, TENANTS] = ["/conf/tenants", "app.path=/app\napp.password=password\n"];
 
 /** Low enough to throttle the workloads. */
 const LIMITS = {
   "ensemble.limits.requestsPerSecond": 30,
   "ensemble.limits.bytesPerSecond": 200_000,
 };
-const LOGIN = [{ scheme: "digest", auth: "app:secret" }];
 const TLS = {
   "client.portUnification": true,
   "ensemble.ssl.required": true,
@@ -33,15 +32,18 @@ export const OPTIONS = {
   tls: { server: TLS, client: { tls: {} } },
   encryption: { server: { "ensemble.encryption.keyFile": KEY_FILE } },
   aclInheritance: { server: { "ensemble.acl.inherit": "/app" } },
-  tenancy: { server: { "ensemble.tenants.file": TENANTS_FILE }, client: { auth: LOGIN } },
+  tenancy: { server: { "ensemble.tenants.file": TENANTS_FILE } },
   clickhouse: { server: { "ensemble.clickhouse": true } },
   localSessions: { server: { localSessionsEnabled: true, localSessionsUpgradingEnabled: true } },
   clientWorkers: { server: { "ensemble.clientWorkers": 2 } },
   externalPort: { server: { "ensemble.externalPort": 2183 } },
 } satisfies Record<string, Settings>;
 
-/** Turns off what is on by default. */
-const OFF: ZooCfg = { "ensemble.memoryGuard": false };
+/** Turns off what is on by default. The superuser sets the quotas. */
+const OFF: ZooCfg = {
+  "ensemble.memoryGuard": false,
+  "DigestAuthenticationProvider.superDigest": "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
+};
 
 export type OptionName = keyof typeof OPTIONS;
 export const OPTION_NAMES = Object.keys(OPTIONS) as OptionName[];

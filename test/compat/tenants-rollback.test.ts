@@ -1,0 +1,70 @@
+/** Tenants through a failover, and then on servers that know no tenants. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { connect } from "../../src/index.ts";
+import { SIXTH } from "../promises/support/recordings.ts";
+import { unpack } from "../promises/support/unpack.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+const KAFKA = "kafka.path=/kafka\nkafka.password=one\nkafka.znodes=3\n";
+const HOUSE = "house.path=/house\nhouse.password=two\n";
+const PREFIX = "org.apache.zookeeper.server.auth";
+
+test.each(["0.5.0", "ZooKeeper"])(
+  "%s serves the tenants' data after a rollback",
+  async (target) => {
+    const [tenants, jaas] = ["tenants", "jaas"].map((name) => join(temporaryFolder(), name));
+    writeFileSync(tenants, KAFKA + HOUSE);
+    let entry = ENTRY_POINT;
+    const argsOf = ({ zooCfgPath }: { zooCfgPath: string }) => [entry, "server", zooCfgPath];
+    const jvmFlags: string[] = [];
+    const group = await TestEnsemble.start(
+      3,
+      { "ensemble.tenants.file": tenants },
+      { argsOf, jvmFlags },
+    );
+    onTestFinished(() => group.dispose());
+    const attempt = async (options: object, work: (client) => Promise<unknown>) => {
+      await using client = await connect(group.connectString(), options);
+      return await work(client).catch(({ code }) => code);
+    };
+    const until = (options: object, work: (client) => Promise<unknown>) =>
+      expect.poll(() => attempt(options, work), { timeout: DEADLINE_MS });
+    const kafka = { sasl: { mechanism: "digest-md5", user: "kafka", password: "one" } };
+    const house = { auth: [{ scheme: "digest", auth: "house:two" }] };
+    const read = (path: string) => async (client) => (await client.getText(path)).text;
+    await until(kafka, (client) => client.create("/kafka/a", "topic")).toBe("/kafka/a");
+    await until(house, (client) => client.create("/house/a", "table")).toBe("/house/a");
+
+    const leader = await group.whenLed();
+    await group.kill(leader);
+    await group.whenLed(group.ids.filter((id) => id !== leader));
+    expect(await attempt(kafka, (client) => client.create("/kafka/b"))).toBe("/kafka/b");
+    expect(await attempt(kafka, (client) => client.create("/kafka/c"))).toBe("quotaExceeded");
+    await group.start("ensemble", leader);
+
+    // Older servers give a digest login no other identity.
+    writeFileSync(tenants, `${KAFKA}${HOUSE}house.acl=Open\nhouse.adopt=true\n`);
+    for (const id of group.ids) process.kill(group.process(id).pid, "SIGHUP");
+    await until({}, read("/house")).toBe("");
+    await group.stop();
+    writeFileSync(jaas, `Server { ${PREFIX}.DigestLoginModule required user_kafka="one"; };`);
+    for (const { zooCfgPath } of group.members) {
+      const provider = `authProvider.1=${PREFIX}.SASLAuthenticationProvider`;
+      writeFileSync(
+        zooCfgPath,
+        readFileSync(zooCfgPath, "utf8").replace(/ensemble\.tenants.*/u, provider),
+      );
+    }
+    jvmFlags.push(`-Djava.security.auth.login.config=${jaas}`);
+    entry = unpack(SIXTH, temporaryFolder()).entry;
+    await group.start(target === "ZooKeeper" ? "apache" : "ensemble");
+    expect(await attempt(kafka, read("/kafka/a"))).toBe("topic");
+    expect(await attempt(house, read("/house/a"))).toBe("table");
+    expect(await attempt(house, read("/kafka/a"))).toBe("noAuth");
+  },
+);

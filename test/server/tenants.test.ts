@@ -1,0 +1,232 @@
+/** Tenants on one server: their logins, the leader's care of their subtrees, and each door. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
+import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
+import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
+import { eventually } from "../support/eventually.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { SigningKey, TOKEN_LINES, keySetOf } from "../support/token-issuer.ts";
+import { CommandRun } from "../integration/support/command-run.ts";
+import { SUPER, startLocal } from "./support/local-server.ts";
+
+const SHOP = "shop.path=/shop\nshop.password=one\n";
+const BANK = "bank.path=/teams/bank\nbank.password=two\n";
+const own = [{ perms: Perms.all, id: { scheme: "sasl", id: "shop" } }];
+const digest = (...logins: string[]) => ({
+  auth: logins.map((auth) => ({ scheme: "digest", auth })),
+});
+const sasl = (user: string, password: string) => ({
+  sasl: { mechanism: "digest-md5", user, password },
+});
+const refused = (work: Promise<unknown>) => expect(work).rejects.toMatchObject({ code: "noAuth" });
+
+async function start(text: string, settings = "") {
+  const file = join(temporaryFolder(), "tenants");
+  writeFileSync(file, text);
+  const local = await startLocal(`ensemble.tenants.file=${file}\nforceSync=no\n${settings}`);
+  const report = async () =>
+    (await askAdminJson(local.adminPort, "/commands/member_state")).tenants;
+  const whenStates = (...states: string[]) =>
+    expect
+      .poll(async () => (await report()).map(({ state }) => state), { timeout: DEADLINE_MS })
+      .toEqual(states);
+  return {
+    ...{ ...local, report, whenStates },
+    edit(next: string) {
+      writeFileSync(file, next);
+      return local.server.reload();
+    },
+    async open(options = {}) {
+      const client = await connect(`127.0.0.1:${local.port}`, options);
+      onTestFinished(() => client.close());
+      return client;
+    },
+  };
+}
+
+test("a neighbour sees nothing through reads, watches, multis or the change feed", async () => {
+  const { open, whenStates, root } = await start(SHOP + BANK);
+  await whenStates("Ready", "Ready");
+  const [shop, bank] = [await open(digest("shop:one")), await open(sasl("bank", "two"))];
+  const events: string[] = [];
+  await bank.addWatch("/", ({ path }) => events.push(path), { recursive: true });
+  const after = bank.lastZxidSeen;
+  await shop.create("/shop/a", "secret", { acl: openAcl });
+  await shop.delete(await shop.create("/shop/gone"));
+  await bank.create("/teams/bank/end");
+  for (const other of [bank, await open(), await open(digest("shop:wrong"))]) {
+    await refused(other.getData("/shop/a"));
+    await refused(other.getChildren("/shop"));
+    await refused(other.setData("/shop/a", ""));
+    await refused(other.transaction().check("/shop/a", 0).commit());
+    await refused(other.create("/teams/mine"));
+  }
+  await eventually("the last event arrives", () => events.includes("/teams/bank/end"));
+  expect(events.filter((path) => path.startsWith("/shop"))).toEqual([]);
+  for await (const { changes } of bank.changes("/", { after })) {
+    if (changes.length === 0) continue;
+    expect(changes.map(({ path }) => path)).toEqual(["/teams/bank/end"]);
+    break;
+  }
+  expect((await root.getAcl("/shop/a")).acl).toEqual(own);
+});
+
+test("reports hide a tenant's names, and only a superuser gets a snapshot", async () => {
+  const { open, whenStates, port, adminPort } = await start(
+    SHOP,
+    "4lw.commands.whitelist=*\nadmin.snapshot.enabled=true",
+  );
+  await whenStates("Ready");
+  const shop = await open(digest("shop:one"));
+  const session = `sessions?session=0x${shop.sessionId.toString(16)}`;
+  await shop.create("/shop/the secret", "", { mode: "ephemeral" });
+  await shop.getData("/shop/the secret", { watch: () => undefined });
+  const ask = async (name: string, headers = {}) =>
+    await askAdmin(adminPort, `/commands/${name}`, { headers });
+  for (const name of ["dump", "watches", "watches_by_path", session])
+    expect(String((await ask(name)).body), name).toMatch(/^(?!.*secret).*"\/shop\/\*"/su);
+  for (const word of ["dump", "wchc", "wchp"])
+    expect(await askFourLetterWord("127.0.0.1", port, word), word).toMatch(
+      /^(?!.*secret).*\/shop\/\*$/msu,
+    );
+  const login = (credentials: string) => ({ authorization: `digest ${credentials}` });
+  expect(String((await ask(session, login(SUPER))).body)).toContain("secret");
+  expect((await ask("snapshot", login("shop:one"))).statusCode).toBe(403);
+  expect((await ask("snapshot", login(SUPER))).statusCode).toBe(200);
+});
+
+test("a tenant cannot archive the ensemble, even as its only one", async () => {
+  const { whenStates, port } = await start(SHOP);
+  await whenStates("Ready");
+  const backUp = async (credentials: string) => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, "login"), `digest:${credentials}`);
+    const flags = ["-s", `127.0.0.1:${port}`, "--auth-file", join(folder, "login")];
+    const run = new CommandRun(folder, "backup", "create", join(folder, "archive"), ...flags);
+    return { code: await run.exit, output: run.output };
+  };
+  expect((await backUp("shop:one")).output).toContain("superuser");
+  expect((await backUp(SUPER)).code).toBe(0);
+});
+
+test.each([
+  ["digest", (password: string) => digest(`shop:${password}`)],
+  ["SASL", (password: string) => sasl("shop", password)],
+])("the identity outlives a password, by %s", async (kind, login) => {
+  const { open, edit, whenStates, report } = await start(SHOP + BANK);
+  await whenStates("Ready", "Ready");
+  const [old, bank] = [await open(login("one")), await open(digest("bank:two"))];
+  const states: string[] = [];
+  for (const client of [old, bank])
+    client.onState((state) => states.push(`${client === old} ${state}`));
+  await old.create("/shop/a", "kept", { acl: [digestAcl("shop", "one")] });
+  const rotated = `shop.path=/shop\nshop.password=new\n${BANK}`;
+  expect(edit(`${rotated}shop.previousPassword=one`).applied).toEqual(["ensemble.tenants.file"]);
+  const [renewed, again] = [await open(login("new")), await open(login("one"))];
+  for (const client of [old, renewed, again])
+    expect((await client.getText("/shop/a")).text).toBe("kept");
+  expect((await report())[0].usage).toMatchObject({
+    connections: 3,
+    previous_password_connections: 2,
+  });
+  expect(states).toEqual([]);
+
+  edit(rotated);
+  await eventually("the connection is closed", () => states.includes("true disconnected"));
+  await expect(old.getData("/shop/a")).rejects.toMatchObject({
+    code: kind === "SASL" ? "authFailed" : "noAuth",
+  });
+  const both = await open(digest("shop:one", "shop:new"));
+  for (const client of [renewed, both]) await client.setData("/shop/a", "");
+  expect(states.filter((state) => state.startsWith("false"))).toEqual([]);
+});
+
+test("a listed identity proves the tenant until it is removed", async () => {
+  const [key, keys] = [new SigningKey(), join(temporaryFolder(), "keys")];
+  writeFileSync(keys, keySetOf(key));
+  const { open, edit, whenStates } = await start(
+    SHOP,
+    `${TOKEN_LINES}ensemble.jwt.keysFile=${keys}`,
+  );
+  await whenStates("Ready");
+  const web = await open({ auth: [{ scheme: "jwt", auth: key.token({ sub: "web" }) }] });
+  await refused(web.getData("/shop"));
+  edit(`${SHOP}shop.identity=jwt:web`);
+  await expect.poll(() => web.exists("/shop").catch(() => null)).not.toBeNull();
+  edit(SHOP);
+  await expect
+    .poll(() => web.exists("/shop").catch(({ code }) => code), { timeout: DEADLINE_MS })
+    .toBe("noAuth");
+});
+
+test("a subtree is adopted only by consent, the root last, and can be reopened", async () => {
+  const { open, edit, whenStates, root } = await start("");
+  const legacy = await open(digest("shop:one"));
+  await legacy.create("/shop", "top");
+  await Promise.all(Array.from({ length: 700 }, (_, index) => legacy.create(`/shop/${index}`)));
+  await legacy.create("/shop/0/lock", "", { mode: "ephemeral" });
+  const aclsOf = () =>
+    Promise.all(
+      ["/shop", "/shop/699", "/shop/0/lock"].map(async (path) => (await root.getAcl(path)).acl),
+    );
+  edit(SHOP + BANK);
+  await whenStates("PathTaken", "Ready");
+  expect(await aclsOf()).toEqual([openAcl, openAcl, openAcl]);
+
+  edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
+  await whenStates("Ready");
+  await (await open()).create("/shop/anonymous");
+  await root.sync();
+  const after = root.lastZxidSeen;
+  edit(SHOP);
+  await whenStates("Ready");
+  const changed: string[] = [];
+  for await (const { changes } of root.changes("/shop", { after })) {
+    changed.push(...changes.flatMap(({ type, path }) => (type === "create" ? [] : path)));
+    if (changed.includes("/shop")) break;
+  }
+  expect(changed.filter((path) => path !== "/shop/anonymous")).toHaveLength(702);
+  expect(await aclsOf()).toEqual([own, own, own]);
+  expect(await legacy.getEphemerals()).toEqual(["/shop/0/lock"]);
+  expect((await legacy.getText("/shop")).text).toBe("top");
+
+  edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
+  await whenStates("Ready");
+  expect(await aclsOf()).toEqual([[...openAcl, ...own], openAcl, openAcl]);
+});
+
+test("a removed tenant's data stays closed, and is checked when it returns", async () => {
+  const { open, edit, whenStates, root } = await start(SHOP);
+  await whenStates("Ready");
+  edit("");
+  await root.create("/shop/open", "kept");
+  await refused((await open(digest("shop:one"))).getChildren("/shop"));
+  expect(() => edit("shop.path=/shop")).toThrow("shop.password or shop.identity");
+  edit(SHOP);
+  await expect
+    .poll(async () => (await root.getAcl("/shop/open")).acl, { timeout: DEADLINE_MS })
+    .toEqual(own);
+  await root.deleteSubtree("/shop");
+  await expect.poll(() => root.exists("/shop"), { timeout: DEADLINE_MS }).not.toBeNull();
+});
+
+test("all logins of a tenant share its limits, and the metrics show them", async () => {
+  // Each client also watches the members.
+  const limits = "shop.watches=3\nshop.znodes=2\nshop.previousPassword=zero\n";
+  const { open, whenStates, port } = await start(
+    SHOP + limits + BANK,
+    "4lw.commands.whitelist=mntr",
+  );
+  await whenStates("Ready", "Ready");
+  const watch = async (login: object, path = "/shop") =>
+    (await open(login)).getData(path, { watch: () => undefined });
+  await watch(digest("shop:zero"));
+  await expect(watch(sasl("shop", "one"))).rejects.toMatchObject({ code: "quotaExceeded" });
+  await watch(digest("bank:two"), "/teams/bank");
+  const metrics = await askFourLetterWord("127.0.0.1", port, "mntr");
+  for (const [name, value] of Object.entries({ znodes: 1, znodes_limit: 2, watches: 3, bytes: 5 }))
+    expect(metrics).toContain(`_shop_ensemble_tenant_${name}\t${value}\n`);
+});
