@@ -61,6 +61,8 @@ test.each(["0.5.0", "ZooKeeper"])(
       );
     }
     jvmFlags.push(`-Djava.security.auth.login.config=${jaas}`);
+    // In FIPS mode, its default, ZooKeeper refuses DIGEST-MD5.
+    if (target === "ZooKeeper") jvmFlags.push("-Dzookeeper.fips-mode=false");
     entry = unpack(SIXTH, temporaryFolder()).entry;
     await group.start(target === "ZooKeeper" ? "apache" : "ensemble");
     expect(await attempt(kafka, read("/kafka/a"))).toBe("topic");
