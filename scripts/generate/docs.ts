@@ -8,8 +8,9 @@ import { join } from "node:path";
 import { createIdleProgram } from "../../src/cli/idle-program.ts";
 import { describeProgram } from "../../src/cli/index.ts";
 import { describeConfigKeys } from "../../src/config/index.ts";
-import { describeBackupKinds } from "./api/describe-backup-kinds.ts";
+import { BACKUP_KINDS } from "../../src/operator/api/backup-schemas.ts";
 import { describeEnsembleApi } from "./api/describe-ensemble-api.ts";
+import { describeKinds } from "./api/describe-kinds.ts";
 import { describeChartValues } from "./describe-chart-values.ts";
 import { describeClientApi } from "./describe-client-api.ts";
 
@@ -132,7 +133,7 @@ For every class, option, type and error code, run \`npm run reference\` in a clo
 ${describeClientApi()}
 `;
 
-writePage("backup-resources.md", `${backupsHeading}${describeBackupKinds()}`);
+writePage("backup-resources.md", `${backupsHeading}${describeKinds(BACKUP_KINDS)}`);
 writePage("chart-values.md", chartValues);
 writePage("client-api.md", clientApi);
 writePage("commands.md", await describeProgram(createIdleProgram()));

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { load } from "js-yaml";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { KubeClient, KubeObject } from "../../src/kube/index.ts";
-import { BACKUP_KINDS } from "../../src/operator/api/backup-schemas.ts";
-import { report } from "../../src/operator/backup/backup-object.ts";
+import { KINDS } from "../../src/operator/api/kinds.ts";
 import { STORE } from "../../src/operator/backup/resources.ts";
+import { report } from "../../src/operator/objects/phase-status.ts";
 import { World } from "../operator/reconcile/support/world.ts";
 import { compileGitOps } from "./support/gitops.ts";
 
@@ -37,14 +37,11 @@ function objectOf(kind: string, status: unknown, generation = 1) {
   return { apiVersion: "ensemble.dev/v1", kind, metadata, spec: {}, status };
 }
 
-test.each(["Ensemble", ...BACKUP_KINDS.map(({ kind }) => kind)])(
-  "a new %s is not ready",
-  (kind) => {
-    const crd = readFileSync(`crds/ensemble.dev_${kind.toLowerCase()}s.yaml`, "utf8");
-    expect(crd).toMatch(/default:\s+observedGeneration: -1/u);
-    expect(evaluate(objectOf(kind, { observedGeneration: -1 }))).toBe("Progressing InProgress");
-  },
-);
+test.each(["Ensemble", ...KINDS.map(({ kind }) => kind)])("a new %s is not ready", (kind) => {
+  const crd = readFileSync(`crds/ensemble.dev_${kind.toLowerCase()}s.yaml`, "utf8");
+  expect(crd).toMatch(/default:\s+observedGeneration: -1/u);
+  expect(evaluate(objectOf(kind, { observedGeneration: -1 }))).toBe("Progressing InProgress");
+});
 
 test("an ensemble is evaluated by what it does", async () => {
   const world = await World.open();

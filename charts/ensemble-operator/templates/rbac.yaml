@@ -1,3 +1,14 @@
+{{- /* Lists the kinds besides Ensemble, from the chart's CRDs. Takes the context and a suffix. */}}
+{{- define "ensemble-operator.kinds" -}}
+{{- $suffix := index . 1 }}
+{{- range $path, $_ := (index . 0).Files.Glob "files/ensemble.dev_*.yaml" }}
+{{- $plural := $path | trimPrefix "files/ensemble.dev_" | trimSuffix ".yaml" }}
+{{- if ne $plural "ensembles" }}
+  - {{ $plural }}{{ $suffix }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{- define "ensemble-operator.rules" -}}
 # Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
 - apiGroups: [ensemble.dev]
@@ -49,28 +60,23 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, patch, delete]
-# Backups: watch the resources, write their status, and create or replace the restore for a bootstrap.
+# Watch the other kinds, write their status, and create or replace the restore for a bootstrap.
 # A restore gets a finalizer while stopped members wait for its data.
 - apiGroups: [ensemble.dev]
-  resources: [ensemblebackupstores, ensemblebackupschedules, ensemblebackups, ensemblerestores]
+  resources:
+  {{- include "ensemble-operator.kinds" (list . "") }}
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
   verbs: [get, create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
-  - ensemblebackupstores/status
-  - ensemblebackupschedules/status
-  - ensemblebackups/status
-  - ensemblerestores/status
+  {{- include "ensemble-operator.kinds" (list . "/status") }}
   verbs: [patch]
 # Set blockOwnerDeletion on their children.
 - apiGroups: [ensemble.dev]
   resources:
-  - ensemblebackupstores/finalizers
-  - ensemblebackupschedules/finalizers
-  - ensemblebackups/finalizers
-  - ensemblerestores/finalizers
+  {{- include "ensemble-operator.kinds" (list . "/finalizers") }}
   verbs: [update]
 # The pods that write and read archives.
 - apiGroups: [apps]
@@ -255,10 +261,7 @@ rules:
   resources:
   - ensembles
   - ensembles/scale
-  - ensemblebackupstores
-  - ensemblebackupschedules
-  - ensemblebackups
-  - ensemblerestores
+  {{- include "ensemble-operator.kinds" (list . "") }}
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -274,9 +277,6 @@ rules:
   resources:
   - ensembles
   - ensembles/scale
-  - ensemblebackupstores
-  - ensemblebackupschedules
-  - ensemblebackups
-  - ensemblerestores
+  {{- include "ensemble-operator.kinds" (list . "") }}
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 {{- end }}

@@ -4,7 +4,7 @@
  * JSON schema, as Helm reads it. It omits the keywords of Kubernetes' dialect, and the defaults,
  * because the API server fills them in.
  */
-import { BACKUP_KINDS } from "../../../src/operator/api/backup-schemas.ts";
+import { KINDS } from "../../../src/operator/api/kinds.ts";
 import { SPEC_SCHEMA } from "../../../src/operator/api/spec-schema.ts";
 import { OWN_KEYWORDS, toJsonSchema, type JsonSchema } from "./json-schema.ts";
 
@@ -32,12 +32,12 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
       annotations: { ...texts, description: "Annotations of the Ensemble, store and schedule." },
       spec: withTexts(toPlainSchema(toJsonSchema(SPEC_SCHEMA)), textKeys),
       backupStore: {
-        ...backupSpecSchema("EnsembleBackupStore"),
+        ...specSchemaOf("EnsembleBackupStore"),
         description:
           "The spec of an EnsembleBackupStore. If set, the chart adds it and a schedule.",
       },
       backupSchedule: {
-        ...backupSpecSchema("EnsembleBackupSchedule"),
+        ...specSchemaOf("EnsembleBackupSchedule"),
         // The template supplies ensemble and store.
         required: [],
         description:
@@ -52,8 +52,8 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
   };
 }
 
-function backupSpecSchema(name: string): Record<string, unknown> {
-  const found = BACKUP_KINDS.find(({ kind }) => kind === name);
+function specSchemaOf(name: string): Record<string, unknown> {
+  const found = KINDS.find(({ kind }) => kind === name);
   if (found === undefined) throw new Error(`Unknown kind ${name}`);
   return toPlainSchema(toJsonSchema(found.spec));
 }

@@ -18,7 +18,8 @@ import {
   list,
   passThrough,
 } from "./fields.ts";
-import type { Field, Value } from "./fields.ts";
+import type { Value } from "./fields.ts";
+import type { Kind } from "./kind.ts";
 import { COMMON_METADATA_SCHEMA, STORE_POD_SCHEMA } from "./pod-schema.ts";
 
 const STORE = objectName("The EnsembleBackupStore, in the same namespace.");
@@ -246,22 +247,11 @@ const RESTORE_SPEC = strictObject(
   RECOVERY_TARGET_RULES,
 );
 
-export interface BackupKind {
-  readonly kind: string;
-  readonly plural: string;
-  readonly shortName: string;
-  readonly description: string;
-  readonly spec: Field;
-  readonly status: Field;
-  /** Columns of `kubectl get`: the title, the type and the path of each. */
-  readonly columns: readonly (readonly [string, string, string])[];
-}
-
 const PHASE = ["Phase", "string", ".status.phase"] as const;
 const ENSEMBLE_COLUMN = ["Ensemble", "string", ".spec.ensemble"] as const;
 const TIME = ["Time", "date", ".status.time"] as const;
 
-export const BACKUP_KINDS: readonly BackupKind[] = [
+export const BACKUP_KINDS: readonly Kind[] = [
   {
     kind: "EnsembleBackupStore",
     plural: "ensemblebackupstores",
@@ -269,6 +259,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     description: "A storage location for backup archives.",
     spec: STORE_SPEC,
     status: STORE_STATUS,
+    goal: "Listed",
     columns: [
       ["Bucket", "string", ".spec.*['bucket','container']"],
       ["Claim", "string", ".spec.volume.claimName"],
@@ -285,6 +276,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
       "Continuously archives an Ensemble for point-in-time recovery, with restore tests.",
     spec: SCHEDULE_SPEC,
     status: SCHEDULE_STATUS,
+    goal: "Archiving",
     columns: [
       ENSEMBLE_COLUMN,
       PHASE,
@@ -299,6 +291,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     description: "An on-demand backup of an Ensemble.",
     spec: BACKUP_SPEC,
     status: BACKUP_STATUS,
+    goal: "Complete",
     columns: [ENSEMBLE_COLUMN, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
   },
   {
@@ -308,6 +301,7 @@ export const BACKUP_KINDS: readonly BackupKind[] = [
     description: "Restores an Ensemble to a point in time, replacing its data.",
     spec: RESTORE_SPEC,
     status: RESTORE_STATUS,
+    goal: "Complete",
     columns: [ENSEMBLE_COLUMN, PHASE, TIME, ["Nodes", "integer", ".status.nodeCount"]],
   },
 ];

@@ -1,44 +1,19 @@
 /** Status schemas of the backup resources. */
-import { string } from "valibot";
-import {
-  describe,
-  required,
-  open,
-  flag,
-  int64,
-  line,
-  text,
-  time,
-  optionalList,
-  optionalStringMap,
-  keyedList,
-} from "./fields.ts";
-import type { Entries, Field, Value } from "./fields.ts";
 import type { Condition } from "./conditions.ts";
-
-const CONDITION = open("", {
-  type: required(text("The name of the condition.", 64)),
-  status: required(text("True, False or Unknown.", 16)),
-  observedGeneration: int64("The observed metadata.generation."),
-  lastTransitionTime: describe("When the status changed last.", string(), { format: "date-time" }),
-  reason: text("The phase.", 64),
-  message: line("Human-readable details.", 32_768),
-});
+import { flag, int64, line, open, optionalList, optionalStringMap, time } from "./fields.ts";
+import type { Entries, Field, Value } from "./fields.ts";
+import { phaseStatus } from "./kind.ts";
 
 function statusOf<Fields extends Entries>(phases: string, fields: Fields) {
-  return open("The observed state.", {
-    phase: line(phases, 64),
-    observedGeneration: int64("The observed metadata.generation."),
-    ...fields,
-    memberResources: flag("True once its pods get the members' resources, as less has failed."),
-    conditions: keyedList(
-      "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools. " +
-        "A schedule also has OrphanedArchive.",
-      CONDITION,
-      8,
-      "type",
-    ),
-  });
+  const memberResources = flag(
+    "True once its pods get the members' resources, as less has failed.",
+  );
+  return phaseStatus(
+    phases,
+    { ...fields, memberResources },
+    "The phase as a condition, for `kubectl wait`; Ready and Stalled for GitOps tools. " +
+      "A schedule also has OrphanedArchive.",
+  );
 }
 
 function longLine(description: string) {

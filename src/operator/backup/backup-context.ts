@@ -15,6 +15,7 @@ import { WITHOUT_GROUP, listingName } from "../desired/listing-job.ts";
 import { readAddedSources, type AddedSources } from "../objects/added-sources.ts";
 import { deleteChild, isOurs, putChild, type WriterTools } from "../objects/child-writer.ts";
 import { FreshReader, annotationsOf } from "../objects/cluster-reader.ts";
+import { Refusal } from "../objects/reporter.ts";
 import { ENSEMBLE, childType } from "../objects/resources.ts";
 import { formerUidsOf, readRecord, sourceOf } from "../plan/record.ts";
 import { readOwner, readStatus } from "./backup-object.ts";
@@ -33,11 +34,6 @@ export interface BackupTools extends WriterTools {
   readonly ask: typeof askPod;
   /** Queues an ensemble for reconciliation. */
   readonly wake: (ensemble: string) => void;
-}
-
-/** An object that is named but cannot be used. The message is for the user. */
-export class Refusal extends Error {
-  override readonly name = "Refusal";
 }
 
 /** Applies a child, or deletes it. @throws what `putChild()` throws. */

@@ -2,7 +2,6 @@
  * The controller of the backup resources. It is separate from the ensemble controller, so that
  * ensembles are still managed if its CRDs or permissions are missing.
  */
-import { messageOf } from "../../base/index.ts";
 import { ControllerBase, KubeError, keyOf, nameOf } from "../../kube/index.ts";
 import type { ControllerDependencies, EventRecorder, KubeObject } from "../../kube/index.ts";
 import type { ObjectName, ResourceType, WorkResult } from "../../kube/index.ts";
@@ -10,20 +9,13 @@ import type { RestoreSpec } from "../api/backup-schemas.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import type { OtherOperators } from "../objects/other-operators.ts";
+import { REFUSED_MS, Reporter, isRejection, type Outcome } from "../objects/reporter.ts";
 import { recordEvent } from "../objects/record-event.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { releaseWithNamespace } from "../objects/terminating-namespace.ts";
-import { OperatorError } from "../operator-error.ts";
 import type { OfferedRestore, RefusedRestore } from "../plan/ensemble-wanted.ts";
-import { Refusal, type BackupTools } from "./backup-context.ts";
-import {
-  readOwner,
-  readStatus,
-  repeatedReport,
-  report,
-  warningOf,
-  type Report,
-} from "./backup-object.ts";
+import type { BackupTools } from "./backup-context.ts";
+import { readOwner, repeatedReport, withResourceNeeds } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
 import { bootstrappedBy, syncBootstrapRestore } from "./bootstrap-restore.ts";
 import { abandonLostPods, replaceStrandedPods } from "./lost-pods.ts";
@@ -36,15 +28,10 @@ import { trackAges } from "./timestamp-ages.ts";
 import { findWantedRestore } from "./wanted-restore.ts";
 
 const WORKERS_MAX = 4;
-/** Delay after something that the user must change, and that no watch reports. */
-const REFUSED_MS = 10_000;
 
 const OBJECT_REFUSED = { type: "Warning", reason: "ObjectRefused", action: "Reconcile" } as const;
 
-type Reconcile = (
-  object: KubeObject,
-  tools: BackupTools,
-) => Promise<WorkResult & { readonly report: Report | null }>;
+type Reconcile = (object: KubeObject, tools: BackupTools) => Promise<Outcome>;
 
 const RECONCILERS: ReadonlyMap<ResourceType, Reconcile> = new Map([
   [STORE, reconcileStore],
@@ -67,13 +54,14 @@ export interface BackupControllerOptions
 export class BackupController extends ControllerBase {
   readonly #options: BackupControllerOptions;
   readonly #tools: BackupTools;
-  readonly #failingSinceMs = new WeakMap<KubeObject, number>();
+  readonly #reporter: Reporter;
   /** Why the bootstrap restore of an `Ensemble` cannot be created or replaced, by its key. */
   readonly #bootstrapProblems = new Map<string, RefusedRestore>();
 
   constructor(options: BackupControllerOptions) {
     super(options, CACHED_TYPES, WORKERS_MAX);
     this.#options = options;
+    this.#reporter = new Reporter(options);
     const memory = { applied: new AppliedChildren(), unwatched: new Map<string, string>() };
     const ageMsOf = trackAges(options.timers);
     this.#tools = { ask: askPod, ...options, ...memory, ageMsOf, cache: this.cache };
@@ -158,10 +146,10 @@ export class BackupController extends ControllerBase {
 
   async #syncBootstrap(ensemble: KubeObject): Promise<WorkResult> {
     const key = keyOf(ensemble.metadata);
-    const { report: failure } = await this.#try(async (_, tools) => {
-      await syncBootstrapRestore(ensemble, tools);
+    const { report: failure } = await this.#reporter.attempt(ensemble, async () => {
+      await syncBootstrapRestore(ensemble, this.#tools);
       return { report: null };
-    }, ensemble);
+    });
     const problem = failure && `Cannot create the bootstrap restore. ${failure.message}`;
     const hasChanged = problem !== (this.#bootstrapProblems.get(key)?.problem ?? null);
     if (problem === null) this.#bootstrapProblems.delete(key);
@@ -180,25 +168,18 @@ export class BackupController extends ControllerBase {
   ): Promise<WorkResult> {
     const { namespace = "" } = object.metadata;
     const warn = (error: unknown): number => this.#warn(object, error);
+    const tools = this.#tools;
     let dueInMs = Infinity;
-    const { report: next, ...result } = await this.#try(async (_, tools) => {
+    const { report: next, ...result } = await this.#reporter.attempt(object, async () => {
       if (type === RESTORE) await syncFinalizer(object, tools);
       if (isBeingDeleted(object)) return { report: null };
       dueInMs = await abandonLostPods(tools, namespace).catch(warn);
       await replaceStrandedPods(tools, namespace).catch(warn);
       return reconcile(object, tools);
-    }, object);
+    });
     if (next === null && isBeingDeleted(object)) return {};
-    const { client, events, timers } = this.#options;
-    const current = repeatedReport(object) ?? next;
-    try {
-      if (current !== null)
-        await report(client, type, object, { ...current, wallMs: timers.wallMs() });
-      if (next !== null) recordEvent(events, object, warningOf(object, next));
-    } catch (error) {
-      // The watch delivers the newer version, which is then reconciled.
-      if (!(error instanceof KubeError) || error.code !== "CONFLICT") throw error;
-    }
+    const shown = repeatedReport(object) ?? next;
+    await this.#reporter.write(type, object, next, shown && withResourceNeeds(shown));
     return dueInMs < (result.requeueAfterMs ?? Infinity) ? { requeueAfterMs: dueInMs } : result;
   }
 
@@ -208,41 +189,6 @@ export class BackupController extends ControllerBase {
     recordEvent(this.#options.events, object, { ...OBJECT_REFUSED, note: error.said });
     return REFUSED_MS;
   }
-
-  async #try(reconcile: Reconcile, object: KubeObject): ReturnType<Reconcile> {
-    const nowMs = this.#options.timers.monotonicMs();
-    const sinceMs = this.#failingSinceMs.get(object) ?? nowMs;
-    this.#failingSinceMs.delete(object);
-    try {
-      return await reconcile(object, this.#tools);
-    } catch (error) {
-      if (error instanceof KubeError) {
-        this.#failingSinceMs.set(object, sinceMs);
-        const isTransient = error.retriable || !isRejection(error);
-        if (error.code === "CANCELLED" || (isTransient && nowMs - sinceMs < REFUSED_MS))
-          throw error;
-      }
-      return { report: this.#explain(error, object), requeueAfterMs: REFUSED_MS };
-    }
-  }
-
-  #explain(error: unknown, object: KubeObject): Report {
-    const phase = "Refused";
-    if (isRejection(error))
-      return { phase, message: `Kubernetes rejected an object: ${error.said}` };
-    if (error instanceof Refusal || error instanceof OperatorError)
-      return { phase, message: error.message };
-    const { kind, metadata } = object;
-    this.#options.logger.warn("Reconcile failed", { kind, object: keyOf(metadata), error });
-    // The work may go on. The plugin and the console would delete a backup that is refused.
-    const message = `The operator has failed: ${messageOf(error)}`;
-    return { phase: readStatus(object).phase ?? phase, message, isWarning: true, hasFailed: true };
-  }
-}
-
-/** An admission webhook that is down causes a server error. */
-function isRejection(error: unknown): error is KubeError {
-  return error instanceof KubeError && (error.isRefusal || error.code === "SERVER_ERROR");
 }
 
 const TYPES: readonly ResourceType[] = [ENSEMBLE, ...RECONCILERS.keys()];

@@ -2,7 +2,7 @@
 import { BackupError, Schedule } from "../../backup/index.ts";
 import { parseTime } from "../../base/index.ts";
 import type { RestoreSpec, ScheduleSpec } from "../api/backup-schemas.ts";
-import { Refusal } from "./backup-context.ts";
+import { Refusal } from "../objects/reporter.ts";
 
 /** Tolerated clock skew. */
 const SKEW_MS = 60_000;

@@ -16,6 +16,7 @@ import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
+import type { Report } from "../objects/phase-status.ts";
 import { OperatorError } from "../operator-error.ts";
 import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
@@ -28,7 +29,7 @@ import {
   readSources,
   type BackupTools,
 } from "./backup-context.ts";
-import { readOwner, type Report } from "./backup-object.ts";
+import { readOwner } from "./backup-object.ts";
 import { findPods, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "./backup-pods.ts";
 import { isRunning, ranOutOfMemory } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";

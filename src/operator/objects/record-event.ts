@@ -1,4 +1,4 @@
-/** Records Events about the objects of both controllers. */
+/** Records Events about the objects of all controllers. */
 import type { EventNote, EventRecorder, KubeObject } from "../../kube/index.ts";
 
 /** Does nothing if `note` is null. */

@@ -1,15 +1,16 @@
-/** The custom resource definitions of the kinds for backups. */
-import { BACKUP_KINDS, type BackupKind } from "../../../src/operator/api/backup-schemas.ts";
+/** The custom resource definitions of the kinds besides `Ensemble`. */
+import type { Kind } from "../../../src/operator/api/kind.ts";
+import { KINDS } from "../../../src/operator/api/kinds.ts";
 import { toJsonSchema } from "./json-schema.ts";
 import { toStructuralSchema } from "./structural-schema.ts";
 
 /** Builds the definitions as plain objects, ready to be written as YAML. */
-export function buildBackupCrds(): Record<string, unknown>[] {
-  return BACKUP_KINDS.map(buildCrd);
+export function buildKindCrds(): Record<string, unknown>[] {
+  return KINDS.map(buildCrd);
 }
 
-function buildCrd(backupKind: BackupKind): Record<string, unknown> {
-  const { kind, plural, shortName, columns } = backupKind;
+function buildCrd(row: Kind): Record<string, unknown> {
+  const { kind, plural, shortName, columns } = row;
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -35,7 +36,7 @@ function buildCrd(backupKind: BackupKind): Record<string, unknown> {
             { name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp" },
             MESSAGE,
           ],
-          schema: { openAPIV3Schema: buildSchema(backupKind) },
+          schema: { openAPIV3Schema: buildSchema(row) },
         },
       ],
     },
@@ -49,13 +50,16 @@ const MESSAGE = {
   jsonPath: ".status.conditions[0].message",
 };
 
-/** Objects and labels of pods have this name with an ending. */
-const NAME_RULE = {
-  rule: "size(self.metadata.name) <= 50",
-  message: "Expected metadata.name to have at most 50 characters",
-};
-
-function buildSchema({ description, spec, status }: BackupKind): Record<string, unknown> {
+function buildSchema({
+  description,
+  spec,
+  status,
+  nameLengthMax = 50,
+}: Kind): Record<string, unknown> {
+  const nameRule = {
+    rule: `size(self.metadata.name) <= ${nameLengthMax}`,
+    message: `Expected metadata.name to have at most ${nameLengthMax} characters`,
+  };
   return {
     type: "object",
     description,
@@ -68,6 +72,6 @@ function buildSchema({ description, spec, status }: BackupKind): Record<string, 
       // Without a generation, Flux takes a new object for ready.
       status: { ...toStructuralSchema(toJsonSchema(status)), default: { observedGeneration: -1 } },
     },
-    "x-kubernetes-validations": [NAME_RULE],
+    "x-kubernetes-validations": [nameRule],
   };
 }

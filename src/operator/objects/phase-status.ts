@@ -1,0 +1,111 @@
+/** Reads and writes the status of the kinds in `api/kinds.ts`. */
+import { KubeError } from "../../kube/index.ts";
+import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
+import type { PhaseStatus, StoreStatus } from "../api/backup-status.ts";
+import type { ConditionStatus } from "../api/conditions.ts";
+import { KINDS } from "../api/kinds.ts";
+import { canonicalJson } from "./canonical-json.ts";
+import { FIELD_MANAGER } from "./resources.ts";
+
+/** What the operator reports about an object. */
+export interface Report {
+  readonly phase: string;
+  readonly message: string;
+  /** More fields of the status. Fields that are left out stay as they were. */
+  readonly facts?: object;
+  /** Whether it is worth an Event. @default true for the phases in `STALLED` */
+  readonly isWarning?: boolean;
+  /** True if the operator has failed, so that the phase is only the last known one. */
+  readonly hasFailed?: boolean;
+  /** A condition that is independent of the phase. If left out, it stays as it was. */
+  readonly condition?: ReportedCondition;
+}
+
+export interface ReportedCondition {
+  readonly type: string;
+  readonly status: ConditionStatus;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** For GitOps tools: the phases that count as ready, and those that need manual intervention. */
+const READY = ["Listed", "Archiving", "Suspended", "Complete"];
+const STALLED = ["Refused", "Failed", "NotListed"];
+
+/** Returns the common part of a status; empty before the first report. */
+export function readPhase(object: KubeObject): PhaseStatus {
+  return object["status"] ?? {};
+}
+
+/** Returns the warning Event for a report; null if the status already has that message. */
+export function warningOf(object: KubeObject, next: Report): EventNote | null {
+  const { phase, message, isWarning = STALLED.includes(phase) } = next;
+  if (!isWarning || readPhase(object).conditions?.[0]?.message === message) return null;
+  const reason = next.hasFailed ? "OperatorFails" : phase === "Archiving" ? "UpkeepFailed" : phase;
+  return { type: "Warning", reason, action: "Reconcile", note: message };
+}
+
+/** Writes a report into the status, if it has changed. @throws KubeError CONFLICT if stale. */
+export async function report(
+  client: KubeClient,
+  type: ResourceType,
+  object: KubeObject,
+  {
+    phase,
+    message,
+    facts = {},
+    isWarning,
+    hasFailed = false,
+    condition,
+    wallMs,
+  }: Report & { readonly wallMs: number },
+): Promise<void> {
+  const { conditions = [], ...before } = readPhase(object);
+  const { goal = "" } = KINDS.find(({ kind }) => kind === object.kind) ?? {};
+  const now = new Date(wallMs).toISOString().replace(/\.[0-9]{3}Z$/u, "Z");
+  const { generation } = object.metadata as { readonly generation?: number };
+  const truths = {
+    [goal]: !hasFailed && phase === goal,
+    Ready: !hasFailed && READY.includes(phase),
+    Stalled:
+      hasFailed || STALLED.includes(phase) || (phase === "NotArchiving" && isWarning === true),
+  };
+  const stamp = (one: ReportedCondition) => {
+    const old = conditions.find(({ type, status }) => type === one.type && status === one.status);
+    const lastTransitionTime = old?.lastTransitionTime ?? now;
+    return { ...one, observedGeneration: generation ?? 0, lastTransitionTime };
+  };
+  const built = Object.entries(truths).map(([type, isTrue]) =>
+    stamp({ type, status: isTrue ? "True" : "False", reason: phase, message }),
+  );
+  const others = condition ? [stamp(condition)] : conditions.filter((one) => !(one.type in truths));
+  const next = {
+    ...before,
+    ...facts,
+    phase,
+    observedGeneration: generation ?? 0,
+    conditions: [...built, ...others],
+  };
+  if (canonicalJson(object["status"]) === canonicalJson(next)) return;
+  const { apiVersion, kind, metadata } = object;
+  const { name, namespace = "", uid, resourceVersion } = metadata;
+  const apply = (status: unknown) =>
+    client.apply(
+      type,
+      { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion }, status },
+      { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
+    );
+  await apply(next).catch((error: unknown) => {
+    // The CRD may be older than the operator.
+    if (!(error instanceof KubeError) || !error.isSchemaViolation) throw error;
+    const archives = (next as StoreStatus).archives?.map((one) => {
+      return { ...one, sizeBytes: undefined, latest: undefined };
+    });
+    const added = ["memberResources", "archiveEnds", "firstId", "refusedTime"];
+    return apply({
+      ...next,
+      archives,
+      ...Object.fromEntries(added.map((name) => [name, undefined])),
+    });
+  });
+}
