@@ -125,10 +125,10 @@ module.exports = {
     },
     {
       name: "separate-controllers",
-      comment: "What the two controllers share lies in operator/objects, which imports neither",
+      comment: "What the controllers share lies in operator/objects, which imports none of them",
       severity: "error",
-      from: { path: "^src/operator/(backup|reconcile|objects)/" },
-      to: { path: "^src/operator/(backup|reconcile)/", pathNot: "^src/operator/$1/" },
+      from: { path: "^src/operator/(backup|reconcile|tenants|objects)/" },
+      to: { path: "^src/operator/(backup|reconcile|tenants)/", pathNot: "^src/operator/$1/" },
     },
     {
       name: "console-only-to-serve-it",

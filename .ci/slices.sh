@@ -134,6 +134,7 @@ extended pods-standby "${vitest[@]}" test/cluster/standby.test.ts
 extended pods-cloud-stores "${vitest[@]}" test/cluster/cloud-stores.test.ts
 extended pods-copies "${vitest[@]}" test/cluster/copies.test.ts
 release pods-security "${vitest[@]}" test/cluster/{secrets,session-keys,tls}.test.ts
+extended pods-tenants "${vitest[@]}" test/cluster/tenants.test.ts
 extended pods-cert-manager "${vitest[@]}" test/cluster/cert-manager.test.ts
 extended pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
 extended pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
@@ -238,6 +239,7 @@ usual pods-standby not measured
 usual pods-cloud-stores 6m25s
 usual pods-copies 7m35s
 usual pods-security 15m23s
+usual pods-tenants not measured
 usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
 usual pods-migration 11m14s

@@ -24,7 +24,7 @@ data:
       return { status = "Healthy", message = ready.message }
     end
     return { status = "Progressing", message = (conditions.Progressing or ready).message }
-  resource.customizations.health.ensemble.dev_EnsembleBackupStore: &backups |
+  resource.customizations.health.ensemble.dev_EnsembleBackupStore: &phases |
     local status = obj.status or {}
     if status.observedGeneration ~= obj.metadata.generation then
       return { status = "Progressing", message = "The operator has not seen this spec yet" }
@@ -46,6 +46,7 @@ data:
       health.status = "Suspended"
     end
     return health
-  resource.customizations.health.ensemble.dev_EnsembleBackupSchedule: *backups
-  resource.customizations.health.ensemble.dev_EnsembleBackup: *backups
-  resource.customizations.health.ensemble.dev_EnsembleRestore: *backups
+  resource.customizations.health.ensemble.dev_EnsembleBackupSchedule: *phases
+  resource.customizations.health.ensemble.dev_EnsembleBackup: *phases
+  resource.customizations.health.ensemble.dev_EnsembleRestore: *phases
+  resource.customizations.health.ensemble.dev_EnsembleTenant: *phases

@@ -1360,6 +1360,108 @@ spec:
                   maxLength: 253
                   description: A Secret whose entry 'keys' has the keys for session passwords.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                tenancy:
+                  type: object
+                  properties:
+                    closeRoot:
+                      type: boolean
+                      description: Whether only administrators may create and delete top-level znodes.
+                    tenants:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          namespace:
+                            type: string
+                            maxLength: 63
+                            description: The namespace of the EnsembleTenant.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          name:
+                            type: string
+                            maxLength: 63
+                            description: Its name. The tenant's user name is NAMESPACE.NAME.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          path:
+                            type: string
+                            maxLength: 256
+                            minLength: 1
+                            description: The root of its subtree, such as /shop. Another path moves no data.
+                          acl:
+                            enum:
+                              - Enforced
+                              - Open
+                            type: string
+                            description: >-
+                              Enforced (the default): only the tenant can use its znodes, whatever
+                              ACL a client asks for. Open: znodes get the ACL that is asked for, as
+                              for clients without a login.
+                          adopt:
+                            type: boolean
+                            description: Whether to take over an existing subtree, and rewrite its ACLs.
+                          identities:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                              minLength: 1
+                              description: sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop.
+                            maxItems: 8
+                            description: Other logins that prove the tenant.
+                            x-kubernetes-list-type: atomic
+                          quota:
+                            type: object
+                            properties:
+                              znodes:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Znodes, including the root.
+                                format: int32
+                              bytes:
+                                type: string
+                                maxLength: 32
+                                description: Bytes of their paths and data, such as 100Mi.
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTPE]i?|[eE][-+]?[0-9]+)?$
+                            description: The most that its subtree may hold. No limit by default.
+                          limits:
+                            type: object
+                            properties:
+                              requestsPerSecond:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Requests per second.
+                                format: int32
+                              bytesPerSecond:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Bytes per second, in both directions.
+                                format: int32
+                              watches:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Watches.
+                                format: int32
+                              connections:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Connections.
+                                format: int32
+                            description: Its limits on each member. They default to those of ensemble.limits.
+                        required:
+                          - namespace
+                          - name
+                          - path
+                        description: A subtree for the EnsembleTenant of this namespace and name.
+                      maxItems: 200
+                      description: The grants.
+                      x-kubernetes-list-type: atomic
+                  description: >-
+                    Subtrees for teams. Adding or removing this field restarts the members; changing
+                    it does not.
                 metrics:
                   type: object
                   properties:
@@ -2308,7 +2410,7 @@ spec:
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
                           ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
-                          TlsInSync, Imported, Recovered.
+                          TlsInSync, TenantsReady, Isolated, Imported, Recovered.
                       status:
                         enum:
                           - 'True'
@@ -3701,6 +3803,227 @@ spec:
             - rule: size(self.metadata.name) <= 50
               message: Expected metadata.name to have at most 50 characters
 ---
+# Generated by 'npm run generate' from src/operator/api: do not edit.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: ensembletenants.ensemble.dev
+spec:
+  group: ensemble.dev
+  scope: Namespaced
+  names:
+    kind: EnsembleTenant
+    listKind: EnsembleTenantList
+    plural: ensembletenants
+    singular: ensembletenant
+    shortNames:
+      - enstenant
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Ensemble
+          type: string
+          jsonPath: .spec.ensemble.name
+        - name: Phase
+          type: string
+          jsonPath: .status.phase
+        - name: Path
+          type: string
+          jsonPath: .status.path
+        - name: Secret
+          type: string
+          jsonPath: .status.secretName
+        - name: Znodes
+          type: integer
+          jsonPath: .status.usage.znodes
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[0].message
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Claims a subtree that an Ensemble grants, and gets a Secret with its credentials.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+              description: Group and version of this object's schema.
+            kind:
+              type: string
+              description: The kind of this object.
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                ensemble:
+                  type: object
+                  properties:
+                    namespace:
+                      type: string
+                      maxLength: 253
+                      description: Its namespace.
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    name:
+                      type: string
+                      maxLength: 253
+                      description: Its name.
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                  required:
+                    - namespace
+                    - name
+                  description: >-
+                    The Ensemble whose spec.tenancy has a grant for this namespace and name.
+                    Immutable.
+                  x-kubernetes-validations:
+                    - rule: self == oldSelf
+                      message: Expected spec.ensemble not to change
+                passwordGeneration:
+                  type: integer
+                  minimum: 1
+                  maximum: 2147483647
+                  description: Raise it to rotate the password.
+                  format: int32
+                  default: 1
+                overlapSeconds:
+                  type: integer
+                  minimum: 0
+                  maximum: 31536000
+                  description: How long the previous password works after a rotation.
+                  format: int32
+                  default: 604800
+                passwordSecretName:
+                  type: string
+                  maxLength: 253
+                  description: >-
+                    A Secret whose key 'password' replaces the generated one. Change that key to
+                    rotate it.
+                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+              required:
+                - ensemble
+              description: The claim. The Ensemble's grant decides the path and the limits.
+            status:
+              type: object
+              properties:
+                phase:
+                  type: string
+                  maxLength: 64
+                  description: >-
+                    Ready, NotGranted, EnsembleUnavailable, Unsupported, ReloadPending, Pending,
+                    Adopting, PathTaken, AwaitsOverlap or Refused.
+                observedGeneration:
+                  type: integer
+                  description: The observed metadata.generation.
+                  format: int64
+                secretName:
+                  type: string
+                  maxLength: 512
+                  description: The Secret for clients, once it exists.
+                path:
+                  type: string
+                  maxLength: 512
+                  description: The root of the tenant's subtree.
+                previousPassword:
+                  type: object
+                  properties:
+                    until:
+                      type: string
+                      maxLength: 64
+                      description: When it stops working.
+                      format: date-time
+                    connections:
+                      type: integer
+                      description: The connections that will then lose access.
+                      format: int64
+                    isExpiring:
+                      type: boolean
+                      description: True if there are any, in the last day or half of the overlap.
+                  description: Present while the previous password works.
+                quota:
+                  type: object
+                  properties:
+                    znodes:
+                      type: integer
+                      description: Znodes.
+                      format: int64
+                    bytes:
+                      type: integer
+                      description: Bytes of their paths and data.
+                      format: int64
+                  description: The most that the subtree may hold.
+                usage:
+                  type: object
+                  properties:
+                    znodes:
+                      type: integer
+                      description: Znodes.
+                      format: int64
+                    bytes:
+                      type: integer
+                      description: Bytes of their paths and data.
+                      format: int64
+                  description: What it holds. Updated at most every five minutes.
+                usageTime:
+                  type: string
+                  maxLength: 64
+                  description: When usage was last updated.
+                  format: date-time
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type:
+                        type: string
+                        maxLength: 64
+                        minLength: 1
+                        description: The name of the condition.
+                      status:
+                        type: string
+                        maxLength: 16
+                        minLength: 1
+                        description: True, False or Unknown.
+                      observedGeneration:
+                        type: integer
+                        description: The observed metadata.generation.
+                        format: int64
+                      lastTransitionTime:
+                        type: string
+                        description: When the status changed last.
+                        format: date-time
+                      reason:
+                        type: string
+                        maxLength: 64
+                        minLength: 1
+                        description: The phase.
+                      message:
+                        type: string
+                        maxLength: 32768
+                        description: Human-readable details.
+                    required:
+                      - type
+                      - status
+                  maxItems: 8
+                  description: Ready and Stalled, with the phase as their reason.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+              description: The observed state.
+              default:
+                observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: size(self.metadata.name) <= 63
+              message: Expected metadata.name to have at most 63 characters
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -3822,7 +4145,8 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch, create, patch, delete]
-# The password with which the operator changes the membership, and certificates, which it renews.
+# The password with which the operator changes the membership, certificates, which it renews,
+# and the credentials of tenants.
 # Their names are known, so that Secrets are never listed.
 - apiGroups: [""]
   resources: [secrets]
@@ -3840,28 +4164,35 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list, watch, patch, delete]
-# Backups: watch the resources, write their status, and create or replace the restore for a bootstrap.
+# Watch the other kinds, write their status, and create or replace the restore for a bootstrap.
 # A restore gets a finalizer while stopped members wait for its data.
 - apiGroups: [ensemble.dev]
-  resources: [ensemblebackupstores, ensemblebackupschedules, ensemblebackups, ensemblerestores]
+  resources:
+  - ensemblebackups
+  - ensemblebackupschedules
+  - ensemblebackupstores
+  - ensemblerestores
+  - ensembletenants
   verbs: [list, watch]
 - apiGroups: [ensemble.dev]
   resources: [ensemblerestores]
   verbs: [get, create, patch, delete]
 - apiGroups: [ensemble.dev]
   resources:
-  - ensemblebackupstores/status
-  - ensemblebackupschedules/status
   - ensemblebackups/status
+  - ensemblebackupschedules/status
+  - ensemblebackupstores/status
   - ensemblerestores/status
+  - ensembletenants/status
   verbs: [patch]
 # Set blockOwnerDeletion on their children.
 - apiGroups: [ensemble.dev]
   resources:
-  - ensemblebackupstores/finalizers
-  - ensemblebackupschedules/finalizers
   - ensemblebackups/finalizers
+  - ensemblebackupschedules/finalizers
+  - ensemblebackupstores/finalizers
   - ensemblerestores/finalizers
+  - ensembletenants/finalizers
   verbs: [update]
 # The pods that write and read archives.
 - apiGroups: [apps]
@@ -3920,10 +4251,11 @@ rules:
   resources:
   - ensembles
   - ensembles/scale
-  - ensemblebackupstores
-  - ensemblebackupschedules
   - ensemblebackups
+  - ensemblebackupschedules
+  - ensemblebackupstores
   - ensemblerestores
+  - ensembletenants
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3942,10 +4274,11 @@ rules:
   resources:
   - ensembles
   - ensembles/scale
-  - ensemblebackupstores
-  - ensemblebackupschedules
   - ensemblebackups
+  - ensemblebackupschedules
+  - ensemblebackupstores
   - ensemblerestores
+  - ensembletenants
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -20,3 +20,7 @@ backupStore: {}
 # For example: { retention: { all: 7d, daily: 30 } }
 # To use an existing store instead of backupStore, add store: NAME.
 backupSchedule: {}
+
+# EnsembleTenants for the grants in spec.tenancy.tenants, unless the teams create their own.
+# For example: [{ namespace: shop, name: orders, passwordGeneration: 1 }]
+tenantClaims: []

@@ -416,6 +416,18 @@ groups:
             First step: Check the FaultTolerant condition. It names the node or zone, and its members.
               kubectl get ensembles -A -o 'custom-columns=NS:.metadata.namespace,NAME:.metadata.name,PLACES:.status.conditions[?(@.type=="FaultTolerant")].message'
             Runbook: ensemble runbook EnsembleMajorityInOnePlace{{ with $labels.pod }} --pod {{ . }}{{ end }}
+      - alert: EnsembleTenantPasswordExpires
+        expr: max without (job, instance, pod) (ensemble_operator_condition{controller="ensemble",type="TenantsReady",reason="PasswordExpiring"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Clients of {{ $labels.object }} use a password that expires soon
+          description: |-
+            When the overlap ends, these clients lose access, also on open connections.
+            First step: The condition TenantsReady names the tenants, and when each overlap ends.
+              kubectl describe ensemble $NAME -n {{ $labels.namespace }}
+            Runbook: ensemble runbook EnsembleTenantPasswordExpires{{ with $labels.pod }} --pod {{ . }}{{ end }}
       - alert: EnsembleArchiveOrphaned
         expr: max without (job, instance, pod, reason) (ensemble_operator_condition{controller="ensemble",type="OrphanedArchive",status="True"})
         for: 5m

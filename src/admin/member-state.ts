@@ -60,6 +60,7 @@ export const memberState = v.union([
         state: v.picklist(["ample", "low", "full"]),
         server_id: whole,
         used_bytes: v.optional(whole),
+        max_bytes: v.optional(v.number()),
         memory_bytes: whole,
         largest: v.array(v.object({ path: text })),
       }),

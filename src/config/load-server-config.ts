@@ -18,10 +18,14 @@ const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
  *
  * @throws ConfigError when a file cannot be read or used.
  */
-export function loadServerConfig(file: string, source: ConfigSource = {}): ServerConfig {
+export function loadServerConfig(
+  file: string,
+  source: ConfigSource = {},
+  readFile = readTextFile,
+): ServerConfig {
   const text = readTextFile(file, "properties");
   if (text === null) throw new ConfigError({ file, expected: "an existing configuration file" });
-  return parseServerConfig(text, file, readTextFile, { holdsData, ...source });
+  return parseServerConfig(text, file, readFile, { holdsData, ...source });
 }
 
 function holdsData(folder: string): boolean {

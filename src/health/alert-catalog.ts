@@ -64,6 +64,7 @@ export const ALERT_CATALOG = {
   EnsembleCrlExpires: own("replace the file with a new CRL from the CA"),
   EnsembleTlsFilesRefused: own("correct the files before the server restarts"),
   EnsembleLeftOpen: own("read it with the admin command 'safety'"),
+  EnsembleTenantPasswordExpires: BY_CLUSTER,
   EnsembleNotArchived: {
     seenBy: "archiver",
     fix: "remove the cause of its last error, or start it if it is down",

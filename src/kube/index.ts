@@ -15,7 +15,7 @@ export { LEASE, parseLease } from "./lease-record.ts";
 export { ObjectCache, type CachedType } from "./object-cache.ts";
 export { ObservedLease } from "./observed-lease.ts";
 export { conditionOf, containerOf, isPodReady, nodeNameOf, podSpecOf, statusOf } from "./pod.ts";
-export { templateOf, unscheduledOf } from "./pod.ts";
+export { podIpOf, templateOf, unscheduledOf } from "./pod.ts";
 export type { Container, StatusReason, PodSpec, PodStatus } from "./pod.ts";
 export { Reflector } from "./reflector.ts";
 export {

@@ -68,7 +68,11 @@ export class ObjectCache implements Freshness {
     return reflector?.store.get(keyOf(name));
   }
 
-  all(type: ResourceType): KubeObject[] {
+  holds({ plural }: Pick<ResourceType, "plural">): boolean {
+    return this.#reflectors.has(plural);
+  }
+
+  all(type: Pick<ResourceType, "plural">): KubeObject[] {
     return [...this.#of(type).values()].flatMap((reflector) => reflector.store.all());
   }
 
@@ -82,7 +86,7 @@ export class ObjectCache implements Freshness {
     await Promise.all(this.#all().map((reflector) => reflector.stop()));
   }
 
-  #of(type: ResourceType): Map<string, Reflector> {
+  #of(type: Pick<ResourceType, "plural">): Map<string, Reflector> {
     return assertDefined(this.#reflectors.get(type.plural), "The cache holds the type");
   }
 

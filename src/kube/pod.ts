@@ -106,6 +106,12 @@ export function isPodReady(pod: KubeObject | undefined): boolean {
   return conditionOf(statusOf(pod), "Ready")?.status === "True";
 }
 
+/** Returns the IP address of a running pod; null if it has none. */
+export function podIpOf(pod: KubeObject): string | null {
+  const { phase, podIP } = statusOf(pod);
+  return phase === "Running" && podIP !== undefined && podIP !== "" ? podIP : null;
+}
+
 /** Returns the scheduler's answer if it has found no node for a pod. */
 export function unscheduledOf(pod: KubeObject | undefined): StatusReason | undefined {
   const scheduled = conditionOf(statusOf(pod), "PodScheduled");

@@ -15,11 +15,13 @@ import {
   findLivenessProblems,
   findReadinessProblems,
 } from "../kube/index.ts";
-import type { KubeAccess, KubeObject, LeaderElectionOptions, ResourceType } from "../kube/index.ts";
+import type { ControllerBase, KubeAccess, KubeObject } from "../kube/index.ts";
+import type { LeaderElectionOptions, ResourceType } from "../kube/index.ts";
 import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
+import { KINDS } from "./api/kinds.ts";
 import { BackupController } from "./backup/index.ts";
-import { BACKUP, RESTORE, SCHEDULE, STORE } from "./backup/resources.ts";
+import { RESTORE, SCHEDULE } from "./backup/resources.ts";
 import { FIELDS_IN_USE, listFieldsInUse } from "./fields-in-use.ts";
 import type { MemberAccess } from "./members/member-access.ts";
 import { ENSEMBLE } from "./objects/resources.ts";
@@ -29,6 +31,7 @@ import { hasFinalizer } from "./objects/finalizer.ts";
 import { NAMESPACES, OtherOperators } from "./objects/other-operators.ts";
 import { releaseWithNamespace } from "./objects/terminating-namespace.ts";
 import { addConditionMetric } from "./reconcile/status/condition-metric.ts";
+import { TenantController } from "./tenants/index.ts";
 
 export interface OperatorProcessOptions {
   /** The address and credentials of the API server. */
@@ -69,6 +72,7 @@ export class OperatorProcess {
   readonly #metrics: RuntimeMetrics;
   readonly #controller: Controller;
   readonly #backups: BackupController;
+  readonly #tenants: TenantController;
   readonly #events: EventRecorder;
   readonly #election: LeaderElection | null;
   readonly #servers: { readonly port: number; readonly server: TextServer }[] = [];
@@ -107,18 +111,16 @@ export class OperatorProcess {
       ...options,
       ...tools,
       restoreOf: (ensemble, isFresh) => this.#backups.restoreOf(ensemble, isFresh),
+      claimsOn: (ensemble) => this.#tenants.claimsOn(ensemble),
       events: this.#events,
       observer: this.#metrics,
       defaultImage: options.image,
       makeUid: randomUUID,
       lease,
     });
-    this.#backups = new BackupController({
-      ...options,
-      ...tools,
-      events: this.#events,
-      wake: (ensemble) => this.#controller.queue.add(ensemble),
-    });
+    const wake = (ensemble: string): void => this.#controller.queue.add(ensemble);
+    this.#backups = new BackupController({ ...options, ...tools, events: this.#events, wake });
+    this.#tenants = new TenantController({ ...options, ...tools, events: this.#events, wake });
     this.#election =
       leaseNamespace === null
         ? null
@@ -168,8 +170,7 @@ export class OperatorProcess {
         throw new OperatorError("PORT_TAKEN", `Cannot listen on port ${port}: ${text}`);
       }
     }
-    this.#controller.startCache();
-    this.#backups.startCache();
+    for (const controller of this.#controllers) controller.startCache();
     if (this.#election === null) this.#startWork();
     else this.#election.start();
   }
@@ -177,8 +178,7 @@ export class OperatorProcess {
   /** Stops all work, releases the lease, and closes everything. */
   async stop(): Promise<void> {
     const held = this.#findHeld();
-    await this.#backups.stop();
-    await this.#controller.stop();
+    for (const controller of this.#controllers.toReversed()) await controller.stop();
     for (const [type, object] of held) await releaseWithNamespace(this.#client, type, object);
     await this.#events.flush();
     await this.#election?.stop();
@@ -196,16 +196,21 @@ export class OperatorProcess {
     return all.filter(([, one]) => one.metadata.namespace === leaseNamespace && hasFinalizer(one));
   }
 
+  get #controllers(): ControllerBase[] {
+    return [this.#controller, this.#backups, this.#tenants];
+  }
+
   #startWork(): void {
-    this.#controller.startWork();
-    this.#backups.startWork();
+    for (const controller of this.#controllers) controller.startWork();
   }
 
   /** Empty until the cache has synced, so that the previous leader's list stays. */
   #fieldsInUse(): Record<string, string> {
     if (!this.#controller.cache.hasSynced) return {};
-    const backups = [STORE, SCHEDULE, BACKUP, RESTORE].map((type) => this.#backups.cache.all(type));
-    const objects = [this.#controller.cache.all(ENSEMBLE), ...backups].flat();
+    const caches = this.#controllers.map(({ cache }) => cache);
+    const objects = [ENSEMBLE, ...KINDS].flatMap(
+      (type) => caches.find((cache) => cache.holds(type))?.all(type) ?? [],
+    );
     return { [FIELDS_IN_USE]: listFieldsInUse(objects) };
   }
 

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually } from "./support/eventually.ts";
-import { allowedBy, callsOf, isForAliases, isForBackups } from "./support/audit.ts";
+import { allowedBy, callsOf, isForAliases, isForBackups, isForTenants } from "./support/audit.ts";
 import { withoutDns } from "./support/cluster-programs.ts";
 import {
   EnsembleOnCluster,
@@ -350,7 +350,8 @@ describe.skipIf(!HAS_PODS)("An ensemble", () => {
       ...(await allowedBy(`role ensemble-operator-leader-election -n ${OPERATOR_NAMESPACE}`)),
     ];
     const unused = allowed.filter((call) => !made.has(call) && !RARE.has(call));
-    expect(unused.filter((call) => !isForBackups(call) && !isForAliases(call))).toEqual([]);
+    const elsewhere = [isForBackups, isForAliases, isForTenants];
+    expect(unused.filter((call) => !elsewhere.some((isFor) => isFor(call)))).toEqual([]);
   });
 });
 

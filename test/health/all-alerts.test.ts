@@ -149,6 +149,10 @@ const IN_A_CLUSTER: Record<string, readonly [Partial<ClusterState>, RegExp]> = {
     { conditions: [buildCondition("FaultTolerant", "MajorityOnNode", "", context)] },
     /kubectl ensemble move/u,
   ],
+  EnsembleTenantPasswordExpires: [
+    { conditions: [buildCondition("TenantsReady", "PasswordExpiring", "", context)] },
+    /previous password that expires soon/u,
+  ],
   EnsembleNotArchived: [schedule("NotArchiving", context.now), /Not archiving/u],
   EnsembleArchiveWritesFail: [schedule("NotArchiving", context.now), /Not archiving/u],
   EnsembleArchiveNotVerified: [schedule("Archiving", null), /No restore test passed/u],

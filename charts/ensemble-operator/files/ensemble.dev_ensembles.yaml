@@ -1350,6 +1350,108 @@ spec:
                   maxLength: 253
                   description: A Secret whose entry 'keys' has the keys for session passwords.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                tenancy:
+                  type: object
+                  properties:
+                    closeRoot:
+                      type: boolean
+                      description: Whether only administrators may create and delete top-level znodes.
+                    tenants:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          namespace:
+                            type: string
+                            maxLength: 63
+                            description: The namespace of the EnsembleTenant.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          name:
+                            type: string
+                            maxLength: 63
+                            description: Its name. The tenant's user name is NAMESPACE.NAME.
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          path:
+                            type: string
+                            maxLength: 256
+                            minLength: 1
+                            description: The root of its subtree, such as /shop. Another path moves no data.
+                          acl:
+                            enum:
+                              - Enforced
+                              - Open
+                            type: string
+                            description: >-
+                              Enforced (the default): only the tenant can use its znodes, whatever
+                              ACL a client asks for. Open: znodes get the ACL that is asked for, as
+                              for clients without a login.
+                          adopt:
+                            type: boolean
+                            description: Whether to take over an existing subtree, and rewrite its ACLs.
+                          identities:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                              minLength: 1
+                              description: sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop.
+                            maxItems: 8
+                            description: Other logins that prove the tenant.
+                            x-kubernetes-list-type: atomic
+                          quota:
+                            type: object
+                            properties:
+                              znodes:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Znodes, including the root.
+                                format: int32
+                              bytes:
+                                type: string
+                                maxLength: 32
+                                description: Bytes of their paths and data, such as 100Mi.
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTPE]i?|[eE][-+]?[0-9]+)?$
+                            description: The most that its subtree may hold. No limit by default.
+                          limits:
+                            type: object
+                            properties:
+                              requestsPerSecond:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Requests per second.
+                                format: int32
+                              bytesPerSecond:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Bytes per second, in both directions.
+                                format: int32
+                              watches:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Watches.
+                                format: int32
+                              connections:
+                                type: integer
+                                minimum: 1
+                                maximum: 2147483647
+                                description: Connections.
+                                format: int32
+                            description: Its limits on each member. They default to those of ensemble.limits.
+                        required:
+                          - namespace
+                          - name
+                          - path
+                        description: A subtree for the EnsembleTenant of this namespace and name.
+                      maxItems: 200
+                      description: The grants.
+                      x-kubernetes-list-type: atomic
+                  description: >-
+                    Subtrees for teams. Adding or removing this field restarts the members; changing
+                    it does not.
                 metrics:
                   type: object
                   properties:
@@ -2298,7 +2400,7 @@ spec:
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
                           ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
-                          TlsInSync, Imported, Recovered.
+                          TlsInSync, TenantsReady, Isolated, Imported, Recovered.
                       status:
                         enum:
                           - 'True'

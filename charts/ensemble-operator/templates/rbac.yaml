@@ -42,7 +42,8 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch, create, patch, delete]
-# The password with which the operator changes the membership, and certificates, which it renews.
+# The password with which the operator changes the membership, certificates, which it renews,
+# and the credentials of tenants.
 # Their names are known, so that Secrets are never listed.
 - apiGroups: [""]
   resources: [secrets]

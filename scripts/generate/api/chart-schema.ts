@@ -28,8 +28,8 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
         maxLength: 40,
         pattern: "^([a-z]([-a-z0-9]*[a-z0-9])?)?$",
       },
-      labels: { ...texts, description: "Labels of the Ensemble, store and schedule." },
-      annotations: { ...texts, description: "Annotations of the Ensemble, store and schedule." },
+      labels: { ...texts, description: "Labels of all objects of the chart." },
+      annotations: { ...texts, description: "Annotations of all objects of the chart." },
       spec: withTexts(toPlainSchema(toJsonSchema(SPEC_SCHEMA)), textKeys),
       backupStore: {
         ...specSchemaOf("EnsembleBackupStore"),
@@ -42,6 +42,12 @@ export function buildEnsembleChartSchema(textKeys: readonly string[]): Record<st
         required: [],
         description:
           "The spec of that EnsembleBackupSchedule, without ensemble. Set store to use an existing one.",
+      },
+      tenantClaims: {
+        type: "array",
+        description:
+          "EnsembleTenants to create: name, namespace, and the fields of the spec but ensemble.",
+        items: claimSchema(),
       },
       enabled: {
         type: "boolean",
@@ -56,6 +62,14 @@ function specSchemaOf(name: string): Record<string, unknown> {
   const found = KINDS.find(({ kind }) => kind === name);
   if (found === undefined) throw new Error(`Unknown kind ${name}`);
   return toPlainSchema(toJsonSchema(found.spec));
+}
+
+/** The template supplies `ensemble`. */
+function claimSchema(): Record<string, unknown> {
+  const spec = specSchemaOf("EnsembleTenant");
+  const { ensemble: _ensemble, ...fields } = spec["properties"] as Record<string, unknown>;
+  const properties = { name: { type: "string" }, namespace: { type: "string" }, ...fields };
+  return { ...spec, required: ["name"], properties };
 }
 
 /** Requires texts as values of `textKeys`. Helm's schemas can do this, but Kubernetes' cannot. */

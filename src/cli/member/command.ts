@@ -12,6 +12,7 @@ import {
   RestoreFollower,
   findHome,
   followSettings,
+  keepTenants,
   readMemberSource,
   TEXT_BYTES_MAX,
   openMounted,
@@ -99,8 +100,9 @@ async function runMember(
   );
   logger.info("Wrote the configuration", { server: String(id), file, isFounding });
   const source = readMemberSource(deps.env);
+  const readFile = keepTenants();
   const config = {
-    ...loadServerConfig(file, source),
+    ...loadServerConfig(file, source, readFile),
     settingsDigest: hashText(settings),
     incarnation: deps.podUid,
   };
@@ -109,7 +111,7 @@ async function runMember(
     configFolder: flags.config,
     ensembleUid: config.ensembleId,
     isObserver: componentOf(id) === "observers",
-    checkRestart: () => deps.checkRestart(rereadMember(settingsFile, file, source)),
+    checkRestart: () => deps.checkRestart(rereadMember(settingsFile, file, source, readFile)),
     logger,
   });
   const switched = restores.whenSwitched.then(() => "switched" as const);
@@ -125,7 +127,7 @@ async function runMember(
       logger,
       stopWanted: end,
       stagedRestore: () => restores.state,
-      readConfig: () => rereadMember(settingsFile, file, source),
+      readConfig: () => rereadMember(settingsFile, file, source, readFile),
       accompany: (server) => {
         // Without this port, the operator could not see the member's state.
         if (server.adminPort === null) throw adminPortTaken(config);

@@ -129,4 +129,34 @@ const leftOpen: Alert = {
   pages: ["security/report.md", "security/README.md"],
 };
 
-export const securityAlerts = [certificateExpires, crlExpires, tlsFilesRefused, leftOpen];
+const tenantPasswordExpires: Alert = {
+  name: "EnsembleTenantPasswordExpires",
+  source: "operator",
+  severity: "warning",
+  expression:
+    "max without (job, instance, pod) " +
+    '(ensemble_operator_condition{$scope,type="TenantsReady",reason="PasswordExpiring"})',
+  minutes: 1,
+  condition: "clients still use a tenant's previous password, which expires soon",
+  summary: "Clients of {{ $labels.object }} use a password that expires soon",
+  meaning:
+    "A tenant's password was rotated. Connections still use the previous one, and less than a " +
+    "day or half of the overlap is left.",
+  impact: "When the overlap ends, these clients lose access, also on open connections.",
+  diagnosis: [
+    {
+      text: "The condition TenantsReady names the tenants, and when each overlap ends.",
+      kubernetes: ["kubectl describe ensemble $NAME -n $NS"],
+    },
+  ],
+  mitigation: [
+    { text: "Restart the tenant's clients, so that they read its Secret again." },
+    { text: "To gain time, raise `spec.overlapSeconds` of the EnsembleTenant." },
+  ],
+  pages: ["kubernetes/tenants.md"],
+};
+
+export const securityAlerts = [
+  ...[certificateExpires, crlExpires, tlsFilesRefused, leftOpen],
+  tenantPasswordExpires,
+];

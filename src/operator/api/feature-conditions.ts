@@ -1,4 +1,4 @@
-/** The conditions about placement, memory, alerts, upgrades, TLS, imports and recoveries. */
+/** The conditions of placement, memory, alerts, upgrades, TLS, tenants, imports and recoveries. */
 
 export const HIBERNATED = "`spec.hibernated` is set; no member runs.";
 export const PAUSED = "`spec.paused` is set; the operator changes no member.";
@@ -102,6 +102,29 @@ export const FEATURE_CONDITIONS = {
       },
       SecretUnusable: { status: "False", meaning: "As in `Degraded`." },
       NotObserved: { status: "Unknown", meaning: "The operator cannot reconcile the ensemble." },
+    },
+  },
+  TenantsReady: {
+    meaning: "Every granted `EnsembleTenant` is ready. Present only with `spec.tenancy`.",
+    reasons: {
+      AllReady: { status: "True", meaning: "The message counts the grants that are claimed." },
+      PasswordExpiring: {
+        status: "False",
+        meaning: "Clients still use a previous password that expires soon: restart them.",
+      },
+      NamespaceNotWatched: {
+        status: "False",
+        meaning: "The operator does not watch a granted namespace, and ignores its claims.",
+      },
+      ClaimNotReady: { status: "False", meaning: "An `EnsembleTenant` says why it is not ready." },
+      ClaimsUnknown: { status: "Unknown", meaning: "The operator cannot list the claims." },
+    },
+  },
+  Isolated: {
+    meaning: "Tenants are protected from other clients. Present only with `spec.tenancy`.",
+    reasons: {
+      Isolated: { status: "True", meaning: "None of the gaps that the operator knows is open." },
+      GapsRemain: { status: "False", meaning: "Tenants are not fully isolated." },
     },
   },
   Imported: {

@@ -4,5 +4,6 @@
  */
 import { BACKUP_KINDS } from "./backup-schemas.ts";
 import type { Kind } from "./kind.ts";
+import { TENANT_KIND } from "./tenant-schema.ts";
 
-export const KINDS: readonly Kind[] = [...BACKUP_KINDS];
+export const KINDS: readonly Kind[] = [...BACKUP_KINDS, TENANT_KIND];

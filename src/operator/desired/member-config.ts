@@ -24,6 +24,7 @@ import { memberHost, presentIds, serverLine, type MemberRole } from "./member-na
 import { formatRecoveryOrder, formatStagingOrder, formatSwitchOrder } from "./member-orders.ts";
 import type { RecoveryOrder, StagingOrder } from "./member-orders.ts";
 import { DATA_FOLDER, LOG_FOLDER } from "./pod-template.ts";
+import { TENANTS_FILE } from "./tenancy.ts";
 import { tlsSettings } from "./tls.ts";
 
 /** The identities that members must know: their ensemble's and its operator's. */
@@ -69,6 +70,7 @@ export function renderMemberSettings(
     standaloneEnabled: "false",
     ...tlsSettings(ensemble),
     ...externalSettings(ensemble, external),
+    ...(ensemble.spec.tenancy && { "ensemble.tenants.file": TENANTS_FILE }),
     ...loginSettings(config, ensemble.status?.quorumSaslStep ?? 0, hosts),
   });
   const lines = renderSettings(settings).sort();

@@ -17,6 +17,7 @@ import {
 import type { SpecObject, Owner } from "./child.ts";
 import { ARCHIVES_LABEL } from "./backup-pods.ts";
 import { externalPorts } from "./external.ts";
+import { tenantPeers } from "./tenancy.ts";
 
 /** The operator, in whichever namespace it runs. */
 export const OPERATOR_PEER = {
@@ -40,6 +41,7 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
   };
   const operator = OPERATOR_PEER;
   const webConsole = { namespaceSelector: {}, podSelector: { matchLabels: CONSOLE_LABELS } };
+  const ownClients = [operator, webConsole, archivers, ...tenantPeers(ensemble)];
   return buildChild(owner, {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
@@ -55,7 +57,7 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
             isImporting ? [] : [members, archivers],
           ),
           rule([MEMBER_PORTS.election], isImporting ? [] : [members]),
-          rule(clientPorts, orEverybody(networkPolicy.clients, operator, webConsole, archivers)),
+          rule(clientPorts, orEverybody(networkPolicy.clients, ...ownClients)),
           rule([MEMBER_PORTS.metrics], orEverybody(networkPolicy.monitoring, operator)),
           rule([MEMBER_PORTS.admin], [operator, webConsole]),
         ],

@@ -11,6 +11,7 @@ import { externalPorts } from "./external.ts";
 import { serviceAccountName } from "./identity.ts";
 import { POD_UID_VARIABLE, ZONE_LABEL, zoneSpread } from "./placement.ts";
 import { buildPod, nonEmpty, present, type PodParts } from "./pod.ts";
+import { TENANTS_MOUNT, tenantsVolume } from "./tenancy.ts";
 import { TLS_MOUNT, tlsStageOf, tlsVolume } from "./tls.ts";
 
 /** The operator's decisions about pods. */
@@ -93,6 +94,7 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
       { name: "config", configMap: { name: options.configMapName } },
       { name: "tmp", emptyDir: {} },
       ...(tlsStageOf(ensemble) === "Off" ? [] : [tlsVolume(ensemble)]),
+      ...(ensemble.spec.tenancy ? [tenantsVolume(ensemble)] : []),
     ],
     additions: podTemplate,
   });
@@ -148,6 +150,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
       ...(storage.logVolume === undefined ? [] : [{ name: "log", mountPath: LOG_FOLDER }]),
       { name: "tmp", mountPath: "/tmp" },
       ...(tlsStageOf(ensemble) === "Off" ? [] : [TLS_MOUNT]),
+      ...(spec.tenancy ? [TENANTS_MOUNT] : []),
     ],
   };
 }

@@ -2,6 +2,7 @@
 export { findHome } from "./copied-volume.ts";
 export { RestoreFollower } from "./follow-restore.ts";
 export { followSettings } from "./follow-settings.ts";
+export { keepTenants } from "./keep-tenants.ts";
 export { readMemberSource } from "./member-source.ts";
 export { TEXT_BYTES_MAX, openMounted } from "./mounted.ts";
 export { prepareMember } from "./prepare-member.ts";

@@ -31,13 +31,14 @@ export function rereadMember(
   settingsFile: string,
   file: string,
   source: ConfigSource = { isOwnFile: true },
+  readFile = readTextFile,
 ): ServerConfig {
   const settings = readRequired(settingsFile);
   const members = parseProperties(readRequired(file), file)
     .filter(({ key }) => MEMBER_KEYS.includes(findConfigKey(key)?.name ?? ""))
     .map(({ key, value }) => formatProperty(key, value));
   const text = [settings.trimEnd(), ...members, ""].join("\n");
-  const config = parseServerConfig(text, settingsFile, readTextFile, source);
+  const config = parseServerConfig(text, settingsFile, readFile, source);
   return { ...config, settingsDigest: hashText(settings) };
 }
 

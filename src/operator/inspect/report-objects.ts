@@ -7,8 +7,10 @@ import { BACKUP, RESTORE, SCHEDULE, STORE } from "../backup/resources.ts";
 import { ARCHIVES_LABEL } from "../desired/backup-pods.ts";
 import { OPERATOR_LABELS, memberLabels } from "../desired/child.ts";
 import { adminSecretName } from "../desired/identity.ts";
+import { grantedNamespaces, memberTenantsName } from "../desired/tenancy.ts";
 import { memberTlsName, ownCaName } from "../desired/tls.ts";
 import { OPTIONAL_CHILDREN } from "../objects/resources.ts";
+import { TENANT, claimsOn } from "../objects/tenant-claims.ts";
 import { listOf } from "./backup-objects.ts";
 import type { ClusterEnsemble } from "./find-ensemble.ts";
 
@@ -36,6 +38,9 @@ export async function readObjects(
     ...children.map((type) => cluster.list(type, memberLabels(ensemble))),
     ...[SCHEDULE, BACKUP, RESTORE].map((type) => listOf(target, type)),
     cluster.list(STORE),
+    ...grantedNamespaces(ensemble).map(async (granted) =>
+      claimsOn(ensemble.metadata, await cluster.in(granted).list(TENANT)).map((one) => one.object),
+    ),
     cluster.list(POD, { [ARCHIVES_LABEL]: name }),
     ...secretNames(target).map((secret) => cluster.get(SECRET, secret)),
     ...(namespace === undefined ? [] : [cluster.in(namespace).list(POD, OPERATOR_LABELS)]),
@@ -53,6 +58,7 @@ function secretNames({ ensemble }: ClusterEnsemble): string[] {
     hasTls ? memberTlsName(ensemble) : undefined,
     hasTls && users.includes(undefined) ? ownCaName(ensemble) : undefined,
     status?.phase === "Running" ? undefined : spec.bootstrap.import?.authSecretName,
+    spec.tenancy && memberTenantsName(ensemble),
     ...users,
   ];
   return [...new Set(names.filter((name) => name !== undefined))];

@@ -35,8 +35,8 @@ function reportOf(state: MemberState, leader: MemberState | null): ObservedRepor
   const known = { zxid, epoch, lag, configVersion, voters, ensembleUid, diskProblem, settings };
   const { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load } = state;
   const optional = { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load };
-  const { volumeState, hasExternalPort } = state;
-  return { role, isSynced, ...known, ...optional, volumeState, hasExternalPort };
+  const { volumeState, hasExternalPort, tenants } = state;
+  return { role, isSynced, ...known, ...optional, volumeState, hasExternalPort, tenants };
 }
 
 /** Returns a member's epoch. A learner that does not report its epoch is in its leader's epoch. */

@@ -7,6 +7,7 @@ import type {
   ReportedSettings,
   ReportedStaging,
   ReportedMemory,
+  ReportedTenant,
 } from "../plan/ensemble-observed.ts";
 import type { ReportedTls } from "../plan/tls-observed.ts";
 import type { SessionKeyIds } from "../../wire/index.ts";
@@ -34,6 +35,7 @@ export interface MemberState {
   readonly sessionKeys?: SessionKeyIds | undefined;
   readonly dataRoom?: ReportedMemory | undefined;
   readonly load?: ReportedLoad | undefined;
+  readonly tenants?: readonly ReportedTenant[] | undefined;
   readonly alerts?: readonly ReportedAlert[] | undefined;
   /**
    * On a leader: how many transactions each synchronised learner is behind, by id. Null for a
@@ -82,6 +84,7 @@ export function toMemberState(answer: Answer): MemberState {
       problem: staged.problem?.slice(0, PROBLEM_LENGTH_MAX) ?? null,
     },
     fenced: answer.fenced,
+    tenants: answer.tenants?.map(toReportedTenant),
     diskKeys: answer.disk_keys,
     dataRoom: room ? toReportedRoom(room) : undefined,
     load: load && { clients: load.clients, uptimeMs: load.uptime_ms, shedAgoMs: load.shed_ago_ms },
@@ -100,11 +103,17 @@ function toReportedTls(tls: NonNullable<Whole["tls"]>): ReportedTls {
   };
 }
 
+function toReportedTenant(tenant: NonNullable<Whole["tenants"]>[number]): ReportedTenant {
+  const { name, revision, state, usage } = tenant;
+  const { znodes, bytes, previous_password_connections: outdatedConnections } = usage;
+  return { name, revision, state, znodes, bytes, outdatedConnections };
+}
+
 function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedMemory {
   // Clients choose the paths, and a status has little room.
   const largest = room.largest.slice(0, SUBTREES_MAX).map(({ path }) => {
     return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;
   });
   const { state, server_id: sid, used_bytes: usedBytes, memory_bytes: memoryBytes } = room;
-  return { state, sid, usedBytes, memoryBytes, largest };
+  return { state, sid, usedBytes, maxBytes: room.max_bytes, memoryBytes, largest };
 }

@@ -29,8 +29,8 @@ export interface ReportedCondition {
 }
 
 /** For GitOps tools: the phases that count as ready, and those that need manual intervention. */
-const READY = ["Listed", "Archiving", "Suspended", "Complete"];
-const STALLED = ["Refused", "Failed", "NotListed"];
+const READY = ["Listed", "Archiving", "Suspended", "Complete", "Ready"];
+const STALLED = ["Refused", "Failed", "NotListed", "PathTaken", "Unsupported"];
 
 /** Returns the common part of a status; empty before the first report. */
 export function readPhase(object: KubeObject): PhaseStatus {

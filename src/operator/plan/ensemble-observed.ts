@@ -205,8 +205,21 @@ export interface ObservedReport {
   readonly staged?: ReportedStaging | null | undefined;
   /** Only a leader reports it. */
   readonly dataRoom?: ReportedMemory | undefined;
+  /** No step depends on them. Absent without tenancy, and up to 0.5.0. */
+  readonly tenants?: readonly ReportedTenant[] | undefined;
   /** Only for the status; no step depends on it. Absent for 0.1.0. */
   readonly alerts?: readonly ReportedAlert[] | undefined;
+}
+
+/** A tenant that a member has loaded. */
+export interface ReportedTenant {
+  readonly name: string;
+  readonly revision: string | null;
+  readonly state: "Pending" | "PathTaken" | "Adopting" | "Ready";
+  readonly znodes: number;
+  readonly bytes: number;
+  /** The connections that only its previous password admits. */
+  readonly outdatedConnections: number;
 }
 
 /** An alert that is firing on a member. */
@@ -219,6 +232,7 @@ export interface ReportedAlert {
 export interface ReportedMemory {
   readonly state: "ample" | "low" | "full";
   readonly usedBytes?: number | undefined;
+  readonly maxBytes?: number | undefined;
   /** The voter with the least memory, and its limit. */
   readonly sid: number;
   readonly memoryBytes: number;

@@ -39,7 +39,7 @@ import { readImportLogin } from "./observe/import-secret.ts";
 import { NodeCache } from "./observe/node-cache.ts";
 import { observe, type Observation, type ObserveOptions } from "./observe/observe.ts";
 import { describeAction, describeFailure } from "./status/action-events.ts";
-import { StatusWriter } from "./status/status-writer.ts";
+import { StatusWriter, type StatusWriterOptions } from "./status/status-writer.ts";
 import { UpgradeGate, type UpgradeGateOptions } from "./upgrade-gate.ts";
 import { wantedOf } from "./wanted.ts";
 
@@ -64,7 +64,8 @@ const FAST_POLL_WINDOW_MS = 120_000;
 const IDLE_MS = 15_000;
 
 /** The dependencies and settings of a reconciler. */
-export interface ReconcilerOptions extends UpgradeGateOptions {
+export interface ReconcilerOptions
+  extends UpgradeGateOptions, Pick<StatusWriterOptions, "claimsOn"> {
   readonly cached: ClusterReader;
   readonly fresh: ClusterReader;
   readonly members: MemberAccess;

@@ -1,6 +1,6 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
 import { BackupError, Schedule } from "../../backup/index.ts";
-import { SESSION_KEY_FILE_KEY } from "../../config/index.ts";
+import { SESSION_KEY_FILE_KEY, TENANTS_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findPodProblems } from "../container-problems.ts";
 import { findMetadataProblems } from "../desired/addition-problems.ts";
@@ -13,6 +13,7 @@ import { hasFreeIds } from "../plan/import.ts";
 import { readRecord } from "../plan/record.ts";
 import { ConfigError } from "../../config/index.ts";
 import { readMemberSource } from "../in-pod/member-source.ts";
+import { findGrantProblems, userOf } from "../tenant-grants.ts";
 
 /**
  * Returns a sentence for each unsupported setting.
@@ -29,6 +30,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
     ...findImportProblems(ensemble),
+    ...findTenancyProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),
   ];
 }
@@ -90,6 +92,20 @@ function findTlsProblems(ensemble: Ensemble): string[] {
   );
 }
 
+function findTenancyProblems({ spec }: Ensemble): string[] {
+  if (spec.tenancy === undefined) return [];
+  const users = spec.tenancy.tenants?.map(userOf) ?? [];
+  const clashes = Object.entries(readSettings(spec.config)).flatMap(([key, value]) => {
+    if (key === TENANTS_KEY || (key === "skipACL" && isYes(value)))
+      return `spec.config.${key}: must not be set with spec.tenancy`;
+    const isTenant = /^superUser(?:\.|$)/u.test(key) && users.includes(value);
+    return isTenant ? `spec.config.${key}: must not name a tenant` : [];
+  });
+  const isTooOld = /^0\.[0-5]\./u.test(spec.version ?? "");
+  const version = isTooOld ? ["spec.version: expected 0.6.0 or later with spec.tenancy"] : [];
+  return [...findGrantProblems(spec), ...clashes, ...version];
+}
+
 /**
  * Checks the cluster domain, because members would not find each other with a wrong one. An
  * ensemble that has already begun works, whatever its domain is called.
@@ -115,6 +131,8 @@ function findImportProblems(ensemble: Ensemble): string[] {
   if (!bootstrap.import || phase === "Running" || phase === "Recovering") return problems;
   if (SESSION_KEY_FILE_KEY in readSettings(config))
     problems.push("spec.sessionKeySecret: must not be set before the old servers have left");
+  if (ensemble.spec.tenancy !== undefined)
+    problems.push("spec.tenancy: must not be set before the old servers have left");
   // ClickHouse's operations are written to the log, and ZooKeeper servers could not read them.
   for (const key of [SASL_STEP_KEYS[0], "ensemble.clickhouse"]) {
     if (!isYes(readSettings(config)[key])) continue;

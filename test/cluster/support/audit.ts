@@ -68,6 +68,11 @@ export function isForAliases(call: string): boolean {
   return call.endsWith("/endpointslices");
 }
 
+/** Whether a call is only needed for claims, which `tenants.test.ts` tests. */
+export function isForTenants(call: string): boolean {
+  return /\/ensembletenants(\/\w+)?$/u.test(call);
+}
+
 /** Returns the calls that a role allows. */
 export async function allowedBy(role: string): Promise<string[]> {
   const { rules } = await get<Role>(role);

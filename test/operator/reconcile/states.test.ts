@@ -7,6 +7,7 @@
 import { describe, expect, test } from "vitest";
 import { BOOTSTRAP, openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
 import { MISSPELT } from "./support/fake-backups.ts";
+import { Team, grantOf } from "./support/team.ts";
 
 interface State {
   /** The spec with which a new Ensemble gets into the state. Others start ready and archiving. */
@@ -22,6 +23,7 @@ interface State {
   readonly schedule: string;
   readonly backup: string | null;
   readonly restore: string | null;
+  readonly tenant: string | null;
 }
 
 const SERVING = {
@@ -29,8 +31,14 @@ const SERVING = {
   schedule: "Archiving",
   backup: "Complete",
   restore: "AwaitsConsent",
+  tenant: "Ready",
 } as const;
-const STOPPED = { archiver: "none", backup: "Running", restore: "AwaitsConsent" } as const;
+const STOPPED = {
+  archiver: "none",
+  backup: "Running",
+  restore: "AwaitsConsent",
+  tenant: "EnsembleUnavailable",
+} as const;
 const IMPORT = { import: { servers: ["a:2181", "b:2181", "c:2181"], takeOver: false } };
 
 const STATES: Record<string, State> = {
@@ -57,7 +65,7 @@ const STATES: Record<string, State> = {
   importing: {
     begins: { bootstrap: IMPORT },
     enter: ({ world }) => world.members().beginElsewhere(3),
-    ...{ ensemble: ["AsWanted", false], ...SERVING, archiver: "running" },
+    ...{ ensemble: ["AsWanted", false], ...SERVING, archiver: "running", tenant: "NotGranted" },
   },
   restoring: {
     enter: ({ backups, create, statusOf }) => {
@@ -122,7 +130,7 @@ const STATES: Record<string, State> = {
       Object.assign(world, { lease: "system/second", image: "ensemble:other" });
       world.startOperator();
     },
-    ...{ ensemble: ["AsWanted", true], ...SERVING, backup: null, restore: null },
+    ...{ ensemble: ["AsWanted", true], ...SERVING, backup: null, restore: null, tenant: null },
   },
   "being deleted": {
     enter: async ({ world, server, want }) => {
@@ -143,7 +151,11 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     const rig = await openBackupWorld();
     const { world, server, backups, create, statusOf } = rig;
     world.lease = "system/first";
-    rig.want(begins);
+    world.hasTenants = true;
+    const team = new Team(world, "shop");
+    // An import excludes tenancy.
+    const isImport = JSON.stringify(begins ?? {}).includes("import");
+    rig.want({ ...(!isImport && { tenancy: { tenants: [grantOf("shop")] } }), ...begins });
     create("EnsembleBackupSchedule");
     if (begins) await enter?.(rig);
     world.restartsOperator = restarts && begins !== undefined;
@@ -158,6 +170,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     await rig.pass(15);
     create("EnsembleBackup", "once");
     create("EnsembleRestore", "later");
+    team.claim();
     // An ensemble that stays down is reported after a minute.
     await rig.pass(50);
 
@@ -176,6 +189,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
       schedule: statusOf("backupschedule").phase,
       backup: statusOf("backup", "once").phase ?? null,
       restore: statusOf("restore", "later").phase ?? null,
+      tenant: team.status.phase ?? null,
     }).toEqual(expected);
     expect(statusOf("backupstore").phase).toBe("Listed");
     const stalled = statusOf("backupschedule").conditions.find(({ type }) => type === "Stalled");

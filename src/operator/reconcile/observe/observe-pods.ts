@@ -129,12 +129,6 @@ function isOrphan(pod: KubeObject, set: KubeObject | undefined): boolean {
   return owners.some(({ uid }) => uid === set.metadata.uid);
 }
 
-/** Returns the IP address of a running pod; null if it has none. */
-export function podIpOf(pod: KubeObject): string | null {
-  const { phase, podIP } = statusOf(pod);
-  return phase === "Running" && podIP !== undefined && podIP !== "" ? podIP : null;
-}
-
 /** Returns the member's container in a pod or pod template, which may have other containers. */
 export function memberContainerOf(pod: object): Container | undefined {
   return podSpecOf(pod).containers.find(({ name }) => name === MEMBER_CONTAINER);

@@ -2,7 +2,7 @@
  * Converts what the API server and the members report to the planner's input. It changes nothing
  * and decides nothing.
  */
-import { CLAIM, POD, type KubeClient, type KubeObject } from "../../../kube/index.ts";
+import { CLAIM, POD, podIpOf, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import { observeCertificates } from "../../certificates/observe-tls.ts";
 import { tlsOptionsOf } from "../../certificates/stores.ts";
@@ -49,7 +49,6 @@ import {
   observeClaim,
   observePod,
   observeSet,
-  podIpOf,
   type ObservedSet,
 } from "./observe-pods.ts";
 

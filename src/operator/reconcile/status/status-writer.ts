@@ -5,7 +5,7 @@
  */
 import { messageOf } from "../../../base/index.ts";
 import { KubeError } from "../../../kube/index.ts";
-import type { EventRecorder, KubeClient, KubeObject } from "../../../kube/index.ts";
+import type { EventRecorder, KubeClient, KubeObject, ObjectName } from "../../../kube/index.ts";
 import type { Timers } from "../../../system/index.ts";
 import type { ConditionContext } from "../../api/conditions.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
@@ -29,6 +29,7 @@ import {
   differs,
   differsMaterially,
 } from "./status.ts";
+import type { KnownClaims } from "./tenancy-conditions.ts";
 
 /** Minimum time between two writes of a status in which only the members' zxids and lags differ. */
 const ZXID_REFRESH_MS = 600_000;
@@ -56,7 +57,7 @@ const UNOBSERVED_MS = 30_000;
 const FAILING_MS = 300_000;
 
 /** The reasons of conditions, besides those of Degraded, that get a Warning. */
-const WARNINGS = ["SpecRefused", "DeadlineExceeded", "UpgradeFailed"];
+const WARNINGS = ["SpecRefused", "DeadlineExceeded", "UpgradeFailed", "PasswordExpiring"];
 
 /** The tools and settings to maintain statuses with. */
 export interface StatusWriterOptions {
@@ -71,6 +72,10 @@ export interface StatusWriterOptions {
   readonly lease: string | null;
   /** Whether this operator may write at this moment. */
   readonly mayAct: () => boolean;
+  /** Empty for the whole cluster. */
+  readonly namespaces: readonly string[];
+  /** Returns the `EnsembleTenant` objects that name an ensemble. @default they are unknown */
+  readonly claimsOn?: (ensemble: ObjectName) => KnownClaims["claims"];
 }
 
 /** Writes statuses. Methods throw KubeError, with CONFLICT if somebody else changed the object. */
@@ -89,7 +94,7 @@ export class StatusWriter {
     memory: EnsembleMemory,
   ): Promise<void> {
     const { object, ensemble, observed } = observation;
-    const { client, defaultImage, makeUid, timers } = this.#options;
+    const { client, defaultImage, makeUid, timers, namespaces, claimsOn } = this.#options;
     const podCauses = await findPodCauses(observation, client, timers.wallMs());
     const healthy = describeAlerts(observation, memory.alertingSids);
     const next = buildStatus({
@@ -104,6 +109,7 @@ export class StatusWriter {
       childErrors: [...memory.deferred.values()],
       podCauses,
       healthy,
+      tenants: { namespaces, claims: claimsOn?.(ensemble.metadata) ?? null },
       context: this.#context(object),
     });
     await this.#save(object, next, memory);

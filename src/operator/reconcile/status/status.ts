@@ -41,6 +41,7 @@ import { withCauses, type PodCause } from "../observe/pod-causes.ts";
 import { hasPlacementDefaults, hasResourceDefaults } from "../placement-defaults.ts";
 import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
+import { buildTenancyConditions, type KnownClaims } from "./tenancy-conditions.ts";
 import { recordTimes } from "./timed-records.ts";
 
 export interface StatusParts {
@@ -58,6 +59,7 @@ export interface StatusParts {
   /** The causes that keep pods from running. */
   readonly podCauses: readonly PodCause[];
   readonly healthy: ConditionFact<"Healthy"> | null;
+  readonly tenants: KnownClaims;
   readonly context: ConditionContext;
 }
 
@@ -126,6 +128,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(memory === null ? [] : [build("MemorySufficient", memory)]),
       ...(healthy === null ? [] : [build("Healthy", healthy)]),
       ...(upgrade ? [build("Upgraded", describeUpgrade(upgrade))] : []),
+      ...buildTenancyConditions(observation, parts.tenants, context),
       ...(facts.Imported === null ? [] : [build("Imported", facts.Imported)]),
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),

@@ -7,6 +7,7 @@
 import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
 import { podSpecOf } from "../../../../src/kube/index.ts";
+import { parseTenancy } from "../../../../src/config/index.ts";
 import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { MISSPELT, isForBackups } from "./fake-backups.ts";
@@ -40,6 +41,7 @@ const OWNERS = [
   "statefulsets",
   "jobs",
   "deployments",
+  "ensembletenants",
   ...BACKUP_KINDS.map((kind) => `ensemble${kind}`),
 ];
 
@@ -331,7 +333,8 @@ export class FakeCluster {
       return;
     }
     // Simulates a kubelet that updates volumes only when the pod has changed.
-    const mark = (pod.metadata["annotations"] as Json | undefined)?.["ensemble.dev/settings"];
+    const annotations = pod.metadata["annotations"] as Json | undefined;
+    const mark = ["settings", "tenants"].map((key) => annotations?.[`ensemble.dev/${key}`]).join();
     if (this.#marks.get(pod.metadata.uid) !== mark)
       members.mount(sid, this.#settingsOf(ensemble, pod));
     this.#marks.set(pod.metadata.uid, mark);
@@ -355,6 +358,10 @@ export class FakeCluster {
       /^survivor=(\d+)\n.*\nsource=(.*)$/mu.exec(data?.recovery ?? "") ?? [];
     const restore = { survivor: Number(survivor), source, verdict: data?.verdict };
     const atStart = { saslStep, hasExternalPort: /externalPort=/u.test(data?.["zoo.cfg"] ?? "") };
-    return { ensembleUid: uid, founders, copyOf, tls, digest, ...atStart, ...restore };
+    const name = `${ensemble}-member-tenants`;
+    const file = this.#server.get("secrets", name)?.["data"]?.["tenants.cfg"] as string | undefined;
+    const mounted = file === undefined ? null : parseTenancy(atob(file), name).tenants;
+    const tenants = volumes.some((one) => one.secret?.secretName === name) ? mounted : undefined;
+    return { ensembleUid: uid, founders, copyOf, tls, digest, tenants, ...atStart, ...restore };
   }
 }

@@ -4,12 +4,14 @@
  * that is based on an old membership. Also counts how often the voters lose their quorum.
  */
 
+import type { Tenant } from "../../../../src/config/index.ts";
 import { OperatorError } from "../../../../src/operator/index.ts";
 import type { ReasonOf } from "../../../../src/operator/api/conditions.ts";
 import type {
   ImportReading,
   Membership,
   ObservedReport,
+  ReportedTenant,
 } from "../../../../src/operator/plan/ensemble-observed.ts";
 import type {
   EnsembleTarget,
@@ -43,6 +45,8 @@ export interface MemberSettings {
   readonly saslStep?: number;
   /** It changes only at a start, too. @default false */
   readonly hasExternalPort?: boolean;
+  /** Undefined without tenancy, and null while their file is missing. */
+  readonly tenants?: readonly Tenant[] | null | undefined;
 }
 
 /** The identity of servers of another ensemble. They do not report it. */
@@ -95,6 +99,10 @@ export class FakeMembers implements MemberAccess {
   readonly refusedPairs: string[] = [];
   /** Members whose link to the leader has no TLS. */
   readonly plainLearners = new Set<number>();
+  /** Whether the members' version has tenants. */
+  knowsTenants = true;
+  /** What members report about a tenant, by name, unless it is ready and unused. */
+  tenantReports: Record<string, Partial<ReportedTenant>> = {};
   /** Whether the members' version has fences. */
   knowsFences = true;
   readonly #fenced = new Map<number, string[]>();
@@ -163,12 +171,21 @@ export class FakeMembers implements MemberAccess {
   }
 
   /** Gives a running member other settings. */
-  mount(sid: number, { digest, tls }: MemberSettings): void {
+  mount(sid: number, { digest, tls, tenants: mounted }: MemberSettings): void {
     const settings = this.#alive.get(sid);
     if (settings === undefined || this.inattentive.has(sid)) return;
     const isOther = digest !== settings.digest;
     const awaitRestart = settings.awaitRestart || (isOther && this.inflexible.has(sid));
-    this.#load(sid, { ...settings, digest, tls, awaitRestart });
+    const tenants = settings.tenants === undefined ? undefined : (mounted ?? settings.tenants);
+    this.#load(sid, { ...settings, digest, tls, tenants, awaitRestart });
+  }
+
+  /** Whether every serving member accepts a tenant's password. */
+  accept(user: string, password: string): boolean {
+    const fits = (one: Tenant): boolean =>
+      one.name === user && [one.password, one.previousPassword].includes(password);
+    const serving = this.alive.filter((sid) => this.isServing(sid));
+    return serving.every((sid) => this.#alive.get(sid)?.tenants?.some(fits));
   }
 
   hasExternalPort(sid: number): boolean {
@@ -386,9 +403,19 @@ export class FakeMembers implements MemberAccess {
       fenced: this.knowsFences && !this.#old.has(sid) ? (this.#fenced.get(sid) ?? []) : undefined,
       diskKeys: this.diskKeys,
       hasExternalPort: this.hasExternalPort(sid),
+      tenants: this.#tenantsOf(sid),
       saslStep: this.#alive.get(sid)?.saslStep,
       ...(this.#old.has(sid) ? {} : { settings: this.#settingsOf(sid) }),
     };
+  }
+
+  #tenantsOf(sid: number): ObservedReport["tenants"] {
+    const { tenants } = this.#alive.get(sid) ?? {};
+    if (tenants === undefined || !this.knowsTenants) return undefined;
+    const unused = { state: "Ready", znodes: 1, bytes: 5, outdatedConnections: 0 } as const;
+    return (tenants ?? []).map(({ name, revision = null }) => {
+      return { name, revision, ...unused, ...this.tenantReports[name] };
+    });
   }
 
   #settingsOf(sid: number): ObservedReport["settings"] {

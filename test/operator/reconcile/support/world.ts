@@ -11,6 +11,7 @@ import { BackupController } from "../../../../src/operator/backup/index.ts";
 import { findWantedRestore } from "../../../../src/operator/backup/wanted-restore.ts";
 import { OtherOperators } from "../../../../src/operator/objects/other-operators.ts";
 import { Controller } from "../../../../src/operator/reconcile/controller.ts";
+import { TenantController } from "../../../../src/operator/tenants/index.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { openFixture, type Fixture } from "../../../kube/support/fixture.ts";
 import { settle } from "../../../support/fake-timers.ts";
@@ -43,6 +44,8 @@ export class World {
   maxConcurrentUpgrades = 3;
   /** Set by `withBackups()`. */
   backups: FakeBackups | undefined;
+  /** Whether operators run the controller of tenants too. */
+  hasTenants = false;
   /** What the controllers have logged as a warning or an error. */
   readonly complaints: string[] = [];
   /** Whether each write of the operator is followed by its restart. */
@@ -195,6 +198,7 @@ export class World {
         Promise.resolve(
           findWantedRestore(ensemble, this.server.all("ensemblerestores") as KubeObject[]),
         ),
+      claimsOn: (ensemble) => tenants?.claimsOn(ensemble) ?? null,
       mayAct: () => election === undefined || election.isLeader,
     });
     const backups =
@@ -205,8 +209,21 @@ export class World {
         mayAct: () => true,
         wake: (key) => controller.queue.add(key),
       });
-    backups?.startCache();
-    backups?.startWork();
+    const tenants: TenantController | undefined = this.hasTenants
+      ? new TenantController({
+          ...{ ...dependencies, events, others, namespaces: this.namespaces },
+          members: {
+            readReports: (target) =>
+              this.members(target.ensemble.metadata.name).readReports(target),
+          },
+          mayAct: () => true,
+          wake: (key) => controller.queue.add(key),
+        })
+      : undefined;
+    for (const other of [backups, tenants]) {
+      other?.startCache();
+      other?.startWork();
+    }
     if (identity !== undefined) {
       election = new LeaderElection(
         { client, timers, random: seededRandom(1), logger: dependencies.logger },
@@ -225,6 +242,7 @@ export class World {
       controller,
       stop: async () => {
         this.#operators.delete(operator);
+        await tenants?.stop();
         await backups?.stop();
         await controller.stop();
         await events.flush();

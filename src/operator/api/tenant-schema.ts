@@ -1,0 +1,70 @@
+/** The schema of an `EnsembleTenant`. Kubernetes validates the objects. */
+import type { PhaseStatus } from "./backup-status.ts";
+import { int64, intRange, line, objectName, open, required, strictObject } from "./fields.ts";
+import { flag, time, withDefault, type Value } from "./fields.ts";
+import { phaseStatus, type Kind } from "./kind.ts";
+
+const DAY_SECONDS = 86_400;
+
+const SPEC = strictObject("The claim. The Ensemble's grant decides the path and the limits.", {
+  ensemble: required(
+    strictObject(
+      "The Ensemble whose spec.tenancy has a grant for this namespace and name. Immutable.",
+      {
+        namespace: required(objectName("Its namespace.")),
+        name: required(objectName("Its name.")),
+      },
+      [{ rule: "self == oldSelf", message: "Expected spec.ensemble not to change" }],
+    ),
+  ),
+  passwordGeneration: withDefault(intRange("Raise it to rotate the password.", [1, 0x7fffffff]), 1),
+  overlapSeconds: withDefault(
+    intRange("How long the previous password works after a rotation.", [0, 365 * DAY_SECONDS]),
+    7 * DAY_SECONDS,
+  ),
+  passwordSecretName: objectName(
+    "A Secret whose key 'password' replaces the generated one. Change that key to rotate it.",
+  ),
+});
+
+const sizes = (description: string) =>
+  open(description, { znodes: int64("Znodes."), bytes: int64("Bytes of their paths and data.") });
+
+const STATUS = phaseStatus(
+  "Ready, NotGranted, EnsembleUnavailable, Unsupported, ReloadPending, Pending, Adopting, " +
+    "PathTaken, AwaitsOverlap or Refused.",
+  {
+    secretName: line("The Secret for clients, once it exists."),
+    path: line("The root of the tenant's subtree."),
+    previousPassword: open("Present while the previous password works.", {
+      until: time("When it stops working."),
+      connections: int64("The connections that will then lose access."),
+      isExpiring: flag("True if there are any, in the last day or half of the overlap."),
+    }),
+    quota: sizes("The most that the subtree may hold."),
+    usage: sizes("What it holds. Updated at most every five minutes."),
+    usageTime: time("When usage was last updated."),
+  },
+  "Ready and Stalled, with the phase as their reason.",
+);
+
+export const TENANT_KIND: Kind = {
+  kind: "EnsembleTenant",
+  plural: "ensembletenants",
+  shortName: "enstenant",
+  description: "Claims a subtree that an Ensemble grants, and gets a Secret with its credentials.",
+  spec: SPEC,
+  status: STATUS,
+  goal: "Ready",
+  columns: [
+    ["Ensemble", "string", ".spec.ensemble.name"],
+    ["Phase", "string", ".status.phase"],
+    ["Path", "string", ".status.path"],
+    ["Secret", "string", ".status.secretName"],
+    ["Znodes", "integer", ".status.usage.znodes"],
+  ],
+  nameLengthMax: 63,
+};
+
+export type TenantSpec = Value<typeof SPEC>;
+export type TenantStatus = PhaseStatus & Omit<Value<typeof STATUS>, keyof PhaseStatus>;

@@ -1,0 +1,87 @@
+/** Derives the conditions Isolated and TenantsReady. The planner never reads them. */
+import { SESSION_KEY_FILE_KEY } from "../../../config/index.ts";
+import { buildCondition } from "../../api/conditions.ts";
+import type { Condition, ConditionContext, ConditionFact } from "../../api/conditions.ts";
+import type { Ensemble } from "../../api/index.ts";
+import { grantedNamespaces } from "../../desired/tenancy.ts";
+import { dialsTls } from "../../desired/tls.ts";
+import { readSettings } from "../../member-settings.ts";
+import { isWatched, type Claim } from "../../objects/tenant-claims.ts";
+import { tenantOf, userOf } from "../../tenant-grants.ts";
+import type { Observation } from "../observe/observe.ts";
+
+export interface KnownClaims {
+  /** Null while the operator cannot list them. */
+  readonly claims: readonly Claim[] | null;
+  /** The operator's namespaces; empty for all. */
+  readonly namespaces: readonly string[];
+}
+
+/** Returns nothing without `spec.tenancy`. */
+export function buildTenancyConditions(
+  observation: Observation,
+  known: KnownClaims,
+  context: ConditionContext,
+): Condition[] {
+  const { ensemble } = observation;
+  if (ensemble.spec.tenancy === undefined) return [];
+  const before = (type: Condition["type"]): Condition | undefined =>
+    ensemble.status?.conditions?.find((one) => one.type === type);
+  const { reason, message } = describeClaims(ensemble, known);
+  // The claims are also unknown for a moment after each start of the operator.
+  const kept = known.claims === null ? before("TenantsReady") : undefined;
+  const ready = kept ?? buildCondition("TenantsReady", reason, message, context);
+  const gaps = findGaps(observation, ready.reason !== "ClaimsUnknown");
+  const isolated =
+    gaps.length === 0
+      ? buildCondition("Isolated", "Isolated", "No gap is known", context)
+      : buildCondition("Isolated", "GapsRemain", gaps.join("; "), context);
+  const hasLeader = observation.observed.members.some(({ report }) => report?.role === "leader");
+  return [ready, hasLeader ? isolated : (before("Isolated") ?? isolated)];
+}
+
+function describeClaims(ensemble: Ensemble, known: KnownClaims): ConditionFact<"TenantsReady"> {
+  if (known.claims === null) {
+    const message = "The operator cannot list EnsembleTenants. Install their CRD and its roles";
+    return { reason: "ClaimsUnknown", message };
+  }
+  const users = ensemble.spec.tenancy?.tenants?.map(userOf) ?? [];
+  const claims = users.flatMap((user) => known.claims?.find((one) => one.user === user) ?? []);
+  const expiring = claims.flatMap(({ user, status: { previousPassword: previous } }) =>
+    previous?.isExpiring === true ? `${user} until ${previous.until ?? ""}` : [],
+  );
+  if (expiring.length > 0)
+    return { reason: "PasswordExpiring", message: `It works for ${expiring.join(", ")}` };
+  const unwatched = grantedNamespaces(ensemble).filter((one) => !isWatched(one, known.namespaces));
+  if (unwatched.length > 0) {
+    const message = `Add ${unwatched.join(", ")} to watchNamespaces of the operator`;
+    return { reason: "NamespaceNotWatched", message };
+  }
+  const waiting = claims.flatMap(({ user, status }) => (status.phase === "Ready" ? [] : user));
+  if (waiting.length > 0)
+    return { reason: "ClaimNotReady", message: `Not ready: ${waiting.join(", ")}` };
+  return { reason: "AllReady", message: `${claims.length} of ${users.length} grants are claimed` };
+}
+
+function findGaps({ ensemble, observed }: Observation, hasFile: boolean): string[] {
+  const { tenancy = {}, config } = ensemble.spec;
+  const tenants = (tenancy.tenants ?? []).map(tenantOf);
+  const reports = observed.members.flatMap(({ report }) => (report?.isSynced ? report : []));
+  const open = tenants.filter(({ acl }) => acl === "Open").map(({ name }) => name);
+  const unlimited = tenants.filter(({ bytes }) => bytes === undefined).map(({ name }) => name);
+  const needed = tenants.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  const room = reports.find(({ role }) => role === "leader")?.dataRoom?.maxBytes ?? Infinity;
+  const gaps = {
+    "members do not have the tenants": !hasFile || reports.some((one) => !one.tenants),
+    "anybody can create top-level znodes (spec.tenancy.closeRoot)": tenancy.closeRoot !== true,
+    [`acl is Open for ${open.join(", ")}`]: open.length > 0,
+    [`quota.bytes is not set for ${unlimited.join(", ")}`]: unlimited.length > 0,
+    "the quotas exceed the memory for data (spec.resources.limits.memory)": needed > room,
+    "clients can connect without TLS (spec.tls.client.plaintext)":
+      !dialsTls(ensemble) || ensemble.status?.tls?.plaintext === true,
+    "sessions can be taken over (spec.sessionKeySecret)": !(
+      SESSION_KEY_FILE_KEY in readSettings(config)
+    ),
+  };
+  return Object.entries(gaps).flatMap(([gap, isSo]) => (isSo ? gap : []));
+}

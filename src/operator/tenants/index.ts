@@ -1,0 +1,2 @@
+/** Public API of `operator/tenants/`: the claims of tenants on Kubernetes. */
+export { TenantController } from "./tenant-controller.ts";

@@ -1,0 +1,93 @@
+/** Publishes the Secret of one granted claim when its password works, and reports on the claim. */
+import type { Tenant } from "../../config/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import type { TenantStatus } from "../api/tenant-schema.ts";
+import { canonicalJson } from "../objects/canonical-json.ts";
+import type { Report } from "../objects/phase-status.ts";
+import type { Claim } from "../objects/tenant-claims.ts";
+import type { ReportedTenant } from "../plan/ensemble-observed.ts";
+import { claimSecretName, publish, type Access, type ClaimReading } from "./claim-secret.ts";
+import { overlapEndMsOf, wantsRotation, type Login } from "./logins.ts";
+import { loadedBy, mayServe, type Member } from "./served-tenants.ts";
+
+const USAGE_MS = 300_000;
+const WARNING_MS = 86_400_000;
+
+export interface ClaimContext extends Access {
+  readonly client: KubeClient;
+  readonly members: readonly Member[];
+  readonly reading: ClaimReading;
+  readonly nowMs: number;
+}
+
+/** Returns null during a failover. @throws what has failed for this claim. */
+export async function reconcileClaim(claim: Claim, context: ClaimContext): Promise<Report | null> {
+  const { client, ensemble, members, tenant, login, reading } = context;
+  if (reading.live === null) throw reading.failure;
+  const answering = members.filter(({ report }) => report?.isSynced === true);
+  if (answering.length === 0 || ensemble.status?.connectString === undefined) {
+    const quorum = ensemble.status?.conditions?.find(({ type }) => type === "QuorumAvailable");
+    if (quorum?.status === "True" && claim.status.phase === "Ready") return null;
+    return { phase: "EnsembleUnavailable", message: "No member of the Ensemble serves clients" };
+  }
+  const isPublished = reading.published?.password === login.password;
+  const needed = isPublished ? answering : members.filter(mayServe);
+  const late = needed.filter((member) => loadedBy(member, tenant) === undefined);
+  const leader = answering.find(({ report }) => report?.role === "leader") ?? answering[0];
+  const seen = leader && loadedBy(leader, tenant);
+  if (seen === undefined || late.length > 0) return describeLate(late);
+  const { path, znodes, bytes } = tenant;
+  const facts = { path, quota: { znodes, bytes }, ...usageOf(claim, seen, context.nowMs) };
+  if (seen.state !== "Ready")
+    return { phase: seen.state, message: describeState(seen.state, tenant), facts };
+  await publish(client, claim, context, reading.live);
+  if ("failure" in reading) throw reading.failure;
+  const secretName = claimSecretName(claim);
+  const previousPassword = describeOverlap(claim, login, context);
+  const all = { ...facts, secretName, previousPassword };
+  if (!wantsRotation(login, claim, reading.chosen))
+    return { phase: "Ready", message: `Secret ${secretName} has the credentials`, facts: all };
+  const message = "The next rotation waits for the end of the overlap. Lower spec.overlapSeconds";
+  return { phase: "AwaitsOverlap", message: `${message} to end it earlier`, facts: all };
+}
+
+function describeLate(late: readonly Member[]): Report {
+  if (late.some(({ hasVolume, report }) => hasVolume && report && report.tenants === undefined)) {
+    const message = "The members run a version before 0.6.0, which has no tenants. Upgrade them";
+    return { phase: "Unsupported", message };
+  }
+  return { phase: "ReloadPending", message: "Waiting for all members to load the tenant" };
+}
+
+function describeState(state: Exclude<ReportedTenant["state"], "Ready">, { path }: Tenant): string {
+  return {
+    Pending: `Waiting for the leader to create ${path}`,
+    Adopting: `The leader is rewriting the ACLs of ${path}`,
+    PathTaken: `${path} exists and is not this tenant's. To take it over, set adopt in the grant`,
+  }[state];
+}
+
+function usageOf({ status }: Claim, seen: ReportedTenant, nowMs: number): TenantStatus {
+  const usage = { znodes: seen.znodes, bytes: seen.bytes };
+  const isRecent = Math.abs(nowMs - Date.parse(status.usageTime ?? "")) < USAGE_MS;
+  if (isRecent || canonicalJson(usage) === canonicalJson(status.usage ?? {})) return {};
+  return { usage, usageTime: new Date(nowMs).toISOString() };
+}
+
+function describeOverlap(
+  claim: Claim,
+  login: Login,
+  { members, nowMs }: ClaimContext,
+): TenantStatus["previousPassword"] {
+  const endMs = overlapEndMsOf(login, claim);
+  if (endMs === null) return undefined;
+  const connections = members
+    .flatMap(({ report }) => report?.tenants?.filter(({ name }) => name === claim.user) ?? [])
+    .reduce((sum, one) => sum + one.outdatedConnections, 0);
+  const isNear = endMs - nowMs <= Math.min(WARNING_MS, (claim.spec.overlapSeconds * 1000) / 2);
+  return {
+    until: new Date(endMs).toISOString(),
+    connections,
+    isExpiring: isNear && connections > 0,
+  };
+}

@@ -1,0 +1,86 @@
+/** Finds out which tenants the members have loaded, and has their kubelets deliver the rest. */
+import type { Tenant } from "../../config/index.ts";
+import { POD, isPodReady, podIpOf, podSpecOf } from "../../kube/index.ts";
+import type { KubeClient, KubeObject } from "../../kube/index.ts";
+import type { Ensemble } from "../api/index.ts";
+import { memberIdOf } from "../desired/member-names.ts";
+import { TENANTS_MOUNT } from "../desired/tenancy.ts";
+import type { MemberAccess } from "../members/member-access.ts";
+import { FreshReader, annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
+import { FIELD_MANAGER } from "../objects/resources.ts";
+import type { ObservedReport, ReportedTenant } from "../plan/ensemble-observed.ts";
+
+/** Annotation of pods: the version of the members' Secret, and the number of the reminder. */
+const MARK = "ensemble.dev/tenants";
+
+/** After these reminders, a kubelet's own sync is about as fast. */
+const REMINDERS_MAX = 10;
+
+export interface Member {
+  readonly pod: KubeObject;
+  /** Whether it was started with `spec.tenancy`. */
+  readonly hasVolume: boolean;
+  readonly report: ObservedReport | undefined;
+}
+
+export async function askMembers(
+  tools: { readonly client: KubeClient; readonly members: Pick<MemberAccess, "readReports"> },
+  ensemble: Ensemble,
+  signal: AbortSignal,
+): Promise<Member[]> {
+  const pods = (await new FreshReader(tools.client).list(POD, ensemble.metadata)).flatMap((pod) => {
+    const [sid, podIp] = [memberIdOf(pod.metadata.name), podIpOf(pod)];
+    return sid === null || podIp === null ? [] : { sid, podIp, pod };
+  });
+  // Members report their state without a login.
+  const target = { ensemble, members: pods, adminPassword: "", imported: null };
+  const reports = await tools.members.readReports(target, signal);
+  return pods.map(({ sid, pod }) => {
+    const hasVolume = podSpecOf(pod).volumes?.some(({ name }) => name === TENANTS_MOUNT.name);
+    return { pod, hasVolume: hasVolume === true, report: reports.get(sid) };
+  });
+}
+
+/** A member that the operator cannot reach may serve clients as long as its pod is ready. */
+export function mayServe({ pod, report }: Member): boolean {
+  return report?.isSynced ?? isPodReady(pod);
+}
+
+/** Returns a member's report on a tenant, if it has loaded this revision. */
+export function loadedBy({ report }: Member, { revision }: Tenant): ReportedTenant | undefined {
+  return report?.tenants?.find((one) => one.revision === revision);
+}
+
+/**
+ * A kubelet updates a pod's files when the pod changes, and otherwise about every minute. It may
+ * see the mark before the Secret, so the pods of late members are marked again. Returns whether any
+ * pod was marked.
+ */
+export async function markPods(
+  client: KubeClient,
+  members: readonly Member[],
+  { metadata: { resourceVersion } }: KubeObject,
+  tenants: readonly Tenant[],
+): Promise<boolean> {
+  const marks = members.flatMap((member) => {
+    const { pod, hasVolume, report } = member;
+    const [version, count = "0"] = annotationsOf(pod)[MARK]?.split("/") ?? [];
+    const isLate =
+      report?.tenants !== undefined &&
+      (report.tenants.length !== tenants.length || tenants.some((one) => !loadedBy(member, one)));
+    const next = version === resourceVersion ? Number(count) + 1 : 0;
+    const isDue = next === 0 || (isLate && next <= REMINDERS_MAX);
+    if (!hasVolume || !isDue || isBeingDeleted(pod)) return [];
+    const { name, namespace = "", uid } = pod.metadata;
+    const metadata = {
+      name,
+      namespace,
+      uid,
+      annotations: { [MARK]: `${resourceVersion}/${next}` },
+    };
+    const options = { fieldManager: `${FIELD_MANAGER}/tenants`, force: true };
+    return client.apply(POD, { apiVersion: "v1", kind: POD.kind, metadata }, options);
+  });
+  // Without its mark, a pod only gets the file later.
+  return (await Promise.allSettled(marks)).some(({ status }) => status === "fulfilled");
+}

@@ -1,0 +1,486 @@
+/**
+ * Grants and claims, with the real controllers and simulated members.
+ * @module-tag slow
+ */
+import { describe, expect, onTestFinished, test } from "vitest";
+import { parseTenancy } from "../../../src/config/index.ts";
+import type { Json, Refusal } from "../../kube/support/fake-api-server.ts";
+import { BOOTSTRAP, openBackupWorld } from "./support/backup-world.ts";
+import { Team, grantOf, textsOf } from "./support/team.ts";
+import { World } from "./support/world.ts";
+
+const TENANCY = { tenants: [grantOf("shop"), grantOf("search")] };
+const MEMBERS_SECRET = "zk-member-tenants";
+const OWN_PASSWORD = "chosen-by-the-team";
+const FORBIDDEN: Refusal = { code: 403, reason: "Forbidden", message: "not allowed" };
+
+async function open(spec: Json = { tenancy: TENANCY }) {
+  const world = await World.open();
+  onTestFinished(() => world.close());
+  world.hasTenants = true;
+  world.apply({ tls: { enabled: false }, ...spec });
+  const { server } = world;
+  const file = () => textsOf(server.get("secrets", MEMBERS_SECRET))["tenants.cfg"] ?? "";
+  return {
+    ...{ world, server, file, members: world.members() },
+    ...{ shop: new Team(world, "shop"), search: new Team(world, "search") },
+    users: () => parseTenancy(file(), "").tenants.map(({ name }) => name),
+    whenReady: () => world.until(() => world.condition("Ready") === "True/AsWanted"),
+    when: (type: string, state: string) =>
+      world.until(() => world.condition(type) === state, `${type} is ${state}`),
+    messageOf: (type: string): string =>
+      (world.ensemble()["status"].conditions as Json[]).find((one) => one["type"] === type)?.[
+        "message"
+      ],
+    /** Lets time pass, and checks `invariant` at each step. */
+    pass: async (seconds: number, invariant = () => true): Promise<void> => {
+      for (let step = 0; step < seconds * 5; step += 1) {
+        await world.step();
+        expect(invariant()).toBe(true);
+      }
+    },
+  };
+}
+
+/** Both teams have claimed their grants, and are ready. */
+async function openShared(spec?: Json) {
+  const rig = await open(spec);
+  rig.world.startOperator();
+  for (const team of [rig.shop, rig.search]) team.claim();
+  await rig.whenReady();
+  for (const team of [rig.shop, rig.search]) await team.when("Ready");
+  return rig;
+}
+
+describe("Consent", () => {
+  test("only a grant with its claim makes a tenant, and the grant decides its path", async () => {
+    const { world, server, shop, search, users, file, when, messageOf } = await open();
+    const stranger = new Team(world, "stranger");
+    world.startOperator();
+    stranger.claim();
+    shop.claim({ path: "/search", quota: { znodes: 1 }, identities: ["x509:CN=search"] });
+    await shop.when("Ready");
+    await stranger.when("NotGranted");
+    expect(users()).toEqual(["shop.app"]);
+    expect(parseTenancy(file(), "").tenants).toMatchObject([{ path: "/shop", identities: [] }]);
+    expect(file()).not.toContain("znodes");
+    expect([stranger.secret, search.secret]).toEqual([undefined, undefined]);
+    await when("TenantsReady", "True/AllReady");
+    expect(messageOf("TenantsReady")).toBe("1 of 2 grants are claimed");
+    const admin = textsOf(server.get("secrets", "zk-admin"))["password"]!;
+    expect(JSON.stringify(textsOf(shop.secret))).not.toContain(admin);
+  });
+
+  test("the Secret has the chroot, the login and the CA", async () => {
+    const { world, server, shop } = await openShared({ tenancy: TENANCY, tls: { enabled: true } });
+    await world.until(() => "ca.crt" in textsOf(shop.secret));
+    const { connectString, tlsConnectString } = world.ensemble()["status"] as Json;
+    expect(textsOf(shop.secret)).toEqual({
+      ENSEMBLE_SERVER: `${connectString}/shop`,
+      ENSEMBLE_TLS_SERVER: `${tlsConnectString}/shop`,
+      username: "shop.app",
+      password: expect.stringMatching(/^[0-9a-f]{48}$/u),
+      "jaas.conf": expect.stringContaining(`username="shop.app"\n  password="${shop.password}";`),
+      "ca.crt": server.get("configmaps", "zk-ca-bundle")?.["data"]["ca.crt"],
+    });
+    expect(shop.status).toMatchObject({ secretName: "app-ensemble", path: "/shop" });
+  });
+
+  test("a foreign Secret is neither overwritten nor used", async () => {
+    const { world, server, shop, search, users } = await open();
+    shop.putSecret("app-ensemble", OWN_PASSWORD);
+    const foreign = shop.secret;
+    world.startOperator();
+    for (const team of [shop, search]) team.claim();
+    await search.when("Ready");
+    await shop.when("Refused");
+    expect(shop.message).toContain("Secret app-ensemble exists and has another owner");
+    expect([shop.secret, users()]).toEqual([foreign, ["search.app"]]);
+    server.remove("secrets", "app-ensemble", "shop");
+    await shop.when("Ready");
+  });
+
+  test("a clone with the same grants changes no Secret", async () => {
+    const { world, server, shop, pass } = await openShared();
+    const before = shop.secret;
+    world.apply({ tls: { enabled: false }, tenancy: TENANCY }, "clone");
+    await world.until(() => world.condition("Ready", "clone") === "True/AsWanted");
+    await pass(5, () => shop.works());
+    expect(shop.secret).toBe(before);
+    const cloned = textsOf(server.get("secrets", "clone-member-tenants"));
+    expect(cloned["tenants.cfg"]).toBe("closeRoot=false\n");
+  });
+
+  test("granted namespaces join a restrictive NetworkPolicy, and no open one", async () => {
+    const { world, server } = await openShared();
+    const peers = () => server.get("networkpolicies", "zk")?.["spec"].ingress[2].from as unknown;
+    expect(peers()).toBeUndefined();
+    world.apply({ networkPolicy: { clients: [{ podSelector: {} }] } });
+    await world.until(() => peers() !== undefined);
+    const named = {
+      key: "kubernetes.io/metadata.name",
+      operator: "In",
+      values: ["search", "shop"],
+    };
+    expect(peers()).toContainEqual({ namespaceSelector: { matchExpressions: [named] } });
+  });
+
+  test("an unwatched namespace is reported, and keeps its login", async () => {
+    const { world, search, when, messageOf, pass } = await openShared();
+    await world.stopOperators();
+    world.namespaces = ["default", "shop"];
+    world.startOperator();
+    await when("TenantsReady", "False/NamespaceNotWatched");
+    expect(messageOf("TenantsReady")).toContain("Add search to watchNamespaces");
+    await pass(5, () => search.works());
+  });
+});
+
+describe("The spec", () => {
+  const IMPORT = { import: { servers: ["a:2181"] } };
+  const beside = (path: string) => ({ tenants: [grantOf("shop"), grantOf("search", { path })] });
+
+  test.each<[Json, string]>([
+    ...["/shop", "/shop/inner", "/", "/zookeeper", "/ensemble-mirror"].map(
+      (path): [Json, string] => [
+        { tenancy: beside(path) },
+        "spec.tenancy.tenants.1.path: expected",
+      ],
+    ),
+    [{ config: { skipACL: "yes" } }, "spec.config.skipACL: must not be set with"],
+    [{ config: { "ensemble.tenants.file": "/own" } }, "ensemble.tenants.file"],
+    [{ config: { superUser: "shop.app" } }, "must not name a tenant"],
+    [{ version: "0.5.0" }, "spec.version: expected 0.6.0 or later"],
+    [{ bootstrap: IMPORT }, "spec.tenancy: must not be set before the old servers have left"],
+  ])("%j is refused", async (spec, words) => {
+    const { world, server, when, messageOf } = await open({ tenancy: TENANCY, ...spec });
+    world.startOperator();
+    await when("Stalled", "True/SpecRefused");
+    expect(messageOf("Stalled")).toContain(words);
+    expect(server.get("secrets", MEMBERS_SECRET)).toBeUndefined();
+  });
+
+  test("a refused grant leaves the accepted ones in effect", async () => {
+    const { world, search, when, pass } = await openShared({ tenancy: beside("/shop2") });
+    world.apply({ tenancy: beside("/shop") });
+    await when("Stalled", "True/SpecRefused");
+    await pass(5, () => search.works() && search.status.path === "/shop2");
+  });
+
+  test("adding and removing tenancy restart once, and tenants restart nothing", async () => {
+    const { world, server, members, shop, search, users, whenReady, when } = await open({});
+    world.startOperator();
+    shop.claim();
+    await whenReady();
+    await shop.when("NotGranted");
+    const objects = () => [
+      server.get("statefulsets", "zk")?.["spec"] as unknown,
+      server.get("configmaps", "zk-config")?.["data"]["zoo.cfg"] as unknown,
+    ];
+    const plain = objects();
+    expect(JSON.stringify([plain, server.all("secrets"), world.ensemble()])).not.toMatch(/tenan/iu);
+
+    world.apply({ tenancy: { tenants: [grantOf("shop")] } });
+    await shop.when("Ready");
+    await whenReady();
+    expect(members.starts).toBe(6);
+    world.apply({ tenancy: TENANCY });
+    search.claim();
+    shop.claim({ passwordGeneration: 2 });
+    for (const team of [shop, search]) await team.when("Ready");
+    world.apply({ tenancy: { tenants: [grantOf("search")] } });
+    await world.until(() => !shop.works());
+    await shop.when("NotGranted");
+    expect([members.starts, search.works(), shop.status.secretName]).toEqual([6, true, undefined]);
+
+    world.apply({ tenancy: undefined });
+    await search.when("NotGranted");
+    await when("Isolated", "");
+    await world.until(() => members.starts >= 9);
+    await whenReady();
+    expect([members.starts, members.quorumLosses, users(), objects()]).toEqual([9, 0, [], plain]);
+  });
+
+  test("members of an older image stay up, and the claim says why it waits", async () => {
+    const { world, members, shop, whenReady, messageOf } = await open();
+    members.knowsTenants = false;
+    world.startOperator();
+    shop.claim();
+    await whenReady();
+    await shop.when("Unsupported");
+    expect([shop.message, shop.secret]).toEqual([expect.stringContaining("0.6.0"), undefined]);
+    expect(messageOf("Isolated")).toContain("members do not have the tenants");
+    members.knowsTenants = true;
+    await shop.when("Ready");
+  });
+
+  test("Isolated lists each gap until it is closed", async () => {
+    const tenants = [
+      grantOf("shop", { acl: "Open" }),
+      grantOf("search", { quota: { bytes: "1Gi" } }),
+    ];
+    const { world, server, members, when, messageOf } = await openShared({ tenancy: { tenants } });
+    const room = { state: "ample", sid: 1, memoryBytes: 2 ** 30, largest: [] } as const;
+    members.dataRoom = { ...room, maxBytes: 2 ** 29 };
+    await world.until(() => messageOf("Isolated").includes("quotas exceed"));
+    expect(messageOf("Isolated")).toMatch(
+      /closeRoot.*Open for shop.app;.*not set for shop.app;.*exceed.*plaintext.*sessionKeySecret/u,
+    );
+    const keys = btoa(`zookeeper\n${"ab".repeat(32)}`);
+    server.put("secrets", "keys", { kind: "Secret", data: { keys } });
+    world.apply({
+      tenancy: { closeRoot: true, tenants: [grantOf("shop", { quota: { bytes: "1Mi" } })] },
+      tls: { client: { plaintext: false } },
+      sessionKeySecret: "keys",
+    });
+    await when("Isolated", "True/Isolated");
+  });
+});
+
+describe("Passwords", () => {
+  test.each([false, true])("a rotation locks nobody out; restarts: %s", async (restarts) => {
+    const { world, server, shop, search, pass } = await openShared();
+    const [first, neighbour] = [shop.password, search.secret];
+    world.restartsOperator = restarts;
+    shop.claim({ passwordGeneration: 2, overlapSeconds: 60 });
+    await pass(30, () => shop.works() && shop.works(first));
+    const second = shop.password;
+    expect([second === first, shop.status.phase]).toEqual([false, "Ready"]);
+    const untilMs = Date.parse(shop.status.previousPassword!.until!);
+    await world.until(() => !shop.works(first));
+    expect(Date.parse(world.now())).toBeGreaterThanOrEqual(untilMs);
+    await pass(15, () => shop.works(second));
+    const { writes } = server;
+    await pass(40, () => shop.password === second);
+    expect([server.writes, shop.status.previousPassword]).toEqual([writes, undefined]);
+    expect(search.secret).toBe(neighbour);
+  });
+
+  test("a password is published, and its overlap starts, once every member has it", async () => {
+    const { world, members, shop, pass } = await openShared();
+    const first = shop.password;
+    members.inattentive.add(1);
+    shop.claim({ passwordGeneration: 2, overlapSeconds: 0 });
+    await shop.when("ReloadPending");
+    await pass(40, () => shop.password === first && shop.works());
+    members.inattentive.clear();
+    world.cluster.remount();
+    await world.until(() => !shop.works(first));
+    expect(shop.works()).toBe(true);
+  });
+
+  test("a second rotation waits for the overlap, and a lower generation does nothing", async () => {
+    const { world, shop, pass } = await openShared();
+    const first = shop.password;
+    shop.claim({ passwordGeneration: 2 });
+    await shop.when("Ready");
+    const second = shop.password;
+    shop.claim({ passwordGeneration: 3 });
+    await shop.when("AwaitsOverlap");
+    expect([shop.works(first), shop.password]).toEqual([true, second]);
+    shop.claim({ overlapSeconds: 0 });
+    await world.until(() => !shop.works(second));
+    const third = shop.password;
+    shop.claim({ passwordGeneration: 1 });
+    await pass(10, () => shop.works(third) && shop.password === third);
+  });
+
+  test("the Ensemble warns before an overlap ends that clients still need", async () => {
+    const { world, members, shop, when, messageOf } = await openShared();
+    members.tenantReports["shop.app"] = { outdatedConnections: 2 };
+    const first = shop.password;
+    shop.claim({ passwordGeneration: 2, overlapSeconds: 200 });
+    await world.until(() => shop.status.previousPassword !== undefined);
+    expect(shop.status.previousPassword).toMatchObject({ connections: 6, isExpiring: false });
+    await when("TenantsReady", "False/PasswordExpiring");
+    expect(messageOf("TenantsReady")).toContain(
+      `shop.app until ${shop.status.previousPassword?.until}`,
+    );
+    members.tenantReports = {};
+    await when("TenantsReady", "True/AllReady");
+    expect([shop.works(first), world.events()]).toEqual([
+      true,
+      expect.arrayContaining(["PasswordExpiring"]),
+    ]);
+  });
+
+  test("a team's own password rotates when it changes, and survives a broken Secret", async () => {
+    const { world, server, members, shop, search, pass, whenReady } = await open();
+    world.startOperator();
+    shop.claim({ passwordSecretName: "own" });
+    search.claim();
+    await search.when("Ready");
+    expect(shop.message).toBe("Secret own not found");
+    shop.putSecret("own", OWN_PASSWORD);
+    await shop.when("Ready");
+    expect(shop.password).toBe(OWN_PASSWORD);
+
+    shop.putSecret("own", 'a "quoted" one\nsearch.app.password=stolen');
+    await shop.when("Refused");
+    expect(shop.message).not.toContain("quoted");
+    // The operator still replaces members.
+    world.apply({ config: { tickTime: 1000 } });
+    await world.until(() => members.starts === 6);
+    await whenReady();
+    expect([shop.works(OWN_PASSWORD), search.works()]).toEqual([true, true]);
+    expect(server.all("events").map((one) => one["reason"] as string)).not.toContain(
+      "FilesUnusable",
+    );
+
+    shop.putSecret("own", `${OWN_PASSWORD}-2`);
+    await pass(20, () => shop.works(OWN_PASSWORD) && shop.works());
+    expect(shop.password).toBe(`${OWN_PASSWORD}-2`);
+  });
+
+  test("a revision does not follow from the password", async () => {
+    const revisions = [];
+    for (const _ of [1, 2]) {
+      const { world, shop, file } = await open();
+      world.startOperator();
+      shop.putSecret("own", OWN_PASSWORD);
+      shop.claim({ passwordSecretName: "own" });
+      await shop.when("Ready");
+      revisions.push(parseTenancy(file(), "").tenants[0]!.revision);
+    }
+    expect(revisions[0]).not.toBe(revisions[1]);
+  });
+});
+
+describe("Failures", () => {
+  test("a Secret that cannot be read keeps its password, and delays no other", async () => {
+    const { world, server, shop, search, pass } = await openShared();
+    server.refuses = ({ path }) => (path.includes("/shop/secrets") ? FORBIDDEN : null);
+    await shop.when("Refused");
+    const first = search.password;
+    search.claim({ passwordGeneration: 2 });
+    server.remove("secrets", MEMBERS_SECRET);
+    await pass(15, () => shop.works());
+    await world.upgradeOperator(world.image);
+    await pass(5, () => shop.works());
+    expect([search.status.phase, search.password === first]).toEqual(["Ready", false]);
+  });
+
+  test("deleted Secrets come back with the same passwords, also in an overlap", async () => {
+    const { world, server, shop, users, pass } = await openShared();
+    const first = shop.password;
+    shop.claim({ passwordGeneration: 2 });
+    await world.until(() => shop.status.previousPassword !== undefined);
+    const [second, { previousPassword }] = [shop.password, shop.status];
+    const bothWork = () => shop.works(first) && shop.works(second);
+    await world.stopOperators();
+    server.remove("secrets", MEMBERS_SECRET);
+    world.startOperator();
+    await pass(10, bothWork);
+    expect(users()).toEqual(["shop.app", "search.app"]);
+    server.remove("secrets", "app-ensemble", "shop");
+    await pass(35, bothWork);
+    expect([shop.password, shop.status.previousPassword]).toEqual([second, previousPassword]);
+  });
+
+  test("without the CRD, ensembles are managed and nobody is revoked", async () => {
+    const { world, server, members, shop, whenReady, pass } = await openShared();
+    await world.stopOperators();
+    const missing = { code: 404, reason: "NotFound", message: "no such resource" };
+    server.refuses = ({ path }) => (path.includes("/ensembletenants") ? missing : null);
+    world.startOperator();
+    world.apply({ replicas: 5 });
+    world.apply({ tls: { enabled: false }, tenancy: TENANCY }, "next");
+    await world.until(() => members.committed?.voters.length === 5);
+    await whenReady();
+    await pass(5, () => shop.works());
+    expect(world.condition("Ready", "next")).toBe("True/AsWanted");
+    expect(world.condition("TenantsReady", "next")).toBe("Unknown/ClaimsUnknown");
+  });
+
+  test("a claim that the cache lacks is not revoked", async () => {
+    const { world, server, shop, pass } = await openShared();
+    const object = { ...shop.object, metadata: { ...shop.object!.metadata } };
+    const { writes } = server;
+    server.write(`${JSON.stringify({ type: "DELETED", object })}\n`);
+    await pass(5, () => shop.works());
+    expect(server.requests.slice(-50).some(({ verb }) => verb === "PUT")).toBe(false);
+    expect(server.writes - writes).toBeLessThan(10);
+    expect(world.condition("Ready")).toBe("True/AsWanted");
+  });
+
+  test.each<[string, (world: World) => unknown]>([
+    ["hibernated", (world) => world.apply({ hibernated: true })],
+    ["without quorum", (world) => world.members().stuck.add(1).add(2)],
+    ["deleted", ({ server }) => server.remove("ensembles", "zk")],
+  ])("a claim is deleted at once while the ensemble is %s", async (_, enter) => {
+    const { world, server, shop, users } = await openShared();
+    enter(world);
+    await shop.when("EnsembleUnavailable");
+    server.delete("ensembletenants", "app", "shop");
+    expect(shop.object).toBeUndefined();
+    await world.until(() => !users().includes("shop.app") && shop.secret === undefined);
+  });
+
+  test("a deleted claim is revoked, and its successor gets another password", async () => {
+    const { world, server, shop, search } = await openShared();
+    const first = shop.password;
+    await world.stopOperators();
+    server.delete("ensembletenants", "app", "shop");
+    await world.step();
+    shop.claim();
+    world.startOperator();
+    await shop.when("Ready");
+    expect([shop.works(), shop.works(first)]).toEqual([true, false]);
+    const last = search.password;
+    server.delete("ensembletenants", "app", "search");
+    await world.until(() => !search.works(last));
+  });
+
+  test("a path that is taken gets no Secret, and usage causes few writes", async () => {
+    const { world, server, members, shop, search, pass, when } = await open();
+    members.tenantReports["shop.app"] = { state: "PathTaken" };
+    world.startOperator();
+    for (const team of [shop, search]) team.claim();
+    await shop.when("PathTaken");
+    await when("TenantsReady", "False/ClaimNotReady");
+    await pass(20);
+    expect([shop.secret, search.status.usage]).toEqual([undefined, { znodes: 1, bytes: 5 }]);
+    const { writes } = server;
+    members.tenantReports["search.app"] = { znodes: 7 };
+    await pass(40, () => server.writes === writes);
+    world.skip(300_000);
+    await world.until(() => search.status.usage?.znodes === 7);
+  });
+});
+
+describe("Restores", () => {
+  test("claims wait for a bootstrap restore, and a later one changes no password", async () => {
+    const { world, backups, want, create, statusOf, pass, whenPhase } = await openBackupWorld();
+    const shop = new Team(world, "shop");
+    world.hasTenants = true;
+    backups.isCutOff = true;
+    shop.claim();
+    world.startOperator();
+    await shop.when("EnsembleUnavailable");
+    want({ ...BOOTSTRAP, tenancy: TENANCY });
+    await pass(15);
+    expect([shop.status.phase, shop.secret]).toEqual(["EnsembleUnavailable", undefined]);
+    backups.isCutOff = false;
+    await shop.when("Ready");
+    await world.until(() => world.condition("Ready") === "True/AsWanted");
+
+    const first = shop.password;
+    shop.claim({ passwordGeneration: 2, overlapSeconds: 0 });
+    await world.until(() => !shop.works(first));
+    const second = shop.password;
+    create("EnsembleRestore", "undo", { ensembleUid: statusOf("").ensembleUid });
+    await whenPhase("restore", "undo", "Complete");
+    await shop.when("Ready");
+    expect([shop.password, shop.works(), shop.works(first)]).toEqual([second, true, false]);
+  });
+
+  test("a recreated Ensemble takes the passwords that its teams still have", async () => {
+    const { world, server, shop } = await openShared();
+    const first = shop.password;
+    server.remove("ensembles", "zk");
+    await world.until(() => server.all("pods").length === 0);
+    world.apply({ tls: { enabled: false }, tenancy: TENANCY });
+    await shop.when("Ready");
+    expect([shop.password, shop.works()]).toEqual([first, true]);
+  });
+});
