@@ -64,7 +64,7 @@ extended compat-backups "${vitest[@]}" test/compat/{backup*,mirror,past-server,r
 extended cloud-stores "${vitest[@]}" test/compat/cloud-*.test.ts
 extended compat-tools "${vitest[@]}" test/compat/{admin-server,console-*,doctor,metric-values,four-letter-words}.test.ts \
   test/compat/{inspect,java-cli,rebalance,shell,status,telegraf}.test.ts
-for system in clickhouse dubbo flink hadoop kafka pulsar spark; do
+for system in clickhouse dubbo flink hadoop kafka pulsar spark tenants; do
   extended "systems-$system" "${vitest[@]}" "test/compat/systems/$system.test.ts"
 done
 extended systems "${vitest[@]}" test/compat/systems/{bookkeeper,hbase,patroni,solr}.test.ts
@@ -185,6 +185,7 @@ usual systems-hadoop 1m59s
 usual systems-kafka 1m52s
 usual systems-pulsar 2m16s
 usual systems-spark 3m49s
+usual systems-tenants not measured
 usual systems 1m58s
 usual compose 11m17s
 usual arm64 2m26s

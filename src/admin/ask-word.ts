@@ -33,7 +33,7 @@ export async function askWord(
 
 /**
  * Returns the state of a server, also of one that does not serve. Every server allows `srvr`.
- * Ensemble adds details for `srvr more`, and ZooKeeper ignores the second word.
+ * Ensemble adds details for `srvr more`, and ZooKeeper ignores the further words.
  */
 export async function askServer(
   address: ServerAddress,
@@ -42,7 +42,7 @@ export async function askServer(
   let isLocal = false;
   const answer = await exchange(
     address,
-    "srvr more",
+    "srvr more tenants",
     options,
     ({ localAddress, remoteAddress = "" }) => {
       isLocal = localAddress === remoteAddress || isLoopback(remoteAddress);

@@ -4,6 +4,7 @@ import type { ActiveAlert } from "../health/index.ts";
 import { QuorumConfigError, parseEvidence, parseQuorumConfig } from "../wire/index.ts";
 import type { QuorumConfig, Standing, VolumeState } from "../wire/index.ts";
 import { VOLUME_STATES, noSessionKeys, type SessionKeyIds } from "../wire/index.ts";
+import { parseTenantReport, type TenantReport } from "./tenant-report.ts";
 
 const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
 
@@ -104,6 +105,10 @@ export interface ServerReport {
   /** Null with groups, where a count does not define the quorum. 0.4.0 does not report it. */
   readonly voterCount: number | null;
   readonly sessionKeys: SessionKeyIds;
+  /** Of its file of tenants, without the passwords. Null without one, or while it does not serve. */
+  readonly tenancyDigest: string | null;
+  readonly isRootClosed: boolean;
+  readonly tenants: readonly TenantReport[];
   /** Only if the caller may read it. */
   readonly config: QuorumConfig | null;
 }
@@ -146,6 +151,9 @@ export function parseSrvr(text: string, isLocal = false): ServerReport | null {
     ...parseEvidence(text),
     voterCount: count("Voters"),
     sessionKeys: accepted && used ? { accepted, used } : noSessionKeys,
+    tenancyDigest: one("Tenancy", "(\\w+) \\w+"),
+    isRootClosed: one("Tenancy", "\\w+ (closed)") !== null,
+    tenants: all("Tenant").flat().flatMap(parseTenantReport),
     shortLog: one("Short log"),
     volumeState: VOLUME_STATES.find((state) => state === one("Volume")) ?? null,
     restraint: rule === undefined ? null : { rule, reason },

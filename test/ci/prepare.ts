@@ -58,6 +58,7 @@ const NEEDS: [RegExp, ...Install[]][] = [
   [/^pods-release/u, installKrew],
   [/^systems-clickhouse/u, installReplicas, installS3Server],
   [/^systems-kafka/u, SYSTEMS.kafka],
+  [/^systems-tenants/u, SYSTEMS.kafka, SYSTEMS.solr, installReplicas],
   [/^systems$/u, ...Object.values(SYSTEMS)],
   ...Object.entries(LARGE_SYSTEMS).map(
     ([name, install]) => [new RegExp(`^systems-${name}`, "u"), install] as const,

@@ -9,7 +9,7 @@ import {
 import { escapeLine } from "../../system/index.ts";
 import type { Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
-import { STATE_TONES } from "../status/format-status.ts";
+import { STATE_TONES, formatTenants } from "../status/format-status.ts";
 
 const heading = [
   "POD",
@@ -42,6 +42,7 @@ export function formatStatus(status: EnsembleStatus, paint: Paint): string[] {
     `${paint(STATE_TONES[state], state.toUpperCase())}  ${namespace}/${name} ${escapeLine(reason)}`,
     "",
     ...(rows.length === 0 ? [] : [...formatTable(heading, rows), ""]),
+    ...formatTenants(status),
     ...section("Members", details),
     ...section(
       "Alerts",

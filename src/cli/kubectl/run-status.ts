@@ -63,6 +63,7 @@ function fingerprintOf({ members, alerts, next, time: _time, ...rest }: Ensemble
     node,
   ]);
   const names = alerts.map(({ alert, server }) => [alert, server]);
+  const tenants = rest.tenants.map(({ name, state }) => [name, state]);
   // The advice for an alert is left out, because its values keep changing.
-  return JSON.stringify([rest, rows, names, alerts.length === 0 ? next : null]);
+  return JSON.stringify([{ ...rest, tenants }, rows, names, alerts.length === 0 ? next : null]);
 }

@@ -1,6 +1,11 @@
 /** Prints the result of `status` for people. */
 import { formatCount, formatDuration, orDash } from "../../base/index.ts";
-import { describeProblem, type MemberStatus, type Status } from "../../diagnose/index.ts";
+import {
+  describeProblem,
+  tabulateTenants,
+  type MemberStatus,
+  type Status,
+} from "../../diagnose/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import type { Paint } from "../shared/output/output.ts";
@@ -25,15 +30,22 @@ export function formatStatus(status: Status, paint: Paint): string[] {
   const rows = members.map((member) => formatRow(member, paint));
   const steps = next.length === 0 ? ["nothing to do"] : next;
   return [
-    `${paint(STATE_TONES[state], state.toUpperCase())}  ${escapeLine(name)} ${reason}`,
+    `${paint(STATE_TONES[state], state.toUpperCase())}  ${escapeLine(`${name} ${reason}`)}`,
     "",
     ...formatTable(heading, rows),
     "",
+    ...formatTenants(status),
     ...formatVersions(members).map(escapeLine),
     ...details.map(escapeLine),
     ...unknown.map((gap) => paint("weak", `Unknown: ${escapeLine(gap)}`)),
     ...steps.map((step, at) => formatStep(escapeLine(step), at, paint)),
   ];
+}
+
+export function formatTenants({ tenants }: Pick<Status, "tenants">): string[] {
+  const [titles, ...rows] = tabulateTenants(tenants).map((row) => row.map(escapeLine));
+  const capitals = titles?.map((title) => title.toUpperCase());
+  return capitals === undefined ? [] : [...formatTable(capitals, rows), ""];
 }
 
 /** An alternative must not read as a further step, because each may give up data. */

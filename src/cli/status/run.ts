@@ -70,7 +70,8 @@ function formatWithTime(status: Status & { readonly time: string }, paint: Paint
 }
 
 /** Returns the part of a status that does not change with the load. */
-function fingerprintOf({ reason, members, alerts }: Status): string {
+function fingerprintOf({ reason, members, alerts, tenants }: Status): string {
   const rows = members.flatMap(({ name, role, problem }) => [name, role, problem]);
+  rows.push(...tenants.flatMap(({ name, state }) => [name, state]));
   return [reason, ...rows, ...alerts.flatMap(({ alert, server }) => [alert, server])].join();
 }

@@ -7,6 +7,7 @@ import { join, relative, resolve } from "node:path";
 import {
   LocalEnsemble,
   OperatorError,
+  findGrantProblems,
   findUnusableFiles,
   findUnusedFields,
   parseEnsemble,
@@ -94,7 +95,9 @@ export async function runUp(
 function readManifest(text: string, file: string): Ensemble {
   const ensemble = parseEnsemble(text, file);
   refuseUnusedFields(ensemble, file);
-  const problems = findUnusableFiles(ensemble).map((problem) => `${file}: ${problem}`);
+  const problems = [...findGrantProblems(ensemble.spec), ...findUnusableFiles(ensemble)].map(
+    (problem) => `${file}: ${problem}`,
+  );
   if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
   return ensemble;
 }

@@ -75,6 +75,8 @@ export interface OverviewView {
   readonly unknown: readonly string[];
   /** Null if no member serves. */
   readonly size: TreeSize | null;
+  /** A table that begins with its heading; empty without tenants. */
+  readonly tenants: readonly (readonly string[])[];
   readonly plots: Plots;
   /** The newest first. */
   readonly events: readonly EventView[];

@@ -4,7 +4,12 @@ import type { PlotMetric, MemberView, Plots, TreeSize, overviewCalls } from "../
 import type { Handlers } from "../handler.ts";
 import { handOver, offerHandOver } from "./hand-over.ts";
 import { StatusPoller, type StatusSnapshot } from "./status-poller.ts";
-import { describeProblem, reportOf, type MemberStatus } from "../../diagnose/index.ts";
+import {
+  describeProblem,
+  reportOf,
+  tabulateTenants,
+  type MemberStatus,
+} from "../../diagnose/index.ts";
 import { stepsFor } from "./member-samples.ts";
 import { titleOf } from "./inferred-events.ts";
 
@@ -21,6 +26,7 @@ export const overviewHandlers: Handlers<typeof overviewCalls> = {
       members: members.map(describeMember),
       unknown,
       size: describeSize(snapshot),
+      tenants: tabulateTenants(snapshot.status.tenants),
       plots: describePlots(snapshot),
       events: poller.events.newest(events),
       hasMoreEvents: poller.events.length > events,

@@ -14,6 +14,7 @@ import {
 import { listAlerts } from "./member-alerts.ts";
 import { failuresToStop } from "./quorum-margin.ts";
 import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
+import { joinTenants } from "./tenants.ts";
 
 /**
  * @param doctor - the command line that checks the ensemble's set-up.
@@ -46,6 +47,8 @@ export function evaluateStatus(
       : 0,
     dataRoom: reportOf(head)?.dataRoom ?? null,
     members,
+    tenants: joinTenants(head, own),
+    isRootClosed: reportOf(head)?.isRootClosed ?? false,
     alerts: [...listAlerts(observation, members), ...ofArchivers],
   };
   // A slow follower still acknowledges writes.

@@ -1,5 +1,5 @@
 /** The result of `status`, as `--json` prints it. Null stands for unknown. */
-import type { DataRoom, Mode, ServerReport } from "../../admin/index.ts";
+import type { DataRoom, Mode, ServerReport, TenantReport } from "../../admin/index.ts";
 import type { ActiveAlert } from "../../health/index.ts";
 import type { Problem } from "./problems.ts";
 
@@ -18,12 +18,30 @@ export interface Status {
   readonly mayFail: number;
   readonly dataRoom: DataRoom | null;
   readonly members: readonly MemberStatus[];
+  /** As the leader has them. */
+  readonly tenants: readonly TenantStatus[];
+  /** Whether the tenants' `closeRoot` is set. */
+  readonly isRootClosed: boolean;
   /** The conditions of alerts that hold, besides those that the fields above show. */
   readonly alerts: readonly MemberAlert[];
   /** What the servers do not report, and why. */
   readonly unknown: readonly string[];
   /** The steps to take, the most urgent first. */
   readonly next: readonly string[];
+}
+
+export interface Usage {
+  readonly used: number;
+  readonly limit: number | null;
+}
+
+/** Connections and watches are limited per server, so they are those of the server with the most. */
+export interface TenantStatus
+  extends
+    Pick<TenantReport, "name" | "path" | "acl" | "state">,
+    Readonly<Record<"znodes" | "bytes" | "connections" | "watches", Usage>> {
+  readonly delayedRequests: number;
+  readonly previousPasswordConnections: number;
 }
 
 export interface MemberAlert extends ActiveAlert {

@@ -14,7 +14,7 @@ import type { MemberPorts } from "./reach-members.ts";
 import { withConditions } from "./condition-severity.ts";
 
 export interface EnsembleStatus
-  extends Omit<ClusterState, "pods">, Pick<Status, "state" | "reason" | "alerts"> {
+  extends Omit<ClusterState, "pods">, Pick<Status, "state" | "reason" | "alerts" | "tenants"> {
   readonly time: string;
   /** The pod that leads. */
   readonly leader: string | null;
@@ -63,6 +63,7 @@ export async function readStatus(
     mayFail: live?.mayFail ?? null,
     members,
     alerts: live?.alerts ?? [],
+    tenants: live?.tenants ?? [],
     unknown: unavailable.reasons,
     next: chooseNextStep(cluster, members, {
       steps: live === null ? [] : adviseOnAlerts(live),

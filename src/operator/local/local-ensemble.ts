@@ -30,6 +30,7 @@ import { renewMemberPorts } from "./local-children.ts";
 import { LocalFolder, type LocalFolderOptions } from "./local-folder.ts";
 import type { MemberEvent, MemberReport } from "./local-member.ts";
 import { LocalProcesses } from "./local-processes.ts";
+import { LocalTenants } from "./local-tenants.ts";
 import { localServerLine } from "./member-files.ts";
 import type { ServerCommand } from "./member-process.ts";
 import { observeLocal, type LocalObservation, type LocalParts } from "./observe.ts";
@@ -75,6 +76,7 @@ export class LocalEnsemble {
   readonly #options: LocalEnsembleOptions;
   readonly #folder: LocalFolder;
   readonly #processes: LocalProcesses;
+  readonly #tenants: LocalTenants;
   readonly #members: MemberAccess;
   readonly #announcer: Announcer;
   /** The operator's password, new for each run, because the operator starts all members. */
@@ -97,6 +99,7 @@ export class LocalEnsemble {
     this.#options = options;
     this.#folder = folder;
     this.#ensemble = options.ensemble;
+    this.#tenants = new LocalTenants(options.folder, (text) => onEvent({ kind: "note", text }));
     this.#processes = new LocalProcesses({
       clock,
       describe: (sid) => {
@@ -223,6 +226,7 @@ export class LocalEnsemble {
   /** Makes one pass: observes, plans, and carries out one action. @returns how long to pause. */
   async #reconcileOnce(signal: AbortSignal): Promise<number> {
     const ensemble = this.#ensemble;
+    this.#tenants.write(ensemble.spec);
     const wanted = wantedOf(ensemble);
     let observation = await this.#observe(ensemble, false, signal);
     let step = planEnsemble(wanted, observation.observed);
@@ -309,7 +313,7 @@ export class LocalEnsemble {
       processes: this.#processes,
       members: this.#members,
       decisions: {
-        config: spec.config,
+        config: this.#tenants.configOf(spec),
         env: spec.podTemplate.env ?? [],
         operatorDigest: operatorDigest(this.#adminPassword),
       },

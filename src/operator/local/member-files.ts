@@ -5,6 +5,7 @@
  *     <ensemble dir>/ensemble.json       the recorded state (ensemble-state.ts)
  *     <ensemble dir>/lock                the process that manages the directory (folder-lock.ts)
  *     <ensemble dir>/web-console.log     the changes made in the web console
+ *     <ensemble dir>/tenants/            the tenants and their passwords (local-tenants.ts)
  *     <ensemble dir>/member-N/zoo.cfg    the settings, from the specification
  *     <ensemble dir>/member-N/members    the lines of all members
  *     <ensemble dir>/member-N/founders   who may form the ensemble, only while it forms

@@ -15,6 +15,7 @@ const USED_FIELDS: readonly string[] = [
   "spec.rebalanceClients",
   "spec.replicas",
   "spec.storage.retention.whenScaled",
+  "spec.tenancy",
 ];
 
 /** Returns the paths of all fields with a value that the local operator does not support. */

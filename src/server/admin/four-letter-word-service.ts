@@ -14,7 +14,7 @@ import { hideTenantLines } from "../tenants/index.ts";
 import { withCappedTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
-import { asksForDetails, formatDetails } from "./server-details.ts";
+import { asksForDetails, formatDetails, formatTenants } from "./server-details.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { TraceMask } from "./trace-mask.ts";
 
@@ -81,18 +81,19 @@ export class FourLetterWordService {
       this.#traceMask.value = rest.readBigInt64BE(0);
       return String(this.#traceMask.value);
     }
-    if (word === "srvr" && asksForDetails(rest)) return this.#askForDetails(caller);
+    if (word === "srvr" && asksForDetails(rest)) return this.#askForDetails(caller, rest);
     const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
     const hasMore = word === "cons" && asksForDetails(rest) && this.#facts.mode !== null;
     if (!hasMore || answer instanceof Promise) return answer;
     return withCappedTimeouts(answer, this.#facts.connectionsAt(caller));
   }
 
-  async #askForDetails(caller: ClientConnection): Promise<string> {
+  async #askForDetails(caller: ClientConnection, rest: Buffer): Promise<string> {
     await this.#facts.health?.measure();
     const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, caller);
     assert(typeof answer === "string", "The answer to srvr comes at once");
-    return answer + formatDetails(this.#facts, this.#readiness.causes(), caller);
+    const details = formatDetails(this.#facts, this.#readiness.causes(), caller);
+    return answer + details + formatTenants(this.#facts, rest, caller);
   }
 
   async #send(socket: ClientSocket, word: string, ask: () => WordAnswer): Promise<void> {

@@ -3,7 +3,7 @@
  * With them, the client port alone tells why a server is not ready. The answer to plain `srvr`
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
-import { describeStreak, isLoopback } from "../../base/index.ts";
+import { describeStreak, hashText, isLoopback } from "../../base/index.ts";
 import { describeIgnored } from "../../config/index.ts";
 import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
 import {
@@ -15,6 +15,7 @@ import {
   participantsOf,
 } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import { reportTenants } from "../tenants/index.ts";
 import type { ReadinessCause } from "./readiness.ts";
 import type { ServerFacts, ServerParts } from "./server-facts.ts";
 
@@ -68,6 +69,24 @@ export function formatDetails(
     ...members.map((line) => `Member: ${line}`),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+/** Only for `srvr more tenants`: clients send `srvr more`, and this visits every connection. */
+export function formatTenants(facts: ServerFacts, rest: Buffer, caller: ClientConnection): string {
+  const { config } = facts;
+  const { tenancy } = config.auth;
+  if (!tenancy || facts.mode === null || rest.toString("latin1", 5, 13) !== " tenants") return "";
+  // A hash of passwords would let anyone test guesses.
+  const grants = tenancy.tenants.map((one) =>
+    JSON.stringify({ ...one, password: !one.password, previousPassword: !one.previousPassword }),
+  );
+  const digest = hashText(`${tenancy.closeRoot}${grants.sort().join()}`);
+  const lines = reportTenants(config, facts.tree, facts.clients).map((tenant, at) => {
+    const maySee = config.live.fourLetterWords.has("conf") || mayRead(facts, "/", caller);
+    const hidden = !maySee && { name: `#${at + 1}`, path: "hidden", revision: null };
+    return `Tenant: ${JSON.stringify({ ...tenant, ...hidden })}\n`;
+  });
+  return `Tenancy: ${digest} ${tenancy.closeRoot ? "closed" : "open"}\n${lines.join("")}`;
 }
 
 function formatData({ replica: { peer, tree }, storage }: ServerParts): string[] {

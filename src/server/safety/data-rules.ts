@@ -10,9 +10,11 @@ export const DATA_RULES: readonly SafetyRule[] = [
   },
   {
     code: "open_root",
-    find: ({ openNodes }) =>
+    find: ({ openNodes, config: { auth } }) =>
       openNodes?.isRootOpen === true &&
-      "Anyone can administer the root znode, whose ACL protects the admin commands",
+      auth.tenancy?.closeRoot !== true &&
+      "Anyone can administer the root znode, " +
+        (auth.tenancy ? "because closeRoot is off" : "whose ACL protects the admin commands"),
     advice: "Set an ACL on / that names the administrators",
   },
   {

@@ -49,8 +49,8 @@ export function syncUserFile(file: string): void {
 /** The permissions and the owner of a file. */
 export interface FileAccess {
   readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
+  readonly uid?: number;
+  readonly gid?: number;
 }
 
 /**

@@ -34,8 +34,13 @@ export class Replica {
   /**
    * @param keepers client ports, in the order in which it tries them.
    * @param others a client port for each further ensemble, by the name that a table's path uses.
+   * @param access further elements of `<zookeeper>`, such as `<identity>`.
    */
-  async start(keepers: readonly number[], others: Record<string, number> = {}): Promise<void> {
+  async start(
+    keepers: readonly number[],
+    others: Record<string, number> = {},
+    access = "",
+  ): Promise<void> {
     const auxiliary = Object.entries(others).map(
       ([label, port]) => `<${label}>${address("node", port)}</${label}>`,
     );
@@ -55,7 +60,7 @@ export class Replica {
 <shutdown_wait_unfinished>1</shutdown_wait_unfinished>
 <background_schedule_pool_size>16</background_schedule_pool_size>
 <zookeeper>${keepers.map((port) => address("node", port)).join("")}
-<zookeeper_load_balancing>in_order</zookeeper_load_balancing></zookeeper>
+${access}<zookeeper_load_balancing>in_order</zookeeper_load_balancing></zookeeper>
 <auxiliary_zookeepers>${auxiliary.join("")}</auxiliary_zookeepers>
 <macros><shard>01</shard><replica>${name}</replica></macros>
 <distributed_ddl><path>/clickhouse/task_queue/ddl</path></distributed_ddl>

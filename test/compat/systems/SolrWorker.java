@@ -2,6 +2,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.*;
 import java.util.*;
+import java.util.concurrent.TimeUnit;
 import org.apache.solr.client.solrj.*;
 import org.apache.solr.client.solrj.impl.*;
 import org.apache.solr.client.solrj.request.CollectionAdminRequest;
@@ -30,6 +31,10 @@ public class SolrWorker {
         System.out.println("=" + nodes.get(0).getBaseUrl());
         continue;
       }
+      if (line.startsWith("password ")) {
+        System.setProperty("zkDigestPassword", line.split(" ")[1]);
+        for (JettySolrRunner node : nodes) restart(node);
+      }
       if (line.equals("create")) CollectionAdminRequest.createCollection("more", "books", 2, 1).process(client);
       client.add("books", new SolrInputDocument("id", "book-" + count++));
       client.commit("books");
@@ -43,10 +48,21 @@ public class SolrWorker {
     }
   }
 
+  static void restart(JettySolrRunner node) throws Exception {
+    node.stop();
+    node.start();
+    node.getCoreContainer().getZkController().getZkStateReader().waitForState("books", 180, TimeUnit.SECONDS,
+        (live, books) -> books.getReplicas().stream().allMatch(replica -> replica.isActive(live)));
+  }
+
   static JettySolrRunner start(String name) throws Exception {
     Path home = Files.createDirectory(Path.of(name)).toAbsolutePath();
+    StringBuilder access = new StringBuilder();
+    for (String key : List.of("zkACLProvider", "zkCredentialsProvider", "zkCredentialsInjector")) {
+      if (System.getProperty(key) != null) access.append("<str name='" + key + "'>${" + key + "}</str>");
+    }
     Files.writeString(home.resolve("solr.xml"), "<solr><solrcloud><str name='host'>127.0.0.1</str>"
-        + "<int name='hostPort'>${hostPort:8983}</int><str name='hostContext'>solr</str>"
+        + "<int name='hostPort'>${hostPort:8983}</int><str name='hostContext'>solr</str>" + access
         + "<str name='zkHost'>${zkHost}</str><int name='zkClientTimeout'>30000</int></solrcloud></solr>");
     JettySolrRunner node = new JettySolrRunner(home.toString(), new Properties(), JettyConfig.builder().build());
     node.start();

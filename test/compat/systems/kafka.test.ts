@@ -8,7 +8,7 @@ import { findFreePorts } from "../../support/processes/ports.ts";
 import { describeWithPeers } from "../support/real-peers.ts";
 import { putThrough } from "./faults.ts";
 import { SYSTEMS } from "./installs.ts";
-import { TEST_MS, setStage } from "./support.ts";
+import { TEST_MS, setStage, startKafka } from "./support.ts";
 
 const install = SYSTEMS.kafka;
 
@@ -19,19 +19,7 @@ await describeWithPeers("Kafka", [install], () => {
       const [jars, stage] = [await install(), await setStage("kafka")];
       const { ensemble, client, folder, writeProperties } = stage;
       const [port, controllerPort] = await findFreePorts(2);
-      const logging = `-Dlog4j.configuration=file:${writeProperties("log4j.properties", {
-        "log4j.rootLogger": "INFO, all",
-        "log4j.appender.all": "org.apache.log4j.ConsoleAppender",
-        "log4j.appender.all.target": "System.err",
-        "log4j.appender.all.layout": "org.apache.log4j.SimpleLayout",
-      })}`;
-      const start = (name: string, settings: Record<string, string | number | boolean>) => {
-        const file = writeProperties(`${name}.properties`, {
-          "log.dirs": join(folder, name),
-          ...settings,
-        });
-        return stage.startJava(name, jars, logging, "kafka.Kafka", file);
-      };
+      const start = startKafka.bind(null, stage);
       const zookeeper = { "zookeeper.connect": `${ensemble.connectString()}/kafka` };
       const own = {
         "broker.id": 1,

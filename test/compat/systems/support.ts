@@ -11,6 +11,7 @@ import { startStock } from "../../support/ensemble/presets.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runCommand } from "../../support/processes/run-command.ts";
 import { startServerProcess, type ServerProcess } from "../../support/processes/server-process.ts";
+import { SYSTEMS } from "./installs.ts";
 
 export const TEST_MS = 900_000;
 
@@ -28,8 +29,12 @@ export const asFlags = (values: object): string[] =>
 
 export type Stage = Awaited<ReturnType<typeof setStage>>;
 
-/** Starts three servers with the `spec.config` of a page, and the words that an Ensemble allows. */
-export async function setStage(page: string, changes: ZooCfg = {}) {
+/**
+ * Starts three servers with the `spec.config` of a page, and the words that an Ensemble allows.
+ *
+ * @param login `user:password` for the test's own client.
+ */
+export async function setStage(page: string, changes: ZooCfg = {}, login?: string) {
   const text = readFileSync(`docs/develop/systems/${page}.md`, "utf8");
   const { spec } = load(/```yaml\n(.*?)```/su.exec(text)![1]!) as { spec: { config?: ZooCfg } };
   const words = { "4lw.commands.whitelist": "conf, mntr, ruok, srvr, stat" };
@@ -42,6 +47,7 @@ export async function setStage(page: string, changes: ZooCfg = {}) {
   onTestFinished(() => ensemble.dispose());
   const { folder } = ensemble;
   const client = await ensemble.client();
+  if (login !== undefined) await client.addAuth("digest", login);
   const showOnFailure = (log: string): void => {
     let tail = "";
     onTestFinished(() => void (tail = readFileSync(log, "utf8").slice(-5000)));
@@ -127,6 +133,24 @@ export async function setStage(page: string, changes: ZooCfg = {}) {
         250,
       ),
   };
+}
+
+/** Starts a Kafka broker or controller. Its data outlives a restart under the same name. */
+export async function startKafka(
+  { folder, startJava, writeProperties }: Stage,
+  name: string,
+  settings: Record<string, string | number | boolean>,
+  flags: string[] = [],
+): Promise<ServerProcess> {
+  const logging = `-Dlog4j.configuration=file:${writeProperties("log4j.properties", {
+    "log4j.rootLogger": "INFO, all",
+    "log4j.appender.all": "org.apache.log4j.ConsoleAppender",
+    "log4j.appender.all.target": "System.err",
+    "log4j.appender.all.layout": "org.apache.log4j.SimpleLayout",
+  })}`;
+  const all = { "log.dirs": join(folder, name), ...settings };
+  const file = writeProperties(`${name}.properties`, all);
+  return startJava(name, await SYSTEMS.kafka(), logging, ...flags, "kafka.Kafka", file);
 }
 
 /** Calls a system's REST API. Returns undefined while that fails. */

@@ -9,6 +9,7 @@ import { HandOver } from "./hand-over.tsx";
 import { MemberTable } from "./member-table.tsx";
 import { PlotSection } from "./plot-section.tsx";
 import { SizeSection } from "./size-section.tsx";
+import { TenantSection } from "./tenant-section.tsx";
 
 const INITIAL_EVENTS = 10;
 const EVENTS_MORE = 50;
@@ -54,6 +55,7 @@ export function OverviewPage(): JSX.Element {
         </div>
         <MemberTable view={view} />
       </section>
+      <TenantSection tenants={view.tenants} />
       <div class="overview-past">
         <PlotSection plots={view.plots} members={view.members} />
         <EventSection view={view} onMore={() => setEvents(events + EVENTS_MORE)} />

@@ -28,7 +28,8 @@ function evaluateFile(file: FileFacts, { tree }: Facts): Outcome[] {
   return given(file, listeningAt(file), (addresses) => evaluateRoot(file, addresses, isRootOpen));
 }
 
-function evaluateServer(server: ServerFacts, { tree }: Facts): Outcome[] {
+function evaluateServer(server: ServerFacts, { tree, status }: Facts): Outcome[] {
+  if (status?.isRootClosed === true) return [];
   const isRootOpen = tree instanceof UnavailableFact ? tree : tree.isRootOpen;
   const listening = listeningAt(server);
   const addresses = [...server.reachedAt, ...(optional(listening) ?? [])];

@@ -12,6 +12,7 @@ import {
   type Problem,
 } from "../../status/problems.ts";
 import type { Status } from "../../status/status-result.ts";
+import { adviseOnTenants } from "../../status/tenants.ts";
 import { UNADDRESSED, UNCONFIRMED } from "../absent-servers.ts";
 import { error, gap, optional, warning, type Check, type Outcome } from "../check.ts";
 import type { FileFacts, ServerFacts } from "../facts.ts";
@@ -25,6 +26,7 @@ const IN_COMPARISON: ReadonlyMap<Problem, readonly [typeof error, string]> = new
   ["notInSync", [error, "Follows, but the leader has dropped it"]],
   ["behind", [warning, "Lags more than a second behind the leader"]],
   ["lacksSessionKey", [error, "Lacks a session key that other servers use"]],
+  ["otherTenants", [error, "Its tenants differ from the leader's"]],
 ]);
 
 export const service: Check = {
@@ -32,6 +34,9 @@ export const service: Check = {
   passMessage: "the configuration is valid, and all checked servers are serving",
   run: ({ status, file, servers }) => [
     ...(status === null ? [] : evaluateEnsemble(status)),
+    ...adviseOnTenants(status?.tenants ?? []).map((step) =>
+      error([], "The path of a tenant is taken", capitalise(step)),
+    ),
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap((server) => evaluateServer(server, status)),
   ],

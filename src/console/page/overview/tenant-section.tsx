@@ -1,0 +1,35 @@
+/** Each tenant's state, and its usage beside its limits. */
+import type { JSX } from "preact";
+import type { OverviewView } from "../../api/overview.ts";
+import { Plain } from "../kit/text.tsx";
+
+export function TenantSection({ tenants }: Pick<OverviewView, "tenants">): JSX.Element | null {
+  const [heading, ...rows] = tenants;
+  if (heading === undefined) return null;
+  return (
+    <section class="card stack overview-tenants" aria-label="Tenants" tabIndex={0}>
+      <h2>Tenants</h2>
+      <table>
+        <thead>
+          <tr>
+            {heading.map((title) => (
+              <th>{title}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr>
+              {row.map((text) => (
+                <td>
+                  <Plain text={text} />
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <p class="weak">Connections and watches are those of the member that has the most.</p>
+    </section>
+  );
+}

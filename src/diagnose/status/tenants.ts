@@ -1,0 +1,46 @@
+/** Joins what the servers report about tenants. No I/O. */
+import type { TenantReport } from "../../admin/index.ts";
+import { formatBytes, formatCount } from "../../base/index.ts";
+import { reportOf, type Probe } from "./gather-status.ts";
+import type { TenantStatus, Usage } from "./status-result.ts";
+
+export function joinTenants(head: Probe | undefined, probes: readonly Probe[]): TenantStatus[] {
+  const all = probes.flatMap((probe) => reportOf(probe)?.tenants ?? []);
+  const byName = Map.groupBy(all, ({ name }) => name);
+  return (reportOf(head)?.tenants ?? []).map(({ name, path, acl, state, usage, limits }) => {
+    const each = (field: keyof TenantReport["usage"]): number[] =>
+      (byName.get(name) ?? []).map((one) => one.usage[field]);
+    const sum = (values: number[]): number => values.reduce((left, right) => left + right, 0);
+    return {
+      ...{ name, path, acl, state },
+      znodes: { used: usage.znodes, limit: limits.znodes },
+      bytes: { used: usage.bytes, limit: limits.bytes },
+      connections: { used: Math.max(0, ...each("connections")), limit: limits.connections },
+      watches: { used: Math.max(0, ...each("watches")), limit: limits.watches },
+      delayedRequests: sum(each("delayed_requests")),
+      previousPasswordConnections: sum(each("previous_password_connections")),
+    };
+  });
+}
+
+/** Returns a step for each tenant that does not have its subtree. */
+export function adviseOnTenants(tenants: readonly TenantStatus[]): string[] {
+  return tenants
+    .filter(({ state }) => state === "PathTaken")
+    .map(({ name, path }) => `give tenant ${name} another path, or let it adopt ${path}`)
+    .map((step) => `${step}: see 'ensemble docs security/teams#adopt-an-existing-subtree'`);
+}
+
+const HEADING = ["Tenant", "Path", "State", "Znodes", "Size", "Connections", "Watches", "Delayed"];
+
+/** Returns a table for people, beginning with its heading; no rows without tenants. */
+export function tabulateTenants(tenants: readonly TenantStatus[]): string[][] {
+  const show = ({ used, limit }: Usage, format = formatCount): string =>
+    limit === null ? format(used) : `${format(used)} of ${format(limit)}`;
+  const rows = tenants.map(({ previousPasswordConnections: outdated, ...one }) => [
+    ...[one.name, one.path, one.acl === "Open" ? `${one.state} (open)` : one.state],
+    ...[show(one.znodes), show(one.bytes, formatBytes), show(one.connections), show(one.watches)],
+    ...[one.delayedRequests, outdated].map(formatCount),
+  ]);
+  return rows.length === 0 ? [] : [[...HEADING, "Old password"], ...rows];
+}

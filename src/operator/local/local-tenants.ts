@@ -1,0 +1,75 @@
+/**
+ * The tenants of a local ensemble. Every grant counts as claimed. Each tenant's password is in a
+ * file of its own, which the user may replace, or rename to `.previous` to start a rotation.
+ */
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { TENANTS_KEY, formatTenancy, type Tenant } from "../../config/index.ts";
+import { FileError, PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../system/files/index.ts";
+import { createFolder, pathExists, readTextIfExists } from "../../system/files/index.ts";
+import { readUserPassword, writeAtomically } from "../../system/files/index.ts";
+import type { EnsembleSpec } from "../api/spec-schema.ts";
+import type { Settings } from "../member-settings.ts";
+import { tenantOf } from "../tenant-grants.ts";
+
+const PRIVATE = { mode: PRIVATE_FILE_MODE };
+const newPassword = (): string => randomBytes(24).toString("hex");
+
+type Passwords = Pick<Tenant, "password" | "previousPassword">;
+
+export class LocalTenants {
+  readonly #folder: string;
+  readonly #file: string;
+  readonly #onNote: (text: string) => void;
+  readonly #known = new Map<string, Passwords>();
+  #notes: readonly string[] = [];
+
+  constructor(ensembleFolder: string, onNote: (text: string) => void) {
+    this.#folder = join(ensembleFolder, "tenants");
+    this.#file = join(this.#folder, "tenants.properties");
+    this.#onNote = onNote;
+  }
+
+  configOf({ config, tenancy }: EnsembleSpec): Settings {
+    return tenancy === undefined ? config : { ...config, [TENANTS_KEY]: this.#file };
+  }
+
+  /** Brings the file that the members follow up to date. @throws FileError */
+  write({ tenancy }: EnsembleSpec): void {
+    if (tenancy === undefined) return;
+    createFolder(this.#folder, PRIVATE_FOLDER_MODE);
+    const notes: string[] = [];
+    const tenants = (tenancy.tenants ?? []).map(tenantOf).map((tenant) => {
+      notes.push(`Tenant ${tenant.name} at ${tenant.path}: ${this.#readPasswords(tenant.name)}`);
+      return { ...tenant, ...this.#known.get(tenant.name) };
+    });
+    const text = formatTenancy({ closeRoot: tenancy.closeRoot === true, tenants });
+    if (readTextIfExists(this.#file) !== text) writeAtomically(this.#file, text, PRIVATE);
+    for (const note of notes) if (!this.#notes.includes(note)) this.#onNote(note);
+    this.#notes = notes;
+  }
+
+  /** Returns a note for the user. An unusable file must not affect the other tenants. */
+  #readPasswords(name: string): string {
+    const base = join(this.#folder, name);
+    const [file, previous] = [`${base}.password`, `${base}.previous`];
+    try {
+      if (!pathExists(file)) writeAtomically(file, `${newPassword()}\n`, PRIVATE);
+      const password = readPassword(file);
+      const old = pathExists(previous) && { previousPassword: readPassword(previous) };
+      this.#known.set(name, { password, ...old });
+      return `password in ${file}${old ? `; also accepted until you delete it: ${previous}` : ""}`;
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      // The members refuse the whole file if a tenant has no login.
+      if (!this.#known.has(name)) this.#known.set(name, { password: newPassword() });
+      return `${error.message}. Correct or delete the file`;
+    }
+  }
+}
+
+function readPassword(file: string): string {
+  const password = readUserPassword(file);
+  if (/^\S[^\r\n]{0,1023}$/u.test(password)) return password;
+  throw new FileError(`${file}: expected one line of 1 to 1,024 characters, not indented`);
+}
