@@ -50,7 +50,13 @@ export type {
 } from "./security/quorum-sasl-settings.ts";
 export { parseQuorumTls } from "./security/quorum-tls-settings.ts";
 export { TENANTS_KEY, findPathProblem, formatTenancy, parseLogin } from "./security/tenants.ts";
-export { parseTenancy, ruleOfTenant, type Tenancy, type Tenant } from "./security/tenants.ts";
+export {
+  parseTenancy,
+  ruleOfTenant,
+  withTenantRules,
+  type Tenancy,
+  type Tenant,
+} from "./security/tenants.ts";
 export type { KeySource, KeysUrl, TokenSettings } from "./security/token-settings.ts";
 export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./server-config.ts";
 export { isSecretSetting, showEntry } from "./shown-entries.ts";

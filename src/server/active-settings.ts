@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
-import { JAAS_KEY, TENANTS_KEY, quorumConfigOf } from "../config/index.ts";
+import { JAAS_KEY, TENANTS_KEY, quorumConfigOf, withTenantRules } from "../config/index.ts";
 import type { LiveSettings, ServerConfig } from "../config/index.ts";
 import { findConfigKey } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
@@ -148,10 +148,16 @@ export class ActiveSettings {
 
   #apply(name: string, field: keyof LiveSettings, next: ServerConfig): void {
     // All parts of the server share this object, and see the new value when they next read it.
-    Object.assign(this.#config.live, { [field]: next.live[field] });
+    const value = field === "identityLimits" ? this.#limitsOf(next) : next.live[field];
+    Object.assign(this.#config.live, { [field]: value });
     const text = next.settings.get(name);
     if (text === undefined) this.#settings.delete(name);
     else this.#settings.set(name, text);
+  }
+
+  /** The tenants in force keep their rules while a change of their file's path awaits a restart. */
+  #limitsOf({ live }: ServerConfig): LiveSettings["identityLimits"] {
+    return withTenantRules(live.identityLimits, this.#config.auth.tenancy);
   }
 
   /** Replaces the DIGEST-MD5 users of clients. Returns the applied keys. */

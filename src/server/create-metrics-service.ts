@@ -18,7 +18,7 @@ import type { EnsembleView } from "./reconfig/index.ts";
 import type { Replica } from "./replica/replica.ts";
 import type { RequestProcessor } from "./requests/request-processor.ts";
 import type { FileWatch } from "./safety/index.ts";
-import { reportTenants } from "./tenants/index.ts";
+import { hideTenantRows, reportTenants } from "./tenants/index.ts";
 import type { ServerTls } from "./tls/index.ts";
 
 /** The parts of a server from which its metrics are read. */
@@ -58,6 +58,7 @@ function readGauges(parts: ServerParts): ServerGauges {
   for (const connection of connections) outstandingRequests += connection.pendingCount;
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
+  const [{ tenancy }, { room }] = [config.auth, memory];
   const tenants = reportTenants(config, tree, processor);
   return {
     latencyMinMs: statistics.latency.minMs,
@@ -89,10 +90,10 @@ function readGauges(parts: ServerParts): ServerGauges {
       : null,
     leader: config.replicated ? readLeaderGauges(parts) : null,
     usageByRule: processor.accounts.usageByRule,
-    busyParents: tree.busyParents,
+    busyParents: hideTenantRows(tree.busyParents, tenancy),
     memory: {
       usedBytes: memory.usedBytes,
-      room: memory.room,
+      room: room && { ...room, largest: hideTenantRows(room.largest, tenancy) },
       refusedCount: memory.refusedCount,
     },
     quotas: readQuotaGauges(tree, tenants),

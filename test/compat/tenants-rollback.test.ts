@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/index.ts";
+import { Perms, connect } from "../../src/index.ts";
 import { SIXTH } from "../promises/support/recordings.ts";
 import { unpack } from "../promises/support/unpack.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
@@ -48,9 +48,13 @@ test.each(["0.5.0", "ZooKeeper"])(
     await group.start("ensemble", leader);
 
     // Older servers give a digest login no other identity.
-    writeFileSync(tenants, `${KAFKA}${HOUSE}house.acl=Open\nhouse.adopt=true\n`);
+    writeFileSync(tenants, `${KAFKA}${HOUSE}house.acl=Open\n`);
     for (const id of group.ids) process.kill(group.process(id).pid, "SIGHUP");
-    await until({}, read("/house")).toBe("");
+    const ofLogin = [{ perms: Perms.all, id: { scheme: "auth", id: "" } }];
+    await until(house, async (client) => {
+      for (const path of ["/house", "/house/a"]) await client.setAcl(path, ofLogin);
+      return (await client.getAcl("/house")).acl.some(({ id }) => id.scheme === "digest");
+    }).toBe(true);
     await group.stop();
     writeFileSync(jaas, `Server { ${PREFIX}.DigestLoginModule required user_kafka="one"; };`);
     for (const { zooCfgPath } of group.members) {
@@ -68,5 +72,6 @@ test.each(["0.5.0", "ZooKeeper"])(
     expect(await attempt(kafka, read("/kafka/a"))).toBe("topic");
     expect(await attempt(house, read("/house/a"))).toBe("table");
     expect(await attempt(house, read("/kafka/a"))).toBe("noAuth");
+    expect(await attempt(kafka, read("/house/a"))).toBe("noAuth");
   },
 );

@@ -93,7 +93,12 @@ test("reports hide a tenant's names, and only a superuser gets a snapshot", asyn
       /^(?!.*secret).*\/shop\/\*$/msu,
     );
   const login = (credentials: string) => ({ authorization: `digest ${credentials}` });
-  expect(String((await ask(session, login(SUPER))).body)).toContain("secret");
+  for (const name of ["dump", session])
+    expect(String((await ask(name, login(SUPER))).body)).toContain("secret");
+  expect(String((await ask("dump", login("shop:one"))).body)).toContain("/shop/*");
+  await (await open(digest("shop:one"))).exists("/shop/other", { watch: () => undefined });
+  const watchers = (await askAdminJson(adminPort, "/commands/wchp")).path_to_session_ids;
+  expect(watchers["/shop/*"]).toHaveLength(2);
   expect((await ask("snapshot", login("shop:one"))).statusCode).toBe(403);
   expect((await ask("snapshot", login(SUPER))).statusCode).toBe(200);
 });
@@ -162,7 +167,7 @@ test("a listed identity proves the tenant until it is removed", async () => {
     .toBe("noAuth");
 });
 
-test("a subtree is adopted only by consent, the root last, and can be reopened", async () => {
+test("a subtree is adopted only by consent, and the root last", async () => {
   const { open, edit, whenStates, root } = await start("");
   const legacy = await open(digest("shop:one"));
   await legacy.create("/shop", "top");
@@ -195,7 +200,61 @@ test("a subtree is adopted only by consent, the root last, and can be reopened",
 
   edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
   await whenStates("Ready");
-  expect(await aclsOf()).toEqual([[...openAcl, ...own], openAcl, openAcl]);
+  expect(await aclsOf()).toEqual([[...own, { ...own[0], perms: Perms.read }], own, own]);
+  await legacy.create("/shop/public");
+  edit(SHOP);
+  await whenStates("Ready");
+  await refused((await open()).getData("/shop/public"));
+});
+
+test("a revoked password loses its locks, but no session without them", async () => {
+  const { open, edit, whenStates, root } = await start(SHOP);
+  await whenStates("Ready");
+  const [holder, other] = [await open(digest("shop:one")), await open(digest("shop:one"))];
+  await holder.create("/shop/lock", "", { mode: "ephemeral" });
+  await other.create("/elsewhere", "", { mode: "ephemeral" });
+  edit("shop.path=/shop\nshop.password=new");
+  await expect.poll(() => root.exists("/shop/lock"), { timeout: DEADLINE_MS }).toBeNull();
+  await root.create("/after");
+  expect(await root.exists("/elsewhere")).not.toBeNull();
+});
+
+test("a JAAS user of the same name is the tenant only with its password, or if listed", async () => {
+  const jaas = join(temporaryFolder(), "jaas");
+  const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
+  writeFileSync(jaas, `Server { ${module} required user_shop="one"; };`);
+  const { open, edit, whenStates } = await start("", `java.security.auth.login.config=${jaas}`);
+  const early = await open(sasl("shop", "one"));
+  edit(SHOP);
+  await whenStates("Ready");
+  await expect.poll(() => early.exists("/shop").catch(() => null)).not.toBeNull();
+  edit("shop.path=/shop\nshop.password=new");
+  await refused((await open(sasl("shop", "one"))).getData("/shop"));
+  edit("shop.path=/shop\nshop.identity=sasl:shop");
+  await (await open(sasl("shop", "one"))).getData("/shop");
+});
+
+test.each(["connections=1", "watches=3"])("a late login is held to %s", async (limit) => {
+  const { open, whenStates, report } = await start(`${SHOP}shop.${limit}`);
+  await whenStates("Ready");
+  const [first, late] = [await open(digest("shop:one")), await open()];
+  await first.getData("/shop");
+  for (const name of "abc") await late.addWatch(`/shop/${name}`, () => undefined);
+  await late.addAuth("digest", "shop:one");
+  await expect(late.getData("/shop")).rejects.toMatchObject({ code: "quotaExceeded" });
+  await first.addAuth("digest", "shop:one");
+  await first.getData("/shop");
+  expect((await report())[0].usage.connections).toBe(1);
+});
+
+test("an ephemeral znode above a tenant's path is reported", async () => {
+  const { open, edit, whenStates } = await start("");
+  const other = await open();
+  await other.create("/teams", "", { mode: "ephemeral" });
+  edit(BANK);
+  await whenStates("PathTaken");
+  await other.close();
+  await whenStates("Ready");
 });
 
 test("a removed tenant's data stays closed, and is checked when it returns", async () => {

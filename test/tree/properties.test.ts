@@ -109,17 +109,38 @@ const requestsAndSteps = fc.array(fc.tuple(request, fc.constantFrom(0, 0, 0, 0, 
 });
 
 /** Returns a leader whose tree has the first nodes. */
-function populated(windowMax = 0): LeaderRig {
-  const rig = new LeaderRig({ windowMax });
-  for (const each of firstPaths) rig.run(OpCode.create, createBody(each));
+function populated(windowMax = 0, options = {}, caller = {}): LeaderRig {
+  const rig = new LeaderRig({ windowMax, ...options });
+  for (const each of firstPaths) rig.run(OpCode.create, createBody(each), caller);
   return rig;
 }
 
-function send(rig: LeaderRig, { type, body, sessionId: id }: Request): void {
-  rig.propose(type, body, { sessionId: id });
+function send(rig: LeaderRig, { type, body, sessionId: id }: Request, caller = {}): void {
+  rig.propose(type, body, { ...caller, sessionId: id });
 }
 
 describe("random requests", () => {
+  test.each(["Enforced", "Open"])("have the same outcomes for an %s tenant", (kind) => {
+    const tenant = { name: "a", path: "/a", acl: kind, adopt: false, znodes: 999, bytes: 1e6 };
+    const tenancy = { closeRoot: false, tenants: [tenant] };
+    const caller = { authInfo: [{ scheme: "super", id: "" }] };
+    const withoutAcls = (key: string, value: unknown) =>
+      key === "acl" ? undefined : typeof value === "bigint" ? String(value) : value;
+    fc.assert(
+      fc.property(requests, fc.nat(20), (all, windowMax) => {
+        const [plain, owned] = [{}, { tenancy: () => tenancy }].map((options) => {
+          const rig = populated(windowMax, options, caller);
+          for (const each of all) send(rig, each, caller);
+          rig.applyAll();
+          expect(rig.mismatches).toEqual([]);
+          return rig.log.map(({ txn }) => JSON.stringify(sortPaths(txn), withoutAcls));
+        });
+        expect(owned).toEqual(plain);
+      }),
+      { numRuns: scaled(100) },
+    );
+  });
+
   test("give the tree the predicted digest, however many requests are pending", () => {
     fc.assert(
       fc.property(requests, fc.nat(20), (all, windowMax) => {

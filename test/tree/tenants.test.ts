@@ -1,5 +1,5 @@
 /** The leader's rules for tenants: ACLs, protected znodes and quotas. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { ErrorCode, KeeperOpCode, OpCode, Perms, openAcl } from "../../src/wire/index.ts";
 import { LeaderRig, copyTree, createBody, createOp, deleteBody } from "./support/leader-rig.ts";
 import { multiBody, setAclBody, setDataBody } from "./support/leader-rig.ts";
@@ -18,6 +18,7 @@ function open(fields = {}, { closeRoot = false, windowMax = 0, hasRoot = true } 
   let tenancy = { closeRoot, tenants: [tenant] };
   const aclSchemes = new Set(["sasl", "digest"]);
   const rig = new LeaderRig({ tenancy: () => tenancy, aclSchemes, windowMax, clickHouse: true });
+  onTestFinished(() => expect(rig.mismatches).toEqual([]));
   if (hasRoot) rig.run(OpCode.create, createBody("/shop"), SUPER);
   return {
     rig,
@@ -50,6 +51,14 @@ test("an Open tenant's root keeps the record of its owner", () => {
   expect(create("/shop/a", {})).toBe(0);
   rig.run(OpCode.setACL, setAclBody("/shop", openAcl));
   expect([aclOf("/shop"), aclOf("/shop/a")]).toEqual([[...openAcl, ...own], openAcl]);
+});
+
+test("a large ACL cannot take the memory that a quota withholds", () => {
+  const { rig, create } = open({ acl: "Open", bytes: 1000 });
+  const acl = [{ perms: Perms.all, id: { scheme: "digest", id: `${"x".repeat(2000)}:y` } }];
+  expect([create("/shop/a", {}), create("/other", {}, { acl })]).toEqual([0, 0]);
+  expect(create("/shop/b", {}, { acl })).toBe(ErrorCode.invalidAcl);
+  expect(rig.code(OpCode.setACL, setAclBody("/shop/a", acl))).toBe(ErrorCode.invalidAcl);
 });
 
 test("only a superuser creates or deletes a tenant's root", () => {
@@ -88,7 +97,7 @@ test.each([false, true])("closeRoot: %s", (closeRoot) => {
 });
 
 test("somebody else's subtree is left alone without consent", () => {
-  const { rig, create, aclOf, grant } = open({ znodes: 2 }, { hasRoot: false });
+  const { create, aclOf, grant } = open({ znodes: 2 }, { hasRoot: false });
   grant(null);
   create("/shop", {});
   grant({});
@@ -97,7 +106,6 @@ test("somebody else's subtree is left alone without consent", () => {
   grant({ adopt: true, znodes: 4 });
   expect([create("/shop/c"), create("/shop/d")]).toEqual([0, quotaExceeded]);
   expect(aclOf("/shop/c")).toEqual(own);
-  expect(rig.mismatches).toEqual([]);
 });
 
 test("the quota counts names, and writes that are not applied yet", () => {

@@ -154,7 +154,7 @@ export function ruleOfTenant(name: string): string {
   return `tenant:${name}`;
 }
 
-/** Puts a rule for each tenant before all others. */
+/** Puts a rule for each tenant before all others, in the place of those of earlier tenants. */
 export function withTenantRules(limits: IdentityLimits, tenancy?: Tenancy): IdentityLimits {
   const rules = (tenancy?.tenants ?? []).map((tenant) => ({
     ...{ name: ruleOfTenant(tenant.name), scheme: "sasl", id: tenant.name, isPrefix: false },
@@ -162,5 +162,6 @@ export function withTenantRules(limits: IdentityLimits, tenancy?: Tenancy): Iden
       LIMIT_NAMES.map((limit) => [limit, tenant[limit] ?? limits.defaults[limit]]),
     ) as Limits,
   }));
-  return { ...limits, rules: [...rules, ...limits.rules] };
+  const others = limits.rules.filter(({ name }) => !name.startsWith(ruleOfTenant("")));
+  return { ...limits, rules: [...rules, ...others] };
 }

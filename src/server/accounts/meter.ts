@@ -83,14 +83,22 @@ export class Meter implements WatchAllowance, Waiter {
   countConnection(mayRefuse: boolean): boolean {
     if (this.#isCounted) return true;
     const account = assertDefined(this.#account, "a request has an account");
-    if (mayRefuse && !account.hasRoomFor("connections")) {
+    const { watches } = account.holder.limits;
+    const bringsTooMany = this.#watches > 0 && watches > 0 && account.usage.watches > watches;
+    if (mayRefuse && (bringsTooMany || !account.hasRoomFor("connections"))) {
       account.add("refusedSessions", 1);
-      this.#accounts.warn(account, "connections");
+      this.#accounts.warn(account, bringsTooMany ? "watches" : "connections");
       return false;
     }
     this.#isCounted = true;
     account.add("connections", 1);
     return true;
+  }
+
+  /** Has the connection counted again, with its watches, for the account of a late login. */
+  recount(): void {
+    if (this.#isCounted) this.#account?.add("connections", -1);
+    this.#isCounted = false;
   }
 
   /** Exempts as many watches from the limit as the client restores, even after they fire. */

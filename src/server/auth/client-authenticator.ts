@@ -7,7 +7,7 @@
 import { randomBytes } from "node:crypto";
 import { DigestMd5Acceptor, type SaslAcceptor } from "../../auth/index.ts";
 import type { Logger } from "../../base/index.ts";
-import type { AuthSettings } from "../../config/index.ts";
+import type { AuthSettings, Tenant } from "../../config/index.ts";
 import { idBytes } from "../../tree/index.ts";
 import { ErrorCode, OpCode, readAuthPacket, readSaslToken } from "../../wire/index.ts";
 import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
@@ -137,7 +137,7 @@ export class Identity {
   readonly #remoteAddress: string;
   /** The identities that no reload takes away. */
   #ownIds: readonly Id[];
-  /** The tenant's password of a SASL login, which gives no digest identity. */
+  /** The password of a SASL login may be a tenant's, but gives no digest identity. */
   #saslProof: Id | undefined;
   #tenants: readonly TenantLogin[] = NO_TENANTS;
   #ids: readonly Id[] = [];
@@ -163,16 +163,22 @@ export class Identity {
     return this.#tenants;
   }
 
-  /** Applies the present tenants. Returns false if the client has lost one. */
-  renew(): boolean {
+  /** Applies the present tenants. Returns those that the client has lost. */
+  renew(): Tenant[] {
     const { settings, tenants } = this.#authenticator;
     const before = this.#tenants;
-    if (settings.tenancy) this.#tenants = tenants.find(this.#ownIds.concat(this.#saslProof ?? []));
+    let ids = this.#ownIds;
+    if (settings.tenancy) {
+      this.#tenants = tenants.find(ids.concat(this.#saslProof ?? []));
+      ids = ids.filter((id) => !tenants.isReserved(id));
+    }
     const granted = this.#tenants.map(({ tenant }) => ({ scheme: "sasl", id: tenant.name }));
-    this.#ids = withNew(this.#ownIds, granted);
+    this.#ids = withNew(ids, granted);
     this.#bytes = bytesOf(this.#ids);
     this.#isAdmitted = this.#authenticator.admits(this.#ids);
-    return before.every(({ tenant }) => granted.some(({ id }) => id === tenant.name));
+    return before
+      .map(({ tenant }) => tenant)
+      .filter(({ name }) => !granted.some(({ id }) => id === name));
   }
 
   /** Never changed in place, so that pending requests keep the identities that they came with. */
@@ -254,7 +260,7 @@ export class Identity {
       const { settings, tenants } = this.#authenticator;
       const { password = "" } = this.#sasl;
       const isTenant = tenants.passwordsOf(step.user).includes(password);
-      if (isTenant)
+      if (password !== "" && settings.tenancy)
         this.#saslProof = digestId(`${step.user}:${password}`, settings.digestAlgorithm);
       if (!this.#add(isTenant ? [] : saslIds(step.user, settings))) {
         return { ...tooMany("sasl"), token: null };

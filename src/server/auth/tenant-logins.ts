@@ -23,6 +23,13 @@ export class TenantLogins {
     return [tenant?.password ?? [], tenant?.previousPassword ?? []].flat();
   }
 
+  /** A JAAS user or Kerberos principal of a tenant's name is that tenant only if it is listed. */
+  isReserved({ scheme, id }: Id): boolean {
+    return (
+      scheme === "sasl" && this.#settings.tenancy?.tenants.some(({ name }) => name === id) === true
+    );
+  }
+
   find(proofs: readonly Id[]): TenantLogin[] {
     if (this.#tenancy !== this.#settings.tenancy) this.#index();
     const all = proofs.flatMap(({ scheme, id }) => this.#byId.get(`${scheme}:${id}`) ?? []);

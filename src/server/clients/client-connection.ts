@@ -396,9 +396,11 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const sizeErr = this.#clickHouse?.check(type, end - offset) ?? ErrorCode.ok;
     let isQueued = false;
     if (sizeErr === ErrorCode.ok && (type === OpCode.auth || type === OpCode.sasl)) {
-      this.frames.after(this.identity.answer(type, reader), (reply) =>
-        this.#answerLogin(xid, reply),
-      );
+      const { length } = this.identity.tenants;
+      this.frames.after(this.identity.answer(type, reader), (reply) => {
+        if (this.identity.tenants.length > length) this.meter.recount();
+        this.#answerLogin(xid, reply);
+      });
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
@@ -406,7 +408,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       const lacksToken = this.identity.refusalError !== ErrorCode.sessionClosedRequireSaslAuth;
       if (!isProbe(type, reader)) this.#noteRejection(lacksToken ? "jwt" : "auth");
     } else if (!this.meter.countConnection(this.#isNewSession && !this.isMovedAway)) {
-      // The session owns nothing yet. If it stayed, the client would resume it and be let in.
+      // The session is new. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
       this.end();

@@ -8,7 +8,7 @@ import type { Clock, Logger } from "../../base/index.ts";
 import type { ServerConfig, Tenancy } from "../../config/index.ts";
 import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
 import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
-import { OpCode, Perms, makeZxid } from "../../wire/index.ts";
+import { OpCode, Perms, isInSubtree, makeZxid } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts } from "../accounts/index.ts";
@@ -448,13 +448,23 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#dropClients();
   }
 
-  /** Closes the connections whose login no longer proves their tenant, with all that they read. */
+  /**
+   * Closes the connections whose login no longer proves their tenant, with all that they read. A
+   * session with locks there ends, because its client could neither use nor release them.
+   */
   #revokeTenants(): void {
     const { tenancy } = this.#options.config.auth;
     if (tenancy === this.#tenancy) return;
     this.#tenancy = tenancy;
-    for (const connection of this.#connections)
-      if (!connection.identity.renew()) connection.destroy();
+    for (const connection of this.#connections) {
+      const [lost, { sessionId }] = [connection.identity.renew(), connection];
+      if (lost.length === 0) continue;
+      const isLost = (path: string): boolean =>
+        lost.some((tenant) => tenant.acl === "Enforced" && isInSubtree(path, tenant.path));
+      if (this.replica.isServing && this.replica.tree.ephemeralsOf(sessionId).some(isLost))
+        this.sessions.end(sessionId);
+      connection.destroy();
+    }
   }
 
   /** Whether this server accepts clients in its current role. */
@@ -491,6 +501,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const options = { skipAcl, namespaces, clickHouse, requestBytesMax, hasWrites: false };
     warnOfLargeNodes(this.replica.tree, requestBytesMax, this.#options.logger);
     const { live, auth } = this.#options.config;
+    // The first count walks the subtree, which would otherwise stall clients.
+    for (const { path } of auth.tenancy?.tenants ?? []) this.replica.tree.quotas.sizeOf(path);
     const inheritingPaths = () => [
       ...live.inheritingPaths,
       ...(auth.tenancy?.tenants ?? []).flatMap(({ acl, path }) => (acl === "Open" ? [] : path)),

@@ -21,9 +21,26 @@ export function hideTenantPaths<Report>(report: Report, tenancy: Tenancy | undef
     if (typeof value === "string") return hidePath(value);
     if (Array.isArray(value)) return value.map(hide);
     if (!isRecord(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
-    return Object.fromEntries(Object.entries(value).map(([k, one]) => [hidePath(k), hide(one)]));
+    const hidden = new Map<string, unknown>();
+    for (const [key, one] of Object.entries(value)) {
+      const [name, shown] = [hidePath(key), hide(one)];
+      const earlier = hidden.get(name);
+      if (Array.isArray(earlier) && Array.isArray(shown))
+        for (const item of shown) earlier.push(item);
+      else hidden.set(name, shown);
+    }
+    return Object.fromEntries(hidden);
   };
   return hide(report) as Report;
+}
+
+/** Hides the paths that label a metric. Of rows that become equal, the first stays. */
+export function hideTenantRows<Row extends { readonly path: string }>(
+  rows: readonly Row[],
+  tenancy: Tenancy | undefined,
+): readonly Row[] {
+  const hidden = hideTenantPaths(rows, tenancy);
+  return hidden.filter(({ path }, at) => hidden.findIndex((row) => row.path === path) === at);
 }
 
 /** Hides paths in the answer to a four-letter word, where each has a line of its own. */

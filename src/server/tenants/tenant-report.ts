@@ -1,7 +1,8 @@
 /** Each tenant's state, and its usage beside its limits. Connections are those of this server. */
 import type { TenantReport } from "../../admin/index.ts";
 import { ruleOfTenant, type ServerConfig } from "../../config/index.ts";
-import { stateOfTenant, type DataTree } from "../../tree/index.ts";
+import { NodeKind, stateOfTenant, type DataTree } from "../../tree/index.ts";
+import { parentPath } from "../../wire/index.ts";
 import type { Accounts } from "../accounts/index.ts";
 import type { Identity } from "../auth/index.ts";
 
@@ -27,7 +28,7 @@ export function reportTenants(
     const { count, bytes } = tree.quotas.sizeOf(path);
     return {
       ...{ name, path, acl, revision: tenant.revision ?? null },
-      state: stateOfTenant(tenant, root && tree.aclOf(root)),
+      state: isBlocked(tree, path) ? "PathTaken" : stateOfTenant(tenant, root && tree.aclOf(root)),
       usage: {
         ...{ znodes: count, bytes },
         ...{ connections: usage?.connections ?? 0, watches: usage?.watches ?? 0 },
@@ -42,4 +43,11 @@ export function reportTenants(
       },
     };
   });
+}
+
+/** Whether an ephemeral znode is where a parent of `path` has to be. */
+function isBlocked(tree: DataTree, path: string): boolean {
+  const parent = parentPath(path);
+  if (parent.length <= 1) return false;
+  return tree.getNode(parent)?.kind === NodeKind.ephemeral || isBlocked(tree, parent);
 }

@@ -2,7 +2,7 @@
  * The ACLs of a tenant's znodes. They are stored like any other, so every kind of read obeys them,
  * and restored data stays closed. The tenant's entry in the ACL of its root records its ownership.
  */
-import { isSameAcl, openAcl, type Acl } from "../../wire/index.ts";
+import { Perms, isSameAcl, type Acl } from "../../wire/index.ts";
 
 /** A tenant, as far as the tree is concerned. */
 export interface TenantTree {
@@ -47,13 +47,15 @@ export function isPathTaken(tenant: TenantTree, rootAcl: readonly Acl[] | undefi
 /** Returns the ACL to store in the place of `asked`. */
 export function grantedAcl(tenant: TenantTree, asked: readonly Acl[], isRoot: boolean) {
   if (tenant.acl === "Enforced") return aclOfTenant(tenant);
-  return !isRoot || hasEntryOf(tenant, asked) ? asked : [...asked, ...aclOfTenant(tenant)];
+  if (!isRoot) return asked;
+  const acl = hasEntryOf(tenant, asked) ? asked : [...asked, ...aclOfTenant(tenant)];
+  // The tenant's entry alone would record that everything below is closed.
+  return acl.length > 1 ? acl : [...acl, { ...acl[0]!, perms: Perms.read }];
 }
 
 /** Returns the ACL that an existing znode must get; null if it may keep its own. */
 export function correctedAcl(tenant: TenantTree, stored: readonly Acl[], isRoot: boolean) {
-  const reopens = tenant.acl === "Open" && tenant.adopt && isSameAcl(stored, aclOfTenant(tenant));
-  const wanted = grantedAcl(tenant, reopens ? openAcl : stored, isRoot);
+  const wanted = grantedAcl(tenant, stored, isRoot);
   return wanted === stored || isSameAcl(wanted, stored) ? null : wanted;
 }
 

@@ -7,7 +7,6 @@ import { ErrorCode, OpCode, Perms, dataLengthOf, openAcl } from "../../wire/inde
 import { isInSubtree, parentPath } from "../../wire/index.ts";
 import type { Acl, CreateOp, EncodedData, Operation } from "../../wire/index.ts";
 import { defaultAclSchemes, fixAcl, isAllowed } from "../access/acl.ts";
-import { grantedAcl } from "../access/tenant-acls.ts";
 import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
 import { nextCounter } from "../nodes/child-counter.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
@@ -78,6 +77,7 @@ export class NodeWrites {
       return isChroot && this.changes.get(path) ? ErrorCode.nodeExists : ErrorCode.noAuth;
     }
     const acl = this.#granted(asked === openAcl && this.#inherits(parent) ? parent.acl : asked);
+    if (acl === null) return ErrorCode.invalidAcl;
     if (!isValidKey(path)) return ErrorCode.badArguments;
     if (this.changes.get(path) !== undefined) return ErrorCode.nodeExists;
     if (parent.hasOwner && this.#tree.kindOf(parent.ephemeralOwner) === NodeKind.ephemeral) {
@@ -169,8 +169,8 @@ export class NodeWrites {
     const path = this.pathOf(op);
     if (!isValidKey(path)) return ErrorCode.badArguments;
     const asked = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
-    if (asked === null) return ErrorCode.invalidAcl;
-    const acl = this.#granted(asked);
+    const acl = asked && this.#granted(asked);
+    if (acl === null) return ErrorCode.invalidAcl;
     const node = this.#checked(Perms.admin, request);
     if (typeof node === "number") return node;
     if (!isVersion(op.version, node.aversion)) return ErrorCode.badVersion;
@@ -197,9 +197,8 @@ export class NodeWrites {
     return this.#skipAcl || node.acl === openAcl || isAllowed(node.acl, perms, authInfo);
   }
 
-  #granted(asked: readonly Acl[]): readonly Acl[] {
-    const tenant = this.#tenants?.ownerOf(this.path);
-    return tenant ? grantedAcl(tenant, asked, tenant.path === this.path.text) : asked;
+  #granted(asked: readonly Acl[]): readonly Acl[] | null {
+    return this.#tenants === undefined ? asked : this.#tenants.grant(this.path, asked);
   }
 
   /** Whether the new node at `path` takes its parent's ACL in the place of the open one. */

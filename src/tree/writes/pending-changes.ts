@@ -59,6 +59,14 @@ export class PendingChanges {
     return this.#future(path.length === 0 ? this.#root : path, this.#unchangedNode);
   }
 
+  /** Returns the ACL of the node at `path` in the future tree. The result of `get` stays valid. */
+  aclAt(path: PathKey): readonly Acl[] | undefined {
+    const pending = this.#records.find(this.#table.hashOf(path), path);
+    if (pending !== undefined) return pending.exists ? pending.acl : undefined;
+    const node = this.#table.find(path);
+    return node && this.#tree.aclOf(node);
+  }
+
   /** Like `get`, for the parent of `path`. It is valid until the next `parentOf`. */
   parentOf(path: PathKey): PendingNode | undefined {
     return this.#future(this.#parentPath.setParentOf(path), this.#unchangedParent);

@@ -1,11 +1,20 @@
 /** The leader's rules for tenants: whose znode it is, and what only a superuser may change. */
-import { Perms, isInSubtree, parentPath, type Id } from "../../wire/index.ts";
+import { Perms, isInSubtree, parentPath, type Acl, type Id } from "../../wire/index.ts";
 import { isSuper } from "../access/acl.ts";
-import { isPathTaken, type TenantTree, type TreeTenancy } from "../access/tenant-acls.ts";
+import {
+  grantedAcl,
+  isPathTaken,
+  type TenantTree,
+  type TreeTenancy,
+} from "../access/tenant-acls.ts";
 import { CONFIG_PATH } from "../data-tree.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { SubtreeIndex } from "../subtree-index.ts";
 import type { PendingChanges } from "./pending-changes.ts";
+import { idBytes } from "./txn-size.ts";
+
+/** ACLs are shared between znodes, and do not count for a quota. So their size has a limit. */
+const ACL_BYTES_MAX = 1024;
 
 export class TenantRules {
   readonly #changes: PendingChanges;
@@ -29,8 +38,18 @@ export class TenantRules {
     }
     const [tenant] = this.#index.above(path.text);
     if (tenant === undefined) return undefined;
-    const root = this.#changes.get(this.#root.setText(tenant.path));
-    return isPathTaken(tenant, root?.acl) ? undefined : tenant;
+    const rootAcl = this.#changes.aclAt(this.#root.setText(tenant.path));
+    return isPathTaken(tenant, rootAcl) ? undefined : tenant;
+  }
+
+  /** Returns the ACL to store at `path` in the place of `asked`; null if it is too large. */
+  grant(path: PathKey, asked: readonly Acl[]): readonly Acl[] | null {
+    const tenant = this.ownerOf(path);
+    if (tenant === undefined) return asked;
+    const acl = grantedAcl(tenant, asked, tenant.path === path.text);
+    if (tenant.bytes === undefined || tenant.path === path.text) return acl;
+    const bytes = acl.reduce((sum, { id }) => sum + idBytes(id), 0);
+    return bytes > ACL_BYTES_MAX ? null : acl;
   }
 
   /** Whether a change of the znode at `path` is refused, whatever the ACLs say. */

@@ -127,7 +127,17 @@ export class AdminCommands {
     const facts = this.#facts;
     const unavailable = this.#checkServing(command);
     if (unavailable !== undefined) return unavailable;
-    if (!isGuarded(command, request)) return { authInfo: [] };
+    if (!isGuarded(command, request)) {
+      // A superuser's reports show the paths of tenants. A wrong login is ignored, as without them.
+      const logsIn =
+        facts.config.auth.tenancy && facts.parts && request.authorization !== undefined;
+      const verdict = logsIn ? await evaluateCaller(facts, request) : undefined;
+      return (
+        this.#checkServing(command) ?? {
+          authInfo: verdict?.refusal ? [] : (verdict?.authInfo ?? []),
+        }
+      );
+    }
     const verdict = await evaluateCaller(facts, request);
     const { authInfo, refusal } = verdict;
     if (refusal !== undefined) {
