@@ -140,3 +140,18 @@ test("a full tenant can shrink, and a failed multi takes no room", () => {
   expect([set(82), set(40)]).toEqual([quotaExceeded, 0]);
   expect(rig.tree.quotas.sizeOf("/shop")).toEqual({ count: 2, bytes: 52 });
 });
+
+test("a write checks and changes its own znode, not the tenant's root", () => {
+  const { rig, create } = open();
+  for (const path of ["/shop/a", "/shop/b"]) create(path);
+  const set = (version: number) =>
+    rig.code(OpCode.setData, setDataBody("/shop/a", "x", version), SHOP);
+  expect([set(0), set(0), set(1)]).toEqual([0, ErrorCode.badVersion, 0]);
+  expect(rig.code(OpCode.setACL, setAclBody("/shop/a", own), SHOP)).toBe(0);
+  // ClickHouse does this for each new table.
+  const remove = { type: OpCode.delete, request: { path: "/shop/b", version: 0 } };
+  const ops = [remove, createOp("/shop/b"), createOp("/shop/b/c")];
+  rig.run(OpCode.multi, multiBody(ops), SHOP);
+  expect(rig.tree.getNode("/shop/b/c")).toBeDefined();
+  expect(rig.mismatches).toEqual([]);
+});
