@@ -29,7 +29,7 @@ export { findUnusableFiles } from "./local/local-files.ts";
 export type { MemberReport } from "./local/local-member.ts";
 export type { ServerCommand } from "./local/member-process.ts";
 export { findUnusedFields } from "./local/unused-fields.ts";
-export { findGrantProblems } from "./tenant-grants.ts";
+export { findTenancyProblems } from "./local/local-tenants.ts";
 export { NetworkMemberAccess } from "./members/network-member-access.ts";
 export { operatorCredentials, operatorDigest } from "./members/operator-digest.ts";
 export { OperatorError } from "./operator-error.ts";

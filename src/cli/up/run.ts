@@ -7,7 +7,7 @@ import { join, relative, resolve } from "node:path";
 import {
   LocalEnsemble,
   OperatorError,
-  findGrantProblems,
+  findTenancyProblems,
   findUnusableFiles,
   findUnusedFields,
   parseEnsemble,
@@ -95,7 +95,7 @@ export async function runUp(
 function readManifest(text: string, file: string): Ensemble {
   const ensemble = parseEnsemble(text, file);
   refuseUnusedFields(ensemble, file);
-  const problems = [...findGrantProblems(ensemble.spec), ...findUnusableFiles(ensemble)].map(
+  const problems = [...findTenancyProblems(ensemble), ...findUnusableFiles(ensemble)].map(
     (problem) => `${file}: ${problem}`,
   );
   if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);

@@ -8,14 +8,21 @@ import { TENANTS_KEY, formatTenancy, type Tenant } from "../../config/index.ts";
 import { FileError, PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../system/files/index.ts";
 import { createFolder, pathExists, readTextIfExists } from "../../system/files/index.ts";
 import { readUserPassword, writeAtomically } from "../../system/files/index.ts";
+import type { Ensemble } from "../api/index.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
 import type { Settings } from "../member-settings.ts";
+import { findUnsupported } from "../reconcile/unsupported.ts";
 import { tenantOf } from "../tenant-grants.ts";
 
 const PRIVATE = { mode: PRIVATE_FILE_MODE };
 const newPassword = (): string => randomBytes(24).toString("hex");
 
 type Passwords = Pick<Tenant, "password" | "previousPassword">;
+
+/** Returns a sentence for each grant that members would refuse, and each setting that conflicts. */
+export function findTenancyProblems(ensemble: Ensemble): string[] {
+  return findUnsupported(ensemble, null).filter((text) => /spec\.tenancy|a tenant/u.test(text));
+}
 
 export class LocalTenants {
   readonly #folder: string;

@@ -46,7 +46,7 @@ export function syncUserFile(file: string): void {
   }
 }
 
-/** The permissions and the owner of a file. */
+/** The permissions of a file, and its owner unless that is the process. */
 export interface FileAccess {
   readonly mode: number;
   readonly uid?: number;
@@ -84,7 +84,7 @@ export function writeAtomically(
   }
 }
 
-function setAccess(descriptor: number, { mode, uid, gid }: FileAccess): void {
+function setAccess(descriptor: number, { mode, uid = -1, gid = -1 }: FileAccess): void {
   try {
     fchownSync(descriptor, uid, gid);
   } catch (error) {
