@@ -22,7 +22,7 @@ import {
 import { ownProbes } from "./evaluate-member.ts";
 import { adviseOnSessionKeys } from "./session-keys.ts";
 import type { MemberStatus, Status } from "./status-result.ts";
-import { adviseOnTenants } from "./tenants.ts";
+import { adviseOnTenants, type TenancyStatus } from "./tenants.ts";
 
 /** These follow from a lack of quorum, which has its cause in the other members. */
 const effects: ReadonlySet<Problem> = new Set(["lookingForLeader", "readOnly", "incompleteDisk"]);
@@ -31,7 +31,7 @@ const READ_LIST =
   "to check the failure tolerance, pass credentials, or add 'conf' to 4lw.commands.whitelist";
 const NAME_ALL = "to check the other servers, list all: -s host1:2181,host2:2181,host3:2181";
 
-type Known = Pick<Status, "state" | "members" | "alerts" | "dataRoom" | "tenants">;
+type Known = Pick<Status, "state" | "members" | "alerts" | "dataRoom"> & TenancyStatus;
 
 /** Returns a step for each cause and each alert, the most urgent first. */
 export function adviseOn(known: Known, observation: Observation, doctor: string): string[] {
@@ -85,7 +85,8 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
 }
 
 /** Returns the steps for alerts, ignored settings, tenants and data capacity, faults first. */
-export function adviseOnAlerts({ members, alerts, dataRoom, tenants }: Known): string[] {
+export function adviseOnAlerts(known: Known): string[] {
+  const { members, alerts, dataRoom } = known;
   const groups = Map.groupBy(
     alerts,
     ({ alert, message, server }) => `${alert} ${server === null} ${message}`,
@@ -99,7 +100,7 @@ export function adviseOnAlerts({ members, alerts, dataRoom, tenants }: Known): s
     const named = members.filter(({ ignoredSettings }) => ignoredSettings.includes(text));
     steps.push(`correct the configuration of ${namesOf(named)}: ${text}`);
   }
-  steps.push(...adviseOnTenants(tenants));
+  steps.push(...adviseOnTenants(known));
   const room = adviseOnCapacity(dataRoom);
   return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
 }

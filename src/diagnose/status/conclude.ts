@@ -12,7 +12,6 @@ export interface Findings extends Pick<Status, "voters" | "inSync" | "mayFail" |
   readonly observation: Observation;
   readonly members: readonly MemberStatus[];
   readonly alerts: readonly MemberAlert[];
-  readonly tenants: Status["tenants"];
 }
 
 type Conclusion = readonly [state: Status["state"], reason: string];
@@ -144,8 +143,6 @@ function concludeByAlerts(findings: Findings): Conclusion {
   if (dataRoom?.state === "full") {
     return ["degraded", "is serving, but rejects writes that add data: its memory is full"];
   }
-  const taken = findings.tenants.find(({ state }) => state === "PathTaken");
-  if (taken) return ["degraded", `is serving, but the path of tenant ${taken.name} is taken`];
   const serves = isStandalone(observation)
     ? "is serving from one standalone server"
     : `is serving: ${describeInSync(findings)}; ${tolerance(findings)}`;

@@ -149,9 +149,6 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   const { failedReloads: detail } = report;
   if (keyFault !== null && detail === null)
     return { problem: "lacksSessionKey", detail: keyFault, isInSync: true };
-  const { tenancyDigest } = reportOf(leader) ?? report;
-  if (tenancyDigest !== report.tenancyDigest && detail === null)
-    return { problem: "otherTenants", detail, isInSync: true };
   return { problem: detail === null ? null : "reloadFails", detail, isInSync: true };
 }
 

@@ -14,7 +14,7 @@ import {
 import { listAlerts } from "./member-alerts.ts";
 import { failuresToStop } from "./quorum-margin.ts";
 import type { MemberAlert, MemberStatus, Status } from "./status-result.ts";
-import { joinTenants } from "./tenants.ts";
+import { describeTenancy } from "./tenants.ts";
 
 /**
  * @param doctor - the command line that checks the ensemble's set-up.
@@ -47,8 +47,7 @@ export function evaluateStatus(
       : 0,
     dataRoom: reportOf(head)?.dataRoom ?? null,
     members,
-    tenants: joinTenants(head, own),
-    isRootClosed: reportOf(head)?.isRootClosed ?? false,
+    ...describeTenancy(head, own),
     alerts: [...listAlerts(observation, members), ...ofArchivers],
   };
   // A slow follower still acknowledges writes.

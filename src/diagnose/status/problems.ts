@@ -177,10 +177,6 @@ const wordings = {
     "lacks session key",
     (who) => `add the others' session keys on ${who}: their clients cannot move there`,
   ],
-  otherTenants: [
-    "tenants differ",
-    (who) => `give ${who} the same file of tenants as the leader, and reload all servers`,
-  ],
   reloadFails: [
     "reload fails",
     (who) => `correct the files of ${who}, and reload it: a restart may fail or end sessions`,

@@ -20,6 +20,8 @@ export interface Status {
   readonly members: readonly MemberStatus[];
   /** As the leader has them. */
   readonly tenants: readonly TenantStatus[];
+  /** The names of the members that have other tenants, as for a moment during each change. */
+  readonly withOtherTenants: readonly string[];
   /** Whether the tenants' `closeRoot` is set. */
   readonly isRootClosed: boolean;
   /** The conditions of alerts that hold, besides those that the fields above show. */

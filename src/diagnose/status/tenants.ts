@@ -2,9 +2,24 @@
 import type { TenantReport } from "../../admin/index.ts";
 import { formatBytes, formatCount } from "../../base/index.ts";
 import { reportOf, type Probe } from "./gather-status.ts";
-import type { TenantStatus, Usage } from "./status-result.ts";
+import type { Status, TenantStatus, Usage } from "./status-result.ts";
 
-export function joinTenants(head: Probe | undefined, probes: readonly Probe[]): TenantStatus[] {
+export type TenancyStatus = Pick<Status, "tenants" | "withOtherTenants" | "isRootClosed">;
+
+export function describeTenancy(head: Probe | undefined, probes: readonly Probe[]): TenancyStatus {
+  const leader = reportOf(head);
+  const differing = probes.filter((probe) => {
+    const report = reportOf(probe);
+    return leader && report?.mode && report.tenancyDigest !== leader.tenancyDigest;
+  });
+  return {
+    tenants: joinTenants(head, probes),
+    withOtherTenants: differing.map(({ member }) => member.name),
+    isRootClosed: leader?.isRootClosed ?? false,
+  };
+}
+
+function joinTenants(head: Probe | undefined, probes: readonly Probe[]): TenantStatus[] {
   const all = probes.flatMap((probe) => reportOf(probe)?.tenants ?? []);
   const byName = Map.groupBy(all, ({ name }) => name);
   return (reportOf(head)?.tenants ?? []).map(({ name, path, acl, state, usage, limits }) => {
@@ -23,12 +38,15 @@ export function joinTenants(head: Probe | undefined, probes: readonly Probe[]): 
   });
 }
 
-/** Returns a step for each tenant that does not have its subtree. */
-export function adviseOnTenants(tenants: readonly TenantStatus[]): string[] {
-  return tenants
+/** These are only warnings: a rolling restart, such as the one that enables tenants, must go on. */
+export function adviseOnTenants({ tenants, withOtherTenants }: TenancyStatus): string[] {
+  const steps = tenants
     .filter(({ state }) => state === "PathTaken")
     .map(({ name, path }) => `give tenant ${name} another path, or let it adopt ${path}`)
     .map((step) => `${step}: see 'ensemble docs security/teams#adopt-an-existing-subtree'`);
+  if (withOtherTenants.length === 0) return steps;
+  const differ = `the tenants of ${withOtherTenants.join(", ")} differ from the leader's`;
+  return [...steps, `unless a change is under way, give all servers the same file: ${differ}`];
 }
 
 const HEADING = ["Tenant", "Path", "State", "Znodes", "Size", "Connections", "Watches", "Delayed"];

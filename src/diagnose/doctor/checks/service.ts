@@ -26,7 +26,6 @@ const IN_COMPARISON: ReadonlyMap<Problem, readonly [typeof error, string]> = new
   ["notInSync", [error, "Follows, but the leader has dropped it"]],
   ["behind", [warning, "Lags more than a second behind the leader"]],
   ["lacksSessionKey", [error, "Lacks a session key that other servers use"]],
-  ["otherTenants", [error, "Its tenants differ from the leader's"]],
 ]);
 
 export const service: Check = {
@@ -34,8 +33,8 @@ export const service: Check = {
   passMessage: "the configuration is valid, and all checked servers are serving",
   run: ({ status, file, servers }) => [
     ...(status === null ? [] : evaluateEnsemble(status)),
-    ...adviseOnTenants(status?.tenants ?? []).map((step) =>
-      error([], "The path of a tenant is taken", capitalise(step)),
+    ...(status === null ? [] : adviseOnTenants(status)).map((step) =>
+      error([], "Tenants are not served as configured", capitalise(step)),
     ),
     ...(file === null ? [] : evaluateFile(file)),
     ...servers.flatMap((server) => evaluateServer(server, status)),
