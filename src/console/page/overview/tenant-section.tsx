@@ -7,29 +7,34 @@ export function TenantSection({ tenants }: Pick<OverviewView, "tenants">): JSX.E
   const [heading, ...rows] = tenants;
   if (heading === undefined) return null;
   return (
-    <section class="card stack overview-tenants" aria-label="Tenants" tabIndex={0}>
+    <section class="card stack">
       <h2>Tenants</h2>
-      <table>
-        <thead>
-          <tr>
-            {heading.map((title) => (
-              <th>{title}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((row) => (
+      <div class="overview-tenants" role="region" aria-label="Tenants" tabIndex={0}>
+        <table>
+          <thead>
             <tr>
-              {row.map((text) => (
-                <td>
-                  <Plain text={text} />
-                </td>
+              {heading.map((title) => (
+                <th>{title}</th>
               ))}
             </tr>
-          ))}
-        </tbody>
-      </table>
-      <p class="weak">Connections and watches are those of the member that has the most.</p>
+          </thead>
+          <tbody>
+            {rows.map((row) => (
+              <tr>
+                {row.map((text) => (
+                  <td>
+                    <Plain text={text} />
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <p class="weak">
+        Connections and watches are those of the member that has the most. Delayed counts throttled
+        requests, and Old password the connections that still use it.
+      </p>
     </section>
   );
 }
