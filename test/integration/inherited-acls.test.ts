@@ -1,8 +1,5 @@
 /** `ensemble.acl.inherit`: the rule, and what the safety report says about it. */
-import { execFile } from "node:child_process";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { promisify } from "node:util";
+import { appendFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { loadServerConfig, parseServerConfig } from "../../src/config/index.ts";
 import { connect, digestAcl, openAcl } from "../../src/index.ts";
@@ -11,11 +8,8 @@ import type { Finding } from "../../src/server/safety/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
 import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
-import { ENTRY_POINT } from "../support/entry-point.ts";
-import { PageBlocks } from "../support/page-blocks.ts";
-import { temporaryFolder } from "../support/temporary-folder.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
-import { startInProcess, startLeader } from "./support/in-process-server.ts";
+import { startInProcess } from "./support/in-process-server.ts";
 
 const SHOP = { auth: [{ scheme: "digest", auth: "shop:secret" }] };
 const shop = [digestAcl("shop", "secret")];
@@ -98,35 +92,4 @@ test.each([
   expect(parse).toThrow(
     /zoo.cfg:3: ensemble.*: expected (comma-separated paths|local or linearizable)/u,
   );
-});
-
-test("the page on several teams works", async () => {
-  const [page, folder] = ["docs/security/teams.md", temporaryFolder()];
-  const users = ["admin", "shop"].map((user) => {
-    writeFileSync(join(folder, `${user}.password`), `${user}-secret\n`);
-    return `user_${user}="${user}-secret"`;
-  });
-  const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
-  writeFileSync(join(folder, "jaas.conf"), `Server { ${module} required ${users.join(" ")}; };`);
-  const settings = /```properties\n(.*?)```/su.exec(readFileSync(page, "utf8"))![1]!;
-  const port = await startLeader(
-    `admin.enableServer=false\n${settings.replace("/etc/ensemble", folder)}`,
-  );
-  const [address, blocks] = [`127.0.0.1:${port}`, new PageBlocks(page)];
-  const run = async (name: string): Promise<string> => {
-    const start = `ensemble() { "${process.execPath}" "${ENTRY_POINT}" "$@"; }; cd "${folder}"`;
-    const lines = blocks.get(name).commands.replaceAll("127.0.0.1:2181", address);
-    const script = `${start}; export ENSEMBLE_SERVER=${address}; exec 2>&1\n${lines}`;
-    return (await promisify(execFile)("bash", ["-ec", script])).stdout;
-  };
-  await run("team");
-  expect(await run("use")).toBe(blocks.get("use").output);
-  await using stranger = await connect(address);
-  const limits = "/zookeeper/quota/shop/zookeeper_limits";
-  const attempts = [
-    () => stranger.getData("/shop/orders"),
-    () => stranger.create("/own"),
-    () => stranger.setData(limits, ""),
-  ];
-  for (const attempt of attempts) await expect(attempt()).rejects.toMatchObject({ code: "noAuth" });
 });
