@@ -153,7 +153,7 @@ await describeWithPeers("Tenants", [SYSTEMS.kafka, SYSTEMS.solr, installReplicas
       const reload = async (): Promise<void> => {
         const request = { method: "POST", headers: { authorization: "digest super:horse" } };
         for (const port of ports)
-          expect((await askAdmin(port, "/commands/reload", request)).status).toBe(200);
+          expect((await askAdmin(port, "/commands/reload", request)).statusCode).toBe(200);
       };
       const outdated = async (): Promise<Set<string>> => {
         const asked = ports.map((port) => askAdminJson(port, "/commands/member_state"));
