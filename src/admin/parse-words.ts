@@ -105,7 +105,7 @@ export interface ServerReport {
   /** Null with groups, where a count does not define the quorum. 0.4.0 does not report it. */
   readonly voterCount: number | null;
   readonly sessionKeys: SessionKeyIds;
-  /** Of its file of tenants, without the passwords. Null without one, or while it does not serve. */
+  /** Of its tenants, without the passwords. Null without a file, or while it does not serve. */
   readonly tenancyDigest: string | null;
   readonly isRootClosed: boolean;
   readonly tenants: readonly TenantReport[];

@@ -3,12 +3,13 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { formatStatus } from "../../src/cli/kubectl/format-status.ts";
+import type { Status } from "../../src/diagnose/index.ts";
 import { connect, openAcl, type EnsembleClient } from "../../src/index.ts";
 import { readEnsemble } from "../../src/operator/index.ts";
 import * as clusters from "../../src/operator/inspect/cluster-state.ts";
+import { MemberPorts } from "../../src/operator/inspect/reach-members.ts";
 import { readStatus } from "../../src/operator/inspect/read-status.ts";
 import { enableAdminServers } from "../support/clients/admin-client.ts";
-import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { PageBlocks } from "../support/page-blocks.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -102,7 +103,7 @@ describe("usage against limits", () => {
     expect(output).toMatch(SHOP_ROW);
     expect(output).toMatch(/^bank +\/bank +Ready +1 +5 B +0 +0 +0 +0$/mu);
     expect(code).toBe(0);
-    const json = JSON.parse((await ended(start(null, "status", "--json"))).output);
+    const json = JSON.parse((await ended(start(null, "status", "--json"))).output) as Status;
     expect(json.tenants[0]).toEqual({
       ...{ name: "shop", path: "/shop", acl: "Enforced", state: "Ready" },
       ...{ znodes: { used: 3, limit: 1000 }, bytes: { used: 60, limit: 2_000_000 } },
@@ -126,7 +127,8 @@ describe("usage against limits", () => {
       return { ...(await readClusterState(...given)), pods: placed };
     });
     onTestFinished(() => spy.mockRestore());
-    const ports = { reach: () => Promise.resolve(members) };
+    const ports = new MemberPorts(target);
+    ports.reach = () => Promise.resolve(members);
     const result = await readStatus(target, ports, {}, { wallMs: Date.now });
     expect(formatStatus(result, (_, text) => text).join("\n")).toMatch(SHOP_ROW);
   });
@@ -201,8 +203,8 @@ describe.each([
       new CommandRun(temporaryFolder(), "mirror", "start", ...ends, ...flags),
     );
     await using reader = await connect(target);
-    const copied = await reader.getChildren("/copy").catch(({ code }) => code);
-    expectShown([result, copied.children ?? copied], "mirror");
+    const copied = await reader.getChildren("/copy").then(({ children }) => children, String);
+    expectShown([result, copied], "mirror");
     expect(result.code === 0, result.output).toBe(isOwner);
   });
 
@@ -210,7 +212,7 @@ describe.each([
     const site = await startConsole(login);
     const rows = { open: ["/", "/shop"], selected: "/", from: 0, count: 50 };
     const all = async (name: string, input: object) =>
-      Array.fromAsync(site.stream(name, input)).catch(({ message }) => message);
+      Array.fromAsync(site.stream(name, input)).catch(String);
     expectShown(await site.first("followRows", rows), "tree");
     for (const search of ["searchNames", "searchValues"])
       expectShown(await all(search, { path: "/", text: "ecret" }), search);
@@ -266,21 +268,8 @@ describe("problems", () => {
     setTenants(`${text}late.adopt=true\n`);
     const tenants = [{}, {}, { name: "late", state: "Ready" }];
     await expect.poll(status).toMatchObject({ withOtherTenants: [], tenants });
-  });
-
-  test("srvr does not help to guess passwords, and names tenants only to readers of /", async () => {
-    const ask = () => askFourLetterWord("127.0.0.1", ensemble.clientPort(1), "srvr more tenants");
-    const digest = async () => /^Tenancy: .*$/mu.exec(await ask())![0];
-    const before = await digest();
-    setTenants(readFileSync(fileOf(1), "utf8").replace("bank-new", "bank-next"));
-    const auth = [{ scheme: "digest", auth: "bank:bank-next" }];
-    await using bank = await connect(ensemble.connectString(1), { auth, followMembers: false });
-    await expect.poll(() => bank.getData("/bank")).toBeDefined();
-    expect(await digest()).toBe(before);
-    expect(await ask()).toContain('"name":"shop"');
-    await bank.setAcl("/", (await bank.getAcl("/bank")).acl);
-    expect(await ask()).not.toContain("EnsembleTreesDiffer");
-    expect(await ask()).toMatch(/^(?!.*"\/?shop").*"name":"#1"/su);
+    // Such as a digest mismatch after the writes of the tests above.
+    expect((await status()).alerts.map(({ alert }) => alert)).not.toContain("EnsembleTreesDiffer");
   });
 });
 

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { connect, type EnsembleClient } from "../../src/index.ts";
+import { connect, type EnsembleClient, type ZkError } from "../../src/index.ts";
 import { ANY_PORTS, CommandRun, type ShownMember } from "./support/command-run.ts";
 import { Edited, addressesOf } from "./support/edited.ts";
 import { statusOf } from "./support/status-of.ts";
@@ -27,7 +27,7 @@ async function expectOnAll(
   for (const member of members) {
     const attempt = async () => {
       await using client = await connect(addressesOf([member]), { auth, followMembers: false });
-      return await work(client).catch(({ code }) => code);
+      return await work(client).catch((error: unknown) => (error as ZkError).code);
     };
     await expect.poll(attempt, { interval: 200 }).toBe(result);
   }

@@ -289,3 +289,18 @@ test("all logins of a tenant share its limits, and the metrics show them", async
   for (const [name, value] of Object.entries({ znodes: 1, znodes_limit: 2, watches: 3, bytes: 5 }))
     expect(metrics).toContain(`_shop_ensemble_tenant_${name}\t${value}\n`);
 });
+
+test("srvr does not help to guess passwords, and names tenants only to readers of /", async () => {
+  const { edit, whenStates, port, root } = await start(SHOP);
+  await whenStates("Ready");
+  const ask = () => askFourLetterWord("127.0.0.1", port, "srvr more tenants");
+  const hash = async () => /^Tenancy: .*$/mu.exec(await ask())![0];
+  const before = await hash();
+  edit(SHOP.replace("one", "other"));
+  expect(await hash()).toBe(before);
+  edit(`${SHOP}shop.znodes=9`);
+  expect(await hash()).not.toBe(before);
+  expect(await ask()).toContain('"name":"shop"');
+  await root.setAcl("/", own);
+  expect(await ask()).toMatch(/^(?!.*shop).*"name":"#1"/su);
+});

@@ -110,7 +110,7 @@ test("somebody else's subtree is left alone without consent", () => {
 
 test("the quota counts names, and writes that are not applied yet", () => {
   const { rig } = open({ bytes: 5 + 3 * 106 }, { windowMax: 10 });
-  const types = [..."abcd"].map((letter) => {
+  const types = ["a", "b", "c", "d"].map((letter) => {
     const path = `/shop/${letter.repeat(98)}é`;
     return rig.propose(OpCode.create, createBody(path), SHOP).txn.type;
   });

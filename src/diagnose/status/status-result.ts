@@ -37,7 +37,7 @@ export interface Usage {
   readonly limit: number | null;
 }
 
-/** Connections and watches are limited per server, so they are those of the server with the most. */
+/** Connections and watches are limited per server, so these are of the server with the most. */
 export interface TenantStatus
   extends
     Pick<TenantReport, "name" | "path" | "acl" | "state">,
