@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { formatStatus } from "../../src/cli/kubectl/format-status.ts";
 import type { Status } from "../../src/diagnose/index.ts";
-import { connect, openAcl, type EnsembleClient } from "../../src/index.ts";
+import { connect, digestAcl, openAcl, type EnsembleClient } from "../../src/index.ts";
 import { readEnsemble } from "../../src/operator/index.ts";
 import * as clusters from "../../src/operator/inspect/cluster-state.ts";
 import { MemberPorts } from "../../src/operator/inspect/reach-members.ts";
@@ -287,4 +287,17 @@ test("the page on tenants works", async () => {
   expect(await ended(run)).toEqual({ code: 0, output: "Created /orders\n" });
   for (const attempt of [() => stranger.getData("/shop/orders"), () => stranger.create("/own")])
     await expect(attempt()).rejects.toMatchObject({ code: "noAuth" });
+});
+
+test("before a rollback, a tenant can give its znodes to its digest login", async () => {
+  setTenants(`${TENANTS}shop.acl=Open\n`);
+  const tenants = [{ acl: "Open" }, {}];
+  await expect.poll(status).toMatchObject({ tenants, withOtherTenants: [] });
+  const result = await ended(
+    start("shop:shop-old", "shell", "setAcl", "-R", "/shop", "auth::cdrwa"),
+  );
+  expect(result).toEqual({ code: 0, output: "" });
+  await shop.sync();
+  for (const path of ["/shop", "/shop/secret-name"])
+    expect((await shop.getAcl(path)).acl).toContainEqual(digestAcl("shop", "shop-old"));
 });
