@@ -185,7 +185,7 @@ usual systems-hadoop 1m59s
 usual systems-kafka 1m52s
 usual systems-pulsar 2m16s
 usual systems-spark 3m49s
-usual systems-tenants not measured
+usual systems-tenants 1m36s
 usual systems 1m58s
 usual compose 11m17s
 usual arm64 2m26s
