@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import type { TenantReport } from "../../src/admin/index.ts";
 import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
 import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
@@ -28,7 +29,7 @@ async function start(text: string, settings = "") {
   writeFileSync(file, text);
   const local = await startLocal(`ensemble.tenants.file=${file}\nforceSync=no\n${settings}`);
   const report = async () =>
-    (await askAdminJson(local.adminPort, "/commands/member_state")).tenants;
+    (await askAdminJson(local.adminPort, "/commands/member_state")).tenants as TenantReport[];
   const whenStates = (...states: string[]) =>
     expect
       .poll(async () => (await report()).map(({ state }) => state), { timeout: DEADLINE_MS })
@@ -97,7 +98,10 @@ test("reports hide a tenant's names, and only a superuser gets a snapshot", asyn
     expect(String((await ask(name, login(SUPER))).body)).toContain("secret");
   expect(String((await ask("dump", login("shop:one"))).body)).toContain("/shop/*");
   await (await open(digest("shop:one"))).exists("/shop/other", { watch: () => undefined });
-  const watchers = (await askAdminJson(adminPort, "/commands/wchp")).path_to_session_ids;
+  const watchers = (await askAdminJson(adminPort, "/commands/wchp")).path_to_session_ids as Record<
+    string,
+    unknown
+  >;
   expect(watchers["/shop/*"]).toHaveLength(2);
   expect((await ask("snapshot", login("shop:one"))).statusCode).toBe(403);
   expect((await ask("snapshot", login(SUPER))).statusCode).toBe(200);

@@ -11,7 +11,7 @@ import { ErrorCode, JuteWriter, OpCode, Perms, openAcl, parentPath } from "../..
 import { writeCreateRequest, writeSetAclRequest } from "../../wire/index.ts";
 import type { Replica } from "../replica/replica.ts";
 
-/** The work of one step: about a millisecond's, and few enough writes for clients to wait behind. */
+/** The work of one step: about a millisecond's, and few enough writes for clients to wait for. */
 const EXAMINED_MAX = 2000;
 const PROPOSED_MAX = 200;
 const STEP_MS = 20;
