@@ -229,7 +229,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(processor, config, clock);
-  const tenants = new TenantKeeper(replica, config.auth, clock);
+  const periodic = [reaper, new TenantKeeper(replica, config.auth, clock), memory];
   followEnsemble(context, election, clients);
   const stop = createStop(processor, async () => {
     admin.close();
@@ -239,9 +239,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     audit?.serverStopping();
     metricsService.stop();
     recorder.stop();
-    reaper.stop();
-    tenants.stop();
-    memory.stop();
+    for (const task of periodic) task.stop();
     context.unwatchGarbage();
     processor.authenticator.tokens?.keys.stop();
     clients.close();
@@ -260,9 +258,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   recordMembers(context);
   replica.start(election);
   if (context.triesPeers !== false) reach.start();
-  reaper.start();
-  tenants.start();
-  memory.start();
+  for (const task of periodic) task.start();
   const recorder = recordHistory(facts, context.readiness, storage.stats.syncMs);
   processor.authenticator.tokens?.keys.start();
   audit?.serverStarted();

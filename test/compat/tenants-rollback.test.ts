@@ -2,13 +2,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Perms, connect } from "../../src/index.ts";
+import { Perms, connect, type ZkError } from "../../src/index.ts";
 import { SIXTH } from "../promises/support/recordings.ts";
 import { unpack } from "../promises/support/unpack.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
+
+type Work = (client: Awaited<ReturnType<typeof connect>>) => Promise<unknown>;
 
 const KAFKA = "kafka.path=/kafka\nkafka.password=one\nkafka.znodes=3\n";
 const HOUSE = "house.path=/house\nhouse.password=two\n";
@@ -28,15 +30,18 @@ test.each(["0.5.0", "ZooKeeper"])(
       { argsOf, jvmFlags },
     );
     onTestFinished(() => group.dispose());
-    const attempt = async (options: object, work: (client) => Promise<unknown>) => {
+    const attempt = async (options: object, work: Work) => {
       await using client = await connect(group.connectString(), options);
-      return await work(client).catch(({ code }) => code);
+      return await work(client).catch((error: unknown) => (error as ZkError).code);
     };
-    const until = (options: object, work: (client) => Promise<unknown>) =>
+    const until = (options: object, work: Work) =>
       expect.poll(() => attempt(options, work), { timeout: DEADLINE_MS });
     const kafka = { sasl: { mechanism: "digest-md5", user: "kafka", password: "one" } };
     const house = { auth: [{ scheme: "digest", auth: "house:two" }] };
-    const read = (path: string) => async (client) => (await client.getText(path)).text;
+    const read =
+      (path: string): Work =>
+      async (client) =>
+        (await client.getText(path)).text;
     await until(kafka, (client) => client.create("/kafka/a", "topic")).toBe("/kafka/a");
     await until(house, (client) => client.create("/house/a", "table")).toBe("/house/a");
 

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { TenantReport } from "../../src/admin/index.ts";
-import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
+import { Perms, connect, digestAcl, openAcl, type ZkError } from "../../src/index.ts";
 import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
@@ -36,11 +36,11 @@ async function start(text: string, settings = "") {
       .toEqual(states);
   return {
     ...{ ...local, report, whenStates },
-    edit(next: string) {
+    edit: (next: string) => {
       writeFileSync(file, next);
       return local.server.reload();
     },
-    async open(options = {}) {
+    open: async (options = {}) => {
       const client = await connect(`127.0.0.1:${local.port}`, options);
       onTestFinished(() => client.close());
       return client;
@@ -167,7 +167,9 @@ test("a listed identity proves the tenant until it is removed", async () => {
   await expect.poll(() => web.exists("/shop").catch(() => null)).not.toBeNull();
   edit(SHOP);
   await expect
-    .poll(() => web.exists("/shop").catch(({ code }) => code), { timeout: DEADLINE_MS })
+    .poll(() => web.exists("/shop").catch((error: unknown) => (error as ZkError).code), {
+      timeout: DEADLINE_MS,
+    })
     .toBe("noAuth");
 });
 

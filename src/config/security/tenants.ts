@@ -109,8 +109,9 @@ function readTenant(
     if (/^[1-9]\d{0,14}$/u.test(entry.value)) return [[field, Number(entry.value)]];
     throw refuse(entry, "a whole number above 0; leave the key out for no limit", entry.value);
   });
-  const texts = TEXTS.filter((field) => fields.has(field)).map((field): [string, string] => {
-    return [field, fields.get(field)!.value];
+  const texts = TEXTS.flatMap((field): [string, string][] => {
+    const entry = fields.get(field);
+    return entry === undefined ? [] : [[field, entry.value]];
   });
   const logins = [...fields].filter(([field]) => field.startsWith("identity"));
   const identities = logins.map(([, entry]) => {
