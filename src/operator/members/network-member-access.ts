@@ -49,8 +49,8 @@ const POD_ADDRESSING: MemberAddressing = {
 const REPORT_TIMEOUT_MS = 3_000;
 const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 15_000;
-/** Far more than a leader reports about the largest number of learners that it can have. */
-const ANSWER_BYTES_MAX = 256 * 1024;
+/** Far more than a leader reports about the most learners and tenants that it can have. */
+const ANSWER_BYTES_MAX = 1024 * 1024;
 
 export class NetworkMemberAccess implements MemberAccess {
   readonly #addressing: MemberAddressing;

@@ -7,6 +7,7 @@ import { joinReports, leaderSidOf } from "../../../src/operator/members/member-r
 import { ownerWith } from "../desired/support/owner.ts";
 import { readAnswer } from "../../../src/admin/ask-admin.ts";
 import { toMemberState } from "../../../src/operator/members/member-state.ts";
+import { formatJson } from "../../../src/server/admin/json-text.ts";
 
 const FOLLOWER = {
   command: "member_state",
@@ -191,10 +192,24 @@ describe("NetworkMemberAccess.readReports()", () => {
     expect(report).toMatchObject({ role: "follower", zxid: 0x300000005n });
   });
 
+  test("returns the report of a member with the most tenants and the longest names", async () => {
+    const numbers = (...names: string[]) => Object.fromEntries(names.map((one) => [one, 2 ** 31]));
+    const common = numbers("znodes", "bytes", "connections", "watches");
+    const requests = numbers("requests", "delayed_requests", "previous_password_connections");
+    const tenant = {
+      ...{ name: "n".repeat(127), path: `/${"店".repeat(255)}`, revision: "r".repeat(64) },
+      ...{ acl: "Enforced", state: "Ready", usage: { ...common, ...requests } },
+      limits: { ...common, ...numbers("requests_per_second", "bytes_per_second") },
+    };
+    const answer = formatJson({ ...FOLLOWER, tenants: Array<object>(200).fill(tenant) });
+    const report = await reportOf((_, response) => response.end(answer));
+    expect(report?.tenants).toHaveLength(200);
+  });
+
   test.each<[string, RequestListener]>([
     ["says that it is another one", (_, response) => response.end(JSON.stringify(LEADER))],
     ["speaks no JSON", (_, response) => response.end("<html>")],
-    ["says too much", (_, response) => response.end(`{"a":"${"x".repeat(300_000)}"}`)],
+    ["says too much", (_, response) => response.end(JSON.stringify(FOLLOWER).padEnd(2 ** 20 + 1))],
     ["points elsewhere", (_, response) => response.writeHead(302, { location: "/" }).end()],
     ["hangs up", (request) => request.socket.destroy()],
   ])("returns no report for a member that %s", async (_, answer) => {
