@@ -11,13 +11,16 @@ import {
   RESERVED_IN_MEMBERS,
 } from "./desired/pod-template.ts";
 import { volumesOf } from "./desired/stateful-set.ts";
+import { TENANTS_MOUNT, memberTenantsName } from "./desired/tenancy.ts";
 import { memberTlsName, ownCaName } from "./desired/tls.ts";
 import { observerPortOf, readSettings } from "./member-settings.ts";
 import { referencesOf } from "./objects/added-sources.ts";
 
 /** Returns what is wrong with all additions to members. Each sentence begins with its field. */
 export function findPodProblems(ensemble: Ensemble): string[] {
-  const problems = findAdditionProblems(ensemble.spec.podTemplate, RESERVED_IN_MEMBERS);
+  const { podTemplate, tenancy } = ensemble.spec;
+  const folders = [...RESERVED_IN_MEMBERS.folders, ...(tenancy ? [TENANTS_MOUNT.mountPath] : [])];
+  const problems = findAdditionProblems(podTemplate, { ...RESERVED_IN_MEMBERS, folders });
   return [...problems, ...findContainerProblems(ensemble)].map((one) => `spec.podTemplate.${one}`);
 }
 
@@ -60,11 +63,13 @@ function findAccessProblems(container: AddedContainer, ensemble: Ensemble): stri
       return `${field}.name: expected ${own.join(", ")} or one of volumes, found '${name}'`;
     return readOnly ? [] : `${field}.readOnly: expected true, as only the member may write ${name}`;
   });
-  const withKeys = [memberTlsName(ensemble), ownCaName(ensemble)];
+  const contents = new Map([
+    [memberTlsName(ensemble), "the operator's private keys"],
+    [ownCaName(ensemble), "the operator's private keys"],
+    [memberTenantsName(ensemble), "the passwords of all tenants"],
+  ]);
   const keys = referencesOf(container, volumes)
-    .filter(({ type, name }) => type === SECRET && withKeys.includes(name))
-    .map(
-      ({ name }) => `: expected no use of Secret ${name}, which has the operator's private keys`,
-    );
+    .filter(({ type, name }) => type === SECRET && contents.has(name))
+    .map(({ name }) => `: expected no use of Secret ${name}, which has ${contents.get(name)}`);
   return [...mounts, ...keys];
 }

@@ -226,6 +226,7 @@ describe("Sidecars, init containers and DNS settings", () => {
     [mount("config"), ".volumeMounts.0.name: expected data or one of volumes, found 'config'"],
     [mount("member-tls", { readOnly: true }), ".volumeMounts.0.name: expected data or one of"],
     [{ envFrom: [{ secretRef: { name: "demo-own-ca" } }] }, KEYS],
+    [{ envFrom: [{ secretRef: { name: "demo-member-tenants" } }] }, ": expected no use of Secret"],
     [{ env: [{ name: "A", valueFrom: { secretKeyRef: { name: "demo-own-ca" } } }] }, KEYS],
   ])("%j is refused", (fields, problem) => {
     for (const field of ["sidecars", "initContainers"]) {
