@@ -19,7 +19,7 @@ import {
   type TlsUse,
 } from "../desired/tls.ts";
 import { renderSettings } from "../member-settings.ts";
-import { annotationsOf } from "../objects/cluster-reader.ts";
+import { putSecret } from "../objects/put-secret.ts";
 import { HOME } from "../objects/resources.ts";
 import type { CertificateAction } from "../plan/ensemble-action.ts";
 import { issueLeaf, issueRoot } from "./issue.ts";
@@ -132,24 +132,11 @@ function formatMounted(storesOf: (use: TlsUse) => Mounted, { ensemble }: Owner):
   return { name: memberTlsName(ensemble), annotations, texts };
 }
 
-/** Creates or replaces a Secret. The labels and annotations of others stay. */
 async function put(
-  { name, annotations, texts }: SecretContent,
+  content: SecretContent,
   live: KubeObject | undefined,
   { client, owner }: WriteContext,
 ): Promise<void> {
-  const data = Object.fromEntries(
-    Object.entries(texts).map(([entry, text]) => [entry, Buffer.from(text).toString("base64")]),
-  );
-  const child = { apiVersion: "v1", kind: SECRET.kind, name, annotations, content: { data } };
-  const { metadata, ...rest } = buildChild(owner, child);
-  if (live === undefined) {
-    await client.create(SECRET, { ...rest, metadata: { ...metadata } });
-    return;
-  }
-  const changed = {
-    annotations: { ...annotationsOf(live), ...annotations },
-    ownerReferences: metadata.ownerReferences,
-  };
-  await client.replace(SECRET, { ...live, metadata: { ...live.metadata, ...changed }, data });
+  const child = { apiVersion: "v1", kind: SECRET.kind, name: content.name, content: {} };
+  await putSecret(client, buildChild(owner, child).metadata, content, live);
 }

@@ -91,6 +91,9 @@ export function buildChild<Content extends object>(
 
 export const MANAGED_BY = { "app.kubernetes.io/managed-by": "ensemble-operator" } as const;
 
+/** In a cloned namespace, a restored copy of such an object would send clients to the source. */
+export const NOT_IN_BACKUPS = { "velero.io/exclude-from-backup": "true" } as const;
+
 /** An object of any of the operator's kinds, as the owner of others. */
 export interface Parent {
   readonly kind: string;

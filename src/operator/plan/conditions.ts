@@ -48,6 +48,8 @@ export type ConditionFacts = {
       | "Recovered"
       | "Stalled"
       | "MemorySufficient"
+      | "TenantsReady"
+      | "Isolated"
       | "Healthy"
       | "Upgraded"
     >

@@ -103,7 +103,8 @@ function findTenancyProblems({ spec }: Ensemble): string[] {
   });
   const isTooOld = /^0\.[0-5]\./u.test(spec.version ?? "");
   const version = isTooOld ? ["spec.version: expected 0.6.0 or later with spec.tenancy"] : [];
-  return [...findGrantProblems(spec), ...clashes, ...version];
+  // All problems must fit into one condition.
+  return [...findGrantProblems(spec).slice(0, 10), ...clashes, ...version];
 }
 
 /**

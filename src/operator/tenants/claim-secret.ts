@@ -1,15 +1,21 @@
 /** The Secrets in a claim's namespace: the one for its clients, and that of its own password. */
 import * as v from "valibot";
 import type { Tenant } from "../../config/index.ts";
-import { SECRET, type KubeClient, type KubeObject, type Manifest } from "../../kube/index.ts";
+import { SECRET, type KubeClient, type KubeObject } from "../../kube/index.ts";
 import type { Ensemble } from "../api/index.ts";
-import { MANAGED_BY, childMetadata, type Labels } from "../desired/child.ts";
+import {
+  MANAGED_BY,
+  NOT_IN_BACKUPS,
+  childMetadata,
+  type KubeObject as Child,
+} from "../desired/child.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import { FreshReader, INSTANCE_LABEL, annotationsOf } from "../objects/cluster-reader.ts";
+import { putSecret } from "../objects/put-secret.ts";
 import { Refusal } from "../objects/reporter.ts";
 import { TENANT, type Claim } from "../objects/tenant-claims.ts";
 import { LOGIN, PASSWORD, type ClaimSecrets, type Login } from "./logins.ts";
-import { entryOf, parseJson, putSecret, readOwnSecret } from "./secrets.ts";
+import { entryOf, parseJson, readOwnSecret } from "./secrets.ts";
 
 /** Annotation with the rest of the login, so that it survives the loss of the members' Secret. */
 const ROTATION = "ensemble.dev/rotation";
@@ -25,13 +31,12 @@ export function claimSecretName({ name }: Claim): string {
   return `${name}-ensemble`;
 }
 
-function claimSecretOf(claim: Claim, annotations?: Labels): Manifest {
+function claimSecretOf(claim: Claim): Child["metadata"] {
   const { name, namespace, object } = claim;
   const parent = { kind: TENANT.kind, name, namespace, uid: object.metadata.uid };
-  const labels = { "app.kubernetes.io/name": "ensemble-tenant", [INSTANCE_LABEL]: name };
-  const own = { labels: { ...labels, ...MANAGED_BY }, annotations };
-  const metadata = childMetadata(parent, claimSecretName(claim), own);
-  return { apiVersion: "v1", kind: SECRET.kind, metadata: { ...metadata } };
+  const own = { "app.kubernetes.io/name": "ensemble-tenant", [INSTANCE_LABEL]: name };
+  const labels = { ...own, ...MANAGED_BY, ...NOT_IN_BACKUPS };
+  return childMetadata(parent, claimSecretName(claim), { labels });
 }
 
 export async function readClaimSecrets(client: KubeClient, claim: Claim): Promise<ClaimReading> {
@@ -67,7 +72,7 @@ async function readChosen(client: KubeClient, claim: Claim): Promise<string | un
   throw new Refusal(`Secret ${name}: expected the key 'password' with ${expected}`);
 }
 
-/** What clients need. `ca` is undefined without TLS. */
+/** What clients need. `ca` is undefined without TLS, and while its ConfigMap is missing. */
 export interface Access {
   readonly ensemble: Ensemble;
   readonly ca: string | undefined;
@@ -78,10 +83,11 @@ export interface Access {
 export async function publish(
   client: KubeClient,
   claim: Claim,
-  { ensemble, ca, tenant: { name, path }, login }: Access,
+  { ensemble, tenant: { name, path }, login, ...access }: Access,
   live: KubeObject | undefined,
 ): Promise<void> {
   const { connectString = "", tlsConnectString: tls } = ensemble.status ?? {};
+  const ca = tls && (access.ca ?? entryOf(live, "ca.crt"));
   const { password, previousPassword, generation, overlapFromMs } = login;
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
   const texts = {
@@ -92,5 +98,5 @@ export async function publish(
     ...(ca && { "ca.crt": ca }),
   };
   const annotations = { [ROTATION]: canonicalJson({ generation, overlapFromMs }) };
-  await putSecret(client, claimSecretOf(claim, annotations), texts, live);
+  await putSecret(client, claimSecretOf(claim), { texts, annotations }, live);
 }

@@ -1,9 +1,11 @@
 /** Publishes the Secret of one granted claim when its password works, and reports on the claim. */
 import type { Tenant } from "../../config/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
+import type { Ensemble } from "../api/index.ts";
 import type { TenantStatus } from "../api/tenant-schema.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import type { Report } from "../objects/phase-status.ts";
+import { Refusal } from "../objects/reporter.ts";
 import type { Claim } from "../objects/tenant-claims.ts";
 import type { ReportedTenant } from "../plan/ensemble-observed.ts";
 import { claimSecretName, publish, type Access, type ClaimReading } from "./claim-secret.ts";
@@ -24,36 +26,42 @@ export interface ClaimContext extends Access {
 export async function reconcileClaim(claim: Claim, context: ClaimContext): Promise<Report | null> {
   const { client, ensemble, members, tenant, login, reading } = context;
   if (reading.live === null) throw reading.failure;
+  const previousPassword = describeOverlap(claim, login, context);
   const answering = members.filter(({ report }) => report?.isSynced === true);
   if (answering.length === 0 || ensemble.status?.connectString === undefined) {
     const quorum = ensemble.status?.conditions?.find(({ type }) => type === "QuorumAvailable");
     if (quorum?.status === "True" && claim.status.phase === "Ready") return null;
-    return { phase: "EnsembleUnavailable", message: "No member of the Ensemble serves clients" };
+    const message = "No member of the Ensemble serves clients";
+    return { phase: "EnsembleUnavailable", message, facts: { previousPassword } };
   }
   const isPublished = reading.published?.password === login.password;
   const needed = isPublished ? answering : members.filter(mayServe);
   const late = needed.filter((member) => loadedBy(member, tenant) === undefined);
   const leader = answering.find(({ report }) => report?.role === "leader") ?? answering[0];
   const seen = leader && loadedBy(leader, tenant);
-  if (seen === undefined || late.length > 0) return describeLate(late);
+  if (seen === undefined || late.length > 0) return describeLate(late, ensemble);
   const { path, znodes, bytes } = tenant;
   const facts = { path, quota: { znodes, bytes }, ...usageOf(claim, seen, context.nowMs) };
   if (seen.state !== "Ready")
     return { phase: seen.state, message: describeState(seen.state, tenant), facts };
   await publish(client, claim, context, reading.live);
-  if ("failure" in reading) throw reading.failure;
   const secretName = claimSecretName(claim);
-  const previousPassword = describeOverlap(claim, login, context);
   const all = { ...facts, secretName, previousPassword };
+  // An overlap ends on time, whatever has happened to the team's own Secret.
+  if (reading.failure instanceof Refusal)
+    return { phase: "Refused", message: reading.failure.message, facts: all };
+  if ("failure" in reading) throw reading.failure;
   if (!wantsRotation(login, claim, reading.chosen))
     return { phase: "Ready", message: `Secret ${secretName} has the credentials`, facts: all };
   const message = "The next rotation waits for the end of the overlap. Lower spec.overlapSeconds";
   return { phase: "AwaitsOverlap", message: `${message} to end it earlier`, facts: all };
 }
 
-function describeLate(late: readonly Member[]): Report {
+function describeLate(late: readonly Member[], { status }: Ensemble): Report {
   if (late.some(({ hasVolume, report }) => hasVolume && report && report.tenants === undefined)) {
-    const message = "The members run a version before 0.6.0, which has no tenants. Upgrade them";
+    const { reason = "Upgraded" } = status?.upgrade ?? {};
+    const next = reason === "Upgraded" ? "Upgrade them" : `Their upgrade has the reason ${reason}`;
+    const message = `The members run a version before 0.6.0, which has no tenants. ${next}`;
     return { phase: "Unsupported", message };
   }
   return { phase: "ReloadPending", message: "Waiting for all members to load the tenant" };

@@ -4,6 +4,7 @@
  */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parseTenancy } from "../../../src/config/index.ts";
+import { podSpecOf } from "../../../src/kube/index.ts";
 import type { Json, Refusal } from "../../kube/support/fake-api-server.ts";
 import { BOOTSTRAP, openBackupWorld } from "./support/backup-world.ts";
 import { Team, grantOf, textsOf } from "./support/team.ts";
@@ -84,6 +85,27 @@ describe("Consent", () => {
       "ca.crt": server.get("configmaps", "zk-ca-bundle")?.["data"]["ca.crt"],
     });
     expect(shop.status).toMatchObject({ secretName: "app-ensemble", path: "/shop" });
+    // A copy of the namespace must not get the original's login.
+    expect(shop.secret?.metadata["labels"]).toHaveProperty(["velero.io/exclude-from-backup"]);
+  });
+
+  test("a foreign or missing CA bundle is not published, and stops no rotation", async () => {
+    const { world, server, shop } = await openShared({ tenancy: TENANCY, tls: { enabled: true } });
+    await world.until(() => "ca.crt" in textsOf(shop.secret));
+    const ca = textsOf(shop.secret)["ca.crt"];
+    const rotate = async (passwordGeneration: number): Promise<void> => {
+      const before = shop.password;
+      shop.claim({ passwordGeneration, overlapSeconds: 0 });
+      await world.until(() => !shop.works(before));
+      expect([shop.works(), textsOf(shop.secret)["ca.crt"]]).toEqual([true, ca]);
+    };
+    server.refuses = ({ verb, path }) =>
+      verb === "POST" && path.endsWith("/configmaps") ? FORBIDDEN : null;
+    server.remove("configmaps", "zk-ca-bundle");
+    await rotate(2);
+    expect(server.get("configmaps", "zk-ca-bundle")).toBeUndefined();
+    server.put("configmaps", "zk-ca-bundle", { kind: "ConfigMap", data: { "ca.crt": "foreign" } });
+    await rotate(3);
   });
 
   test("a foreign Secret is neither overwritten nor used", async () => {
@@ -98,6 +120,18 @@ describe("Consent", () => {
     expect([shop.secret, users()]).toEqual([foreign, ["search.app"]]);
     server.remove("secrets", "app-ensemble", "shop");
     await shop.when("Ready");
+  });
+
+  test("a foreign Secret with the name of the members' one is left alone", async () => {
+    const { world, server, shop, whenReady } = await open();
+    server.put("secrets", MEMBERS_SECRET, { kind: "Secret", data: { own: btoa("text") } });
+    const foreign = server.get("secrets", MEMBERS_SECRET);
+    world.startOperator();
+    shop.claim();
+    await whenReady();
+    await shop.when("Refused");
+    expect(shop.message).toContain(`Secret ${MEMBERS_SECRET} exists`);
+    expect([server.get("secrets", MEMBERS_SECRET), shop.secret]).toEqual([foreign, undefined]);
   });
 
   test("a clone with the same grants changes no Secret", async () => {
@@ -134,9 +168,28 @@ describe("Consent", () => {
     expect(messageOf("TenantsReady")).toContain("Add search to watchNamespaces");
     await pass(5, () => search.works());
   });
+
+  test("a watched namespace that is deleted with the operator's role stops no other", async () => {
+    const { world, server, shop, search, users } = await open();
+    world.namespaces = ["default", "shop", "search"];
+    world.startOperator();
+    for (const team of [shop, search]) team.claim();
+    for (const team of [shop, search]) await team.when("Ready");
+    server.refuses = ({ path }) => (path.includes("/namespaces/search/") ? FORBIDDEN : null);
+    const first = shop.password;
+    shop.claim({ passwordGeneration: 2 });
+    await world.until(() => shop.password !== first);
+    expect([shop.works(), search.works()]).toEqual([true, true]);
+    server.delete("ensembletenants", "app", "search");
+    await world.until(() => users().join() === "shop.app");
+  });
 });
 
 describe("The spec", () => {
+  const VOLUME = {
+    volumes: [{ name: "own", emptyDir: {} }],
+    volumeMounts: [{ name: "own", mountPath: "/etc/ensemble-tenants/own" }],
+  };
   const IMPORT = { import: { servers: ["a:2181"] } };
   const beside = (path: string) => ({ tenants: [grantOf("shop"), grantOf("search", { path })] });
 
@@ -150,6 +203,7 @@ describe("The spec", () => {
     [{ config: { skipACL: "yes" } }, "spec.config.skipACL: must not be set with"],
     [{ config: { "ensemble.tenants.file": "/own" } }, "ensemble.tenants.file"],
     [{ config: { superUser: "shop.app" } }, "must not name a tenant"],
+    [{ podTemplate: VOLUME }, "does not overlap the reserved /etc/ensemble-tenants"],
     [{ version: "0.5.0" }, "spec.version: expected 0.6.0 or later"],
     [{ bootstrap: IMPORT }, "spec.tenancy: must not be set before the old servers have left"],
   ])("%j is refused", async (spec, words) => {
@@ -158,6 +212,35 @@ describe("The spec", () => {
     await when("Stalled", "True/SpecRefused");
     expect(messageOf("Stalled")).toContain(words);
     expect(server.get("secrets", MEMBERS_SECRET)).toBeUndefined();
+  });
+
+  test("the most grants with the longest names fit into the conditions", async () => {
+    const tenants = Array.from({ length: 200 }, (_, index) =>
+      grantOf(String(index).padEnd(63, "x"), { name: "y".repeat(63), acl: "Open" }),
+    );
+    const { world, when, whenReady, messageOf } = await open({ tenancy: { tenants } });
+    world.startOperator();
+    await whenReady();
+    expect(messageOf("Isolated")).toContain("and 190 more");
+    world.apply({ tenancy: { tenants: tenants.map((one) => ({ ...one, path: "/same" })) } });
+    await when("Stalled", "True/SpecRefused");
+    for (const type of ["Isolated", "Stalled"]) expect(messageOf(type).length).toBeLessThan(32_768);
+  });
+
+  test("an Ensemble that was never valid is unavailable, which is no failure", async () => {
+    const { world, shop } = await open({ tenancy: TENANCY, replicas: "three" });
+    world.startOperator();
+    shop.claim();
+    await shop.when("EnsembleUnavailable");
+  });
+
+  test("the members' Secret follows commonMetadata", async () => {
+    const commonMetadata = { labels: { team: "platform" } };
+    const { world, server } = await openShared({ tenancy: TENANCY, commonMetadata });
+    const labels = () => server.get("secrets", MEMBERS_SECRET)?.metadata["labels"] as Json;
+    expect(labels()).toHaveProperty("team");
+    world.apply({ commonMetadata: { labels: { cost: "shared" } } });
+    await world.until(() => "cost" in labels() && !("team" in labels()));
   });
 
   test("a refused grant leaves the accepted ones in effect", async () => {
@@ -212,6 +295,30 @@ describe("The spec", () => {
     expect(messageOf("Isolated")).toContain("members do not have the tenants");
     members.knowsTenants = true;
     await shop.when("Ready");
+  });
+
+  test("tenancy does not hasten an upgrade that waits, and the claim names the cause", async () => {
+    const never = { window: { schedule: "0 0 29 2 *", minutes: 1 } };
+    const { world, server, members, shop, whenReady, when } = await open({ upgrades: never });
+    const images = () => server.all("pods").map((pod) => podSpecOf(pod).containers[0]?.image);
+    members.knowsTenants = false;
+    world.startOperator();
+    await whenReady();
+    const before = images();
+    await world.upgradeOperator("ensemble:9.0.0");
+    world.apply({ tenancy: TENANCY });
+    shop.claim();
+    await shop.when("Unsupported");
+    await whenReady();
+    expect([images(), shop.secret]).toEqual([before, undefined]);
+    expect(shop.message).toContain("Their upgrade has the reason AwaitsWindow");
+
+    world.apply({ upgrades: undefined });
+    await world.until(() => images().every((image) => image === "ensemble:9.0.0"));
+    members.knowsTenants = true;
+    await shop.when("Ready");
+    await when("TenantsReady", "True/AllReady");
+    expect([shop.works(), members.quorumLosses]).toEqual([true, 0]);
   });
 
   test("Isolated lists each gap until it is closed", async () => {
@@ -330,6 +437,14 @@ describe("Passwords", () => {
     shop.putSecret("own", `${OWN_PASSWORD}-2`);
     await pass(20, () => shop.works(OWN_PASSWORD) && shop.works());
     expect(shop.password).toBe(`${OWN_PASSWORD}-2`);
+
+    server.remove("secrets", "own", "shop");
+    members.tenantReports["shop.app"] = { outdatedConnections: 1 };
+    await shop.when("Refused");
+    await world.until(() => shop.status.previousPassword?.connections === 3);
+    shop.claim({ overlapSeconds: 0 });
+    await world.until(() => shop.status.previousPassword === undefined);
+    expect([shop.works(), shop.works(OWN_PASSWORD)]).toEqual([true, false]);
   });
 
   test("a revision does not follow from the password", async () => {
@@ -378,11 +493,13 @@ describe("Failures", () => {
   });
 
   test("without the CRD, ensembles are managed and nobody is revoked", async () => {
-    const { world, server, members, shop, whenReady, pass } = await openShared();
+    const { world, server, members, shop, whenReady, when, pass } = await openShared();
+    await when("TenantsReady", "True/AllReady");
     await world.stopOperators();
     const missing = { code: 404, reason: "NotFound", message: "no such resource" };
     server.refuses = ({ path }) => (path.includes("/ensembletenants") ? missing : null);
     world.startOperator();
+    await pass(5, () => world.condition("TenantsReady") === "True/AllReady");
     world.apply({ replicas: 5 });
     world.apply({ tls: { enabled: false }, tenancy: TENANCY }, "next");
     await world.until(() => members.committed?.voters.length === 5);
@@ -390,6 +507,9 @@ describe("Failures", () => {
     await pass(5, () => shop.works());
     expect(world.condition("Ready", "next")).toBe("True/AsWanted");
     expect(world.condition("TenantsReady", "next")).toBe("Unknown/ClaimsUnknown");
+    await when("TenantsReady", "Unknown/ClaimsUnknown");
+    server.refuses = () => null;
+    await when("TenantsReady", "True/AllReady");
   });
 
   test("a claim that the cache lacks is not revoked", async () => {

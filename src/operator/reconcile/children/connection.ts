@@ -6,7 +6,7 @@ import type { Manifest } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 import type { EnsembleStatus } from "../../api/status-schema.ts";
 import { coversHost } from "../../certificates/stores.ts";
-import { buildChild, type Owner } from "../../desired/child.ts";
+import { NOT_IN_BACKUPS, buildChild, type Owner } from "../../desired/child.ts";
 import { externalAddress, type ExternalState } from "../../desired/external.ts";
 import { memberHost, memberIdOfHost } from "../../desired/member-names.ts";
 import { dialsTls, requiredHost } from "../../desired/tls.ts";
@@ -59,9 +59,8 @@ export function buildConnectionMap(owner: Owner, connection: Connection): Manife
   const { connectString, tlsConnectString: tls } = connection;
   const name = connectionName(owner.ensemble);
   const data = { ENSEMBLE_SERVER: connectString, ...(tls && { ENSEMBLE_TLS_SERVER: tls }) };
-  // In a cloned namespace, a restored copy would send the clients to the source.
-  const labels = { "velero.io/exclude-from-backup": "true" };
-  const child = { apiVersion: "v1", kind: "ConfigMap", name, labels, content: { data } };
+  const content = { data };
+  const child = { apiVersion: "v1", kind: "ConfigMap", name, labels: NOT_IN_BACKUPS, content };
   const map: object = buildChild(owner, child);
   return connectString === undefined ? [] : [map as Manifest];
 }

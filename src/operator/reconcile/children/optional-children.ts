@@ -9,6 +9,7 @@ import type { Timers } from "../../../system/index.ts";
 import { buildPodAliases, isForPodAliases } from "../../desired/aliases.ts";
 import { addedMetadata } from "../../desired/child.ts";
 import { adminSecretName } from "../../desired/identity.ts";
+import { memberTenantsName } from "../../desired/tenancy.ts";
 import { memberTlsName, needsCertificates, ownCaName } from "../../desired/tls.ts";
 import { deleteChild, deleteUnwatched, isOurs, putChild } from "../../objects/child-writer.ts";
 import { FreshReader, isBeingDeleted } from "../../objects/cluster-reader.ts";
@@ -123,8 +124,9 @@ async function readOwnSecrets(
   if (memory.labelledWith === JSON.stringify(addedMetadata(ensemble.spec.commonMetadata)))
     return [];
   const tls = needsCertificates(ensemble) ? [ownCaName, memberTlsName] : [];
+  const tenants = ensemble.spec.tenancy ? [memberTenantsName] : [];
   const { namespace } = ensemble.metadata;
-  const reads = [adminSecretName, ...tls].map((nameFor) =>
+  const reads = [adminSecretName, ...tls, ...tenants].map((nameFor) =>
     new FreshReader(client)
       .get(SECRET, { namespace, name: nameFor(ensemble) })
       .catch(unlessForbidden),

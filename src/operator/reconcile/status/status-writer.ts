@@ -81,9 +81,11 @@ export interface StatusWriterOptions {
 /** Writes statuses. Methods throw KubeError, with CONFLICT if somebody else changed the object. */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
+  readonly #startedMs: number;
 
   constructor(options: StatusWriterOptions) {
     this.#options = options;
+    this.#startedMs = options.timers.monotonicMs();
   }
 
   /** Reports the observation and the current step, including what the step records. */
@@ -109,7 +111,11 @@ export class StatusWriter {
       childErrors: [...memory.deferred.values()],
       podCauses,
       healthy,
-      tenants: { namespaces, claims: claimsOn?.(ensemble.metadata) ?? null },
+      tenants: {
+        namespaces,
+        claims: claimsOn?.(ensemble.metadata) ?? null,
+        isEarly: timers.monotonicMs() - this.#startedMs < UNOBSERVED_MS,
+      },
       context: this.#context(object),
     });
     await this.#save(object, next, memory);

@@ -10,9 +10,14 @@ import { isWatched, type Claim } from "../../objects/tenant-claims.ts";
 import { tenantOf, userOf } from "../../tenant-grants.ts";
 import type { Observation } from "../observe/observe.ts";
 
+/** Kubernetes rejects a whole status for one message that is too long. */
+const NAMES_MAX = 10;
+
 export interface KnownClaims {
   /** Null while the operator cannot list them. */
   readonly claims: readonly Claim[] | null;
+  /** Whether the operator has just started, and may still be listing them. */
+  readonly isEarly: boolean;
   /** The operator's namespaces; empty for all. */
   readonly namespaces: readonly string[];
 }
@@ -28,8 +33,7 @@ export function buildTenancyConditions(
   const before = (type: Condition["type"]): Condition | undefined =>
     ensemble.status?.conditions?.find((one) => one.type === type);
   const { reason, message } = describeClaims(ensemble, known);
-  // The claims are also unknown for a moment after each start of the operator.
-  const kept = known.claims === null ? before("TenantsReady") : undefined;
+  const kept = known.claims === null && known.isEarly ? before("TenantsReady") : undefined;
   const ready = kept ?? buildCondition("TenantsReady", reason, message, context);
   const gaps = findGaps(observation, ready.reason !== "ClaimsUnknown");
   const isolated =
@@ -51,16 +55,21 @@ function describeClaims(ensemble: Ensemble, known: KnownClaims): ConditionFact<"
     previous?.isExpiring === true ? `${user} until ${previous.until ?? ""}` : [],
   );
   if (expiring.length > 0)
-    return { reason: "PasswordExpiring", message: `It works for ${expiring.join(", ")}` };
+    return { reason: "PasswordExpiring", message: `It works for ${listSome(expiring)}` };
   const unwatched = grantedNamespaces(ensemble).filter((one) => !isWatched(one, known.namespaces));
   if (unwatched.length > 0) {
-    const message = `Add ${unwatched.join(", ")} to watchNamespaces of the operator`;
+    const message = `Add ${listSome(unwatched)} to watchNamespaces of the operator`;
     return { reason: "NamespaceNotWatched", message };
   }
   const waiting = claims.flatMap(({ user, status }) => (status.phase === "Ready" ? [] : user));
   if (waiting.length > 0)
-    return { reason: "ClaimNotReady", message: `Not ready: ${waiting.join(", ")}` };
+    return { reason: "ClaimNotReady", message: `Not ready: ${listSome(waiting)}` };
   return { reason: "AllReady", message: `${claims.length} of ${users.length} grants are claimed` };
+}
+
+function listSome(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
+  return names.slice(0, NAMES_MAX).join(", ") + more;
 }
 
 function findGaps({ ensemble, observed }: Observation, hasFile: boolean): string[] {
@@ -74,8 +83,8 @@ function findGaps({ ensemble, observed }: Observation, hasFile: boolean): string
   const gaps = {
     "members do not have the tenants": !hasFile || reports.some((one) => !one.tenants),
     "anybody can create top-level znodes (spec.tenancy.closeRoot)": tenancy.closeRoot !== true,
-    [`acl is Open for ${open.join(", ")}`]: open.length > 0,
-    [`quota.bytes is not set for ${unlimited.join(", ")}`]: unlimited.length > 0,
+    [`acl is Open for ${listSome(open)}`]: open.length > 0,
+    [`quota.bytes is not set for ${listSome(unlimited)}`]: unlimited.length > 0,
     "the quotas exceed the memory for data (spec.resources.limits.memory)": needed > room,
     "clients can connect without TLS (spec.tls.client.plaintext)":
       !dialsTls(ensemble) || ensemble.status?.tls?.plaintext === true,

@@ -348,7 +348,8 @@ export class FakeCluster {
     const uid = /^ensemble\.id=(.*)$/m.exec(data?.["zoo.cfg"] ?? "")?.[1] ?? "";
     const founders = data?.founders?.split(",").map(Number) ?? [];
     const { volumes = [] } = pod["spec"] as { volumes?: { secret?: { secretName: string } }[] };
-    const secretName = volumes.find(({ secret }) => secret)?.secret?.secretName ?? "";
+    const secretNames = volumes.map(({ secret }) => secret?.secretName);
+    const secretName = secretNames.find((one) => one === `${ensemble}-member-tls`) ?? "";
     const secret = this.#server.get("secrets", secretName)?.["data"] as Record<string, string>;
     const tls = loadTls(data?.["zoo.cfg"] ?? "", secret);
     const saslStep = data?.["zoo.cfg"].match(/^quorum\.auth\.\w+Sasl=true$/gmu)?.length ?? 0;
@@ -361,7 +362,7 @@ export class FakeCluster {
     const name = `${ensemble}-member-tenants`;
     const file = this.#server.get("secrets", name)?.["data"]?.["tenants.cfg"] as string | undefined;
     const mounted = file === undefined ? null : parseTenancy(atob(file), name).tenants;
-    const tenants = volumes.some((one) => one.secret?.secretName === name) ? mounted : undefined;
+    const tenants = secretNames.includes(name) ? mounted : undefined;
     return { ensembleUid: uid, founders, copyOf, tls, digest, tenants, ...atStart, ...restore };
   }
 }

@@ -1,0 +1,137 @@
+/** Decides which logins the members of an ensemble must accept, and stores them in their Secret. */
+import { KubeError, keyOf } from "../../kube/index.ts";
+import type { KubeClient, KubeObject, ObjectName } from "../../kube/index.ts";
+import type { Timers } from "../../system/index.ts";
+import { readAccepted } from "../api/index.ts";
+import type { EnsembleStatus } from "../api/status-schema.ts";
+import type { Owner } from "../desired/child.ts";
+import { grantedNamespaces } from "../desired/tenancy.ts";
+import { FreshReader, isBeingDeleted } from "../objects/cluster-reader.ts";
+import { putSecret } from "../objects/put-secret.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
+import { TENANT, claimsOn, isWatched, type Claim } from "../objects/tenant-claims.ts";
+import { OperatorError } from "../operator-error.ts";
+import { userOf } from "../tenant-grants.ts";
+import { readClaimSecrets, type ClaimReading } from "./claim-secret.ts";
+import { nextLogin, randomSecret, type Login } from "./logins.ts";
+import { memberSecretOf, readRecords, textsOf, type Records } from "./member-secret.ts";
+import { entryOf, readOwnSecret } from "./secrets.ts";
+
+/** An ensemble with the claims that name it. */
+export interface Claimed {
+  readonly owner: Owner;
+  readonly claims: readonly Claim[];
+}
+
+interface Plan extends Claimed {
+  readonly records: Records;
+  /** For each claim that has a grant. */
+  readonly readings: ReadonlyMap<Claim, ClaimReading>;
+}
+
+export interface StoredPlan extends Plan {
+  readonly secret: KubeObject;
+}
+
+export interface RecordKeeperOptions {
+  readonly client: KubeClient;
+  readonly timers: Timers;
+  /** Empty for the whole cluster. */
+  readonly namespaces: readonly string[];
+  readonly mayAct: () => boolean;
+}
+
+/** Returns null unless the ensemble has an accepted spec, whose grants are therefore valid. */
+export function ownerOf(object: KubeObject | undefined): Owner | null {
+  if (object === undefined || isBeingDeleted(object)) return null;
+  const { acceptedSpec } = (object["status"] ?? {}) as EnsembleStatus;
+  if (acceptedSpec === undefined) return null;
+  return { ensemble: readAccepted(object), uid: object.metadata.uid };
+}
+
+export class RecordKeeper {
+  readonly #options: RecordKeeperOptions;
+  /** The last records by key, in case the members' Secret is deleted; null without tenancy. */
+  readonly #known = new Map<string, { readonly uid: string; readonly records: Records | null }>();
+
+  constructor(options: RecordKeeperOptions) {
+    this.#options = options;
+  }
+
+  forget(ensemble: ObjectName): void {
+    this.#known.delete(keyOf(ensemble));
+  }
+
+  /** Brings the members' Secret up to date. Returns null for an ensemble without tenancy. */
+  async store(cached: Claimed): Promise<StoredPlan | null> {
+    const { client, mayAct } = this.#options;
+    const { ensemble, uid } = cached.owner;
+    const key = keyOf(ensemble.metadata);
+    const known = this.#known.get(key);
+    const last = known?.uid === uid ? known.records : undefined;
+    const isOff = ensemble.spec.tenancy === undefined;
+    if (isOff && last === null) return null;
+    const wanted = memberSecretOf(cached.owner);
+    const live = await readOwnSecret(client, wanted).catch((error: unknown) => {
+      // Without tenancy, the name is free for others.
+      if (!isOff || !(error instanceof OperatorError)) throw error;
+      return undefined;
+    });
+    if (isOff && live === undefined) {
+      this.#known.set(key, { uid, records: null });
+      return null;
+    }
+    const before = readRecords(live) ?? last ?? { salt: randomSecret(), logins: {} };
+    let plan = await this.#plan(cached, before);
+    // The cache only shows that there is something to do. It may lack a claim or a grant.
+    if (Object.entries(textsOf(plan)).some(([entry, text]) => entryOf(live, entry) !== text))
+      plan = await this.#plan(await this.#readAgain(cached), before);
+    if (!mayAct()) throw new KubeError("CANCELLED", "This operator is not the leader");
+    const secret = await putSecret(client, wanted, { texts: textsOf(plan) }, live);
+    this.#known.set(key, { uid, records: plan.owner.ensemble.spec.tenancy ? plan.records : null });
+    return { ...plan, secret };
+  }
+
+  async #plan({ owner, claims }: Claimed, before: Records): Promise<Plan> {
+    const { client, timers, namespaces } = this.#options;
+    const logins: Record<string, Login> = {};
+    const readings = new Map<Claim, ClaimReading>();
+    for (const grant of owner.ensemble.spec.tenancy?.tenants ?? []) {
+      const user = userOf(grant);
+      const known = before.logins[user];
+      const claim = claims.find((one) => one.user === user);
+      // A claim that the operator cannot see may well exist.
+      let login = isWatched(grant.namespace, namespaces) ? undefined : known;
+      if (claim !== undefined) {
+        const reading = await readClaimSecrets(client, claim);
+        readings.set(claim, reading);
+        const stored = known?.uid === claim.object.metadata.uid ? known : undefined;
+        // A Secret that cannot be read may have a password that is in use.
+        if (stored !== undefined || reading.live !== null)
+          login = nextLogin(claim, stored, reading, timers.wallMs());
+      }
+      if (login !== undefined) logins[user] = login;
+    }
+    return { owner, claims, records: { ...before, logins }, readings };
+  }
+
+  async #readAgain({ owner: { ensemble, uid }, claims }: Claimed): Promise<Claimed> {
+    const { client, namespaces } = this.#options;
+    const owner = ownerOf(await new FreshReader(client).get(ENSEMBLE, ensemble.metadata));
+    if (owner?.uid !== uid) throw new KubeError("CONFLICT", "The ensemble is gone");
+    const list = async (selection = {}): Promise<Claim[]> =>
+      claimsOn(ensemble.metadata, (await client.list(TENANT, selection)).objects);
+    if (namespaces.length === 0) return { owner, claims: await list() };
+    const granted = grantedNamespaces(owner.ensemble);
+    const lists = namespaces.map(async (namespace) => {
+      const inCache = claims.filter((claim) => claim.namespace === namespace);
+      if (!granted.includes(namespace)) return inCache;
+      return list({ namespace }).catch((error: unknown) => {
+        // The operator's role is deleted with a namespace.
+        if (error instanceof KubeError && error.code === "FORBIDDEN") return inCache;
+        throw error;
+      });
+    });
+    return { owner, claims: (await Promise.all(lists)).flat() };
+  }
+}
