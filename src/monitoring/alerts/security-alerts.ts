@@ -151,7 +151,7 @@ const tenantPasswordExpires: Alert = {
   ],
   mitigation: [
     { text: "Restart the tenant's clients, so that they read its Secret again." },
-    { text: "To gain time, raise `spec.overlapSeconds` of the EnsembleTenant." },
+    { text: "To gain time, raise `spec.overlapSeconds` of the tenant's claim." },
   ],
   pages: ["kubernetes/tenants.md"],
 };

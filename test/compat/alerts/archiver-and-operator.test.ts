@@ -202,6 +202,35 @@ describeWithPrometheus("Alerts beside the servers", () => {
     await recording.replay();
   });
 
+  test("report a tenant's password that expires while clients use it", async () => {
+    const { api, port, until } = await startOperator();
+    const recording = await Recording.start([`127.0.0.1:${port}`], { source: "operator" });
+    const previousPassword = { until: "2100-01-01T00:00:00Z", connections: 1, isExpiring: true };
+    // The operator cannot read this claim's Secret, and so keeps what it last knew.
+    const forbidden = { code: 403, reason: "Forbidden", message: "not allowed" };
+    api.refuses = ({ path }) => (path.includes("/shop/secrets") ? forbidden : null);
+    api.create("ensembletenants", {
+      ...{ apiVersion: "ensemble.dev/v1", kind: "EnsembleTenant" },
+      metadata: { name: "app", namespace: "shop" },
+      spec: { ensemble: { namespace: "default", name: "zk" }, passwordGeneration: 2 },
+      status: { phase: "Ready", previousPassword },
+    });
+    const tenancy = { tenants: [{ namespace: "shop", name: "app", path: "/shop" }] };
+    api.create("ensembles", {
+      ...{ apiVersion: "ensemble.dev/v1", kind: "Ensemble" },
+      metadata: { name: "zk", namespace: "default" },
+      spec: { tls: { enabled: false }, tenancy },
+    });
+    await until(
+      'ensemble_operator_condition{controller="ensemble",object="default/zk",' +
+        'type="TenantsReady",status="False",reason="PasswordExpiring"}',
+      (value) => value === 1,
+    );
+    await recording.hold(2);
+    recording.expectFiring("EnsembleTenantPasswordExpires");
+    await recording.replay();
+  });
+
   test("report an Ensemble with two of three voters on one node", async () => {
     const { api, port, until } = await startOperator();
     const labels = { "app.kubernetes.io/name": "ensemble", "app.kubernetes.io/instance": "zk" };
