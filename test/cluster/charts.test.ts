@@ -299,6 +299,20 @@ describe("The charts", () => {
       });
     });
 
+    test("renders claims on its own Ensemble, which choose no path", async () => {
+      const claims = [{ name: "own" }, { namespace: "1", name: "app", passwordGeneration: 2e6 }];
+      const values = (list: object) => ["--set-json", `tenantClaims=${JSON.stringify(list)}`];
+      const objects = await render("ensemble", "--set", "name=demo", ...values(claims));
+      const ensemble = { namespace: NAMESPACE, name: "demo" };
+      expect(objects.filter(({ kind }) => kind === "EnsembleTenant")).toMatchObject([
+        { metadata: { namespace: NAMESPACE, name: "own" }, spec: { ensemble } },
+        { metadata: { namespace: "1", name: "app" }, spec: { ensemble, passwordGeneration: 2e6 } },
+      ]);
+      await expect(template("ensemble", ...values([{ name: "app", path: "/" }]))).rejects.toThrow(
+        "values don't meet the specifications of the schema",
+      );
+    });
+
     test.each(["spec=null", "spec.service=null", "spec.service.client=null"])(
       "accepts %s",
       async (value) => {

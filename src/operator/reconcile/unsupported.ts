@@ -102,7 +102,7 @@ function findTenancyProblems({ spec }: Ensemble): string[] {
     return isTenant ? `spec.config.${key}: must not name a tenant` : [];
   });
   const isTooOld = /^0\.[0-5]\./u.test(spec.version ?? "");
-  const version = isTooOld ? ["spec.version: expected 0.6.0 or later with spec.tenancy"] : [];
+  const version = isTooOld ? ["spec.version: spec.tenancy is supported since 0.6.0"] : [];
   // All problems must fit into one condition.
   return [...findGrantProblems(spec).slice(0, 10), ...clashes, ...version];
 }

@@ -61,7 +61,7 @@ function describeLate(late: readonly Member[], { status }: Ensemble): Report {
   if (late.some(({ hasVolume, report }) => hasVolume && report && report.tenants === undefined)) {
     const { reason = "Upgraded" } = status?.upgrade ?? {};
     const next = reason === "Upgraded" ? "Upgrade them" : `Their upgrade has the reason ${reason}`;
-    const message = `The members run a version before 0.6.0, which has no tenants. ${next}`;
+    const message = `The members are too old: tenants exist since 0.6.0. ${next}`;
     return { phase: "Unsupported", message };
   }
   return { phase: "ReloadPending", message: "Waiting for all members to load the tenant" };

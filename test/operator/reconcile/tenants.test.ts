@@ -204,7 +204,7 @@ describe("The spec", () => {
     [{ config: { "ensemble.tenants.file": "/own" } }, "ensemble.tenants.file"],
     [{ config: { superUser: "shop.app" } }, "must not name a tenant"],
     [{ podTemplate: VOLUME }, "does not overlap the reserved /etc/ensemble-tenants"],
-    [{ version: "0.5.0" }, "spec.version: expected 0.6.0 or later"],
+    [{ version: "0.5.0" }, "spec.version: spec.tenancy is supported since 0.6.0"],
     [{ bootstrap: IMPORT }, "spec.tenancy: must not be set before the old servers have left"],
   ])("%j is refused", async (spec, words) => {
     const { world, server, when, messageOf } = await open({ tenancy: TENANCY, ...spec });
@@ -291,7 +291,10 @@ describe("The spec", () => {
     shop.claim();
     await whenReady();
     await shop.when("Unsupported");
-    expect([shop.message, shop.secret]).toEqual([expect.stringContaining("0.6.0"), undefined]);
+    expect([shop.message, shop.secret]).toEqual([
+      expect.stringContaining("since 0.6.0"),
+      undefined,
+    ]);
     expect(messageOf("Isolated")).toContain("members do not have the tenants");
     members.knowsTenants = true;
     await shop.when("Ready");
