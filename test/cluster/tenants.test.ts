@@ -134,7 +134,7 @@ test("claims get closed subtrees, and a rotation fails no client and restarts no
   await using neighbour = await openDigest(search, ensemble.connectString);
   await old.create("/orders", "of the shop");
   await neighbour.create("/search/index", "of the search");
-  await expect(neighbour.get("/shop/orders")).rejects.toMatchObject({ code: "noAuth" });
+  await expect(neighbour.getData("/shop/orders")).rejects.toMatchObject({ code: "noAuth" });
   await expect(neighbour.create("/squatted")).rejects.toMatchObject({ code: "noAuth" });
   await expect(patchClaim({ ensemble: { name: "other" } })).rejects.toThrow("not to change");
 
@@ -152,7 +152,7 @@ test("claims get closed subtrees, and a rotation fails no client and restarts no
 
   await patchClaim({ overlapSeconds: 0 });
   const isRevoked = () =>
-    reconnected.get("/orders").then(
+    reconnected.getData("/orders").then(
       () => false,
       () => true,
     );
@@ -203,8 +203,8 @@ test("after a disaster, the same YAML in another order returns the data", async 
   const { text, stat } = await own.getText("/orders");
   expect([text, stat.aversion]).toEqual(["of the shop", 0]);
   expect((await neighbour.getText("/search/index")).text).toBe("of the search");
-  await expect(neighbour.get("/shop/orders")).rejects.toMatchObject({ code: "noAuth" });
-  await expect(former.get("/index")).rejects.toMatchObject({ code: "noAuth" });
+  await expect(neighbour.getData("/shop/orders")).rejects.toMatchObject({ code: "noAuth" });
+  await expect(former.getData("/index")).rejects.toMatchObject({ code: "noAuth" });
   await ensemble.whenReason("TenantsReady", "AllReady");
 }, 360_000);
 

@@ -67,7 +67,8 @@ function specSchemaOf(name: string): Record<string, unknown> {
 /** The template supplies `ensemble`. */
 function claimSchema(): Record<string, unknown> {
   const spec = specSchemaOf("EnsembleTenant");
-  const { ensemble: _ensemble, ...fields } = spec["properties"] as Record<string, unknown>;
+  const all = Object.entries(spec["properties"] as Record<string, unknown>);
+  const fields = Object.fromEntries(all.filter(([field]) => field !== "ensemble"));
   const properties = { name: { type: "string" }, namespace: { type: "string" }, ...fields };
   return { ...spec, required: ["name"], properties };
 }

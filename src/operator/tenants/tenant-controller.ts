@@ -54,7 +54,11 @@ export class TenantController extends ControllerBase {
   }
 
   protected override changed(type: ResourceType, name: ObjectName): void {
-    if (type === ENSEMBLE) return this.queue.add(keyOf(name));
+    if (type === ENSEMBLE) this.queue.add(keyOf(name));
+    else this.#claimChanged(name);
+  }
+
+  #claimChanged(name: ObjectName): void {
     const object = this.cache.get(TENANT, name);
     const now = object && keyOf(readClaim(object).spec.ensemble);
     for (const key of [this.#ensembleKeys.get(keyOf(name)) ?? [], now ?? []].flat()) {

@@ -5,6 +5,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parseTenancy } from "../../../src/config/index.ts";
 import { podSpecOf } from "../../../src/kube/index.ts";
+import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json, Refusal } from "../../kube/support/fake-api-server.ts";
 import { BOOTSTRAP, openBackupWorld } from "./support/backup-world.ts";
 import { Team, grantOf, textsOf } from "./support/team.ts";
@@ -75,7 +76,7 @@ describe("Consent", () => {
   test("the Secret has the chroot, the login and the CA", async () => {
     const { world, server, shop } = await openShared({ tenancy: TENANCY, tls: { enabled: true } });
     await world.until(() => "ca.crt" in textsOf(shop.secret));
-    const { connectString, tlsConnectString } = world.ensemble()["status"] as Json;
+    const { connectString, tlsConnectString } = world.ensemble()["status"] as EnsembleStatus;
     expect(textsOf(shop.secret)).toEqual({
       ENSEMBLE_SERVER: `${connectString}/shop`,
       ENSEMBLE_TLS_SERVER: `${tlsConnectString}/shop`,
@@ -147,7 +148,8 @@ describe("Consent", () => {
 
   test("granted namespaces join a restrictive NetworkPolicy, and no open one", async () => {
     const { world, server } = await openShared();
-    const peers = () => server.get("networkpolicies", "zk")?.["spec"].ingress[2].from as unknown;
+    const policy = () => server.get("networkpolicies", "zk")?.["spec"] as { ingress: Json[] };
+    const peers = () => policy().ingress[2]?.["from"];
     expect(peers()).toBeUndefined();
     world.apply({ networkPolicy: { clients: [{ podSelector: {} }] } });
     await world.until(() => peers() !== undefined);
@@ -257,7 +259,7 @@ describe("The spec", () => {
     await whenReady();
     await shop.when("NotGranted");
     const objects = () => [
-      server.get("statefulsets", "zk")?.["spec"] as unknown,
+      server.get("statefulsets", "zk")?.["spec"],
       server.get("configmaps", "zk-config")?.["data"]["zoo.cfg"] as unknown,
     ];
     const plain = objects();
@@ -452,7 +454,7 @@ describe("Passwords", () => {
 
   test("a revision does not follow from the password", async () => {
     const revisions = [];
-    for (const _ of [1, 2]) {
+    while (revisions.length < 2) {
       const { world, shop, file } = await open();
       world.startOperator();
       shop.putSecret("own", OWN_PASSWORD);

@@ -32,7 +32,7 @@ export class Team {
   }
 
   get status(): TenantStatus {
-    return (this.object?.["status"] ?? {}) as TenantStatus;
+    return this.object?.["status"] ?? {};
   }
 
   get message(): string {
