@@ -132,7 +132,8 @@ test.each([
   for (const client of [old, bank])
     client.onState((state) => states.push(`${client === old} ${state}`));
   await old.create("/shop/a", "kept", { acl: [digestAcl("shop", "one")] });
-  const rotated = `shop.path=/shop\nshop.password=new\n${BANK}`;
+  // A login by password is not the listed principal of the same name.
+  const rotated = `shop.path=/shop\nshop.password=new\nshop.identity=sasl:shop\n${BANK}`;
   expect(edit(`${rotated}shop.previousPassword=one`).applied).toEqual(["ensemble.tenants.file"]);
   const [renewed, again] = [await open(login("new")), await open(login("one"))];
   for (const client of [old, renewed, again])
