@@ -108,6 +108,12 @@ export const FEATURE_CONDITIONS = {
     meaning: "Every granted `EnsembleTenant` is ready. Present only with `spec.tenancy`.",
     reasons: {
       AllReady: { status: "True", meaning: "The message counts the grants that are claimed." },
+      RevocationPending: {
+        status: "False",
+        meaning:
+          "Members still accept a removed tenant. If that lasts, the `Ensemble` is paused, its " +
+          "spec is refused, or the operator's log says why.",
+      },
       PasswordExpiring: {
         status: "False",
         meaning: "Clients still use a previous password that expires soon: restart them.",

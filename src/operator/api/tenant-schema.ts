@@ -23,7 +23,8 @@ const SPEC = strictObject("The claim. The Ensemble's grant decides the path and 
     7 * DAY_SECONDS,
   ),
   passwordSecretName: objectName(
-    "A Secret whose key 'password' replaces the generated one. Change that key to rotate it.",
+    "A Secret whose key 'password' replaces the generated one. It needs the label " +
+      "ensemble.dev/tenant-password=true. Change that key to rotate it; passwordGeneration is ignored.",
   ),
 });
 

@@ -63,6 +63,7 @@ export class LocalTenants {
     try {
       if (!pathExists(file)) writeAtomically(file, `${newPassword()}\n`, PRIVATE);
       const password = readPassword(file);
+      this.#known.set(name, { ...this.#known.get(name), password });
       const old = pathExists(previous) && { previousPassword: readPassword(previous) };
       this.#known.set(name, { password, ...old });
       return `password in ${file}${old ? `; also accepted until you delete it: ${previous}` : ""}`;

@@ -10,7 +10,7 @@ import {
   type KubeObject as Child,
 } from "../desired/child.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
-import { FreshReader, INSTANCE_LABEL, annotationsOf } from "../objects/cluster-reader.ts";
+import { FreshReader, INSTANCE_LABEL, annotationsOf, labelsOf } from "../objects/cluster-reader.ts";
 import { putSecret } from "../objects/put-secret.ts";
 import { Refusal } from "../objects/reporter.ts";
 import { TENANT, type Claim } from "../objects/tenant-claims.ts";
@@ -19,6 +19,9 @@ import { entryOf, parseJson, readOwnSecret } from "./secrets.ts";
 
 /** Annotation with the rest of the login, so that it survives the loss of the members' Secret. */
 const ROTATION = "ensemble.dev/rotation";
+
+/** Label of a team's own Secret. A claim alone must not send a password to another namespace. */
+const CONSENT = "ensemble.dev/tenant-password";
 
 /** A failure is a value here, because it must not affect other claims. */
 export interface ClaimReading extends ClaimSecrets {
@@ -66,6 +69,8 @@ async function readChosen(client: KubeClient, claim: Claim): Promise<string | un
   if (name === undefined) return undefined;
   const secret = await new FreshReader(client).get(SECRET, { namespace: claim.namespace, name });
   if (secret === undefined) throw new Refusal(`Secret ${name} not found`);
+  if (labelsOf(secret.metadata)[CONSENT] !== "true")
+    throw new Refusal(`Secret ${name}: expected the label ${CONSENT}=true`);
   const password = entryOf(secret, "password");
   if (v.is(PASSWORD, password)) return password;
   const expected = "12 to 128 printable ASCII characters, without spaces, '\"', '$' and '\\'";

@@ -49,7 +49,7 @@ export function nextLogin(
   { published, chosen }: ClaimSecrets,
   nowMs: number,
 ): Login | undefined {
-  const known = stored ?? published;
+  const known = stored && !isSuperseded(stored, published) ? stored : published;
   const wanted = { uid: claim.object.metadata.uid, generation: claim.spec.passwordGeneration };
   const password = claim.spec.passwordSecretName === undefined ? randomSecret() : chosen;
   if (known === undefined) return password === undefined ? undefined : { ...wanted, password };
@@ -61,5 +61,13 @@ export function nextLogin(
   }
   if (password !== undefined && wantsRotation(known, claim, chosen))
     return { ...wanted, password, previousPassword: known.password };
-  return { uid: known.uid, generation: known.generation, password: known.password };
+  // After a revert, the next increase must rotate again.
+  const generation = Math.min(known.generation, wanted.generation);
+  return { uid: known.uid, generation, password: known.password };
+}
+
+/** Whether the members' Secret has been restored from before a rotation. */
+function isSuperseded(stored: Login, published: Login | undefined): boolean {
+  if (published === undefined || published.generation <= stored.generation) return false;
+  return ![stored.password, stored.previousPassword].includes(published.password);
 }

@@ -2,7 +2,8 @@
 import * as v from "valibot";
 import { formatTenancy, type Tenant } from "../../config/index.ts";
 import { SECRET, type KubeObject } from "../../kube/index.ts";
-import { buildChild, type KubeObject as Child, type Labels, type Owner } from "../desired/child.ts";
+import { NOT_IN_BACKUPS, buildChild } from "../desired/child.ts";
+import type { KubeObject as Child, Labels, Owner } from "../desired/child.ts";
 import { TENANTS_ENTRY, memberTenantsName } from "../desired/tenancy.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
@@ -23,7 +24,9 @@ export interface Records {
 
 export function memberSecretOf(owner: Owner): Child["metadata"] {
   const name = memberTenantsName(owner.ensemble);
-  return buildChild(owner, { apiVersion: "v1", kind: SECRET.kind, name, content: {} }).metadata;
+  // A restored copy would revive passwords. The teams' Secrets have the current ones.
+  const child = { apiVersion: "v1", kind: SECRET.kind, name, labels: NOT_IN_BACKUPS, content: {} };
+  return buildChild(owner, child).metadata;
 }
 
 export function readRecords(secret: KubeObject | undefined): Records | undefined {

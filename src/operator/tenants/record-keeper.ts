@@ -109,6 +109,11 @@ export class RecordKeeper {
         // A Secret that cannot be read may have a password that is in use.
         if (stored !== undefined || reading.live !== null)
           login = nextLogin(claim, stored, reading, timers.wallMs());
+        else if (claim.status.secretName !== undefined && isTransient(reading.failure))
+          throw reading.failure;
+      } else if (known !== undefined && grant.acl === "Open") {
+        // Its znodes stay writable, so its quota must stay. Nobody gets this password.
+        login ??= known.uid === "" ? known : { uid: "", generation: 0, password: randomSecret() };
       }
       if (login !== undefined) logins[user] = login;
     }
@@ -134,4 +139,8 @@ export class RecordKeeper {
     });
     return { owner, claims: (await Promise.all(lists)).flat() };
   }
+}
+
+function isTransient(failure: unknown): boolean {
+  return failure instanceof KubeError && failure.code !== "FORBIDDEN";
 }

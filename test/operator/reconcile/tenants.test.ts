@@ -609,3 +609,78 @@ describe("Restores", () => {
     expect([shop.password, shop.works()]).toEqual([first, true]);
   });
 });
+
+describe("Passwords and their records", () => {
+  const rotate = async (world: World, team: Team, passwordGeneration: number) => {
+    const before = team.password;
+    team.claim({ passwordGeneration, overlapSeconds: 0 });
+    await world.until(() => team.password !== before && !team.works(before));
+    await team.when("Ready");
+    return before;
+  };
+
+  test("a restored copy of the members' Secret revives no password", async () => {
+    const { world, server, shop, pass } = await openShared();
+    const { data, metadata } = structuredClone(server.get("secrets", MEMBERS_SECRET)!);
+    expect(metadata["labels"]).toMatchObject({ "velero.io/exclude-from-backup": "true" });
+    const leaked = await rotate(world, shop, 2);
+    const current = shop.password;
+    server.patch("secrets", server.get("secrets", MEMBERS_SECRET)!, { data });
+    await pass(40);
+    expect([shop.password, shop.works(), shop.works(leaked)]).toEqual([current, true, false]);
+  });
+
+  test("after a revert, raising the generation rotates again", async () => {
+    const { world, shop } = await openShared();
+    await rotate(world, shop, 2);
+    const kept = shop.password;
+    shop.claim({ passwordGeneration: 1 });
+    await shop.when("Ready");
+    expect(await rotate(world, shop, 2)).toBe(kept);
+  });
+
+  test("a failed read revokes nobody, even without the members' Secret", async () => {
+    const { world, server, shop, pass, users } = await openShared();
+    await world.stopOperators();
+    server.remove("secrets", MEMBERS_SECRET);
+    const failure = { code: 500, reason: "InternalError", message: "busy" };
+    server.refuses = ({ path }) => (path.includes("/shop/secrets") ? failure : null);
+    world.startOperator();
+    await pass(5, () => shop.works());
+    server.refuses = () => null;
+    await world.until(() => users().length === 2);
+  });
+
+  test("a Secret without the label does not leave its namespace", async () => {
+    const { world, shop, file } = await open();
+    shop.putSecret("database", OWN_PASSWORD, false);
+    shop.claim({ passwordSecretName: "database" });
+    world.startOperator();
+    await shop.when("Refused");
+    expect(shop.message).toContain("expected the label ensemble.dev/tenant-password=true");
+    expect(file()).not.toContain(OWN_PASSWORD);
+  });
+
+  test("a revocation is pending while the ensemble is paused", async () => {
+    const { world, search, when, messageOf } = await openShared();
+    const { password } = search;
+    world.apply({ paused: true });
+    await when("ScaleAllowed", "False/Paused");
+    world.apply({ tenancy: { tenants: [grantOf("shop")] } });
+    await when("TenantsReady", "False/RevocationPending");
+    expect(messageOf("TenantsReady")).toBe("Members still accept search.app");
+    world.apply({ paused: false });
+    await when("TenantsReady", "True/AllReady");
+    expect(search.works(password)).toBe(false);
+  });
+
+  test("an Open tenant that deletes its claim loses its password, and keeps its quota", async () => {
+    const tenants = [grantOf("shop", { acl: "Open", quota: { znodes: 10 } }), grantOf("search")];
+    const { world, server, shop, file, when } = await openShared({ tenancy: { tenants } });
+    const { password } = shop;
+    server.delete("ensembletenants", "app", "shop");
+    await world.until(() => !shop.works(password));
+    await when("TenantsReady", "True/AllReady");
+    expect(file()).toContain("shop.app.znodes=10");
+  });
+});

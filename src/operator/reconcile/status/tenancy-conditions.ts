@@ -32,7 +32,8 @@ export function buildTenancyConditions(
   if (ensemble.spec.tenancy === undefined) return [];
   const before = (type: Condition["type"]): Condition | undefined =>
     ensemble.status?.conditions?.find((one) => one.type === type);
-  const { reason, message } = describeClaims(ensemble, known);
+  const { reason, message } =
+    describeRevocations(observation, known) ?? describeClaims(ensemble, known);
   const kept = known.claims === null && known.isEarly ? before("TenantsReady") : undefined;
   const ready = kept ?? buildCondition("TenantsReady", reason, message, context);
   const gaps = findGaps(observation, ready.reason !== "ClaimsUnknown");
@@ -42,6 +43,27 @@ export function buildTenancyConditions(
       : buildCondition("Isolated", "GapsRemain", gaps.join("; "), context);
   const hasLeader = observation.observed.members.some(({ report }) => report?.role === "leader");
   return [ready, hasLeader ? isolated : (before("Isolated") ?? isolated)];
+}
+
+/** Goes by the latest spec, which is not in effect while it is paused or refused. */
+function describeRevocations(
+  { object, observed }: Observation,
+  { claims, namespaces }: KnownClaims,
+): ConditionFact<"TenantsReady"> | null {
+  if (claims === null) return null;
+  const { tenancy } = (object["spec"] ?? {}) as Partial<Ensemble["spec"]>;
+  const wanted = (tenancy?.tenants ?? []).filter(
+    (grant) =>
+      grant.acl === "Open" ||
+      !isWatched(grant.namespace, namespaces) ||
+      claims.some(({ user }) => user === userOf(grant)),
+  );
+  const served = observed.members.flatMap(
+    ({ report }) => (report?.isSynced && report.tenants) || [],
+  );
+  const stale = new Set(served.map(({ name }) => name)).difference(new Set(wanted.map(userOf)));
+  if (stale.size === 0) return null;
+  return { reason: "RevocationPending", message: `Members still accept ${listSome([...stale])}` };
 }
 
 function describeClaims(ensemble: Ensemble, known: KnownClaims): ConditionFact<"TenantsReady"> {

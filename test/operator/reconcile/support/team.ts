@@ -57,9 +57,11 @@ export class Team {
   }
 
   /** Creates or changes a Secret of the team's own. */
-  putSecret(name: string, password: string): void {
+  putSecret(name: string, password: string, isLabelled = true): void {
     const fields = { kind: "Secret", data: { password: btoa(password) } };
-    this.#world.server.put("secrets", name, fields, this.#namespace);
+    const labels = isLabelled ? { "ensemble.dev/tenant-password": "true" } : {};
+    const metadata = { name, namespace: this.#namespace, labels };
+    this.#world.server.create("secrets", { ...fields, metadata });
   }
 
   /** Whether all serving members accept a password. */
