@@ -100,8 +100,9 @@ spec:
                   type: string
                   maxLength: 253
                   description: >-
-                    A Secret whose key 'password' replaces the generated one. Change that key to
-                    rotate it.
+                    A Secret whose key 'password' replaces the generated one. It needs the label
+                    ensemble.dev/tenant-password=true. Change that key to rotate it;
+                    passwordGeneration is ignored.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
               required:
                 - ensemble
