@@ -13,6 +13,8 @@ export type WarningCode =
   | "overridden"
   /** The value is not read as it looks. */
   | "odd_value"
+  /** A setting that may protect is empty, as from a template with an unset variable. */
+  | "empty_value"
   /** ZooKeeper would ignore the line, because it takes the setting from elsewhere. */
   | "zookeeper_differs"
   | "two_voters"

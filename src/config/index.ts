@@ -1,7 +1,8 @@
 /** Public API of `config/`: a server's settings, read from the text of its files. */
 export { checkSettings, findSettingProblems } from "./checks/check-settings.ts";
 export { findDataFolders, isFolder } from "./checks/did-you-mean.ts";
-export { describeIgnored, mayProtect } from "./checks/ignored-settings.ts";
+export { describeIgnored } from "./checks/ignored-settings.ts";
+export { mayProtect } from "./syntax/find-setting.ts";
 export { findUnsafeSettings, provesIdentity } from "./checks/unsafe-settings.ts";
 export { loadClientConfig, type ClientTls } from "./client-config.ts";
 export { ConfigError } from "./config-error.ts";

@@ -37,6 +37,10 @@ test.each([
   ["enforce.auth.schemes=digest", "without enforce.auth.enabled"],
   ["enforce.auth.enabled=yes", "does not apply as written"],
   ["sslQuorum=true", "standalone"],
+  ["ensemble.bootstrap=", "is empty"],
+  ["ensemble.acl.inherit=", "is empty"],
+  ["ensemble.id=", "is empty"],
+  ["ensembleAuthName=", "is empty"],
   [JAAS, "no section 'Server'"],
 ])("%s is reported", (entry, text) => {
   expect(ignoredOf(entry)).toEqual([expect.stringContaining(text)]);
@@ -71,3 +75,8 @@ test("a JAAS file needs users, unless it is only for SASL between servers", () =
     QuorumLearner { ${MODULE} username="a" password="b"; };`;
   expect(ignoredOf(`${JAAS} ${quorum} quorum.auth.enableSasl=true`, peers)).toEqual([]);
 });
+
+test.each(["ssl.keyStore.password=", "ssl.keyStore.type=", "4lw.commands.whitelist="])(
+  "%s turns no protection off",
+  (line) => expect(ignoredOf(line).join()).not.toContain("is empty"),
+);

@@ -4,6 +4,7 @@
  * does this server. Two keys are an exception, because Ensemble's own documentation told users to
  * write them as lines.
  */
+import { isSecurityKey } from "../keys/config-keys.ts";
 import { findConfigKey, findExactKey, type ConfigKey } from "../keys/index.ts";
 
 /** The key that an entry sets, or the reason why it sets none; null for an unknown name. */
@@ -43,6 +44,12 @@ export function findProperty(name: string): Setting {
 /** Whether a key is Ensemble's own, so that ZooKeeper's rules do not apply to it. */
 export function isOwnKey({ name }: ConfigKey): boolean {
   return name.startsWith("ensemble.");
+}
+
+/** Whether a key is a security setting, or one of Ensemble's own, of which most are. */
+export function mayProtect(key: string): boolean {
+  const row = findConfigKey(key);
+  return row === null ? key.includes("ensemble.") : isSecurityKey(row) || isOwnKey(row);
 }
 
 function settingOfLine(key: ConfigKey, name: string): Setting {

@@ -7,7 +7,7 @@ import { ConfigError } from "../config-error.ts";
 import type { ConfigSource } from "../config-source.ts";
 import { findConfigKey, suggestConfigKey, type ConfigKey } from "../keys/index.ts";
 import type { ConfigPlace, ConfigValues } from "./config-values.ts";
-import { findLine, findProperty, isOwnKey, type Setting } from "./find-setting.ts";
+import { findLine, findProperty, isOwnKey, mayProtect, type Setting } from "./find-setting.ts";
 import type { Property } from "./properties.ts";
 import { readOwnValue, readValue } from "./read-value.ts";
 import { generalWarning, type ConfigWarning, type WarningCode } from "../config-warning.ts";
@@ -113,6 +113,8 @@ function addEntry(
     if (suggestConfigKey(property.key) === null) warn(code, `has no effect: ${key.reason ?? ""}`);
     else warnOfUnknown(property, sorting);
   } else if (remark !== null) warn("odd_value", `'${property.value}' ${remark}`);
+  else if (isEmptyProtection(key, property) && sorting.isZooKeeper !== true)
+    warn("empty_value", "is empty, so it counts as not set");
   else if (setting.remark !== null) {
     const effect = sorting.isZooKeeper === true ? "has no effect:" : "applies in Ensemble, but";
     warn("zookeeper_differs", `${effect} ${setting.remark}`);
@@ -120,6 +122,12 @@ function addEntry(
   if (replaced !== null && replaced.line > 0) {
     warn("overridden", `overrides the one on line ${replaced.line}`);
   }
+}
+
+/** A store may have an empty password, and ZooKeeper documents an empty type as "detect it". */
+function isEmptyProtection({ name, kind, support }: ConfigKey, { value }: Property): boolean {
+  const mayBeEmpty = support === "refused" || /Store\.(?:password|type)$/u.test(name);
+  return value === "" && kind === "text" && !mayBeEmpty && mayProtect(name);
 }
 
 /** Returns the error for a refused key, or null if the key or its value is accepted. */
