@@ -1,7 +1,7 @@
 /** The type of a check, and the helpers with which checks word their results. */
 import type { AlertName } from "../../health/index.ts";
 import { UnavailableFact } from "./facts.ts";
-import type { Facts, Known, ServerFacts, Subject } from "./facts.ts";
+import type { Facts, FileFacts, Known, ServerFacts, Subject } from "./facts.ts";
 
 /** A pure function of the facts. It has passed if it returns nothing. */
 export interface Check {
@@ -74,7 +74,7 @@ export function optional<Fact>(fact: Known<Fact>): Fact | undefined {
   return fact instanceof UnavailableFact ? undefined : fact;
 }
 
-export function subjectsOf({ file, servers }: Facts): Subject[] {
+export function subjectsOf({ file, servers }: Facts): (FileFacts | ServerFacts)[] {
   return file === null ? [...servers] : [file, ...servers];
 }
 

@@ -2,7 +2,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { FolderReport, PeerReport } from "../../../src/admin/host-answer.ts";
+import { generalWarning } from "../../../src/config/index.ts";
 import { CHECK_NAMES } from "../../../src/diagnose/doctor/check-names.ts";
+import { unsafeSettings } from "../../../src/diagnose/doctor/checks/unsafe-settings.ts";
 import { evaluate } from "../../../src/diagnose/doctor/evaluate.ts";
 import { UnavailableFact } from "../../../src/diagnose/doctor/facts.ts";
 import type { Facts, LargeNode, ServerFacts } from "../../../src/diagnose/doctor/facts.ts";
@@ -129,7 +131,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [lines({ forceSync: "no" }), /^error zk2: forceSync=no/u],
     [lines({}, { "zookeeper.skipACL": "yes" }), /^error zk2: skipACL=yes/u],
     [lines({ "snapshot.trust.empty": "true" }), /^warning zk2: snapshot.trust.empty/u],
-    [lines({ maxClientCnxn: "9" }), /zoo.cfg:4: maxClientCnxn: .* did you mean 'maxClientCnxns'/u],
+    [lines({ maxClientCnxn: "9" }), /zoo.cfg:5: maxClientCnxn: .* did you mean 'maxClientCnxns'/u],
     [lines({ skipACL: "true" }), /^warning zk2: .* 'true' is off/u],
     [lines({ "jute.maxbuffer": "4000000" }), /has no effect: .* only as a JVM flag/u],
   ],
@@ -451,4 +453,18 @@ test("each check has broken set-ups here, and a section in the manual", () => {
   const headings = Array.from(manual.matchAll(/^## ([a-z-]+)$/gmu), ([, name]) => name);
   expect(headings).toEqual(["service", ...CHECK_NAMES]);
   expect(Object.keys(broken)).toEqual(headings);
+});
+
+test("a missing guard against empty disks, or an empty value, is only advice", () => {
+  const adviceOf = (facts: Facts) =>
+    unsafeSettings.run(facts).map((one) => "isAdvice" in one && one.isAdvice && one.cure);
+  const settings = settingsWith({ "ensemble.bootstrap": "automatic" });
+  const advice = [expect.stringContaining("ensemble.bootstrap=explicit")];
+  expect(adviceOf(running({ 2: { settings } }))).toEqual(advice);
+  expect(adviceOf(beforeStart({ settings }))).toEqual(advice);
+  expect(adviceOf(beforeStart({ settings, members: null }))).toEqual([]);
+  expect(adviceOf(running({ 2: { settings, state: answers({ isEnsemble: false }) } }))).toEqual([]);
+  const empty = generalWarning("empty_value", "ensemble.id: is empty");
+  const emptied = { ...settingsWith(), warnings: [empty] };
+  expect(adviceOf(beforeStart({ settings: emptied }))).toEqual([expect.any(String)]);
 });

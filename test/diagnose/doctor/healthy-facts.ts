@@ -21,6 +21,7 @@ import { parseQuorumConfig, type QuorumConfig } from "../../../src/wire/index.ts
 const HEALTHY_LINES = {
   clientPort: "2181",
   "autopurge.purgeInterval": "1",
+  "ensemble.bootstrap": "explicit",
   "4lw.commands.whitelist": "ruok, mntr",
 };
 
