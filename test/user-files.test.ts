@@ -10,6 +10,7 @@ import { TokenFile } from "../src/client/transport/transport-token.ts";
 import { readTextFile } from "../src/config/index.ts";
 import { loadKubeconfig } from "../src/kube/user/kubeconfig.ts";
 import { findLocalFile } from "../src/operator/local/local-files.ts";
+import { SessionKeys } from "../src/server/auth/index.ts";
 import { loadKeys } from "../src/server/auth/tokens/load-keys.ts";
 import { readKeyFile } from "../src/storage/encryption/key-file.ts";
 import { readUserBytes } from "../src/system/files/index.ts";
@@ -82,6 +83,19 @@ describe.each<[string, string, (file: string) => unknown]>([
     await expect(async () => read("/dev/zero")).rejects.toThrow(/longer than the limit of \d+ MiB/);
   });
 });
+
+test.each([readKeyFile, (file: string) => new SessionKeys({ file: "", sessionKeyFile: file })])(
+  "a key file that cannot be read keeps the cause, which names its owner and mode",
+  (read) => {
+    let cause: unknown;
+    try {
+      read(join(fileWith(""), "below"));
+    } catch (error) {
+      for (cause = error; cause instanceof Error && cause.cause;) cause = cause.cause;
+    }
+    expect(cause).toMatchObject({ code: "ENOTDIR", path: expect.any(String) });
+  },
+);
 
 test("a file may be exactly as long as its limit", () => {
   expect(readUserBytes(fileWith("x".repeat(70_000)), 70_000)).toHaveLength(70_000);

@@ -28,6 +28,11 @@ export class SessionKeys {
     return this.#config.sessionKeyFile !== null;
   }
 
+  /** Whether a password that anyone can compute resumes a session. */
+  get isGuessable(): boolean {
+    return this.#keys.some(({ secret }) => secret === null);
+  }
+
   /** Undefined without a key file. */
   get ids(): SessionKeyIds | undefined {
     const accepted = [...new Set(this.#keys.map(({ id }) => id))];
@@ -44,7 +49,8 @@ export class SessionKeys {
       if (sessionKeyFile !== null) keys = readSessionKeys(sessionKeyFile);
     } catch (cause) {
       if (!(cause instanceof StorageError)) throw cause;
-      throw new ConfigError({ ...place, expected: `a key file. ${cause.message}` }, { cause });
+      const reason = cause.message.replace(/^Cannot use the key file: /u, "");
+      throw new ConfigError({ ...place, expected: `a key file. ${reason}` }, { cause });
     }
     const afterRestart =
       next.sessionKeyFile === sessionKeyFile ? keys : keysAt(next.sessionKeyFile);

@@ -4,6 +4,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { peekFolders, readServerKeys, verifyFolders } from "../../storage/index.ts";
 import { DataTree, StoredAcls, type OpenNodes } from "../../tree/index.ts";
 import type { SnapshotSink } from "../../wire/index.ts";
+import { SessionKeys } from "../auth/index.ts";
 import { ServerTls } from "../tls/index.ts";
 import { FileWatch } from "./file-watch.ts";
 import { findRisks } from "./find-risks.ts";
@@ -19,7 +20,7 @@ export interface SafetyReport {
   readonly unread: string | null;
 }
 
-/** @throws ConfigError when a key store or trust store cannot be used. */
+/** @throws ConfigError when a key store, a trust store or the session keys cannot be used. */
 export async function checkSafety(config: ServerConfig, clock: Clock): Promise<SafetyReport> {
   let unread: string | null = null;
   const openHeirs = new OpenInheritingNodes(config.live.inheritingPaths);
@@ -36,6 +37,7 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
     openHeirs,
     votersWithoutInheritance: [],
     ...(await new FileWatch(config, clock).search()),
+    hasGuessableSessions: new SessionKeys(config).isGuessable,
     plainLinkCount: 0,
     tokenKeysProblem: null,
   });

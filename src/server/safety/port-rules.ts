@@ -40,9 +40,15 @@ export const PORT_RULES: readonly SafetyRule[] = [
       const isOpen = words.length > 0 && admitsWithoutCertificate(facts);
       return isOpen && `Anyone can list sessions with ${words.join(", ")}`;
     },
-    advice:
-      "Remove these words from 4lw.commands.whitelist to hide clients and paths. Session ids " +
-      "can still be guessed: only mutual TLS prevents session hijacking",
+    advice: "Remove these words from 4lw.commands.whitelist to hide clients and paths",
+  },
+  {
+    code: "open_sessions",
+    find: (facts) =>
+      facts.hasGuessableSessions &&
+      admitsWithoutCertificate(facts) &&
+      "Anyone can compute a session's password, and hijack the session",
+    advice: "Set ensemble.session.keyFile without the entry zookeeper, or require certificates",
   },
   {
     code: "plain_quorum",

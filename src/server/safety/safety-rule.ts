@@ -31,6 +31,7 @@ export interface SafetyFacts extends FileFacts {
   };
   /** The other voters that lack this server's value of that key, or have not told it. */
   readonly votersWithoutInheritance: readonly bigint[];
+  readonly hasGuessableSessions: boolean;
   /** Open links with other servers that have no TLS. */
   readonly plainLinkCount: number;
   /** The reason why the keys for tokens cannot be loaded; null if there is none. */

@@ -53,7 +53,7 @@ function load<Keys>(keyFile: string, parse: (text: string, keyFile: string) => K
     return keys;
   } catch (error) {
     if (!(error instanceof FileError || error instanceof TextError)) throw error;
-    throw badKeyFile(keyFile, error.message);
+    throw badKeyFile(keyFile, error.message, error);
   }
 }
 
@@ -85,6 +85,6 @@ function parseLines<Named extends SessionKey>(
   throw badKeyFile(keyFile, `${keyFile}: expected ${expected}, found none`);
 }
 
-function badKeyFile(file: string, reason: string): StorageError {
-  return new StorageError("bad-key-file", `Cannot use the key file: ${reason}`, { file });
+function badKeyFile(file: string, reason: string, cause?: Error): StorageError {
+  return new StorageError("bad-key-file", `Cannot use the key file: ${reason}`, { file, cause });
 }

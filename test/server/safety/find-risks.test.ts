@@ -35,6 +35,7 @@ ensemble.ssl.crlFile=${secret.crlFile}\n${secret.lines()}${secret.lines("ssl")}$
     plainFiles: { history: [], auditLogs: [], problem: null },
     readableFiles: [],
     keyBesideData: null,
+    hasGuessableSessions: false,
     plainLinkCount: 0,
     tokenKeysProblem: null,
     ...facts,
@@ -88,6 +89,29 @@ test("the state of a running server counts", () => {
   const hidden = { own: parseQuorumConfig("server.1=a:1:2;127.0.0.1:5").servers.get(1n) };
   expect(codesOf("clientPort=4", hidden)).toBe("");
   expect(codesOf("clientPort=4\nensemble.externalPort=6", hidden)).toBe(PLAIN);
+});
+
+test("sessions need a key, unless all clients need a certificate", () => {
+  const facts = { hasGuessableSessions: true };
+  expect(codesOf("", facts)).toBe("");
+  expect(codesOf(`${ENFORCE}x509`, facts)).toBe("open_sessions");
+});
+
+test("each threat that a server can judge has a finding", () => {
+  const page = readFileSync("docs/security/README.md", "utf8");
+  const rows = /## Threat model\n\n.*\n.*\n((?:\|.*\n)+)/u.exec(page)![1]!.trim().split("\n");
+  const findings: Record<string, string[]> = {
+    "client port": ["anonymous_clients", "open_sessions"],
+    "quorum port": ["anonymous_servers"],
+    "admin port": ["anonymous_admin"],
+    "network path": ["plain_client_port"],
+    disk: ["plain_files"],
+  };
+  const others = rows.flatMap((row) => {
+    const access = row.split("|")[1]!.trim();
+    return SAFETY_CODES.includes(findings[access]?.shift() ?? "") ? [] : access;
+  });
+  expect(others).toEqual(["backup", "request flooding", "console"]);
 });
 
 test.each([

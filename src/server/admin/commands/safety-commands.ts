@@ -27,6 +27,7 @@ export function readFindings(
     openHeirs: clients.inheritance.openHeirs.latest(),
     votersWithoutInheritance: clients.inheritance.votersWithout,
     ...fileWatch.latest(),
+    hasGuessableSessions: clients.authenticator.sessionKeys.isGuessable,
     plainLinkCount: gate.plainLinks.length,
     tokenKeysProblem: clients.authenticator.tokens?.keys.problem ?? null,
   });
