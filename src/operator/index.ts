@@ -28,7 +28,7 @@ export { LocalEnsemble, type LocalEvent } from "./local/local-ensemble.ts";
 export { findUnusableFiles } from "./local/local-files.ts";
 export type { MemberReport } from "./local/local-member.ts";
 export type { ServerCommand } from "./local/member-process.ts";
-export { findUnusedFields } from "./local/unused-fields.ts";
+export { findUnusedFields, isIgnoredField, keepUsedFields } from "./local/unused-fields.ts";
 export { findTenancyProblems } from "./local/local-tenants.ts";
 export { NetworkMemberAccess } from "./members/network-member-access.ts";
 export { operatorCredentials, operatorDigest } from "./members/operator-digest.ts";

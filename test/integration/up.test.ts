@@ -36,6 +36,17 @@ async function fourLetterWord(port: number, word: string): Promise<string> {
 }
 
 describe("ensemble up", () => {
+  test("checks a shipped example without a trace, and runs it", SLOW, async () => {
+    const folder = folderWith(readFileSync("manifests/examples/three.yaml", "utf8"));
+    const check = CommandRun.up(folder, "--check");
+    expect(await check.exit).toBe(0);
+    expect(check.output).toContain("e.yaml is valid. Ensemble default/three: 3 members");
+    expect(readdirSync(folder)).toEqual(["e.yaml"]);
+    const run = CommandRun.up(folder, ...ANY_PORTS);
+    expect(await run.members()).toHaveLength(3);
+    expect(run.output.match(/^Ignored outside Kubernetes: .*spec\.resources/gmu)).toHaveLength(1);
+  });
+
   test("serves, survives the death of its leader, stops at Ctrl-C and starts again", async () => {
     // Only the kill may replace the leader.
     const folder = folderWith(`${YAML}spec: {config: {ensemble.election.timeout: 10000}}`);

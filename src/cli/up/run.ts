@@ -4,18 +4,11 @@
  * way at Ctrl-C. The local operator does the work; this file is its user interface.
  */
 import { join, relative, resolve } from "node:path";
-import {
-  LocalEnsemble,
-  OperatorError,
-  findTenancyProblems,
-  findUnusableFiles,
-  findUnusedFields,
-  parseEnsemble,
-  watchText,
-  type Ensemble,
-} from "../../operator/index.ts";
+import { EnsembleError } from "../../base/index.ts";
+import { LocalEnsemble, OperatorError, watchText, type Ensemble } from "../../operator/index.ts";
 import { LocalConsole, type ConsoleEvent, type LocalEvent } from "../../operator/index.ts";
 import { readUserText } from "../../system/files/index.ts";
+import { createManifestReader, type ManifestReader } from "./read-manifest.ts";
 import { adviseOnCount, adviseOnFlags, adviseOnHost, createEventPrinter } from "./up-events.ts";
 import { connectionStringOf, describeConsoleEvent } from "./up-events.ts";
 import type { UpDeps, UpFlags } from "./up-options.ts";
@@ -41,10 +34,17 @@ export async function runUp(
   deps: UpDeps,
 ): Promise<void> {
   const report = createReporter(flags, deps);
+  if (flags.check === true && named === undefined)
+    throw new EnsembleError("usage", "--check: expected the file to check");
   const file = named ?? deps.quickstartFile(flags.dataDir);
   if (named === undefined) note(report, `No file given: running ${file}. Copy it to change it`);
   const text = readUserText(file);
-  const ensemble = readManifest(text, file);
+  const read = createManifestReader(file, report);
+  const ensemble = read(text);
+  if (flags.check === true) {
+    report({ kind: "checked", file }, `${file} is valid. ${describe(ensemble)}`);
+    return;
+  }
   const { namespace, name } = ensemble.metadata;
   const folder = resolve(deps.workingFolder, flags.dataDir ?? join("data", namespace, name));
   const printEvent = createEventPrinter(report);
@@ -81,7 +81,9 @@ export async function runUp(
       local.kill();
     }
   });
-  const watch = watchText(file, text, (edited) => followEdit(edited, file, { local, report }));
+  const watch = watchText(file, text, (edited) =>
+    followEdit(edited, file, { local, report, read }),
+  );
   try {
     await local.run();
   } finally {
@@ -91,22 +93,15 @@ export async function runUp(
   report({ kind: "stopped", folder }, `Stopped; the data stays in ${shownFolder}`);
 }
 
-/** @throws OperatorError INVALID_OBJECT */
-function readManifest(text: string, file: string): Ensemble {
-  const ensemble = parseEnsemble(text, file);
-  refuseUnusedFields(ensemble, file);
-  const problems = [...findTenancyProblems(ensemble), ...findUnusableFiles(ensemble)].map(
-    (problem) => `${file}: ${problem}`,
-  );
-  if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
-  return ensemble;
-}
-
 /** Applies the edited file. If the file cannot be used, prints the reason and changes nothing. */
 function followEdit(
   text: string | null,
   file: string,
-  { local, report }: { readonly local: LocalEnsemble; readonly report: Reporter },
+  {
+    local,
+    report,
+    read,
+  }: { readonly local: LocalEnsemble; readonly report: Reporter; readonly read: ManifestReader },
 ): void {
   const refuse = (...problems: readonly string[]): void =>
     report({ kind: "fileRefused", problems }, `${problems.join("; ")}: the ensemble is unchanged`);
@@ -115,7 +110,7 @@ function followEdit(
     return;
   }
   try {
-    const ensemble = readManifest(text, file);
+    const ensemble = read(text);
     local.setDesired(ensemble);
     const { replicas, observers } = ensemble.spec;
     const change = { kind: "fileChanged", replicas, observers };
@@ -125,13 +120,6 @@ function followEdit(
     if (!(error instanceof OperatorError)) throw error;
     refuse(...error.problems);
   }
-}
-
-function refuseUnusedFields({ spec }: Ensemble, file: string): void {
-  const problems = findUnusedFields(spec).map(
-    (field) => `${file}: ${field}: not supported by 'ensemble up' yet; remove it`,
-  );
-  if (problems.length > 0) throw new OperatorError("INVALID_OBJECT", problems);
 }
 
 function describe(ensemble: Ensemble): string {

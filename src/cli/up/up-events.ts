@@ -101,7 +101,7 @@ export function connectionStringOf(members: readonly MemberReport[]): string {
 
 const ROLES: Readonly<Partial<Record<MemberReport["role"], string>>> = {
   none: "not serving",
-  learner: "receiving the data",
+  learner: "joining the quorum",
 };
 
 function formatTableAndAddress(members: readonly MemberReport[]): string[] {

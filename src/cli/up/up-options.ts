@@ -27,6 +27,7 @@ export interface UpFlags {
   readonly peerPortBase?: number;
   readonly adminPortBase?: number;
   readonly host?: string;
+  readonly check?: boolean;
   readonly json?: boolean;
   readonly console: boolean;
   readonly consolePort?: number;
