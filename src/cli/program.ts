@@ -86,14 +86,23 @@ function createRoot(name: string, { version }: ProgramDeps): Command {
     .version(version, "-V, --version", "print the version")
     .configureOutput({
       outputError: (text, write) => {
-        const word = summaries.find((one) => one.name === program.args[0])?.name;
-        const isForShell = word !== undefined && text.includes(`unknown command '${word}'`);
-        const hint = `error: unknown command '${word}': run it in '${name} shell'\n`;
-        write(hideSecrets((isForShell ? hint : text).replace(/^error: /u, "ensemble: ")));
+        const word = /^error: unknown command '([^']*)'/u.exec(text)?.[1] ?? "";
+        const hint = adviseOnCommand(program.args.slice(0, program.args.indexOf(word) + 1), name);
+        const message = hint === undefined ? text : `error: unknown command '${word}': ${hint}\n`;
+        write(hideSecrets(message.replace(/^error: /u, "ensemble: ")));
       },
     })
     .commandsGroup("Other:");
   return layOutHelp(setUsageExitCode(program, ExitCode.usage));
+}
+
+/** Returns the way to do what an unknown command asks for, where its spelling would mislead. */
+function adviseOnCommand(words: readonly string[], program: string): string | undefined {
+  const command = words.join(" ");
+  if (summaries.some(({ name }) => name === command)) return `run it in '${program} shell'`;
+  if (command === "backup restore") return `run '${program} restore'`;
+  if (program !== "ensemble" || !["stop", "down"].includes(command)) return undefined;
+  return "press Ctrl-C in 'ensemble up', or send SIGTERM to the server";
 }
 
 /** Adds the commands that run servers. */

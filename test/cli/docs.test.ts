@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import { Command } from "commander";
 import { expect, test } from "vitest";
 import { findPage } from "../../src/cli/docs/find-page.ts";
+import { fitTables } from "../../src/cli/docs/fit-tables.ts";
 import { readManual } from "../../src/cli/docs/read-manual.ts";
 import { registerDocs } from "../../src/cli/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
@@ -82,6 +83,7 @@ test.for([
   ["decisions/9999-none", "No page is named 'decisions/9999-none'"],
   ["docter", "No page is named 'docter': did you mean 'tools/doctor'?"],
   ["../package.json", "No page is named '../package.json': 'ensemble docs' lists them"],
+  ["reconfig", "\n  operate/members#"],
   ["constructor", "No page is named 'constructor'"],
   ["start", "Several pages match 'start': expected one of start/install, start/kubernetes"],
   ["local#2-wrote", "The page start/local has no section '2-wrote': did you mean '2-write'?"],
@@ -91,4 +93,15 @@ test.for([
     code: "usage",
     message: expect.stringContaining(message),
   });
+});
+
+test("a terminal gets a wide table as records, and a narrow one as it is", () => {
+  const table = "| Key | Use | Note |\n| --- | --- | --- |\n| a | b \\| c | |\n| d | e | f |";
+  const fit = (page: string, columns: number) => fitTables(page, columns, (_, text) => text);
+  expect(fit(`${table}\n\nEnd`, 19)).toBe(
+    "Key: a\n  Use: b | c\n\nKey: d\n  Use: e\n  Note: f\n\nEnd",
+  );
+  expect(fit(table, 20)).toBe(table);
+  const lines = Object.values(readManual()).flatMap((page) => fit(page, 80).split("\n"));
+  expect(lines.filter((line) => line.startsWith("| ") && line.length > 80)).toEqual([]);
 });

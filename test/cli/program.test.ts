@@ -82,6 +82,8 @@ test("--help has the commands in groups, without those that only the operator ru
 
 test.each([
   [["bakcup"], 2, "Did you mean backup?"],
+  [["stop"], 2, "press Ctrl-C in 'ensemble up'"],
+  [["backup", "restore"], 2, "run 'ensemble restore'"],
   [["backup", "list"], 2, "missing required argument 'archive'"],
   [["up", "--client-port-base", "x"], 2, "Expected a port"],
   [["import", "-", "--only-missing", "--delete-extra"], 2, "cannot be used with"],

@@ -9,7 +9,10 @@ export function registerDocs(program: Command, deps: CommandDeps): void {
   const command = program
     .command("docs")
     .description("print a page of the manual, or list all pages")
-    .argument("[page]", "the page's path or name; with #anchor, one section of it");
+    .argument(
+      "[page]",
+      "the page's path or name; with #anchor, one section of it; or a word to find",
+    );
   addOutputOptions(command).action(async (page: string | undefined, flags: OutputFlags) => {
     const { runDocs } = await import("./run.ts");
     runDocs(page, flags, deps);

@@ -20,9 +20,14 @@ const FORMER_NAMES = new Map([
 /**
  * Returns one of `names`. `given` may be written as in a link or a message, with `docs/` and `.md`.
  *
+ * @param search - returns the sections that contain a word, for the error.
  * @throws EnsembleError `usage` if no page fits, or several do.
  */
-export function findPage(given: string, names: readonly string[]): string {
+export function findPage(
+  given: string,
+  names: readonly string[],
+  search: (word: string) => readonly string[] = () => [],
+): string {
   const wanted = normalise(given);
   const path = FORMER_NAMES.get(wanted) ?? findDecision(wanted, names) ?? wanted;
   const exact = names.find((name) => pathSuffixes(name)[0] === path);
@@ -37,7 +42,9 @@ export function findPage(given: string, names: readonly string[]): string {
   const near = nearestName(wanted, names.flatMap(pathSuffixes));
   const meant = names.find((name) => near !== null && pathSuffixes(name).includes(near));
   const hint = meant === undefined ? "'ensemble docs' lists them" : `did you mean '${meant}'?`;
-  throw new EnsembleError("usage", `No page is named '${given}': ${hint}`);
+  const sections = search(given).map((section) => `\n  ${section}`);
+  const more = sections.length === 0 ? "" : `\nThese sections mention it:${sections.join("")}`;
+  throw new EnsembleError("usage", `No page is named '${given}': ${hint}${more}`);
 }
 
 /** Returns the pages other than `found` whose path also ends with `given`. */

@@ -4,8 +4,10 @@ import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags, type Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
 import { findOtherMatches, findPage } from "./find-page.ts";
+import { fitTables } from "./fit-tables.ts";
 import { listHeadings } from "./headings.ts";
 import { readManual, type Manual } from "./read-manual.ts";
+import { findSections } from "./search.ts";
 
 /** @throws EnsembleError `usage` for an unknown page or anchor. */
 export function runDocs(given: string | undefined, flags: OutputFlags, deps: CommandDeps): void {
@@ -16,10 +18,12 @@ export function runDocs(given: string | undefined, flags: OutputFlags, deps: Com
     return;
   }
   const [name = "", anchor = ""] = given.split(/#(.*)/su);
-  const page = findPage(name, Object.keys(manual));
+  const page = findPage(name, Object.keys(manual), (word) => findSections(word, manual));
   const whole = manual[page] ?? "";
   const text = anchor === "" ? whole : cutSection(page, whole, anchor);
-  output.result({ page, text }, formatPage);
+  const { isTTY, columns } = deps.stdout;
+  const shown = isTTY === true ? fitTables(text, columns || 80, output.paint) : text;
+  output.result({ page, text }, (_, paint) => formatPage(shown, paint));
   const others = findOtherMatches(name, page, Object.keys(manual));
   if (others.length > 0 && !output.isJson) {
     output.remark(`This is ${page}. Also named '${name}': ${others.join(", ")}`);
@@ -50,7 +54,7 @@ function cutSection(page: string, text: string, anchor: string): string {
   return text.split("\n").slice(first.line, next?.line).join("\n");
 }
 
-function formatPage({ text }: { text: string }, paint: Paint): string[] {
+function formatPage(text: string, paint: Paint): string[] {
   const headings = new Set(listHeadings(text).map(({ line }) => line));
   const lines = text.trimEnd().split(/\r?\n/u);
   return lines.map((line, index) => (headings.has(index) ? paint("strong", line) : line));
