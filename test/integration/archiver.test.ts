@@ -114,3 +114,14 @@ test("an archiver proves its archive by itself, and goes on archiving meanwhile"
   archiver.child.kill("SIGTERM");
   expect(await archiver.exit).toBe(0);
 });
+
+test("an archiver names the server that it has lost", async () => {
+  const servers = ["-s", ensemble.connectString()];
+  const archiver = new CommandRun(folder, "backup", "archive", "named", ...servers);
+  await archiver.match(/^Archiving /mu);
+  const leader = await ensemble.whenLed();
+  await ensemble.kill(leader);
+  const [, reason] = await archiver.match(/^Not archiving, retrying: (.*)\n/mu);
+  expect(reason).toMatch(/^127\.[\d.]+:\d+: /u);
+  await ensemble.start("ensemble", leader);
+});

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { formatHex } from "../../src/wire/index.ts";
 import { SmallS3, refuse } from "../backup/support/small-s3.ts";
 import { connect } from "../support/strict-client.ts";
@@ -112,4 +112,14 @@ test("an archiver that cannot write asks the leader for all data less and less o
   expect(second - first).toBeGreaterThan(2000);
   expect(third - second).toBeGreaterThan(4000);
   await archiver.match(/^Archiving \S+ from 0x/mu);
+});
+
+test("incomplete credentials are reported with their file", async () => {
+  const file = path.join(folder, "credentials");
+  writeFileSync(file, "[default]\naws_access_key_id = test\n");
+  vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", file);
+  vi.stubEnv("AWS_ACCESS_KEY_ID", undefined);
+  onTestFinished(() => void vi.stubEnv("AWS_ACCESS_KEY_ID", "test"));
+  const { output } = await run("backup", "list", `s3://backups/zk?endpoint=${s3.endpoint}`);
+  expect(output).toContain(`aws_secret_access_key in the environment or in ${file}`);
 });

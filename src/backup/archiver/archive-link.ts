@@ -71,6 +71,7 @@ export class FailedBaseError extends Error {
 export class ArchiveLink implements TailReceiver {
   readonly place: ArchivePosition;
   readonly leader: Leader;
+  readonly server: string;
   /** Resolves to the reason when the connection has ended. */
   readonly ended: Promise<Error>;
   /**
@@ -100,6 +101,7 @@ export class ArchiveLink implements TailReceiver {
   constructor(tail: OpenTail, place: ArchivePosition, tools: LinkDeps) {
     this.place = place;
     this.leader = tail.leader;
+    this.server = tail.server;
     this.ended = tail.ended;
     this.ready = this.#ready.promise;
     this.#isProven = place.proof === undefined;

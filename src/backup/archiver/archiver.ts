@@ -182,7 +182,9 @@ async function follow(
     onEvent({ kind: "archived", zxid, timeMs, atMs: liveMs ?? timeMs });
   }
   await recorder.note().catch(() => undefined);
-  throw await link.ended;
+  const cause = await link.ended;
+  if (!(cause instanceof LostLinkError)) throw cause;
+  throw new LostLinkError(`${link.server}: ${cause.message}`, { cause });
 }
 
 /** During an election, servers accept no session either. */

@@ -18,6 +18,8 @@ export interface TailReceiver extends Omit<TailHandlers, "send" | "found"> {
 /** A connection on which a leader has answered. */
 export interface OpenTail {
   readonly leader: Leader;
+  /** The address of the server, for messages. */
+  readonly server: string;
   /** Resolves to the reason when the connection has ended. */
   readonly ended: Promise<Error>;
   /** Asks for the transactions after `lastZxid`, or for a snapshot if it is null. Call it once. */

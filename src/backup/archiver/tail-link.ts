@@ -3,6 +3,7 @@
  * the server need not keep it; only a snapshot and a catch-up are read at the archive's pace.
  */
 import type { Socket } from "node:net";
+import { formatHost } from "../../base/index.ts";
 import { JuteWriter, PacketStream, WireError, writeQuorumPacket } from "../../wire/index.ts";
 import type { QuorumPacket, SnapshotTaker } from "../../wire/index.ts";
 import type { Leader, OpenTail, TailReceiver } from "./ensemble-source.ts";
@@ -107,6 +108,7 @@ export class TailLink {
     this.#isOpen = true;
     return {
       leader: { ...found, members },
+      server: `${formatHost(this.#socket.remoteAddress ?? "")}:${this.#socket.remotePort ?? 0}`,
       ended: this.ended,
       follow: this.follow.bind(this),
       setPaused: (isPaused) => void this.#socket[isPaused ? "pause" : "resume"](),

@@ -1,10 +1,11 @@
 /** The connection to S3, or to a store with the same protocol. */
 import { createHash } from "node:crypto";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
+import { messageOf } from "../../base/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { TokenError, UNCONFIRMED, statusOf } from "./bucket-errors.ts";
 import type { Failures, RetryPolicy } from "./bucket-retry-policy.ts";
-import type { S3Settings } from "./s3-settings.ts";
+import { credentialsFile, type S3Settings } from "./s3-settings.ts";
 import type { BucketTransport } from "./bucket-transport.ts";
 
 type RetryStrategy = Extract<S3ClientConfig["retryStrategy"], { recordSuccess: unknown }>;
@@ -45,7 +46,12 @@ export function createS3Client(
 async function withKeyRotation<T>({ config }: S3Client, send: () => Promise<T>): Promise<T> {
   const used = await config.credentials().catch((error: unknown) => {
     const isRefused = error instanceof BackupError || (statusOf(error) ?? 500) < 500;
-    throw isRefused ? error : new TokenError(error);
+    if (isRefused) throw error;
+    if (!messageOf(error).endsWith("from any providers")) throw new TokenError(error);
+    const keys = "aws_access_key_id and aws_secret_access_key";
+    throw new TokenError(
+      `${messageOf(error)}: expected a role, or ${keys} in the environment or in ${credentialsFile()}`,
+    );
   });
   return send().catch(async (error: unknown) => {
     // The response to HEAD has a status, but no error code.

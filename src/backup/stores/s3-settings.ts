@@ -22,8 +22,8 @@ type Setting = readonly [source: string, value: string | undefined];
 
 /** @throws BackupError `usage` for a wrong setting. */
 export async function readS3Settings(location: S3Location): Promise<S3Settings> {
-  supplyFile("AWS_CONFIG_FILE", "config");
-  supplyFile("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+  supplyFile(fileOf("AWS_CONFIG_FILE", "config"));
+  supplyFile(credentialsFile());
   const [, ignores] = await readSetting(
     ["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"],
     "ignore_configured_endpoint_urls",
@@ -48,9 +48,16 @@ export async function readS3Settings(location: S3Location): Promise<S3Settings> 
   };
 }
 
+export function credentialsFile(): string {
+  return fileOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+}
+
+function fileOf(variable: string, name: string): string {
+  return readVariable(variable) ?? path.join(getHomeDir(), ".aws", name);
+}
+
 /** Reads a profile file whenever the SDK needs it. As there, an unreadable one counts as empty. */
-function supplyFile(variable: string, name: string): void {
-  const file = readVariable(variable) ?? path.join(getHomeDir(), ".aws", name);
+function supplyFile(file: string): void {
   const get = () => new Promise((resolve) => resolve(readForeignText(file))).catch(() => "");
   Object.defineProperty(externalDataInterceptor.getFileRecord(), file, { get, configurable: true });
 }
