@@ -170,6 +170,13 @@ export class ActiveSettings {
 
   #applyTenants({ auth: { tenancy }, live: { identityLimits } }: ServerConfig): string[] {
     if (isDeepStrictEqual(this.#config.auth.tenancy, tenancy)) return [];
+    for (const { name, path } of this.#config.auth.tenancy?.tenants ?? []) {
+      if (tenancy?.tenants.some((one) => one.name === name && one.path === path)) continue;
+      this.#logger.warn("Tenant removed or moved: its znodes stay, without a quota", {
+        name,
+        path,
+      });
+    }
     Object.assign(this.#config.auth, { tenancy });
     Object.assign(this.#config.live, { identityLimits });
     return [TENANTS_KEY];

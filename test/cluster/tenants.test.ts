@@ -166,7 +166,7 @@ test("a team's pod connects with its Secret, over TLS and through the NetworkPol
   const shell = 'ensemble shell -s "$ENSEMBLE_TLS_SERVER" --tls-ca /login/ca.crt get /orders';
   const container = {
     ...{ name: "app", image: IMAGE, envFrom: [{ secretRef: { name: "app-ensemble" } }] },
-    command: ["sh", "-c", `ENSEMBLE_AUTH="digest:$username:$password" ${shell}`],
+    command: ["sh", "-c", shell],
     volumeMounts: [{ name: "login", mountPath: "/login" }],
   };
   const volumes = [{ name: "login", secret: { secretName: "app-ensemble" } }];

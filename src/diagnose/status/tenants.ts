@@ -46,7 +46,10 @@ export function adviseOnTenants({ tenants, withOtherTenants }: TenancyStatus): s
     .map((step) => `${step}: see 'ensemble docs security/teams#adopt-an-existing-subtree'`);
   if (withOtherTenants.length === 0) return steps;
   const differ = `the tenants of ${withOtherTenants.join(", ")} differ from the leader's`;
-  return [...steps, `unless a change is under way, give all servers the same file: ${differ}`];
+  return [
+    ...steps,
+    `unless a change is under way, give all servers the same file, and reload each: ${differ}`,
+  ];
 }
 
 const HEADING = ["Tenant", "Path", "State", "Znodes", "Size", "Connections", "Watches", "Delayed"];

@@ -61,7 +61,11 @@ export class LocalTenants {
     const base = join(this.#folder, name);
     const [file, previous] = [`${base}.password`, `${base}.previous`];
     try {
-      if (!pathExists(file)) writeAtomically(file, `${newPassword()}\n`, PRIVATE);
+      if (!pathExists(file)) {
+        writeAtomically(file, `${newPassword()}\n`, PRIVATE);
+        const kept = `The former one works only while it is in ${previous}`;
+        if (this.#known.has(name)) this.#onNote(`Tenant ${name} has a new password. ${kept}`);
+      }
       const password = readPassword(file);
       this.#known.set(name, { ...this.#known.get(name), password });
       const old = pathExists(previous) && { previousPassword: readPassword(previous) };

@@ -97,6 +97,7 @@ export async function publish(
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
   const texts = {
     ENSEMBLE_SERVER: connectString + path,
+    ENSEMBLE_AUTH: `digest:${name}:${password}`,
     ...(tls && { ENSEMBLE_TLS_SERVER: tls + path }),
     ...{ username: name, password, ...(previousPassword && { previousPassword }) },
     "jaas.conf": `Client {\n  ${module}\n  username="${name}"\n  password="${password}";\n};\n`,

@@ -79,6 +79,7 @@ describe("Consent", () => {
     const { connectString, tlsConnectString } = world.ensemble()["status"] as EnsembleStatus;
     expect(textsOf(shop.secret)).toEqual({
       ENSEMBLE_SERVER: `${connectString}/shop`,
+      ENSEMBLE_AUTH: `digest:shop.app:${shop.password}`,
       ENSEMBLE_TLS_SERVER: `${tlsConnectString}/shop`,
       username: "shop.app",
       password: expect.stringMatching(/^[0-9a-f]{48}$/u),
