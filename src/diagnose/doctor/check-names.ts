@@ -2,7 +2,7 @@
 export const CHECK_NAMES: readonly string[] = [
   ...["voters", "disk-fills", "data-in-tmp", "disk-slow", "unsafe-settings", "names", "ids"],
   ...["lists", "ports", "too-large", "counters", "connections", "memory", "clocks", "open-door"],
-  ...["monitoring", "systems"],
+  ...["monitoring", "systems", "lost-disk"],
 ];
 
 /** The most nodes that the walk of the tree visits, unless the user asks for more. */

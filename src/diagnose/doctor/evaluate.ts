@@ -13,6 +13,7 @@ import { diskFills } from "./checks/disk-fills.ts";
 import { diskSlow } from "./checks/disk-slow.ts";
 import { ids } from "./checks/ids.ts";
 import { lists } from "./checks/lists.ts";
+import { lostDisk } from "./checks/lost-disk.ts";
 import { memory } from "./checks/memory.ts";
 import { monitoring } from "./checks/monitoring.ts";
 import { names } from "./checks/names.ts";

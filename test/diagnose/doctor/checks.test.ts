@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import type { FolderReport, PeerReport } from "../../../src/admin/host-answer.ts";
 import { generalWarning } from "../../../src/config/index.ts";
 import { CHECK_NAMES } from "../../../src/diagnose/doctor/check-names.ts";
+import { lostDisk } from "../../../src/diagnose/doctor/checks/lost-disk.ts";
 import { unsafeSettings } from "../../../src/diagnose/doctor/checks/unsafe-settings.ts";
 import { evaluate } from "../../../src/diagnose/doctor/evaluate.ts";
 import { UnavailableFact } from "../../../src/diagnose/doctor/facts.ts";
@@ -127,6 +128,7 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [syncs(20, 80, 90, 90), /^warning zk2: Mean fsync latency is 80 ms/u],
     [syncs(2, 3000, 3100, 3100), /^error zk2: Mean fsync/u],
   ],
+  "lost-disk": [[lines({ "ensemble.bootstrap": "automatic" }), /^warning zk2: .* lost its disk/u]],
   "unsafe-settings": [
     [lines({ forceSync: "no" }), /^error zk2: forceSync=no/u],
     [lines({}, { "zookeeper.skipACL": "yes" }), /^error zk2: skipACL=yes/u],
@@ -305,6 +307,9 @@ const fine: Record<string, readonly Facts[]> = {
   "disk-fills": [folder({ space: { totalBytes: 1e12, freeBytes: 15e10 } })],
   "data-in-tmp": [folder({ path: "/tmpdata/zk" }), mounted("xfs")],
   "disk-slow": [syncs(100, 5, 900, 20), syncs(50, 5, 90, 90)],
+  "lost-disk": [
+    beforeStart({ members: null, settings: settingsWith({ "ensemble.bootstrap": "automatic" }) }),
+  ],
   "unsafe-settings": [
     lines({ forceSync: "yes", serverCnxnFactory: "Netty", "jvm.pause.monitor": "true" }),
     lines({ "ssl.ocsp": "true" }, { "zookeeper.log.dir": "/var/log" }),
@@ -457,7 +462,9 @@ test("each check has broken set-ups here, and a section in the manual", () => {
 
 test("a missing guard against empty disks, or an empty value, is only advice", () => {
   const adviceOf = (facts: Facts) =>
-    unsafeSettings.run(facts).map((one) => "isAdvice" in one && one.isAdvice && one.cure);
+    [lostDisk, unsafeSettings]
+      .flatMap((check) => check.run(facts))
+      .map((one) => "isAdvice" in one && one.isAdvice && one.cure);
   const settings = settingsWith({ "ensemble.bootstrap": "automatic" });
   const advice = [expect.stringContaining("ensemble.bootstrap=explicit")];
   expect(adviceOf(running({ 2: { settings } }))).toEqual(advice);

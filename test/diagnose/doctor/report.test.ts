@@ -17,7 +17,7 @@ function textOf(facts: Facts, isVerbose = false, chosen?: string[]): string[] {
 }
 
 test("a healthy ensemble gets one line", () => {
-  expect(textOf(running())).toEqual(["0 errors, 0 warnings; 17 checks passed (zk1, zk2, zk3)"]);
+  expect(textOf(running())).toEqual(["0 errors, 0 warnings; 18 checks passed (zk1, zk2, zk3)"]);
 });
 
 test("errors come before warnings, and equal findings and causes appear once", () => {
@@ -38,7 +38,7 @@ test("errors come before warnings, and equal findings and causes appear once", (
     - not checked  disk-slow, connections
         zk1, zk2, zk3: the word 'mntr' is not allowed.
         To check: allow it.
-    1 error, 1 warning; 13 checks passed, 2 not or only partly checked (zk1, zk2, zk3)"
+    1 error, 1 warning; 14 checks passed, 2 not or only partly checked (zk1, zk2, zk3)"
   `);
 });
 
