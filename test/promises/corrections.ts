@@ -10,7 +10,7 @@ export const CORRECTIONS: Readonly<Record<string, string>> = {
     "above 167 locks per second, their parents filled the memory",
 };
 
-/** Facts of inner code that 0.2.0 replaced. The changelog names them under "Before you upgrade". */
+/** Facts of inner code that 0.2.0 replaced. See docs/reference/upgrade-from-0-1.md. */
 export const REPLACED: Readonly<Record<string, string>> = {
   "wire: type EncodedNode": "`SnapshotSink.takeEncoded` takes many nodes at once",
 };
