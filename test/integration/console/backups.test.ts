@@ -25,6 +25,7 @@ import {
   expectAccessible,
   expectText,
   openPage,
+  pauseForPicture,
   takePicture,
 } from "./support/browser.ts";
 import { ConsoleProcess } from "./support/console-process.ts";
@@ -109,12 +110,15 @@ describeInBrowser("backups", () => {
 
   test("a deleted subtree is found, compared without a change, and restored", async () => {
     await put("/billing/old-rates");
+    await pauseForPicture(25_000);
     await client.delete("/billing/old-rates");
     const topics = ["orders", "payments", "refunds", "shipments"].map(
       (name) => `/kafka/topics/${name}`,
     );
     for (const topic of topics) await put(topic, '{"partitions":12,"replicas":3}');
+    await pauseForPicture(70_000);
     await client.multi([...topics, "/kafka/topics"].map((path) => ({ type: "delete", path })));
+    await pauseForPicture(30_000);
     await client.create("/kafka/controller", "2", { mode: "ephemeral" });
     await untilArchived();
     const page = await openPage(site, "/backups", { viewport: { width: 1280, height: 1140 } });

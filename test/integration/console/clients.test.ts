@@ -1,6 +1,6 @@
 /**
- * The pages Clients and Settings, and their admin commands. Two voters and an observer behind the
- * follower have local sessions; server 1 has a worker for its clients.
+ * The page Clients, and its admin commands. Two voters and an observer behind the follower have
+ * local sessions; server 1 has a worker for its clients.
  */
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -23,6 +23,7 @@ import {
   takePicture,
 } from "./support/browser.ts";
 import { ConsoleProcess } from "./support/console-process.ts";
+import { editConfig } from "./support/edit-config.ts";
 
 const digestOf = (login: string) => createHash("sha1").update(login).digest("base64");
 const idOf = (client: EnsembleClient) => formatHex(client.sessionId);
@@ -31,18 +32,11 @@ const firstPage = { filter: "", sort: "address", after: "" } as const;
 const AS_ROOT = { headers: { authorization: "digest root:hush1" } };
 const SUPER_DIGEST = digestOf("super:hush2");
 
-describeInBrowser("clients and settings", () => {
+describeInBrowser("clients", () => {
   let ensemble: TestEnsemble;
   let ports: number[];
   let site: ConsoleProcess;
   let root: EnsembleClient;
-  const edit = (id: number, ...lines: string[]) => {
-    const file = ensemble.member(id).zooCfgPath;
-    const keys = new Set(lines.map((line) => line.split("=")[0]));
-    const before = readFileSync(file, "utf8").trimEnd().split("\n");
-    const kept = before.filter((line) => !keys.has(line.split("=")[0]));
-    writeFileSync(file, [...kept, ...lines, ""].join("\n"));
-  };
   const admin = (id: number, command: string, options = {}) => {
     return askAdminJson(ports[id]!, `/commands/${command}`, options);
   };
@@ -75,9 +69,8 @@ describeInBrowser("clients and settings", () => {
       "autopurge.purgeInterval": 1,
     };
     ensemble = await TestEnsemble.layOut(3, config, { observers: [3] });
-    for (const id of ensemble.ids) edit(id, `admin.serverPort=${ports[id]}`);
-    edit(1, "ensemble.clientWorkers=1");
-    edit(2, "forceSync=no", "snapCont=500");
+    for (const id of ensemble.ids) editConfig(ensemble, id, `admin.serverPort=${ports[id]}`);
+    editConfig(ensemble, 1, "ensemble.clientWorkers=1");
     await Promise.all(ensemble.ids.map((id) => ensemble.startServer(id)));
     await ensemble.whenServing();
     root = await connect(ensemble.connectString([2]), {
@@ -241,36 +234,5 @@ describeInBrowser("clients and settings", () => {
       status,
       expect.stringContaining(error),
     ]);
-  });
-
-  test("settings show dangers, differences, and what waits for a restart", async () => {
-    edit(1, "syncLimit=7", "maxClientCnxns=300", "ssl.keyStore.password=hush9");
-    await post(1, "reload");
-    expect(JSON.stringify(await admin(1, "settings"))).not.toContain("hush");
-    const lines = readFileSync(ensemble.member(2).zooCfgPath, "utf8").split("\n");
-    const page = await openPage(site, "/settings");
-    const key = (name: string) =>
-      page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
-    await expectText(
-      key("syncLimit"),
-      /restart pending.*20 ticks, after a restart 7 ticks\s+Server 1/su,
-    );
-    await expectText(page.getByRole("row").nth(1), /^forceSync.*Server 2: A power failure loses/su);
-    await expectText(key("forceSync"), `Server 2 · zoo.cfg:${lines.indexOf("forceSync=no") + 1}`);
-    await expectText(key("maxClientCnxns"), /servers differ.*300.*200.*Servers 2, 3.*a reload/su);
-    await expectText(key("ssl.keyStore.password"), "set (redacted)");
-    await expectText(page.getByRole("main"), "snapCont: unknown key is ignored; did you mean");
-    await expectAccessible(page);
-    await takePicture(page, "settings");
-    await page.getByRole("searchbox").fill("preallocsize");
-    await expectText(page.getByRole("heading", { name: /key/u }), "0 keys");
-    await page.getByRole("button", { name: "Show all" }).click();
-    await expectText(key("preAllocSize"), "(default)");
-
-    const phone = await openPage(site, "/settings", PHONE);
-    await phone.getByLabel("Only where servers differ").check();
-    await expect.poll(() => rowOf(phone, "dataDir").count(), POLL).toBe(0);
-    await expectText(rowOf(phone, "forceSync"), "servers differ");
-    await expectAccessible(phone);
   });
 });

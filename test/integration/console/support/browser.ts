@@ -3,6 +3,7 @@
  * enforces the content security policy, or if it asks for anything outside the console.
  */
 import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, expect, onTestFinished } from "vitest";
@@ -83,4 +84,9 @@ export async function expectAccessible(page: Page): Promise<void> {
 export async function takePicture(page: Page, name: string): Promise<void> {
   const folder = process.env["ENSEMBLE_SCREENSHOTS"];
   if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+}
+
+/** Lets time pass, so that a picture shows distinct timestamps. Without pictures, does nothing. */
+export async function pauseForPicture(durationMs: number): Promise<void> {
+  if (process.env["ENSEMBLE_SCREENSHOTS"] !== undefined) await sleep(durationMs);
 }
