@@ -1,4 +1,4 @@
-/** Each figure among the inputs of docs/security/limits.md is that of a constant in the code. */
+/** Each input limit in docs/reference/server-limits.md is that of a constant in the code. */
 import { readFileSync } from "node:fs";
 import { maxHeaderSize } from "node:http";
 import { expect, test } from "vitest";
@@ -110,7 +110,7 @@ function figuresIn(cells: string): number[] {
 }
 
 test("the page states the limits of the code", () => {
-  const [, inputs = ""] = readFileSync("docs/security/limits.md", "utf8").split(/^## /mu);
+  const [, inputs = ""] = readFileSync("docs/reference/server-limits.md", "utf8").split(/^## /mu);
   const rows = Array.from(inputs.matchAll(/^\| ([^|]+)\|(.*)$/gmu), ([, input = "", rest = ""]) => {
     const start = Object.keys(SOURCES).find((each) => input.startsWith(each));
     return [start ?? input, figuresIn(rest)] as const;

@@ -1,4 +1,4 @@
-/** Helps to refuse an input that is past its limit. `docs/security/limits.md` lists the limits. */
+/** Helps to refuse an input that is past its limit in `docs/reference/server-limits.md`. */
 import { formatCount } from "./units.ts";
 
 /** Returns a limit in bytes exactly, such as "16 MiB" or "32,000 bytes". */

@@ -1,7 +1,7 @@
 /**
- * Input far past the limits of docs/security/limits.md, for processes with little memory. Each is
- * refused with its reason. Without its limit, the process would end for lack of memory, or never
- * answer.
+ * Input far past the limits of docs/reference/server-limits.md, for processes with little memory.
+ * Each is refused with its reason. Without its limit, the process would end for lack of memory, or
+ * never answer.
  */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Divides a server's memory between the data and all else. docs/security/limits.md has the
+ * Divides a server's memory between the data and all else. docs/operate/capacity.md has the
  * measurements.
  */
 import type { ServerConfig } from "../../config/index.ts";
