@@ -64,7 +64,7 @@ export interface CheckResult {
 const checks: readonly Check[] = [
   ...[service, voters, diskFills, dataInTmp, diskSlow, unsafeSettings, names, ids],
   ...[lists, ports, tooLarge, counters, connections, memory, clocks, openDoor, monitoring],
-  systems,
+  ...[systems, lostDisk],
 ];
 
 /** @param chosen - the names of the checks to run, besides `service`. */
