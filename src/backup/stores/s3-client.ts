@@ -49,9 +49,8 @@ async function withKeyRotation<T>({ config }: S3Client, send: () => Promise<T>):
     if (isRefused) throw error;
     if (!messageOf(error).endsWith("from any providers")) throw new TokenError(error);
     const keys = "aws_access_key_id and aws_secret_access_key";
-    throw new TokenError(
-      `${messageOf(error)}: expected a role, or ${keys} in the environment or in ${credentialsFile()}`,
-    );
+    const places = `in the environment or in ${credentialsFile()}`;
+    throw new TokenError(`${messageOf(error)}: expected a role, or ${keys} ${places}`);
   });
   return send().catch(async (error: unknown) => {
     // The response to HEAD has a status, but no error code.

@@ -152,8 +152,8 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   ),
   externalConnectString: line(
     "The connection string for clients outside the cluster, from " +
-      "spec.service.external.advertisedHost. Absent until all members can serve them, which " +
-      "takes version 0.6.0.",
+      "spec.service.external.advertisedHost. Absent until all members can serve them, as " +
+      "members can since 0.6.0.",
     2 ** 16,
   ),
   replicas: int32("Voting members that exist."),

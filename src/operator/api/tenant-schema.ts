@@ -24,7 +24,8 @@ const SPEC = strictObject("The claim. The Ensemble's grant decides the path and 
   ),
   passwordSecretName: objectName(
     "A Secret whose key 'password' replaces the generated one. It needs the label " +
-      "ensemble.dev/tenant-password=true. Change that key to rotate it; passwordGeneration is ignored.",
+      "ensemble.dev/tenant-password=true. Change that key to rotate it; " +
+      "passwordGeneration is ignored.",
   ),
 });
 

@@ -1,6 +1,6 @@
 /**
  * Finds the fields of an `Ensemble` that have no effect on one machine. Those for images, sizes,
- * scheduling and monitoring are ignored. Any other is refused, because it concerns data or security.
+ * scheduling and monitoring are ignored. Any other concerns data or security, and is refused.
  * A field that only repeats the default is accepted, so that an object from Kubernetes, with all
  * defaults filled in, runs too.
  */
@@ -20,8 +20,8 @@ const USED_FIELDS: readonly string[] = [
 
 const IGNORED_IN_SPEC = `version image upgrades resources storage commonMetadata placement service
   podDisruptionBudget probes metrics clusterDomain progressDeadlineSeconds deletionProtection`;
-const IGNORED_IN_POD = `labels annotations nodeSelector tolerations affinity topologySpreadConstraints
-  priorityClassName runtimeClassName schedulerName terminationGracePeriodSeconds`;
+const IGNORED_IN_POD = `labels annotations nodeSelector tolerations affinity schedulerName
+  topologySpreadConstraints priorityClassName runtimeClassName terminationGracePeriodSeconds`;
 const IGNORED_FIELDS = [
   ...IGNORED_IN_SPEC.split(/\s+/u).map((name) => `spec.${name}.`),
   ...IGNORED_IN_POD.split(/\s+/u).map((name) => `spec.podTemplate.${name}.`),

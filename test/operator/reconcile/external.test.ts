@@ -81,7 +81,7 @@ test("members with an older image keep their Services until they are upgraded", 
   expectUnswitched();
   await change({ hibernated: false }, expectUnswitched);
   world.members().knowsExternalPort = true;
-  await change({ version: "0.6.0" });
+  await change({ version: "7.0.0" });
   expect([targets(), status().externalConnectString]).toEqual(["external", listOf(0, 1, 2)]);
 });
 
