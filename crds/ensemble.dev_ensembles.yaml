@@ -2153,7 +2153,7 @@ spec:
                   description: >-
                     The connection string for clients outside the cluster, from
                     spec.service.external.advertisedHost. Absent until all members can serve them,
-                    which takes version 0.6.0.
+                    as members can since 0.6.0.
                 replicas:
                   type: integer
                   description: Voting members that exist.
