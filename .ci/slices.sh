@@ -240,7 +240,7 @@ usual pods-standby not measured
 usual pods-cloud-stores 6m25s
 usual pods-copies 7m35s
 usual pods-security 15m23s
-usual pods-tenants not measured
+usual pods-tenants 4m49s
 usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
 usual pods-migration 11m14s
