@@ -62,9 +62,9 @@ export interface CheckResult {
 }
 
 const checks: readonly Check[] = [
-  ...[service, voters, diskFills, dataInTmp, diskSlow, unsafeSettings, names, ids],
+  ...[service, voters, diskFills, dataInTmp, diskSlow, lostDisk, unsafeSettings, names, ids],
   ...[lists, ports, tooLarge, counters, connections, memory, clocks, openDoor, monitoring],
-  ...[systems, lostDisk],
+  systems,
 ];
 
 /** @param chosen - the names of the checks to run, besides `service`. */

@@ -13,9 +13,9 @@ export const lostDisk: Check = {
 };
 
 function evaluate(subject: FileFacts | ServerFacts): Outcome[] {
-  const isEnsemble =
-    !("state" in subject) || (subject.state.kind === "answers" && subject.state.isEnsemble);
-  if (!isEnsemble || subject.members === null) return [];
+  const isZooKeeper =
+    "state" in subject && subject.state.kind === "answers" && !subject.state.isEnsemble;
+  if (isZooKeeper || subject.members === null) return [];
   return given(subject, subject.settings, (settings) =>
     textOf(settings, "ensemble.bootstrap").toLowerCase() === "explicit"
       ? []
