@@ -49,7 +49,7 @@ test("a lost quorum is the first line, whatever checks are chosen", () => {
     "✗ error  service  the ensemble",
     "    The ensemble is not serving: it has no leader, and 1 of 3 servers responded.",
   ]);
-  expect(lines.at(-1)).toMatch(/^DOWN: 4 errors.* 16 skipped/u);
+  expect(lines.at(-1)).toMatch(/^DOWN: 4 errors.* 17 skipped/u);
   expect(textOf(running({ all: dead }))[1]).toBe(
     "    The ensemble is not serving: no server responds.",
   );
