@@ -60,13 +60,13 @@ await describeWithPeers(
     };
 
     test("new Ensemble servers replace the ZooKeeper servers under load", async () => {
-      await page.run("exchange", "by-reconfig");
+      expect(await page.run("by-reconfig")).toContain('Set servers="4 5 6" in site.sh');
       await expectServers(NEW);
     });
 
     test("new ZooKeeper servers replace the Ensemble servers under load", async () => {
       page.servers = NEW;
-      await page.run("exchange", "by-reconfig-back");
+      await page.run("by-reconfig-back");
       await expectServers(NEXT);
     });
 

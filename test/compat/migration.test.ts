@@ -48,15 +48,22 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
   });
 
   test("an Ensemble server replaces each ZooKeeper server under load", async () => {
-    await page.run("replace", "in-place");
+    await page.run("in-place");
     await load.progress(20);
     expect(group.ids.map((id) => group.process(id).name)).toEqual(
       group.ids.map((id) => `ensemble-${id}`),
     );
   });
 
+  test("the documented verification finds the same digest on all servers", async () => {
+    const client = await group.client(1);
+    for (let count = 0; count < 128; count++) await client.setData("/load", "");
+    await client.close();
+    expect(await page.run("verify")).toMatch(/^Servers 1 2 3 .* trees match at \w+$/mu);
+  });
+
   test("a ZooKeeper server replaces each Ensemble server under load", async () => {
-    await page.run("replace", "in-place-back");
+    await page.run("in-place-back");
     await load.progress(20);
     expect(group.ids.map((id) => group.process(id).name)).toEqual(
       group.ids.map((id) => `apache-${id}`),

@@ -1,6 +1,7 @@
 /**
  * Reads the commands of a page of the manual, for tests that run them. They are in fenced blocks of
- * `sh` or `bash`, each with a name after the language. A block of `text` after one is its output.
+ * `sh`, `bash` or `properties`, each with a name after the language. A block of `text` after one is
+ * its output.
  */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -18,10 +19,11 @@ export class PageBlocks {
   constructor(page: string) {
     this.#page = page;
     const text = readFileSync(resolve(import.meta.dirname, "../..", page), "utf8");
-    const fences = [...text.matchAll(/^```(\w+)(?: (\S+))?\n(.*?)^```$/gmsu)];
-    for (const [index, [, language = "", name, commands = ""]] of fences.entries()) {
-      if (name === undefined || !["sh", "bash"].includes(language)) continue;
-      const [, next, , output = ""] = fences[index + 1] ?? [];
+    const fences = [...text.matchAll(/^( *)```(\w+)(?: (\S+))?\n(.*?)^\1```$/gmsu)];
+    for (const [index, [, indent, language = "", name, body = ""]] of fences.entries()) {
+      if (name === undefined || !["sh", "bash", "properties"].includes(language)) continue;
+      const commands = body.replaceAll(new RegExp(`^${indent}`, "gmu"), "");
+      const [, , next, , output = ""] = fences[index + 1] ?? [];
       this.#blocks.set(name, { commands, output: next === "text" ? output : "" });
     }
   }

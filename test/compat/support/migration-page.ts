@@ -1,8 +1,9 @@
 /**
- * Runs the commands of docs/operate/migration.md as they stand there. Only the block "yours",
- * which readers adapt to their machines, is replaced. A {@link TestEnsemble} starts and stops the
- * servers. The commands reach it over a connection with one line each way.
+ * Runs the commands of docs/operate/migration.md as they stand there, with the shipped script. Only
+ * `site.sh`, which readers adapt to their machines, is replaced. A {@link TestEnsemble} starts and
+ * stops the servers. The script reaches it over a connection with one line each way.
  */
+import { copyFileSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import path from "node:path";
 import { createInterface } from "node:readline";
@@ -42,6 +43,7 @@ export class MigrationPage {
     await new Promise<void>((resolve) => control.listen(0, "127.0.0.1", resolve));
     const page = new MigrationPage(group, servers, control);
     writeEnsembleScript(page.#names);
+    copyFileSync("manifests/machines/migrate.sh", path.join(group.folder, "migrate.sh"));
     return page;
   }
 
@@ -50,9 +52,10 @@ export class MigrationPage {
    * @throws Error with the output when a command fails.
    */
   async run(...names: readonly string[]): Promise<string> {
-    const commands = ["tools", ...names].map((name) => this.#blocks.get(name).commands);
-    const script = ["set -euo pipefail", this.#yours(), ...commands].join("\n");
-    const { stdout } = await runCommand("bash", ["-c", script], {
+    const commands = names.map((name) => this.#blocks.get(name).commands);
+    writeFileSync(path.join(this.#group.folder, "site.sh"), this.#yours());
+    const { stdout } = await runCommand("bash", ["-ec", commands.join("\n")], {
+      cwd: this.#group.folder,
       env: { PATH: `${this.#names}:${process.env["PATH"] ?? ""}` },
     });
     return stdout;
@@ -62,7 +65,7 @@ export class MigrationPage {
     this.#control.close();
   }
 
-  /** Returns the block that readers write themselves, for servers on this machine. */
+  /** Returns the file that readers write themselves, for servers on this machine. */
   #yours(): string {
     const { port } = this.#control.address() as AddressInfo;
     const { folder, members } = this.#group;

@@ -1,0 +1,192 @@
+#!/usr/bin/env bash
+# Migrates a running ensemble between ZooKeeper and Ensemble, one server at a time.
+# docs/operate/migration.md has the procedure, and the site file that describes your machines.
+set -euo pipefail
+
+usage() {
+  cat <<'END'
+Usage: migrate.sh SITE_FILE COMMAND
+
+  check                        check the ensemble's health, and each server's configuration
+  replace FROM TO [ID...]      replace the program in place; by default everywhere, leader last
+  exchange FROM TO OLD:NEW...  add server NEW by reconfiguration, then remove server OLD
+  verify                       check the ensemble's health and tree digests
+
+FROM and TO are zookeeper and ensemble, in either order. See 'ensemble docs operate/migration'.
+END
+}
+
+fail() { echo "migrate.sh: $1" >&2 && exit 1; }
+refuse() { echo "migrate.sh: $1" >&2 && usage >&2 && exit 2; }
+
+# Prints the answer of server $1 to the four-letter word $2, if any.
+ask() {
+  local at
+  at=$(client_of "$1")
+  (exec 3<>"/dev/tcp/${at%:*}/${at##*:}" && printf %s "$2" >&3 && cat <&3) 2>/dev/null || true
+}
+
+# Prints the metric $2 of server $1, by its name in mntr.
+metric() { ask "$1" mntr | awk -v name="zk_$2" '$1 == name && !seen++ { print $2 }'; }
+
+leader() { for id in $servers; do [ "$(metric "$id" server_state)" != leader ] || echo "$id"; done; }
+others() { for id in $servers; do [ "$(metric "$id" server_state)" = leader ] || echo "$id"; done; }
+digests() { for id in $servers; do ask "$id" hash; done; }
+
+# Prints the newest transaction after which all servers have recorded the digest of their tree.
+newest_digest() {
+  digests | cut -d: -f1 | sort | uniq -c |
+    awk -v all="$(wc -w <<<"$servers")" '$1 == all && $2 ~ /^(0x)?[0-9a-f]+$/ { print length($2), $2 }' |
+    sort -k1,1n -k2,2 | tail -n 1 | cut -d' ' -f2
+}
+
+# Prints a line for each problem of the ensemble.
+trouble() {
+  local id count=0 newest
+  for id in $servers; do
+    count=$((count + 1))
+    [ -n "$(metric "$id" server_state)" ] || echo "trouble: server $id does not serve"
+  done
+  [ "$(metric "$(leader)" synced_followers)" = $((count - 1)) ] || echo "trouble: not all follow"
+  newest=$(newest_digest)
+  [ "$(digests | grep "^$newest: " | sort -u | wc -l)" -le 1 ] || echo "trouble: trees differ"
+}
+
+require_healthy() {
+  local found
+  found=$(trouble)
+  [ -z "$found" ] || fail "The ensemble is not healthy:"$'\n'"$found"
+}
+
+# Waits for about a minute at most.
+until_healthy() {
+  for _ in $(seq 120); do
+    [ -n "$(trouble)" ] || return 0
+    sleep 0.5
+  done
+  require_healthy
+}
+
+check() {
+  local id
+  require_healthy
+  for id in $servers; do on "$id" "ensemble server --check $(config_of "$id")"; done
+}
+
+verify() {
+  local id count newest
+  until_healthy
+  newest=$(newest_digest)
+  [ -n "$newest" ] ||
+    fail "No digest to compare: allow 'hash' in 4lw.commands.whitelist, and wait for 128 writes"
+  for id in $servers; do
+    # ZooKeeper also counts harmless mismatches.
+    [[ $(ask "$id" srvr) == *-ensemble-* ]] || continue
+    count=$(metric "$id" digest_mismatches_count)
+    [ "$count" = 0 ] || fail "Server $id has counted $count digest mismatches: read its log"
+  done
+  echo "Servers $servers follow one leader, and their trees match at $newest"
+}
+
+# Replaces program $from with program $to on server $1.
+replace() {
+  local folder folders
+  folders=$( (data_of "$1" && logs_of "$1") | sort -u)
+  until_healthy
+  for folder in $folders; do on "$1" "mkdir -p $folder.from-$from && test -w $folder.from-$from"; done
+  stop "$1" "$from"
+  on "$1" "ensemble inspect verify $(data_of "$1") $(logs_of "$1")" ||
+    fail "Server $1 is stopped, and its files are unchanged: start $from there again"
+  for folder in $folders; do on "$1" "cp -a $folder/. $folder.from-$from/$(date +%FT%H%M%S)"; done
+  start "$1" "$to"
+  until_healthy
+  echo "Server $1 runs $to"
+}
+
+# Runs a command of the shell at the leader, as the superuser.
+admin() {
+  printf 'addauth digest %s\n%s\n' "$super" "$1" | ensemble shell --server "$(client_of "$(leader)")"
+}
+
+# Server $2 joins with program $to; then server $1 leaves, and its program $from stops.
+exchange() {
+  local old=$1 new=$2 id members rest=""
+  until_healthy
+  {
+    admin config | grep '^server\.'
+    echo "server.$new=$(line_of "$new" | sed s/participant/observer/)"
+  } | on "$new" "cat > $(members_of "$new")"
+  start "$new" "$to"
+  # Catching up takes as long as the data needs.
+  echo "Waiting for server $new to catch up"
+  until [ -n "$(metric "$new" server_state)" ]; do sleep 0.5; done
+  admin "reconfig -add server.$new=$(line_of "$new")"
+  for id in $servers; do [ "$id" = "$old" ] || rest="$rest$id "; done
+  servers="$servers $new"
+  until_healthy
+  # A leader that leaves may not answer, so the result is checked below.
+  admin "reconfig -remove $old" || true
+  servers="$rest$new"
+  until [ -n "$(leader)" ]; do sleep 0.5; done
+  members=$(admin config)
+  if grep -q "^server\.$old=" <<<"$members"; then fail "Cannot remove server $old: it is still a member"; fi
+  stop "$old" "$from"
+  until_healthy
+  echo "Server $new has replaced server $old. Set servers=\"$servers\" in $site"
+}
+
+is_server() { [[ " $servers " == *" $1 "* ]]; }
+
+read_programs() {
+  from=${1-} to=${2-}
+  case "$from $to" in
+    "zookeeper ensemble" | "ensemble zookeeper") ;;
+    *) refuse "Expected the programs zookeeper and ensemble, but got '$from' and '$to'" ;;
+  esac
+}
+
+replace_all() {
+  local id
+  for id; do is_server "$id" || refuse "Server '$id' is not among servers=\"$servers\""; done
+  if [ $# = 0 ]; then
+    until_healthy
+    # shellcheck disable=SC2046 # One id per word.
+    set -- $(others) $(leader)
+  fi
+  for id; do replace "$id"; done
+}
+
+exchange_all() {
+  local pair
+  [ $# -gt 0 ] || refuse "Expected at least one pair OLD:NEW"
+  for pair; do
+    if ! [[ $pair =~ ^[0-9]+:[0-9]+$ ]] || ! is_server "${pair%:*}" || is_server "${pair#*:}"; then
+      refuse "Expected OLD:NEW, with only OLD among servers=\"$servers\", but got '$pair'"
+    fi
+  done
+  if [ -z "${super-}" ] || ! declare -F line_of members_of >/dev/null; then
+    fail "$site must define super, line_of and members_of"
+  fi
+  for pair; do exchange "${pair%:*}" "${pair#*:}"; done
+}
+
+case ${1-} in -h | --help) usage && exit ;; esac
+[ $# -ge 2 ] || refuse "Expected a site file and a command"
+site=$1 command=$2
+shift 2
+[ -f "$site" ] || fail "Cannot read the site file '$site'"
+# Without a slash, bash would search PATH first.
+# shellcheck source=/dev/null
+source "$(dirname "$site")/$(basename "$site")"
+if [ -z "${servers-}" ] || ! declare -F client_of config_of data_of logs_of on start stop >/dev/null; then
+  fail "$site must define servers, client_of, config_of, data_of, logs_of, on, start and stop"
+fi
+
+case $command in
+  check | verify) "$command" ;;
+  replace | exchange)
+    read_programs "$@"
+    "${command}_all" "${@:3}"
+    ;;
+  *) refuse "Unknown command '$command'" ;;
+esac

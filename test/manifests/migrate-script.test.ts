@@ -1,0 +1,45 @@
+/** `migrate.sh` touches no server when its input is wrong. test/compat has the migrations. */
+import { writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, test } from "vitest";
+import { PageBlocks } from "../support/page-blocks.ts";
+import { runCommand } from "../support/processes/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+const page = new PageBlocks("docs/operate/migration.md");
+/** The page's site file, but its servers are down, and it only prints what it would run. */
+const SITE = `${page.get("yours").commands}
+client_of() { echo 127.0.0.1:0; }
+on() { echo "ran $2"; }
+`;
+
+function migrate(site: string, words: string) {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "site.sh"), site);
+  const script = resolve("manifests/machines/migrate.sh");
+  return runCommand(script, words.split(" "), { cwd, allowFailure: true });
+}
+
+test.each([
+  ["site.sh", 2, "Expected a site file and a command"],
+  ["other.sh check", 1, "Cannot read the site file 'other.sh'"],
+  ["site.sh undo", 2, "Unknown command 'undo'"],
+  ["site.sh replace", 2, "Expected the programs zookeeper and ensemble"],
+  ["site.sh replace ensemble ensemble", 2, "but got 'ensemble' and 'ensemble'"],
+  ["site.sh replace zookeeper ensemble 1 4", 2, "Server '4' is not among"],
+  ["site.sh exchange zookeeper ensemble", 2, "Expected at least one pair"],
+  ["site.sh exchange zookeeper ensemble 1:4 5:2", 2, "but got '5:2'"],
+  ["site.sh exchange zookeeper ensemble 1:4", 1, "must define super, line_of and members_of"],
+  ["site.sh check", 1, "trouble: server 1 does not serve"],
+])("migrate.sh %s is refused", async (words, exitCode, message) => {
+  expect(await migrate(SITE, words)).toEqual({
+    exitCode,
+    stdout: "",
+    stderr: expect.stringContaining(message),
+  });
+});
+
+test("migrate.sh refuses a site file that lacks a function", async () => {
+  const { exitCode, stderr } = await migrate(`${SITE}unset -f stop\n`, "site.sh check");
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("site.sh must define servers")]);
+});
