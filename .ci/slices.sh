@@ -43,6 +43,7 @@ release servers-tools "${vitest[@]}" test/integration/{admin*,completion,discove
 release servers-operator "${vitest[@]}" \
   test/integration/{fence-command,local-ensemble,member,member-restore,operator*,up-*}.test.ts
 extended on-call ALONE "${vitest[@]}" test/integration/on-call/*.test.ts
+extended machine-procedures "${vitest[@]}" test/integration/procedures/*.test.ts
 extended unmerged-week "${vitest[@]}" test/integration/unmerged-week.test.ts
 extended console "${vitest[@]}" test/integration/console/*.test.ts
 release option-pairs "${vitest[@]}" test/sim/pairs/sweep.test.ts test/integration/option-pairs.test.ts
@@ -167,6 +168,7 @@ usual servers-backups 6m10s
 usual servers-tools 5m21s
 usual servers-operator 3m44s
 usual on-call 7m20s
+usual machine-procedures not measured
 usual console 3m31s
 usual option-pairs 2m42s
 usual zookeeper 18m36s

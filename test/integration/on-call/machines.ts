@@ -16,7 +16,7 @@ import { watchCommand, watchServer } from "../../support/processes/exit-watch.ts
 export const SERVERS = "zk1:2181,zk2:2181,zk3:2181";
 
 const PAGE = readFileSync("docs/operate/machines.md", "utf8");
-const ZOO_CFG = /```properties\n(.*?)```/su.exec(PAGE)![1]!;
+export const ZOO_CFG = /```properties\n(.*?)```/su.exec(PAGE)![1]!;
 const HOSTS = `127.0.0.1 localhost\n${[1, 2, 3].map((id) => `10.77.${id}.2 zk${id}\n`).join("")}`;
 
 export class Machine {
@@ -116,6 +116,16 @@ export class Machine {
   }
 }
 
+/** Gives a machine the address 10.77.ID.2, behind the router. */
+export async function connect(machine: Machine, router: Machine): Promise<void> {
+  const { id, pid } = machine;
+  await router.must(`echo 1 > /proc/sys/net/ipv4/ip_forward
+    ip link add hub${id} type veth peer name eth0 netns ${pid}
+    ip address add 10.77.${id}.1/24 dev hub${id}; ip link set hub${id} up`);
+  await machine.must(`ip address add 10.77.${id}.2/24 dev eth0; ip link set eth0 up
+    ip route add default via 10.77.${id}.1`);
+}
+
 export class Site {
   readonly #home = mkdtempSync(join(tmpdir(), "machines-"));
   readonly router = new Machine(0, this.#home);
@@ -126,14 +136,7 @@ export class Site {
 
   async boot(): Promise<void> {
     for (const machine of [this.router, ...this.all]) await machine.boot();
-    await this.router.must("echo 1 > /proc/sys/net/ipv4/ip_forward");
-    for (const machine of this.all) {
-      const { id, pid } = machine;
-      await this.router.must(`ip link add hub${id} type veth peer name eth0 netns ${pid}
-        ip address add 10.77.${id}.1/24 dev hub${id}; ip link set hub${id} up`);
-      await machine.must(`ip address add 10.77.${id}.2/24 dev eth0; ip link set eth0 up
-        ip route add default via 10.77.${id}.1`);
-    }
+    for (const machine of this.all) await connect(machine, this.router);
   }
 
   /** Server 1 leads afterwards, unless it cannot. */
