@@ -78,6 +78,30 @@ const SHELL = [
   "^src/operator/(certificates|in-pod|local|members)/",
 ];
 
+/** The packages that the product may import. The build bundles them, so users install none. */
+const PRODUCT_PACKAGES = [
+  "@aws-sdk/client-s3",
+  "@aws-sdk/lib-storage",
+  "@azure/identity",
+  "@azure/storage-blob",
+  "@kubernetes/client-node",
+  "@smithy/core",
+  "@smithy/node-http-handler",
+  "commander",
+  "croner",
+  "express",
+  "google-auth-library",
+  "jks-js",
+  "jose",
+  "js-yaml",
+  "node-forge",
+  "prom-client",
+  "snappyjs",
+  "tar-stream",
+  "valibot",
+  "winston",
+];
+
 /** Node's modules that reach outside the process. */
 const IO =
   "^(node:)?(child_process|cluster|dgram|dns|fs|http|http2|https|net|tls|worker_threads)(/|$)";
@@ -198,13 +222,14 @@ module.exports = {
     },
     {
       name: "no-development-packages",
-      comment: "A package that the product imports belongs to 'dependencies'",
+      comment: "A package that the product imports belongs to PRODUCT_PACKAGES",
       severity: "error",
       // The build bundles the packages of the console's page.
       from: { path: "^src/", pathNot: "^src/console/page/" },
       // Types of "node" are those of @types/node, not of the package that brings Node.js.
       to: {
         dependencyTypes: ["npm-dev"],
+        pathNot: `(^|/)node_modules/(${PRODUCT_PACKAGES.join("|")})/`,
         dependencyTypesNot: ["type-only", "triple-slash-type-reference"],
       },
     },

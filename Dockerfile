@@ -15,19 +15,7 @@ WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --no-audit --no-fund
 COPY . .
-RUN npm run build && chmod +x dist/main/ensemble.js
-
-# Apart from the above, so that a change of the sources changes the last, small layer only.
-FROM ${BASE_IMAGE} AS packages
-WORKDIR /build
-COPY package.json package-lock.json ./
-# Node.js loads no types, source maps, manuals or code for other runtimes. Licences stay.
-RUN npm ci --omit=dev --omit=optional --no-audit --no-fund \
-  && find node_modules -type f \( -name '*.ts' -o -name '*.[cm]ts' -o -name '*.map' -o -name '*.md' \
-    -o -name '*.bare' \) ! -iname '*licen[cs]e*.md' ! -iname 'notice*.md' -delete \
-  && rm -rf node_modules/@azure/msal-browser node_modules/@azure/*/dist/browser \
-    node_modules/@azure/*/dist/react-native \
-  && find node_modules -type d -empty -delete
+RUN npm run build && npm run sbom && chmod +x dist/main/ensemble.js
 
 FROM ${BASE_IMAGE} AS runtime
 WORKDIR /runtime
@@ -61,9 +49,10 @@ COPY --from=runtime /runtime/package/LICENSE /usr/local/share/doc/node/
 WORKDIR /opt/ensemble
 ENV NODE_ENV=production ENSEMBLE_IN_IMAGE=true \
   PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-COPY --from=packages /build/node_modules ./node_modules
 COPY package.json LICENSE ./
 COPY --from=build /build/dist ./dist
+# The packages are bundled, so a scanner learns of them only here.
+COPY --from=build /build/sbom.cdx.json ./
 COPY docs ./docs
 # A number, not a name: Kubernetes checks `runAsNonRoot` without looking into the image.
 USER 1000:1000

@@ -7,8 +7,7 @@ updates:
     cooldown: { default-days: 7 }
     commit-message: { prefix: deps }
     groups:
-      shipped: { dependency-type: production, update-types: [minor, patch] }
-      development: { dependency-type: development, update-types: [minor, patch] }
+      packages: { patterns: ["*"], update-types: [minor, patch] }
 
   - package-ecosystem: github-actions
     directory: /

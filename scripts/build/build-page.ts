@@ -3,11 +3,10 @@ import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { build, type OutputChunk } from "rolldown";
 import type { PageFiles } from "../../src/console/index.ts";
-import { isPackageFile } from "./module-ids.ts";
+import { ROOT, isPackageFile } from "./module-ids.ts";
 import { formatNotices } from "./single/notices.ts";
 
 const FOLDER = "src/console/page";
-const ROOT = resolve(import.meta.dirname, "../..");
 const PLOT_STYLES = resolve(ROOT, "node_modules/uplot/dist/uPlot.min.css");
 
 export async function buildPage(): Promise<PageFiles> {

@@ -1,10 +1,16 @@
-/** Bundles the code of the package: the library, and the programs. */
+/**
+ * Bundles the code of the package: the library, and the programs with all packages that they use.
+ * So every way to install gives what was tested, and downloads nothing else.
+ */
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build, type Plugin } from "rolldown";
+import { build, type Plugin, type RolldownOutput } from "rolldown";
 import { minifySync } from "rolldown/utils";
 import { manifest } from "../../src/system/installation.ts";
 import { programOptions } from "./bundle-options.ts";
-import { isPackageFile, isPackageName } from "./module-ids.ts";
+import { copyPackages, findCopiedPackages } from "./copy-packages.ts";
+import { ROOT, isPackageFile } from "./module-ids.ts";
+import { formatNotices } from "./single/notices.ts";
 
 /** Files of `src/`, without their extension. Programs for 0.1.0 import the last three by their paths. */
 export const LIBRARY_ENTRIES = [
@@ -14,6 +20,13 @@ export const LIBRARY_ENTRIES = [
   "recipes/index",
   "wire/index",
 ];
+
+const TESTING = ["./src/main/testing-supervisor.ts", "./src/main/testing-server.ts"];
+const PROGRAMS = {
+  ...programOptions,
+  cwd: ROOT,
+  input: [...programOptions.input, ...TESTING],
+};
 
 const { platform, treeshake } = programOptions;
 const transform = { target: `node${manifest.engines.node.replace(">=", "")}` };
@@ -36,9 +49,10 @@ const shrinkPackages: Plugin = {
   },
 };
 
+/** `bin/start.js` relies on the order: `index.js` is written first, and the plugin last. */
 export async function bundlePackage(dist: string): Promise<void> {
   await bundleLibrary(LIBRARY_ENTRIES, dist);
-  await bundlePrograms(join(dist, "main"), { hasPackages: false });
+  await bundlePrograms(dist);
 }
 
 /** Writes each entry as an ES module and for CommonJS. The entries share their classes. */
@@ -67,23 +81,28 @@ export async function bundleLibrary(entries: readonly string[], dist: string): P
   }
 }
 
-/**
- * A server loads a few files instead of 600, and none of the other commands' code. Returns the files
- * that were bundled.
- */
-export async function bundlePrograms(
-  dir: string,
-  { hasPackages }: { readonly hasPackages: boolean },
-): Promise<string[]> {
-  const testing = ["./src/main/testing-supervisor.ts", "./src/main/testing-server.ts"];
-  const output = { dir, chunkFileNames: "[name].chunk.js", comments: false };
-  const input = [...programOptions.input, ...testing];
-  const plugins = [...programOptions.plugins, shrinkPackages];
-  // Rolldown's own pass would print the shrunk parts at length again.
-  const options = hasPackages
-    ? { plugins, output: { ...output, minify: false } }
-    : { external: isPackageName, output };
-  const built = await build({ ...programOptions, input, ...options });
+/** Returns the files that the programs are made of, and the folders of the copied packages. */
+export async function findProgramSources(): Promise<string[]> {
+  return sourcesOf(await build({ ...PROGRAMS, write: false }));
+}
+
+function sourcesOf({ output }: RolldownOutput): string[] {
+  const bundled = output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
+  return [...bundled, ...findCopiedPackages()];
+}
+
+/** A server loads a few files instead of 600, and none of the other commands' code. */
+async function bundlePrograms(dist: string): Promise<void> {
+  const output = { dir: join(dist, "main"), chunkFileNames: "[name].chunk.js", comments: false };
+  const built = await build({
+    ...PROGRAMS,
+    plugins: [...PROGRAMS.plugins, shrinkPackages],
+    // Rolldown's own pass would print the shrunk parts at length again.
+    output: { ...output, minify: false },
+  });
+  copyPackages(dist);
+  const notices = formatNotices(sourcesOf(built));
+  writeFileSync(join(dist, "NOTICES"), `${notices.replaceAll(/^\/\/ ?/gmu, "")}\n`);
   // These check the version of Node.js before they load the command, so they share nothing with it.
   const keepApart: Plugin = {
     name: "keep-apart",
@@ -95,5 +114,4 @@ export async function bundlePrograms(
   for (const starter of ["start", "kubectl-ensemble"]) {
     await build({ input: `./src/main/${starter}.ts`, platform, plugins: [keepApart], output });
   }
-  return built.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }

@@ -1,15 +1,18 @@
 /** Classifies the bundler's module ids. On Windows, they have a drive letter and backslashes. */
-import { win32 } from "node:path";
+import { resolve } from "node:path";
+
+/** The checkout. */
+export const ROOT = resolve(import.meta.dirname, "../..");
 
 export function withSlashes(id: string): string {
   return id.replaceAll("\\", "/");
 }
 
-/** Whether an import names a package. Windows' rule also covers POSIX's absolute paths. */
-export function isPackageName(id: string): boolean {
-  return !id.startsWith(".") && !win32.isAbsolute(id);
-}
-
 export function isPackageFile(id: string): boolean {
   return withSlashes(id).includes("/node_modules/");
+}
+
+/** Returns the folder of the innermost package that has this file. */
+export function packageFolderOf(id: string): string | undefined {
+  return /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/u.exec(withSlashes(id))?.[0];
 }

@@ -1,9 +1,11 @@
 /**
- * Finds the packages that Ensemble ships with: those that users install, and those that the build
- * bundles into the console's page, which the lock file marks as development tools.
+ * Finds the packages that Ensemble ships with: any that users install, and those that the build puts
+ * into the programs and the console's page, which the lock file marks as development tools.
  */
 import { readFileSync } from "node:fs";
 import { findPageSources } from "../build/build-page.ts";
+import { findProgramSources } from "../build/bundle-package.ts";
+import { packageFolderOf } from "../build/module-ids.ts";
 
 interface Locked {
   readonly name?: string;
@@ -20,14 +22,14 @@ interface Lock {
 /** Returns `name@version` of each package, by its folder in the lock file. */
 export async function findShippedPackages(): Promise<Map<string, string>> {
   const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8")) as Lock;
-  const sources = await findPageSources();
-  const isBundled = (folder: string): boolean => {
-    return sources.some((file) => file.includes(`/${folder}/`));
-  };
+  const sources = [...(await findPageSources()), ...(await findProgramSources())];
+  const bundled = new Set(
+    sources.map((file) => packageFolderOf(file)?.replace(/^.*?\/(?=node_modules\/)/u, "")),
+  );
   return new Map(
     Object.entries(packages)
       .filter(
-        ([folder, { dev, devOptional }]) => (dev ?? devOptional) !== true || isBundled(folder),
+        ([folder, { dev, devOptional }]) => (dev ?? devOptional) !== true || bundled.has(folder),
       )
       .map(([folder, { name = folder.replace(/.*node_modules\//u, ""), version }]) => {
         return [folder, `${name}@${version}`];

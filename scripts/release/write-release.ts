@@ -89,7 +89,7 @@ async function writePackages(job: Job): Promise<void> {
   const take = (file: string, name: string): void => copyFileSync(file, join(job.draft, name));
   await run(job, "npm", "ci", "--include=dev", "--no-audit", "--no-fund");
   await run(job, "npm", "run", "build");
-  await run(job, "node", "scripts/build/pack-bundled.ts", job.draft);
+  await run(job, "npm", "pack", "--ignore-scripts", "--pack-destination", job.draft);
   await run(job, "npm", "run", "pack:client", "--", client);
   take(join(client, FILES.client), FILES.client);
   await run(job, "npm", "run", "sbom");

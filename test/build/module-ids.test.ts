@@ -2,12 +2,14 @@
 import { posix, win32 } from "node:path";
 import { expect, test } from "vitest";
 import { programOptions } from "../../scripts/build/bundle-options.ts";
-import { isPackageName } from "../../scripts/build/module-ids.ts";
+import { packageFolderOf } from "../../scripts/build/module-ids.ts";
 
-test("only the names of packages stay outside the bundle", () => {
-  const packages = ["commander", "@aws-sdk/client-s3", "node:fs"];
-  const files = ["./a.ts", "/src/a.ts", "C:\\src\\a.ts", "C:/src/a.ts", "\\\\host\\src\\a.ts"];
-  expect([...packages, ...files].filter(isPackageName)).toEqual(packages);
+test.each([
+  ["/clone/src/a.ts", undefined],
+  ["/clone/node_modules/a/node_modules/@b/c/lib/d.js", "/clone/node_modules/a/node_modules/@b/c"],
+  ["C:\\clone\\node_modules\\a\\b.js", "C:/clone/node_modules/a"],
+])("%s belongs to the package in %s", (id, folder) => {
+  expect(packageFolderOf(id)).toBe(folder);
 });
 
 test.each([

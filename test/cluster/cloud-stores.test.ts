@@ -1,5 +1,6 @@
 /** The chart with emulators of GCS and Azure, through a key rotation and a lost namespace. */
 import { join } from "node:path";
+import { AccountSASPermissions, BlobServiceClient } from "@azure/storage-blob";
 import { afterAll, beforeAll, test } from "vitest";
 import { locationOf } from "../../src/operator/desired/backup-pods.ts";
 import {
@@ -42,9 +43,14 @@ const TOKEN_SERVICE = `http.createServer(({ url }, response) => {
   response.end(JSON.stringify(isValid ? { access_token: "a", expires_in: 3600 } : { error: "invalid_grant" }));
 }).listen(9000)`;
 
-const CREATE_BUCKETS = `const { ContainerClient } = require("/opt/ensemble/node_modules/@azure/storage-blob");
-new ContainerClient("${azureConnection(endpointOf("azure"))}", "backups").create().then(() =>
-  fetch("${endpointOf("gcs")}/storage/v1/b", { method: "POST", body: '{"name":"backups"}' }))`;
+/** The pod has no client for Azure, so its request is signed here. */
+const SIGNED = BlobServiceClient.fromConnectionString(
+  azureConnection(endpointOf("azure")),
+).generateAccountSasUrl(new Date("2100-01-01"), AccountSASPermissions.parse("cw"), "c");
+
+const CREATE_BUCKETS = `fetch("${endpointOf("azure")}/tests/backups${new URL(SIGNED).search}&restype=container", { method: "PUT" })
+.then((answer) => require("node:assert").equal(answer.status, 201))
+.then(() => fetch("${endpointOf("gcs")}/storage/v1/b", { method: "POST", body: '{"name":"backups"}' }))`;
 
 const common = { prefix: "team", credentialsSecretName: "login" };
 const STORES = [

@@ -1,6 +1,6 @@
 /**
- * The packages `ensemble` and `ensemble-client` as a user installs them: packed, and unpacked in an
- * empty folder. The dependencies are those of this clone, so that no registry is needed.
+ * The packages `ensemble` and `ensemble-client` as a user installs them: packed, and installed in an
+ * empty folder, without a registry.
  */
 import {
   cpSync,
@@ -22,12 +22,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import * as library from "../../src/index.ts";
 import { manifest as own } from "../../src/system/installation.ts";
 import { runCommand } from "../support/processes/run-command.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { expectServedPage } from "./console/support/served-page.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
+import { packCheckout } from "./support/pack-checkout.ts";
 
 interface Manifest {
   readonly bin: { readonly ensemble: string };
-  readonly dependencies: Readonly<Record<string, string>>;
   readonly engines: { readonly node: string };
 }
 
@@ -63,26 +64,18 @@ function readManifest(): Manifest {
 }
 
 beforeAll(async () => {
-  // Packing builds the program again, so it is done in a copy.
-  const copy = join(folder, "checkout");
-  const leftOut = [".git", "node_modules", "dist", "data", "test"].map((name) => join(root, name));
-  cpSync(root, copy, { recursive: true, filter: (path) => !leftOut.includes(path) });
-  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
-  await runCommand("npm", ["pack", "--pack-destination", folder], { cwd: copy, timeoutMs });
+  const copy = await packCheckout(folder, timeoutMs);
   const packClient = ["--prefix", copy, "run", "pack:client", "--", "client"];
   await runCommand("npm", packClient, { cwd: folder, timeoutMs });
   rmSync(copy, { recursive: true });
   writeFileSync(join(folder, "package.json"), "{}");
-  for (const [name, tarball] of Object.entries(TARBALLS)) {
-    const cwd = join(folder, "node_modules", name);
-    mkdirSync(cwd, { recursive: true });
-    await runCommand("tar", ["-xzf", tarball, "--strip-components=1"], { cwd, timeoutMs });
-  }
-  for (const name of Object.keys(readManifest().dependencies)) {
-    const link = join(folder, "node_modules", name);
-    mkdirSync(dirname(link), { recursive: true });
-    symlinkSync(join(root, "node_modules", name), link);
-  }
+  const flags = ["--offline", "--cache", join(folder, "cache"), "--no-audit", "--no-fund"];
+  const install = ["install", ...flags, ...Object.values(TARBALLS)];
+  await runCommand("npm", install, { cwd: folder, timeoutMs });
+  // Only the users of the client's package install these types themselves.
+  const types = join(folder, "node_modules/ensemble-client/node_modules/@types/node");
+  mkdirSync(dirname(types), { recursive: true });
+  symlinkSync(join(root, "node_modules/@types/node"), types);
 }, 3 * timeoutMs);
 
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -113,6 +106,40 @@ test(
   },
   timeoutMs,
 );
+
+test("the package installs no other, and takes less than 25 MB of a disk", async () => {
+  const packages = readdirSync(dirname(installed)).filter((name) => !name.startsWith("."));
+  expect(packages.toSorted()).toEqual(Object.keys(TARBALLS));
+  const { stdout } = await runCommand("du", ["--summarize", "--block-size=1", installed]);
+  expect(Number.parseInt(stdout, 10)).toBeLessThan(25e6);
+});
+
+test("the SBOM lists exactly the packages whose licences the package has", async () => {
+  const cwd = temporaryFolder();
+  for (const name of ["package.json", "package-lock.json"])
+    cpSync(join(root, name), join(cwd, name));
+  await runCommand(process.execPath, [join(root, "scripts/dependencies/sbom.ts")], { cwd });
+  const sbom = readFileSync(join(cwd, "sbom.cdx.json"), "utf8");
+  const { components } = JSON.parse(sbom) as { components: { "bom-ref": string }[] };
+  const read = (file: string): string => readFileSync(join(installed, "dist", file), "utf8");
+  const page = JSON.parse(read("console/page.json")) as { "licences.txt": string };
+  const titles = `${read("NOTICES")}${page["licences.txt"]}`.matchAll(
+    /^(?:\/\/ )?(\S+) (\d+\.\d+\.\S+) \(.*\)$/gmu,
+  );
+  const noticed = new Set([...titles].map(([, name, version]) => `${name!}@${version!}`));
+  noticed.delete(`ensemble@${own.version}`);
+  expect(new Set(components.map((one) => one["bom-ref"]))).toEqual(noticed);
+  const libraries = [
+    "@kubernetes/client-node",
+    "express",
+    "js-yaml",
+    "winston",
+    "jks-js",
+    "preact",
+  ];
+  for (const name of libraries) expect(sbom).toContain(`"bom-ref": "${name}@`);
+  expect(sbom).not.toMatch(/"scope": "optional"|cdx:npm:package:development/u);
+});
 
 test("the client's package needs no other, and is smaller than 1.5 MB", () => {
   const client = join(folder, "client");
@@ -325,10 +352,10 @@ test("the command refuses an old Node.js with a one-line error", async () => {
 test("the command asks for 'npm ci' in a clone without its packages", async () => {
   const clone = join(folder, "clone");
   cpSync(join(root, "bin"), join(clone, "bin"), { recursive: true });
+  cpSync(join(root, "package.json"), join(clone, "package.json"));
   const result = await runCommand(join(clone, "bin/ensemble"), ["up"], { allowFailure: true });
   const stderr = `ensemble: run 'npm ci' in ${clone} first\n`;
   expect(result).toEqual({ stdout: "", stderr, exitCode: 1 });
-  cpSync(join(root, "package.json"), join(clone, "package.json"));
   const start = ["start", "--silent", "--prefix", clone];
   expect(await runCommand("npm", start, { allowFailure: true })).toEqual(result);
 });

@@ -1,7 +1,7 @@
 /** Collects the licences and notices of Ensemble and of all bundled packages, as one comment. */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { withSlashes } from "../module-ids.ts";
+import { packageFolderOf } from "../module-ids.ts";
 import { readTextIfExists } from "../../../src/system/files/index.ts";
 
 interface Package {
@@ -13,11 +13,10 @@ interface Package {
 
 const NOTICE_FILE = /^(?:licen[cs]e|copying|notice)/iu;
 const README_SECTION = /^#+ Licen[cs].*\n[^#]*/gimu;
-const PACKAGE_FOLDER = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/u;
 
 /** @param files the bundled files. Packages with the same text share one copy of it. */
 export function formatNotices(files: readonly string[]): string {
-  const folders = new Set(files.flatMap((file) => PACKAGE_FOLDER.exec(withSlashes(file)) ?? []));
+  const folders = new Set(files.flatMap((file) => packageFolderOf(file) ?? []));
   const titlesByText = new Map<string, Set<string>>();
   for (const folder of [".", ...[...folders].sort()]) {
     const found = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Package;

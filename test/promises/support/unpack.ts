@@ -15,11 +15,14 @@ export function unpack(commit: string, root: string): Version {
   const archive = join(root, "release.tar");
   git("archive", "--output", archive, commit);
   execFileSync("tar", ["-xf", archive], { cwd: root });
-  const installed = lockedPackages(CLONE);
-  if ([...lockedPackages(root)].every((one) => installed.has(one))) {
+  const installed = new Set(lockedPackages(CLONE).all);
+  const { all, production } = lockedPackages(root);
+  // A version that bundles its packages lists them all for development.
+  const [needed, flags] = production.length > 0 ? [production, ["--omit=dev"]] : [all, []];
+  if (needed.every((one) => installed.has(one))) {
     symlinkSync(join(CLONE, "node_modules"), join(root, "node_modules"));
   } else {
-    execFileSync("npm", ["ci", "--omit=dev", "--ignore-scripts"], { cwd: root, stdio: "inherit" });
+    execFileSync("npm", ["ci", ...flags, "--ignore-scripts"], { cwd: root, stdio: "inherit" });
   }
   const entry = join(root, "src/main/ensemble.ts");
   return {
@@ -42,11 +45,13 @@ export function bundle(sources: Version): Version {
   return { ...sources, entry, run: (args, options) => runProcess(entry, args, options) };
 }
 
-/** Returns place and version of each package that the product needs. */
-function lockedPackages(root: string): Set<string> {
+/** Returns place and version of each package. */
+function lockedPackages(root: string): { all: string[]; production: string[] } {
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")) as {
     packages: Record<string, { version?: string; dev?: boolean }>;
   };
-  const needed = Object.entries(packages).filter(([place, { dev }]) => place !== "" && !dev);
-  return new Set(needed.map(([place, { version }]) => `${place}@${version}`));
+  const places = Object.keys(packages).filter((place) => place !== "");
+  const describe = (place: string): string => `${place}@${packages[place]?.version}`;
+  const production = places.filter((place) => packages[place]?.dev !== true);
+  return { all: places.map(describe), production: production.map(describe) };
 }
