@@ -21,7 +21,7 @@ vitest=(npx vitest run --project '*')
 release site npm run docs:build -- --outDir SCRATCH
 release workflows .ci/workflows
 search dependencies npx run-s sbom audit
-release package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,testing}.test.ts
+release package "${vitest[@]}" test/integration/{ci-scripts,dependency-audit,package,release,single-file,standalone,testing}.test.ts
 extended node-22 .ci/on-node 22.19.0 node_modules/vitest/vitest.mjs run --project smoke --project promises
 extended node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --project smoke --project promises
 

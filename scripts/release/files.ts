@@ -13,6 +13,8 @@ export const FILES = {
   rootImage: `ensemble-image-${version}-root.tar`,
   armImage: `ensemble-image-${version}-arm64.tar`,
   armRootImage: `ensemble-image-${version}-root-arm64.tar`,
+  standalone: `ensemble-${version}-linux-amd64.tar.gz`,
+  armStandalone: `ensemble-${version}-linux-arm64.tar.gz`,
   compose: "compose.yaml",
   changelog: "CHANGELOG.md",
   operatorChart: `ensemble-operator-chart-${version}.tgz`,
@@ -23,6 +25,7 @@ export const FILES = {
   single: "ensemble.mjs",
   plugin: `kubectl-ensemble-${version}.tar.gz`,
   krew: "krew.yaml",
+  standaloneKrew: "krew-linux.yaml",
   sbom: "sbom.cdx.json",
   checksums: "SHA256SUMS",
 } as const;
@@ -37,10 +40,20 @@ export type Architecture = keyof typeof IMAGES;
 
 export const ARCHITECTURES: readonly Architecture[] = ["amd64", "arm64"];
 
-/** Returns the files of a release that has images only for these processors. */
+/** The downloads with their own Node.js, for each processor. */
+export const STANDALONE = { amd64: FILES.standalone, arm64: FILES.armStandalone } as const;
+
+/** Their only folder has no version, so that unpacking in /opt gives /opt/ensemble. */
+export const STANDALONE_FOLDER = "ensemble";
+export const STANDALONE_PLUGIN = `${STANDALONE_FOLDER}/bin/kubectl-ensemble`;
+
+/** Returns the files of a release that is only for these processors. */
 export function listFiles(architectures: readonly Architecture[]): string[] {
   const others = ARCHITECTURES.filter((name) => !architectures.includes(name));
-  const absent: string[] = others.flatMap((name) => Object.values(IMAGES[name]));
+  const absent: string[] = others.flatMap((name) => [
+    ...Object.values(IMAGES[name]),
+    STANDALONE[name],
+  ]);
   return Object.values(FILES).filter((file) => !absent.includes(file));
 }
 
@@ -76,6 +89,32 @@ export function formatChecksums(folder: string): string {
 /** Without an address, krew needs `--archive` beside this manifest. */
 export function formatKrewManifest(archive: Uint8Array, downloadUrl: string): string {
   const systems = { key: "os", operator: "In", values: ["darwin", "linux"] };
+  const platform = {
+    selector: { matchExpressions: [systems] },
+    uri: downloadUrl + FILES.plugin,
+    sha256: sha256(archive),
+    bin: PLUGIN_PROGRAM,
+  };
+  const caveats = `This plugin needs Node.js ${manifest.engines.node} in PATH.`;
+  return formatPlugin({ caveats, platforms: [platform] });
+}
+
+/** The same for the files of {@link STANDALONE} in `folder`. krew checks one file per platform. */
+export function formatStandaloneKrewManifest(
+  folder: string,
+  architectures: readonly Architecture[],
+  downloadUrl: string,
+): string {
+  const platforms = architectures.map((arch) => ({
+    selector: { matchLabels: { os: "linux", arch } },
+    uri: downloadUrl + STANDALONE[arch],
+    sha256: sha256(readFileSync(join(folder, STANDALONE[arch]))),
+    bin: STANDALONE_PLUGIN,
+  }));
+  return formatPlugin({ platforms });
+}
+
+function formatPlugin(spec: object): string {
   return dump({
     apiVersion: "krew.googlecontainertools.github.com/v1alpha2",
     kind: "Plugin",
@@ -84,15 +123,7 @@ export function formatKrewManifest(archive: Uint8Array, downloadUrl: string): st
       version: `v${version}`,
       shortDescription: "Run ZooKeeper-compatible ensembles",
       description: "Shows, backs up, restores and adopts the ensembles of Ensemble's operator.",
-      caveats: `This plugin needs Node.js ${manifest.engines.node} in PATH.`,
-      platforms: [
-        {
-          selector: { matchExpressions: [systems] },
-          uri: downloadUrl + FILES.plugin,
-          sha256: sha256(archive),
-          bin: PLUGIN_PROGRAM,
-        },
-      ],
+      ...spec,
     },
   });
 }

@@ -19,8 +19,9 @@ Writes everything that users install to DIR, which must be empty or new.
 
   --image NAME        the image's name without a tag, for the archive, the chart and the
                       manifests (default: ensemble)
-  --download-url URL  where you will serve the files of DIR, for krew's manifest
-  --arch NAME         builds the image only for amd64 or arm64 (default: both)`;
+  --download-url URL  where you will serve the files of DIR, for krew's manifests
+  --arch NAME         builds the image and the download for Linux only for amd64 or arm64
+                      (default: both)`;
 
 const HOST = /^[\da-z][\d.a-z-]*(?::\d+)?$/iu;
 const PART = /^[\da-z]+(?:(?:[._]|__|-+)[\da-z]+)*$/u;

@@ -36,3 +36,14 @@ export async function runProgram(
   const end = `ended with ${child.exitCode ?? child.signalCode}`;
   throw new EnsembleError("refused", `'${[program, ...args].join(" ")}' ${end}:\n${output}`);
 }
+
+/** Packs without the builder's name. The name of `file` decides on the compression. */
+export function packFolder(
+  file: string,
+  folder: string,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const flags = ["--auto-compress", "--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
+  return runProgram(["tar", "-cf", file, ...flags, ...names], folder, signal);
+}

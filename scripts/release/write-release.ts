@@ -1,6 +1,6 @@
 /** Builds the files of a release from a copy of one commit. */
 import { copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { assertDefined } from "../../src/base/index.ts";
 import { manifest } from "../../src/system/installation.ts";
 import { APART } from "./check-machine.ts";
@@ -11,11 +11,13 @@ import {
   PLUGIN_PROGRAM,
   formatChecksums,
   formatKrewManifest,
+  formatStandaloneKrewManifest,
   withRepository,
 } from "./files.ts";
 import { completeLayout } from "./oci-layout.ts";
 import type { ReleaseOptions } from "./options.ts";
-import { runProgram } from "./run-program.ts";
+import { packFolder, runProgram } from "./run-program.ts";
+import { writeStandalone } from "./standalone.ts";
 
 export interface Job extends Omit<ReleaseOptions, "folder"> {
   readonly commit: string;
@@ -42,10 +44,9 @@ function run(job: Job, ...command: [string, ...string[]]): Promise<void> {
   return runProgram(command, sourcesOf(job), job.stop.signal);
 }
 
-/** Packs without the builder's name. The archive's name decides on the compression. */
 function pack(job: Job, archive: string, folder: string, ...names: string[]): Promise<void> {
-  const flags = ["--auto-compress", "--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
-  return run(job, "tar", "-cf", join(job.draft, archive), ...flags, "-C", folder, ...names);
+  const from = resolve(sourcesOf(job), folder);
+  return packFolder(join(job.draft, archive), from, names, job.stop.signal);
 }
 
 /** The copy has no ignored files, and does not change when somebody edits the checkout. */
@@ -101,10 +102,17 @@ async function writePackages(job: Job): Promise<void> {
   const plugin = readFileSync(join(job.draft, FILES.plugin));
   writeFileSync(join(job.draft, FILES.krew), formatKrewManifest(plugin, job.downloadUrl));
 
+  const { architectures, draft, work, downloadUrl, stop } = job;
+  for (const architecture of architectures) {
+    await writeStandalone(architecture, { sources, draft, work, signal: stop.signal });
+  }
+  const krew = formatStandaloneKrewManifest(draft, architectures, downloadUrl);
+  writeFileSync(join(draft, FILES.standaloneKrew), krew);
+
   await pack(job, FILES.operatorChart, "charts", "ensemble-operator");
   await pack(job, FILES.ensembleChart, "charts", "ensemble");
   take(join(sources, "manifests/install.yaml"), FILES.install);
   take(join(sources, "manifests/machines/compose.yaml"), FILES.compose);
   take(join(sources, "docs/changelog.md"), FILES.changelog);
-  console.log("Built the packages, the single file and the charts");
+  console.log("Built the packages, the single file, the downloads for Linux and the charts");
 }

@@ -8,6 +8,8 @@ import {
   NAMING_IMAGE,
   formatChecksums,
   formatKrewManifest,
+  formatStandaloneKrewManifest,
+  listFiles,
   sha256,
   withRepository,
 } from "../../scripts/release/files.ts";
@@ -107,6 +109,23 @@ test.each(["", "https://example.com/"])("krew's manifest finds the archive at %j
     metadata: { name: "ensemble" },
     spec: { version: `v${manifest.version}`, platforms: [platform] },
   });
+});
+
+test("krew's manifest for Linux has each processor that was built", () => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, FILES.armStandalone), "abc");
+  const platform = {
+    selector: { matchLabels: { os: "linux", arch: "arm64" } },
+    uri: `https://example.com/ensemble-${manifest.version}-linux-arm64.tar.gz`,
+    sha256: SHA256_OF_ABC,
+    bin: "ensemble/bin/kubectl-ensemble",
+  };
+  const text = formatStandaloneKrewManifest(folder, ["arm64"], "https://example.com/");
+  expect(load(text)).toMatchObject({ spec: { platforms: [platform] } });
+  expect(text).not.toContain("Node.js");
+  expect(listFiles(["arm64"]).filter((file) => file.includes("-linux-"))).toEqual([
+    FILES.armStandalone,
+  ]);
 });
 
 test.each([

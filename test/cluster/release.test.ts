@@ -157,18 +157,23 @@ test("install.yaml runs an ensemble, and the plugin from krew reports on it", as
   await ensemble.want(SMALL);
   await expectService(ensemble);
 
-  const root = temporaryFolder();
-  const env = {
-    KREW_ROOT: root,
-    KREW_NO_UPGRADE_CHECK: "1",
-    KUBECONFIG: clusterEnv()["KUBECONFIG"]!,
-  };
-  const from = [`--manifest=${pathOf("krew")}`, `--archive=${pathOf("plugin")}`];
-  await runCommand(await installKrew(), ["install", ...from], { env });
-  const plugin = join(root, "bin/kubectl-ensemble");
-  const status = ["status", "-n", ensemble.namespace];
-  const { stdout } = await runCommand(plugin, status, { env, allowFailure: true });
-  expect(stdout).toContain(`members have version ${VERSION}`);
+  for (const [manifest, archive] of [
+    ["krew", "plugin"],
+    ["standaloneKrew", "standalone"],
+  ] as const) {
+    const root = temporaryFolder();
+    const env = {
+      KREW_ROOT: root,
+      KREW_NO_UPGRADE_CHECK: "1",
+      KUBECONFIG: clusterEnv()["KUBECONFIG"]!,
+    };
+    const from = [`--manifest=${pathOf(manifest)}`, `--archive=${pathOf(archive)}`];
+    await runCommand(await installKrew(), ["install", ...from], { env });
+    const plugin = join(root, "bin/kubectl-ensemble");
+    const status = ["status", "-n", ensemble.namespace];
+    const { stdout } = await runCommand(plugin, status, { env, allowFailure: true });
+    expect(stdout).toContain(`members have version ${VERSION}`);
+  }
 });
 
 test("the two charts run an ensemble", async () => {

@@ -1,8 +1,6 @@
 /** The single file as a user gets it: alone in an empty folder, run by Node.js. */
 import { spawn } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
@@ -11,20 +9,9 @@ import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { expectServedPage } from "./console/support/served-page.ts";
 import { ANY_PORTS, CommandRun } from "./support/command-run.ts";
+import { startRefuser, writeKubeconfig } from "./support/refuser.ts";
 import { eventually } from "../support/eventually.ts";
 import { manifest } from "../../src/system/installation.ts";
-
-/** Starts a server that refuses everything. It records who asks. */
-async function startRefuser(): Promise<{ url: string; requests: string[] }> {
-  const requests: string[] = [];
-  const server = createServer((request, response) => {
-    requests.push(request.url ?? "");
-    response.writeHead(403).end();
-  });
-  await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
-  onTestFinished(() => server.close().closeAllConnections());
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
-}
 
 test("the single file is the whole program", async () => {
   const built = join(temporaryFolder(), "ensemble.mjs");
@@ -96,14 +83,7 @@ ssl.keyStore.password=p\\u00e4ssw\\u00f6rd
   for (const store of [`s3://bucket/x?endpoint=${url}`, "gs://bucket/x", "azblob://bucket/x"]) {
     expect((await run(["backup", "list", store], keys)).stderr).toContain("HTTP 403");
   }
-  const kubeconfig = {
-    clusters: [{ name: "c", cluster: { server: url, "insecure-skip-tls-verify": true } }],
-    contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
-    users: [{ name: "u", user: {} }],
-    "current-context": "c",
-  };
-  writeFileSync(join(folder, "kubeconfig"), JSON.stringify(kubeconfig));
-  const env = { KUBECONFIG: join(folder, "kubeconfig") };
+  const env = { KUBECONFIG: writeKubeconfig(folder, url) };
   const plugin = join(folder, "kubectl-ensemble");
   copyFileSync(entry, plugin);
   expect((await run(["--help"], env, plugin)).stdout).toMatch(/^Usage: kubectl ensemble /u);

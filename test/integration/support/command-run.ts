@@ -23,6 +23,12 @@ export interface ShownMember {
   readonly pid: number;
 }
 
+/** The folder to run in, and what replaces this clone's program: a script, or a command in PATH. */
+type Place = { readonly folder: string } & (
+  | { readonly entry: string }
+  | { readonly command: string; readonly env: Readonly<Record<string, string>> }
+);
+
 /** One run of the command. */
 export class CommandRun {
   readonly child: ChildProcess;
@@ -32,15 +38,13 @@ export class CommandRun {
   #hasEnded = false;
   #listen: () => void = () => undefined;
 
-  /** @param place The folder to run in; `entry` replaces the program of this clone's sources. */
-  constructor(
-    place: string | { readonly folder: string; readonly entry: string },
-    ...args: string[]
-  ) {
-    const { folder, entry } =
-      typeof place === "string" ? { folder: place, entry: ENTRY_POINT } : place;
-    this.child = spawn(process.execPath, [entry, ...args], {
-      cwd: folder,
+  constructor(place: string | Place, ...args: string[]) {
+    const at: Place = typeof place === "string" ? { folder: place, entry: ENTRY_POINT } : place;
+    const [file, words, env] =
+      "entry" in at ? [process.execPath, [at.entry, ...args]] : [at.command, args, at.env];
+    this.child = spawn(file, words, {
+      cwd: at.folder,
+      env: { ...process.env, ...env },
       stdio: ["ignore", "pipe", "pipe"],
     });
     watchCommand(`ensemble ${args[0] ?? ""}`, this.child);
