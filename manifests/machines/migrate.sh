@@ -19,6 +19,10 @@ END
 fail() { echo "migrate.sh: $1" >&2 && exit 1; }
 refuse() { echo "migrate.sh: $1" >&2 && usage >&2 && exit 2; }
 
+# What to do if the script ends now.
+unfinished=""
+trap '[ -z "$unfinished" ] || echo "migrate.sh: $unfinished" >&2' EXIT
+
 # Prints the answer of server $1 to the four-letter word $2, if any.
 ask() {
   local at
@@ -31,6 +35,7 @@ metric() { ask "$1" mntr | awk -v name="zk_$2" '$1 == name && !seen++ { print $2
 
 leader() { for id in $servers; do [ "$(metric "$id" server_state)" != leader ] || echo "$id"; done; }
 others() { for id in $servers; do [ "$(metric "$id" server_state)" = leader ] || echo "$id"; done; }
+program_of() { if [[ $(ask "$1" srvr) == *-ensemble-* ]]; then echo ensemble; else echo zookeeper; fi; }
 digests() { for id in $servers; do ask "$id" hash; done; }
 
 # Prints the newest transaction after which all servers have recorded the digest of their tree.
@@ -46,6 +51,7 @@ trouble() {
   for id in $servers; do
     count=$((count + 1))
     [ -n "$(metric "$id" server_state)" ] || echo "trouble: server $id does not serve"
+    [[ $(ask "$id" hash) != *whitelist* ]] || echo "trouble: server $id does not allow 'hash'"
   done
   [ "$(metric "$(leader)" synced_followers)" = $((count - 1)) ] || echo "trouble: not all follow"
   newest=$(newest_digest)
@@ -81,7 +87,7 @@ verify() {
     fail "No digest to compare: allow 'hash' in 4lw.commands.whitelist, and wait for 128 writes"
   for id in $servers; do
     # ZooKeeper also counts harmless mismatches.
-    [[ $(ask "$id" srvr) == *-ensemble-* ]] || continue
+    [ "$(program_of "$id")" = ensemble ] || continue
     count=$(metric "$id" digest_mismatches_count)
     [ "$count" = 0 ] || fail "Server $id has counted $count digest mismatches: read its log"
   done
@@ -93,13 +99,16 @@ replace() {
   local folder folders
   folders=$( (data_of "$1" && logs_of "$1") | sort -u)
   until_healthy
+  if [ "$(program_of "$1")" = "$to" ]; then echo "Server $1 runs $to" && return; fi
   for folder in $folders; do on "$1" "mkdir -p $folder.from-$from && test -w $folder.from-$from"; done
   stop "$1" "$from"
-  on "$1" "ensemble inspect verify $(data_of "$1") $(logs_of "$1")" ||
-    fail "Server $1 is stopped, and its files are unchanged: start $from there again"
+  unfinished="Server $1 is stopped, and its files are unchanged: start $from there again"
+  on "$1" "ensemble inspect verify $(data_of "$1") $(logs_of "$1")"
   for folder in $folders; do on "$1" "cp -a $folder/. $folder.from-$from/$(date +%FT%H%M%S)"; done
+  unfinished="Server $1 does not serve with $to: read its log, or stop it and start $from there again"
   start "$1" "$to"
   until_healthy
+  unfinished=""
   echo "Server $1 runs $to"
 }
 
@@ -116,6 +125,7 @@ exchange() {
     admin config | grep '^server\.'
     echo "server.$new=$(line_of "$new" | sed s/participant/observer/)"
   } | on "$new" "cat > $(members_of "$new")"
+  unfinished="Exchanging $old for $new is incomplete. 'ensemble shell config' lists the members: see 'ensemble docs operate/members'"
   start "$new" "$to"
   # Catching up takes as long as the data needs.
   echo "Waiting for server $new to catch up"
@@ -127,11 +137,12 @@ exchange() {
   # A leader that leaves may not answer, so the result is checked below.
   admin "reconfig -remove $old" || true
   servers="$rest$new"
-  until [ -n "$(leader)" ]; do sleep 0.5; done
+  for _ in $(seq 120); do if [ -n "$(leader)" ]; then break; fi && sleep 0.5; done
   members=$(admin config)
   if grep -q "^server\.$old=" <<<"$members"; then fail "Cannot remove server $old: it is still a member"; fi
   stop "$old" "$from"
   until_healthy
+  unfinished=""
   echo "Server $new has replaced server $old. Set servers=\"$servers\" in $site"
 }
 
@@ -164,6 +175,7 @@ exchange_all() {
       refuse "Expected OLD:NEW, with only OLD among servers=\"$servers\", but got '$pair'"
     fi
   done
+  [ -z "$(tr ' :' '\n' <<<"$*" | sort | uniq -d)" ] || refuse "Expected each id only once, but got '$*'"
   if [ -z "${super-}" ] || ! declare -F line_of members_of >/dev/null; then
     fail "$site must define super, line_of and members_of"
   fi

@@ -1,4 +1,4 @@
-/** `migrate.sh` touches no server when its input is wrong. test/compat has the migrations. */
+/** `migrate.sh` with wrong input and failing steps. test/compat has the migrations. */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -29,6 +29,7 @@ test.each([
   ["site.sh replace zookeeper ensemble 1 4", 2, "Server '4' is not among"],
   ["site.sh exchange zookeeper ensemble", 2, "Expected at least one pair"],
   ["site.sh exchange zookeeper ensemble 1:4 5:2", 2, "but got '5:2'"],
+  ["site.sh exchange zookeeper ensemble 1:4 1:5", 2, "Expected each id only once"],
   ["site.sh exchange zookeeper ensemble 1:4", 1, "must define super, line_of and members_of"],
   ["site.sh check", 1, "trouble: server 1 does not serve"],
 ])("migrate.sh %s is refused", async (words, exitCode, message) => {
@@ -42,4 +43,33 @@ test.each([
 test("migrate.sh refuses a site file that lacks a function", async () => {
   const { exitCode, stderr } = await migrate(`${SITE}unset -f stop\n`, "site.sh check");
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining("site.sh must define servers")]);
+});
+
+/** Three healthy servers, of which the first runs Ensemble. */
+const HEALTHY = `${SITE}
+ask() {
+  case $1$2 in
+    1srvr) echo 3.9.4-ensemble-x ;;
+    3mntr) printf 'zk_server_state leader\\nzk_synced_followers 2\\n' ;;
+    ?mntr) echo zk_server_state follower ;;
+    ?hash) echo "\${HASH:-0x1: 7}" ;;
+  esac
+}
+start() { echo "started $1"; }
+stop() { echo "stopped $1"; }
+`;
+
+test("a second run skips a replaced server, and a failed copy names the stopped one", async () => {
+  const site = `${HEALTHY}on() { [[ $2 != cp* ]]; }\n`;
+  expect(await migrate(site, "site.sh replace zookeeper ensemble")).toEqual({
+    exitCode: 1,
+    stdout: "Server 1 runs ensemble\nstopped 2\n",
+    stderr: expect.stringContaining("Server 2 is stopped, and its files are unchanged"),
+  });
+});
+
+test("an ensemble whose trees cannot be compared fails the check", async () => {
+  const site = `${HEALTHY}HASH='hash is not executed because it is not in the whitelist.'\n`;
+  const { exitCode, stderr } = await migrate(site, "site.sh check");
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining("does not allow 'hash'")]);
 });
