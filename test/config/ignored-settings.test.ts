@@ -40,6 +40,8 @@ test.each([
   ["ensemble.bootstrap=", "is empty"],
   ["ensemble.acl.inherit=", "is empty"],
   ["ensemble.id=", "is empty"],
+  ["enforce.auth.enabled=", "is empty, so it is off"],
+  ["sessionRequireClientSASLAuth=", "is empty, so it is off"],
   ["ensembleAuthName=", "is empty"],
   [JAAS, "no section 'Server'"],
 ])("%s is reported", (entry, text) => {

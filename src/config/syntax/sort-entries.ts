@@ -114,7 +114,7 @@ function addEntry(
     else warnOfUnknown(property, sorting);
   } else if (remark !== null) warn("odd_value", `'${property.value}' ${remark}`);
   else if (isEmptyProtection(key, property) && sorting.isZooKeeper !== true)
-    warn("empty_value", "is empty, so it counts as not set");
+    warn("empty_value", `is empty, so it ${key.kind === "text" ? "counts as not set" : "is off"}`);
   else if (setting.remark !== null) {
     const effect = sorting.isZooKeeper === true ? "has no effect:" : "applies in Ensemble, but";
     warn("zookeeper_differs", `${effect} ${setting.remark}`);
@@ -127,7 +127,7 @@ function addEntry(
 /** A store may have an empty password, and ZooKeeper documents an empty type as "detect it". */
 function isEmptyProtection({ name, kind, support }: ConfigKey, { value }: Property): boolean {
   const mayBeEmpty = support === "refused" || /Store\.(?:password|type)$/u.test(name);
-  return value === "" && kind === "text" && !mayBeEmpty && mayProtect(name);
+  return value === "" && ["text", "boolean"].includes(kind) && !mayBeEmpty && mayProtect(name);
 }
 
 /** Returns the error for a refused key, or null if the key or its value is accepted. */
