@@ -27,14 +27,16 @@ function isBuildFresh() {
   }
 }
 
-if (process.features.typescript && existsSync(join(root, "node_modules"))) {
+const isFresh = isBuildFresh();
+if (process.features.typescript && (isFresh || existsSync(join(root, "node_modules")))) {
   const isPlugin = process.argv[2] === "--as-plugin";
   const program = isPlugin ? "kubectl-ensemble" : "start";
-  const file = join(root, isBuildFresh() ? `dist/main/${program}.js` : `src/main/${program}.ts`);
+  const file = join(root, isFresh ? `dist/main/${program}.js` : `src/main/${program}.ts`);
   // The program reads its own name, and runs itself again by it.
   process.argv.splice(1, isPlugin ? 2 : 1, file);
   await import(pathToFileURL(file).href);
 } else {
-  process.stderr.write(`ensemble: run 'npm ci' in ${root} first\n`);
+  const flag = process.env.NODE_ENV === "production" ? " --include=dev" : "";
+  process.stderr.write(`ensemble: run 'npm ci${flag}' in ${root} first\n`);
   process.exitCode = 1;
 }

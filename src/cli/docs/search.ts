@@ -7,6 +7,7 @@ const SECTIONS_MAX = 15;
 /** Returns `page#anchor` of each: those with the word in their title first, then by its count. */
 export function findSections(word: string, manual: Manual): string[] {
   const wanted = word.toLowerCase();
+  if (wanted === "") return [];
   const found = Object.entries(manual).flatMap(([page, text]) => {
     const lines = text.toLowerCase().split("\n");
     return listHeadings(text).flatMap(({ anchor, title, line }, at, headings) => {
