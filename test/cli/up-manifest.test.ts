@@ -25,9 +25,10 @@ test("an edit names only what it adds", () => {
   expect(notes.slice(1)).toEqual(["Ignored outside Kubernetes: spec.deletionProtection"]);
 });
 
-test.each(["tls: { dnsNames: [a.example] }", "bootstrap: { restore: { store: a } }", "paused: true"])(
-  "%s is refused",
-  (field) => {
-    expect(() => open().read(`${example("three")}  ${field}\n`)).toThrow("not supported by");
-  },
-);
+test.each([
+  "tls: { dnsNames: [a.example] }",
+  "bootstrap: { restore: { store: a } }",
+  "paused: true",
+])("%s is refused", (field) => {
+  expect(() => open().read(`${example("three")}  ${field}\n`)).toThrow("not supported by");
+});

@@ -44,6 +44,7 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       busyParents: [],
       memory: { usedBytes: 0, room: undefined, refusedCount: 0 },
       quotas: [],
+      tenants: [],
       quotaRefusals: new Map(),
       isQuorumPortMissing: false,
       tls: null,
