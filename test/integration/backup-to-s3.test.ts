@@ -123,3 +123,8 @@ test("incomplete credentials are reported with their file", async () => {
   const { output } = await run("backup", "list", `s3://backups/zk?endpoint=${s3.endpoint}`);
   expect(output).toContain(`aws_secret_access_key in the environment or in ${file}`);
 });
+
+test("an empty location, as from an unset variable, is not the working directory", async () => {
+  const { output, exitCode } = await run("backup", "archive", "", "-s", ensemble.connectString());
+  expect([exitCode, output]).toEqual([2, expect.stringContaining("location is empty")]);
+});

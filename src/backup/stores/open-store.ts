@@ -40,6 +40,9 @@ export async function openStore(
 
 /** A mistyped bucket must not become a new local directory. */
 function openFolder(location: string): FolderStore {
+  // As from an unset variable. It would mean the working directory.
+  if (location === "")
+    throw new BackupError("usage", "The archive's location is empty: expected a directory or URL");
   const isUrl = /^\s*(?:s3a?|gc?s|az(?:blob|ure)?|https?)(?::|\/\/)/iu.test(location);
   const isSecret = /(?:AccountKey|SharedAccessSignature)=/iu.test(location);
   if (!(isUrl || isSecret) || existsSync(location)) return new FolderStore(location);

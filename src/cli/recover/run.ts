@@ -62,8 +62,8 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
     "",
     ...membership,
     "",
-    "Once all are serving, promote them to voters with 'reconfig' if enabled. Otherwise stop ALL",
-    "servers, put the old configuration back everywhere, and start them.",
+    "Once all are serving, stop ALL servers, put the old configuration back everywhere, and start",
+    "them. With reconfigEnabled, first delete version-2/activeConfig in each dataDir.",
   ];
 }
 

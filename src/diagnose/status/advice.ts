@@ -142,8 +142,8 @@ function adviseOnLoneVoter({ probes }: Observation): string[] {
   const hadOthers = origin?.cause === "recovery" || origin?.cause === "alone";
   if (isAlone !== true || !hadOthers || probes.length === 1) return [];
   return [
-    "if the observers were voters, promote them again: see step 5 of 'ensemble docs " +
-      "operate/recovery#a-majority-of-the-disks-is-lost'",
+    "if the observers were voters, promote them again: see step 5 of " +
+      "'ensemble docs operate/quorum-loss'",
   ];
 }
 

@@ -38,7 +38,7 @@ export function hideTenantPaths<Report>(report: Report, tenancy: Tenancy | undef
 export function hideTenantRows<Row extends { readonly path: string }>(
   rows: readonly Row[],
   tenancy: Tenancy | undefined,
-): readonly Row[] {
+): Row[] {
   const hidden = hideTenantPaths(rows, tenancy);
   return hidden.filter(({ path }, at) => hidden.findIndex((row) => row.path === path) === at);
 }

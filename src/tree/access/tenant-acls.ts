@@ -29,7 +29,7 @@ export type TenantState = "Pending" | "PathTaken" | "Adopting" | "Ready";
 const ALL_PERMS = 31;
 const acls = new WeakMap<TenantTree, readonly Acl[]>();
 
-export function aclOfTenant(tenant: TenantTree): readonly Acl[] {
+function aclOfTenant(tenant: TenantTree): readonly Acl[] {
   const acl = acls.get(tenant) ?? [{ perms: ALL_PERMS, id: { scheme: "sasl", id: tenant.name } }];
   acls.set(tenant, acl);
   return acl;

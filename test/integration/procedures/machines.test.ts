@@ -54,9 +54,10 @@ test("after a migration is finished, empty disks and other ids are refused", asy
   expect((await zk1.run(CHECK)).text).toContain("is it the right disk?");
 });
 
-test("a quorum is rebuilt from one survivor", async () => {
+test.each([false, true])("a quorum is rebuilt from one survivor; reconfig: %s", async (isOn) => {
   const page = "operate/quorum-loss";
-  const hosts = await (await Fleet.open()).deploy();
+  const config = `${ZOO_CFG}\nreconfigEnabled=${isOn}\n`;
+  const hosts = await (await Fleet.open()).deploy(config);
   const [zk1, zk2, zk3] = hosts;
   await zk3.expectData();
   await zk1.loseDisk();
@@ -69,7 +70,7 @@ test("a quorum is rebuilt from one survivor", async () => {
   });
   const lines = (await zk3.follow(page, "recover")).match(/^server\.\d=.*\n/gmu)!;
   for (const host of [zk1, zk2]) {
-    await host.must(`sed -i '/^server\\./d' ${CONFIG}`);
+    await host.must(`sed -i '/^server\\./d; /^dynamicConfigFile/d' ${CONFIG}`);
     await host.append(CONFIG, `${lines.join("")}standaloneEnabled=false\n`);
   }
   await zk2.follow(page, "rejoin");
@@ -80,9 +81,11 @@ test("a quorum is rebuilt from one survivor", async () => {
 
   for (const host of hosts) {
     await host.must(`systemctl stop ensemble; : > ${CONFIG}`);
-    await host.append(CONFIG, ZOO_CFG);
+    await host.append(CONFIG, config);
   }
-  for (const host of hosts) await host.must("systemctl start ensemble");
+  for (const host of hosts)
+    await (isOn ? host.follow("operate/members", "forget") : host.must("systemctl start ensemble"));
   await zk1.whenWell(3);
+  expect(await zk1.must("ensemble shell config")).not.toContain("observer");
   await zk1.expectData();
 });

@@ -61,7 +61,8 @@ function describeRevocations(
   const served = observed.members.flatMap(
     ({ report }) => (report?.isSynced && report.tenants) || [],
   );
-  const stale = new Set(served.map(({ name }) => name)).difference(new Set(wanted.map(userOf)));
+  const users = wanted.map(userOf);
+  const stale = new Set(served.map(({ name }) => name).filter((name) => !users.includes(name)));
   if (stale.size === 0) return null;
   return { reason: "RevocationPending", message: `Members still accept ${listSome([...stale])}` };
 }
