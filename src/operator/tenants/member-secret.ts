@@ -13,7 +13,11 @@ import { entryOf, parseJson } from "./secrets.ts";
 
 const RECORDS_ENTRY = "records.json";
 
-const RECORDS = v.object({ salt: v.string(), logins: v.record(v.string(), LOGIN) });
+const RECORDS = v.object({
+  format: v.literal(1),
+  salt: v.string(),
+  logins: v.record(v.string(), LOGIN),
+});
 
 export interface Records {
   /** Anybody can read a revision. Without this, it does not help to guess a password. */
@@ -51,5 +55,8 @@ export function tenantsOf({ owner, records: { salt, logins } }: Recorded): Tenan
 export function textsOf(recorded: Recorded): Labels {
   const { closeRoot = false } = recorded.owner.ensemble.spec.tenancy ?? {};
   const file = formatTenancy({ closeRoot, tenants: tenantsOf(recorded) });
-  return { [TENANTS_ENTRY]: file, [RECORDS_ENTRY]: canonicalJson(recorded.records) };
+  return {
+    [TENANTS_ENTRY]: file,
+    [RECORDS_ENTRY]: canonicalJson({ ...recorded.records, format: 1 }),
+  };
 }
