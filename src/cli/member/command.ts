@@ -131,11 +131,7 @@ async function runMember(
       accompany: (server) => {
         // Without this port, the operator could not see the member's state.
         if (server.adminPort === null) throw adminPortTaken(config);
-        const keyFiles = [
-          config.diskEncryption?.keyFile,
-          config.sessionKeyFile,
-          config.settings.get("ensemble.tenants.file"),
-        ].flatMap((file) => file ?? []);
+        const keyFiles = keyFilesOf(config);
         const followers = [
           followSettings({ file: settingsFile, text: settings, keyFiles }, server),
           restores.start(server),
@@ -145,6 +141,12 @@ async function runMember(
     },
     deps,
   );
+}
+
+/** Returns the files whose change makes a member reload. */
+function keyFilesOf({ diskEncryption, sessionKeyFile, settings }: ServerConfig): string[] {
+  const files = [diskEncryption?.keyFile, sessionKeyFile, settings.get("ensemble.tenants.file")];
+  return files.flatMap((file) => file ?? []);
 }
 
 /** Does what the operator has ordered for the time before the server starts. */
