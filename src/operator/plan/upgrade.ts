@@ -1,7 +1,7 @@
 /** Follows one ensemble's upgrade to a default image, from its start to its end. */
 import { isFuture } from "../../base/index.ts";
 import type { ConditionFact } from "../api/conditions.ts";
-import type { Ensemble } from "../api/index.ts";
+import type { Ensemble } from "../api/ensemble.ts";
 import type { UpgradeStatus } from "../api/upgrades-schema.ts";
 import { expectedMembers, hasQuorum, isHealthy, type EnsembleView } from "./ensemble-view.ts";
 import { isBootstrapping } from "./record.ts";
