@@ -44,9 +44,14 @@ function withinReach(view: EnsembleView, member: ObservedMember, probing: Probin
   return { ...probing, requiredZone };
 }
 
-function mayMove({ wanted, observed, leader }: EnsembleView, { claims }: ObservedMember): boolean {
-  // Each replacement has left a fence.
-  const movesMax = (leader?.report?.fenced?.length ?? 0) * MOVES_PER_REPLACEMENT;
-  const isAllowed = (wanted.replaceAfterMs ?? null) !== null && (observed.ownMoves ?? 0) < movesMax;
-  return isAllowed && claims[0]?.isKept !== undefined;
+/** Each replacement has left a fence. Undefined if no leader reports them. */
+export function movesMax({ leader }: EnsembleView): number | undefined {
+  const fenced = leader?.report?.fenced;
+  return fenced && fenced.length * MOVES_PER_REPLACEMENT;
+}
+
+function mayMove(view: EnsembleView, { claims }: ObservedMember): boolean {
+  const isAllowed = (view.wanted.replaceAfterMs ?? null) !== null;
+  const hasMoveLeft = (view.observed.ownMoves ?? 0) < (movesMax(view) ?? 0);
+  return isAllowed && hasMoveLeft && claims[0]?.isKept !== undefined;
 }

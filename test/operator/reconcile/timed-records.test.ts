@@ -17,6 +17,16 @@ test("a move counts once however often it is retried, and again after it was can
   expect(readTimes(after(move, cancel, move, { ...move, sid: 2 }), 0).ownMoves).toBe(3);
 });
 
+test("the count of moves is kept unless a leader reports that the fences are gone", () => {
+  const movesWith = (fenced?: string[]) => {
+    const members = atRest(3).members.map((one) => ({ ...one, report: { ...one.report, fenced } }));
+    const view = viewEnsemble(wanted(), { ...atRest(3), members } as never);
+    const step = { action: { kind: "wait" }, reason: "", progress: "AsWanted" } as never;
+    return readTimes(recordTimes({ spreading: { moves: 4 } }, view, step, NOW), 0).ownMoves;
+  };
+  expect([undefined, ["a", "b", "c"], ["a", "b"], []].map(movesWith)).toEqual([4, 4, 4, 0]);
+});
+
 test("each restart to spread the voters quadruples the pause", () => {
   const restart = { kind: "deletePod", reason: "VotersColocated" };
   const isPaused = (seconds: number) =>

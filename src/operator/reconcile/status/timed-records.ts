@@ -6,6 +6,7 @@ import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
 import { memberOf, type EnsembleView } from "../../plan/ensemble-view.ts";
 import { isCrowded } from "../../plan/node-conditions.ts";
+import { movesMax } from "../../plan/spread.ts";
 import { OWN_STEP_SECONDS } from "./degraded.ts";
 
 /** The scheduler may choose the same node again, so each restart quadruples this pause. */
@@ -25,7 +26,9 @@ export function recordTimes(
   const restart = { restarts: (last.restarts ?? 0) + 1, restartTime: now };
   const asked = action.kind === "requestMove" && memberOf(view.observed, action.sid).claims[0]?.uid;
   const claim = asked || (action.kind !== "cancelMove" && movedClaim);
-  const count = moves + (asked && asked !== movedClaim ? 1 : 0);
+  // If all volumes were lost, so were the fences that the earlier moves are counted against.
+  const earlier = Math.min(moves, movesMax(view) ?? moves);
+  const count = earlier + (asked && asked !== movedClaim ? 1 : 0);
   const spreading = {
     ...(isSpreading(action) ? restart : kept),
     ...(count > 0 && { moves: count }),
