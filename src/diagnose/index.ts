@@ -9,6 +9,7 @@ export { evaluateStatus } from "./status/evaluate-status.ts";
 export { gatherForUser, gatherStatus, reportOf, type Probe } from "./status/gather-status.ts";
 export {
   describeProblem,
+  isAlternative,
   isFault,
   isCallerRejected,
   problemOfCause,

@@ -2,6 +2,7 @@
 import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import {
   describeProblem,
+  isAlternative,
   tabulateTenants,
   type MemberStatus,
   type Status,
@@ -51,7 +52,7 @@ export function formatTenants({ tenants }: Pick<Status, "tenants">): string[] {
 /** An alternative must not read as a further step, because each may give up data. */
 function formatStep(step: string, at: number, paint: Paint): string {
   if (at === 0) return `${paint("strong", "Next:")} ${step}`;
-  return step.startsWith("or, ") ? step.replace("or,", "  Or:") : `Then: ${step}`;
+  return isAlternative(step) ? step.replace("or,", "  Or:") : `Then: ${step}`;
 }
 
 function formatRow(member: MemberStatus, paint: Paint): string[] {

@@ -262,3 +262,8 @@ export function isCallerRejected(
 export function isFault(problem: Problem | null): boolean {
   return problem === "fault" || [...FAULTS.values()].some((fault) => fault === problem);
 }
+
+/** Whether this step of `Status.next` is taken instead of the one before it. */
+export function isAlternative(step: string | undefined): step is `or, ${string}` {
+  return step?.startsWith("or, ") === true;
+}

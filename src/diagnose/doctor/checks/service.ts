@@ -5,6 +5,7 @@
 import { capitalise } from "../../../base/index.ts";
 import {
   followsFromLinks,
+  isAlternative,
   isLinkFault,
   problemOfCause,
   rankOf,
@@ -44,7 +45,7 @@ export const service: Check = {
 function evaluateEnsemble({ state, reason, next }: Status): Outcome[] {
   if (state !== "down" && state !== "unknown") return [];
   const [step = "look at each server", second] = next;
-  const choices = second?.startsWith("or, ") === true ? [step, second] : [step];
+  const choices = isAlternative(second) ? [step, second] : [step];
   return [error([], `The ensemble ${reason}`, choices.map(capitalise).join(". "))];
 }
 
