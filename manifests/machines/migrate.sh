@@ -25,12 +25,13 @@ trap '[ -z "$unfinished" ] || echo "migrate.sh: $unfinished" >&2' EXIT
 
 # Prints the answer of server $1 to the four-letter word $2, if any comes within 10 s.
 ask() {
-  local at answer=""
+  local at line=""
   at=$(client_of "$1")
   (
     exec 3<>"/dev/tcp/${at%:*}/${at##*:}" && printf %s "$2" >&3 || exit
-    IFS= read -r -d '' -t 10 answer <&3 || true
-    printf %s "$answer"
+    # By lines, because a server may reset the connection after its answer.
+    while IFS= read -r -t 10 line <&3; do printf '%s\n' "$line" && line=""; done
+    printf %s "$line"
   ) 2>/dev/null || true
 }
 
@@ -39,8 +40,16 @@ metric() { ask "$1" mntr | awk -v name="zk_$2" '$1 == name && !seen++ { print $2
 
 leader() { for id in $servers; do [ "$(metric "$id" server_state)" != leader ] || echo "$id"; done; }
 others() { for id in $servers; do [ "$(metric "$id" server_state)" = leader ] || echo "$id"; done; }
-program_of() { if [[ $(ask "$1" srvr) == *-ensemble-* ]]; then echo ensemble; else echo zookeeper; fi; }
 digests() { for id in $servers; do ask "$id" hash; done; }
+
+# Assign its output to a variable: inside a condition, its failure would not end the script.
+program_of() {
+  case $(ask "$1" srvr) in
+    *-ensemble-*) echo ensemble ;;
+    *version:*) echo zookeeper ;;
+    *) fail "Cannot tell which program server $1 runs: it does not answer 'srvr' with a version" ;;
+  esac
+}
 
 # Prints the newest transaction after which all servers have recorded the digest of their tree.
 newest_digest() {
@@ -68,14 +77,18 @@ require_healthy() {
   [ -z "$found" ] || fail "The ensemble is not healthy:"$'\n'"$found"
 }
 
-# Waits for about a minute at most.
-until_healthy() {
-  for _ in $(seq 120); do
-    [ -n "$(trouble)" ] || return 0
+# Repeats the command until it succeeds, and begins no attempt after two minutes.
+await() {
+  local deadline=$((SECONDS + 120))
+  until "$@"; do
+    [ "$SECONDS" -lt "$deadline" ] || return 1
     sleep 0.5
   done
-  require_healthy
 }
+
+is_healthy() { [ -z "$(trouble)" ]; }
+has_leader() { [ -n "$(leader)" ]; }
+until_healthy() { await is_healthy || require_healthy; }
 
 check() {
   local id
@@ -84,14 +97,15 @@ check() {
 }
 
 verify() {
-  local id count newest
+  local id count newest program
   until_healthy
   newest=$(newest_digest)
   [ -n "$newest" ] ||
     fail "No digest to compare: allow 'hash' in 4lw.commands.whitelist, and wait for 128 writes"
   for id in $servers; do
+    program=$(program_of "$id")
     # ZooKeeper also counts harmless mismatches.
-    [ "$(program_of "$id")" = ensemble ] || continue
+    [ "$program" = ensemble ] || continue
     count=$(metric "$id" digest_mismatches_count)
     [ "$count" = 0 ] || fail "Server $id has counted $count digest mismatches: read its log"
   done
@@ -100,10 +114,11 @@ verify() {
 
 # Replaces program $from with program $to on server $1.
 replace() {
-  local folder folders
+  local folder folders program
   folders=$( (data_of "$1" && logs_of "$1") | sed 's|/*$||' | sort -u)
   until_healthy
-  if [ "$(program_of "$1")" = "$to" ]; then echo "Server $1 runs $to" && return; fi
+  program=$(program_of "$1")
+  if [ "$program" = "$to" ]; then echo "Server $1 runs $to" && return; fi
   for folder in $folders; do on "$1" "mkdir -p $folder.from-$from && test -w $folder.from-$from"; done
   stop "$1" "$from"
   unfinished="Server $1 is stopped, and its files are unchanged: start $from there again"
@@ -141,7 +156,7 @@ exchange() {
   # A leader that leaves may not answer, so the result is checked below.
   admin "reconfig -remove $old" || true
   servers="$rest$new"
-  for _ in $(seq 120); do if [ -n "$(leader)" ]; then break; fi && sleep 0.5; done
+  await has_leader || fail "No server leads after the removal of server $old"
   members=$(admin config)
   if grep -q "^server\.$old=" <<<"$members"; then fail "Cannot remove server $old: it is still a member"; fi
   stop "$old" "$from"

@@ -1,7 +1,8 @@
 /** `migrate.sh` with wrong input and failing steps. test/compat has the migrations. */
 import { writeFileSync } from "node:fs";
+import { createServer, type AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { PageBlocks } from "../support/page-blocks.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -49,7 +50,8 @@ test("migrate.sh refuses a site file that lacks a function", async () => {
 const HEALTHY = `${SITE}
 ask() {
   case $1$2 in
-    1srvr) echo 3.9.4-ensemble-x ;;
+    1srvr) echo Zookeeper version: 3.9.4-ensemble-x ;;
+    ?srvr) echo "\${SRVR-Zookeeper version: 3.9.4}" ;;
     3mntr) printf 'zk_server_state leader\\nzk_synced_followers 2\\n' ;;
     ?mntr) echo zk_server_state follower ;;
     ?hash) echo "\${HASH:-0x1: 7}" ;;
@@ -72,6 +74,31 @@ test("an ensemble whose trees cannot be compared fails the check", async () => {
   const site = `${HEALTHY}HASH='hash is not executed because it is not in the whitelist.'\n`;
   const { exitCode, stderr } = await migrate(site, "site.sh check");
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining("does not allow 'hash'")]);
+});
+
+test.each(["replace ensemble zookeeper 2", "verify"])(
+  "%s fails if a server does not name its program",
+  async (words) => {
+    const site = `${HEALTHY}SRVR=\nservers="2 1 3"\n`;
+    const { exitCode, stderr } = await migrate(site, `site.sh ${words}`);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining("which program server 2")]);
+  },
+);
+
+test("the wait for health ends by the clock, however long one look takes", async () => {
+  const site = `${SITE}sleep() { echo slept; SECONDS=$((SECONDS + 200)); }\n`;
+  expect(await migrate(site, "site.sh verify")).toMatchObject({ exitCode: 1, stdout: "slept\n" });
+});
+
+test("an answer counts although the server then resets the connection", async () => {
+  const server = createServer((socket) => {
+    socket.once("data", () => socket.write("one\ntwo\n", () => socket.resetAndDestroy()));
+  });
+  onTestFinished(() => void server.close());
+  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
+  const { port } = server.address() as AddressInfo;
+  const site = `${SITE}client_of() { echo 127.0.0.1:${port}; }\nask 1 srvr\nexit\n`;
+  expect((await migrate(site, "site.sh check")).stdout).toBe("one\ntwo\n");
 });
 
 test("the copy is made beside a directory whose name ends with a slash", async () => {
