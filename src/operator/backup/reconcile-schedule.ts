@@ -48,12 +48,18 @@ const NO_RESTORE_TESTS =
 
 const NOT_FORMED: Report = { phase: "Starting", message: "The Ensemble has not formed yet" };
 const HIBERNATED: Report = { phase: "Suspended", message: "The Ensemble is hibernated" };
+const KEPT_UNASKED: Report = {
+  phase: "NotArchiving",
+  message: "The archiver does not answer. It keeps running, as it may have unstored transactions",
+  isWarning: true,
+};
 
 const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 
 /** The part of the archiver's own report that the operator reads. */
 interface ArchiverReport {
   readonly ensemble: string | null;
+  readonly following: boolean;
   readonly writeFailing?: true;
   readonly from: string | null;
   readonly to: string | null;
@@ -93,7 +99,8 @@ export async function reconcileSchedule(
     ...kept
   } = findKept(live, ensemble, tools);
   const rest = describeRest(ensembleObject, ensemble, live);
-  const resting = rest && (await hasUnstored(name, ensemble, tools)) ? null : rest;
+  const buffer = rest && (await askForBuffer(name, ensemble, tools));
+  const resting = buffer === "empty" ? rest : null;
   const rests = resting !== null;
   const options = { ...kept, sourcesDigest: digest, rests };
   const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
@@ -107,9 +114,10 @@ export async function reconcileSchedule(
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble, rests)) {
     await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
-  const report = spec.suspended
+  const found = spec.suspended
     ? { phase: "Suspended", message: "spec.suspended is true" }
     : (resting ?? (await inspectArchiver(name, context, tools)));
+  const report = buffer === "unknown" && found.phase === "Starting" ? KEPT_UNASKED : found;
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
   return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
 }
@@ -127,13 +135,18 @@ function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject)
   return replicas === 0 ? { phase: "Starting", message: "The Ensemble does not serve yet" } : null;
 }
 
-/** Whether an archiver may have transactions that its store refuses. They can be the last copy. */
-async function hasUnstored(instance: string, ensemble: Ensemble, { ask, cache }: BackupTools) {
+/** An archiver's buffer can be the last copy of its transactions. */
+async function askForBuffer(
+  instance: string,
+  ensemble: Ensemble,
+  { ask, cache }: BackupTools,
+): Promise<"empty" | "inUse" | "unknown"> {
   const [pod] = findPods(cache, { ...ensemble.metadata, instance });
-  if (pod === undefined || isBeingDeleted(pod) || isBootstrapping(ensemble)) return false;
+  if (pod === undefined || isBeingDeleted(pod) || isBootstrapping(ensemble)) return "empty";
   const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
-  if (seen !== null) return seen.writeFailing === true;
-  return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running !== undefined;
+  // Behind a store that hangs, it counts as following until it reports the stall.
+  if (seen !== null) return seen.following || seen.writeFailing === true ? "inUse" : "empty";
+  return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running ? "unknown" : "empty";
 }
 
 /**

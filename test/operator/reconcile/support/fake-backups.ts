@@ -35,6 +35,8 @@ export class FakeBackups {
   isCutOff = false;
   /** Whether the store refuses the transactions that the archiver has buffered. */
   isWriteFailing = false;
+  /** Whether a write of the archiver hangs, which it has not yet reported. */
+  isWriteHanging = false;
   /** Whether the archiver runs, but does not answer the operator. */
   isSilent = false;
   readings = 0;
@@ -86,7 +88,9 @@ export class FakeBackups {
     const lastError = this.#members.leader === null ? "Cannot connect" : null;
     const times = { from: null, to: null, lastBaseTime: null, lastVerifiedTime: null };
     const failure = this.isWriteFailing && { writeFailing: true, lastError: "Cannot write" };
-    return Promise.resolve({ ensemble: null, gaps: [], lastError, ...times, ...failure });
+    const following = this.isWriteHanging || (lastError === null && !this.isWriteFailing);
+    const state = { following, lastError, ...failure };
+    return Promise.resolve({ ensemble: null, gaps: [], ...times, ...state });
   };
 
   /** Whether a member may start that the ConfigMap sends to a restore pod first. */
