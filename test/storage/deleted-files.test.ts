@@ -90,6 +90,19 @@ test("a new log and an epoch find their folder again before any check", async ()
   expect((await recoverFrom(folder)).state).toMatchObject({ lastZxid: 10n, acceptedEpoch: 8 });
 });
 
+test("a snapshot that is deleted as it appears replaces neither the former one nor its logs", async () => {
+  const rename: typeof nodeFiles.rename = async (from, to) => {
+    await nodeFiles.rename(from, to);
+    if (to.endsWith("snapshot.9")) for (const name of [to, at("snapshot.3")]) rmSync(name);
+  };
+  const { folder, storage, at } = await running({ files: { ...nodeFiles, rename } });
+  await storage.writeSnapshot(bodyOf(2), { lastProcessedZxid: 9n });
+  rmSync(at("log.4"));
+  await storage.close();
+  const { state, target } = await recoverFrom(folder, { lostLog: "refuse" });
+  expect([state.snapshotZxid, target.zxids]).toEqual([3n, range(4n, 9n)]);
+});
+
 test("an emptied log is missing until a snapshot has its transactions", async () => {
   const { folder, storage, at } = await running();
   truncateSync(at("log.7"));

@@ -124,11 +124,14 @@ export class FileProtector {
     });
   }
 
-  /** No check runs during `publish`, because the new snapshot may take the name of the kept one. */
-  addSnapshot(zxid: bigint, publish: () => Promise<void>): Promise<void> {
+  /**
+   * No check runs during `publish`, because the new snapshot may take the name of the kept one.
+   * Returns false if it was deleted at once, so that the former one and its logs are still needed.
+   */
+  addSnapshot(zxid: bigint, publish: () => Promise<void>): Promise<boolean> {
     return this.#queued(async () => {
       await publish();
-      if (this.#isOn) await this.#keepSnapshot(zxid);
+      return !this.#isOn || this.#keepSnapshot(zxid);
     });
   }
 
@@ -209,16 +212,17 @@ export class FileProtector {
     });
   }
 
-  async #keepSnapshot(zxid: bigint): Promise<void> {
+  async #keepSnapshot(zxid: bigint): Promise<boolean> {
     const { snapshots } = this.#folders;
     const named = parseSnapshotNames(await unlessMissing(snapshots.names(), []));
     const name = named.findLast((one) => one.zxid === zxid)?.name ?? snapshotFileName(zxid, null);
     const snapshot = new ProtectedFile(snapshots, name, zxid);
-    await snapshot.hold();
     const former = this.#snapshot;
+    if (!(await snapshot.hold()) && former !== null) return false;
     this.#snapshot = snapshot;
     if (former !== null) await this.#drop(former);
     await this.#dropObsoleteLogs();
+    return true;
   }
 
   async #dropObsoleteLogs(): Promise<void> {
@@ -266,7 +270,7 @@ export class FileProtector {
     return this.#isOn ? this.#queued(operation) : Promise.resolve();
   }
 
-  #queued(operation: () => Promise<void>): Promise<void> {
+  #queued<T>(operation: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(operation);
     this.#queue = result.catch(() => undefined);
     return result;

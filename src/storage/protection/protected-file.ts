@@ -51,18 +51,23 @@ export class ProtectedFile {
     return this.folder.fileOf(this.name);
   }
 
-  /** Opens the file. On failure it is only watched, or the previous descriptor stays open. */
-  async hold(): Promise<void> {
+  /**
+   * Opens the file. On failure it is only watched, or the previous descriptor stays open.
+   * Returns false if the file is not there.
+   */
+  async hold(): Promise<boolean> {
     try {
       const held = await this.folder.files.open(this.file, "read");
       await this.release();
       this.#held = held;
-      if (this.#end !== null) return;
+      if (this.#end !== null) return true;
       const offset = await held.size();
       const end = { offset, bytes: await readBefore(held, offset, Math.min(offset, END_BYTES)) };
       this.#end = () => end;
-    } catch {
-      // The next check finds out whether the file is there.
+      return true;
+    } catch (error) {
+      // After any other error, the next check finds out whether the file is there.
+      return !isMissing(StorageError.from(error, "open", this.file));
     }
   }
 
