@@ -388,7 +388,7 @@ export class Storage {
     const zxid = info.lastProcessedZxid;
     return this.#withUnfinishedSnapshot(async () => {
       await this.#snapshots.writeTemporary(chunks, info, isCancelled);
-      if (!(await this.#protector.addSnapshot(zxid, () => this.#snapshots.publish(zxid)))) return;
+      await this.#protector.addSnapshot(zxid, () => this.#snapshots.publish(zxid));
       this.#snapshotZxid = zxid;
       // Without fsync, a power failure may shorten any log.
       if (

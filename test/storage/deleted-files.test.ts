@@ -96,7 +96,9 @@ test("a snapshot that is deleted as it appears replaces neither the former one n
     if (to.endsWith("snapshot.9")) for (const name of [to, at("snapshot.3")]) rmSync(name);
   };
   const { folder, storage, at } = await running({ files: { ...nodeFiles, rename } });
-  await storage.writeSnapshot(bodyOf(2), { lastProcessedZxid: 9n });
+  const written = storage.writeSnapshot(bodyOf(2), { lastProcessedZxid: 9n });
+  await expect(written).rejects.toThrow("snapshot.9' was deleted as soon as it was written");
+  expect(storage.kept.deletedCount).toBe(1);
   rmSync(at("log.4"));
   await storage.close();
   const { state, target } = await recoverFrom(folder, { lostLog: "refuse" });

@@ -126,12 +126,12 @@ export class FileProtector {
 
   /**
    * No check runs during `publish`, because the new snapshot may take the name of the kept one.
-   * Returns false if it was deleted at once, so that the former one and its logs are still needed.
+   * @throws StorageError if it was deleted at once. The former one and its logs stay protected.
    */
-  addSnapshot(zxid: bigint, publish: () => Promise<void>): Promise<boolean> {
+  addSnapshot(zxid: bigint, publish: () => Promise<void>): Promise<void> {
     return this.#queued(async () => {
       await publish();
-      return !this.#isOn || this.#keepSnapshot(zxid);
+      if (this.#isOn) await this.#keepSnapshot(zxid);
     });
   }
 
@@ -212,17 +212,21 @@ export class FileProtector {
     });
   }
 
-  async #keepSnapshot(zxid: bigint): Promise<boolean> {
+  async #keepSnapshot(zxid: bigint): Promise<void> {
     const { snapshots } = this.#folders;
     const named = parseSnapshotNames(await unlessMissing(snapshots.names(), []));
     const name = named.findLast((one) => one.zxid === zxid)?.name ?? snapshotFileName(zxid, null);
     const snapshot = new ProtectedFile(snapshots, name, zxid);
     const former = this.#snapshot;
-    if (!(await snapshot.hold()) && former !== null) return false;
+    if (!(await snapshot.hold()) && former !== null) {
+      await snapshot.release();
+      this.deletedCount += 1;
+      const { file } = snapshot;
+      throw new StorageError("io", `'${file}' was deleted as soon as it was written`, { file });
+    }
     this.#snapshot = snapshot;
     if (former !== null) await this.#drop(former);
     await this.#dropObsoleteLogs();
-    return true;
   }
 
   async #dropObsoleteLogs(): Promise<void> {
@@ -270,7 +274,7 @@ export class FileProtector {
     return this.#isOn ? this.#queued(operation) : Promise.resolve();
   }
 
-  #queued<T>(operation: () => Promise<T>): Promise<T> {
+  #queued(operation: () => Promise<void>): Promise<void> {
     const result = this.#queue.then(operation);
     this.#queue = result.catch(() => undefined);
     return result;
