@@ -46,6 +46,8 @@ export interface LinkDeps {
   readonly clock: Clock;
   /** Makes the ensemble commit a transaction. */
   readonly touch: () => Promise<void>;
+  /** Called when a base backup has arrived in full, and no longer needs the connection. */
+  readonly onBaseReceived?: (() => void) | undefined;
 }
 
 /** The ensemble does not continue the history. */
@@ -239,6 +241,7 @@ export class ArchiveLink implements TailReceiver {
     if (this.#pingCount >= 0) this.#pingCount += 1;
     if (!writer.hasLog && this.#pingCount < 2) return;
     this.#segments = new SegmentWriter(this.place.store, this.place.ensemble, zxid);
+    this.#tools.onBaseReceived?.();
     writer.finish({ timeMs: clock.wallMs(), isLeaderTime: false }).then(
       (manifest) => {
         this.#baseWriter = undefined;

@@ -36,6 +36,8 @@ export interface ArchiverReport {
   readonly following: boolean;
   /** Present while the store does not take the buffered transactions. */
   readonly writeFailing?: true;
+  /** Present while it stores the base backup that begins a connection. */
+  readonly storingBase?: true;
   /** The oldest and the latest recovery point that can be restored. */
   readonly from: string | null;
   readonly to: string | null;
@@ -71,6 +73,7 @@ export class ArchiverStatus {
   #ensemble: string | null = null;
   #isFollowing = false;
   #isWriteFailing = false;
+  #isStoringBase = false;
   #isOutdated = false;
   #ranges: readonly RecoveryRange[] = [];
   #gaps: readonly RecoveryRange[] = [];
@@ -165,7 +168,11 @@ export class ArchiverStatus {
 
   receive(event: ArchiverEvent | MaintenanceEvent): void {
     switch (event.kind) {
+      case "storingBase":
+        this.#isStoringBase = true;
+        break;
       case "following":
+        this.#isStoringBase = false;
         if (event.ensemble !== this.#ensemble) this.#forget();
         this.#ensemble = event.ensemble;
         this.#isFollowing = true;
@@ -189,6 +196,7 @@ export class ArchiverStatus {
         this.#ensemble ??= event.ensemble ?? null;
         this.#isOutdated ||= event.ensemble !== undefined;
         this.#isFollowing = false;
+        this.#isStoringBase = false;
         this.#streamedTo = null;
         this.#isWriteFailing = event.isWrite === true;
         this.#fail("archive", event.reason);
@@ -260,6 +268,7 @@ export class ArchiverStatus {
       ensemble: this.#ensemble,
       following: this.#isFollowing,
       ...(this.#isWriteFailing && { writeFailing: true }),
+      ...(this.#isStoringBase && { storingBase: true }),
       from: first === undefined ? null : toIso(first.from.timeMs),
       to: this.#end === null ? null : toIso(this.#end.timeMs),
       lagSeconds: this.lagSeconds,

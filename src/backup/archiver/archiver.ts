@@ -28,6 +28,7 @@ const BASE_RETRY_MS_MAX = 300_000;
 
 export type ArchiverEvent =
   | { readonly kind: "following"; readonly ensemble: string; readonly from: bigint | null }
+  | { readonly kind: "storingBase" }
   | { readonly kind: "base"; readonly ensemble: string; readonly manifest: Manifest }
   | ArchivedEvent
   | { readonly kind: "notice" | "warning"; readonly message: string }
@@ -102,9 +103,11 @@ export async function runArchiver(
     if (!hasWorked && !signal.aborted && (isPermanent(error) || hasTimedOut(failures))) throw error;
     onEvent({ kind: "lost", reason: error.message, ...facts });
   };
+  const onBaseReceived = (): void => onEvent({ kind: "storingBase" });
   while (!signal.aborted) {
     try {
-      const joined = await joinHistory(options, { wantsBase: false, checksBase, intact, signal });
+      const how = { wantsBase: false, checksBase, intact, signal, onBaseReceived };
+      const joined = await joinHistory(options, how);
       checksBase = false;
       const close = (): void => joined.link.close(new Error("stopped"));
       await follow(joined, { ...options, signal }, report, fail).finally(close);

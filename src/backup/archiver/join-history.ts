@@ -22,7 +22,7 @@ import { describeBadObjects } from "../point-in-time/unrestorable-error.ts";
 import type { RecoveryPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 import { ArchiveLink, LogUnavailableError, OtherHistoryError } from "./archive-link.ts";
-import type { ArchivePosition } from "./archive-link.ts";
+import type { ArchivePosition, LinkDeps } from "./archive-link.ts";
 import type { EnsembleSource, Leader, OpenTail } from "./ensemble-source.ts";
 import { evaluateByLog, evaluateBySnapshot, readCandidate, readEarlier } from "./prove-history.ts";
 import { findResumeZxid, type Candidate } from "./prove-history.ts";
@@ -49,7 +49,7 @@ export interface Joined {
   readonly formerEnd?: RecoveryPoint | undefined;
 }
 
-export interface JoinOptions {
+export interface JoinOptions extends Pick<LinkDeps, "onBaseReceived"> {
   /** Whether to take a base backup also where the log could be continued. */
   readonly wantsBase: boolean;
   /** Whether to read the newest base backup before the log is continued. @default false */
@@ -79,7 +79,7 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     notices: string[],
   ): Promise<Joined> => {
     notices.push(...(await recordLineage(options, place.ensemble)));
-    const tools = { clock, touch: () => source.touch() };
+    const tools = { clock, touch: () => source.touch(), onBaseReceived: how.onBaseReceived };
     const link = new ArchiveLink(await open(), { store, ...place }, tools);
     return { link, base: await link.ready, notices };
   };

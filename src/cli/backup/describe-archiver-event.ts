@@ -35,6 +35,7 @@ export function describeArchiverEvent(event: ArchiverEvent | MaintenanceEvent): 
     case "failed":
       return `${failures[event.task]}: ${event.reason}`;
     case "warning": // Goes to standard error.
+    case "storingBase":
     case "archived":
       return null;
   }

@@ -48,6 +48,10 @@ const NO_RESTORE_TESTS =
 
 const NOT_FORMED: Report = { phase: "Starting", message: "The Ensemble has not formed yet" };
 const HIBERNATED: Report = { phase: "Suspended", message: "The Ensemble is hibernated" };
+const STORING: Report = {
+  phase: "NotArchiving",
+  message: "The archiver is storing its last transactions",
+};
 const KEPT_UNASKED: Report = {
   phase: "NotArchiving",
   message: "The archiver does not answer. It keeps running, as it may have unstored transactions",
@@ -61,6 +65,7 @@ interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
   readonly writeFailing?: true;
+  readonly storingBase?: true;
   readonly from: string | null;
   readonly to: string | null;
   readonly gaps: readonly unknown[];
@@ -144,9 +149,13 @@ async function askForBuffer(
   const [pod] = findPods(cache, { ...ensemble.metadata, instance });
   if (pod === undefined || isBeingDeleted(pod) || isBootstrapping(ensemble)) return "empty";
   const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
-  // Behind a store that hangs, it counts as following until it reports the stall.
-  if (seen !== null) return seen.following || seen.writeFailing === true ? "inUse" : "empty";
+  if (seen !== null) return usesBuffer(seen) ? "inUse" : "empty";
   return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running ? "unknown" : "empty";
+}
+
+/** Behind a store that hangs, an archiver counts as following until it reports the stall. */
+function usesBuffer({ following, writeFailing, storingBase }: ArchiverReport): boolean {
+  return following || writeFailing === true || storingBase === true;
 }
 
 /**
@@ -248,7 +257,8 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  if (excuse !== null && seen.writeFailing !== true) return { ...excuse, facts };
+  if (excuse !== null && seen.writeFailing !== true)
+    return { ...(excuse === HIBERNATED && usesBuffer(seen) ? STORING : excuse), facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;
   const message = `${end}${seen.lastError ?? "The archiver is connecting"}`;

@@ -54,7 +54,12 @@ test("the archiver rests only once the store has taken its buffer", async () => 
   await rig.world.until(() => rig.server.get("pods", "zk-0") === undefined);
   await rig.pass(35);
   expect(podName()).toBe(holder);
-  Object.assign(rig.backups, { isWriteHanging: false, isWriteFailing: true });
+  expect(rig.statusOf("backupschedule", "zk").phase).toBe("NotArchiving");
+  Object.assign(rig.backups, { isWriteHanging: false, isStoringBase: true });
+  await rig.pass(60);
+  expect(podName()).toBe(holder);
+  expect(JSON.stringify(rig.statusOf("backupschedule", "zk"))).toContain("is storing its last");
+  Object.assign(rig.backups, { isStoringBase: false, isWriteFailing: true });
   await rig.pass(20);
   expect(podName()).toBe(holder);
   expect(rig.statusOf("backupschedule", "zk").phase).toBe("NotArchiving");

@@ -103,6 +103,27 @@ test("a write that hangs is reported within a minute, until it completes", async
 });
 
 test.each([true, false])(
+  "a base backup that has arrived is reported until its write ends (outage: %s)",
+  async (isDown) => {
+    const { store, options } = setUp();
+    const [status, stop] = [new ArchiverStatus(store, options.clock), new AbortController()];
+    const create = store.create.bind(store);
+    let during: object | undefined;
+    vi.spyOn(store, "create").mockImplementation((name, content) => {
+      if (!name.endsWith("manifest.json")) return create(name, content);
+      during = status.report();
+      return isDown ? Promise.reject(outage) : create(name, content);
+    });
+    await runArchiver(options, stop.signal, (event) => {
+      status.receive(event);
+      if (event.kind === (isDown ? "lost" : "archived")) stop.abort();
+    });
+    expect(during).toMatchObject({ following: false, storingBase: true });
+    expect(status.report()).not.toHaveProperty("storingBase");
+  },
+);
+
+test.each([true, false])(
   "a stop warns only of unstored transactions (outage: %s)",
   async (isDown) => {
     const { store, source, options, latest } = setUp();

@@ -37,6 +37,8 @@ export class FakeBackups {
   isWriteFailing = false;
   /** Whether a write of the archiver hangs, which it has not yet reported. */
   isWriteHanging = false;
+  /** Whether the archiver has received a base backup that is not yet stored. */
+  isStoringBase = false;
   /** Whether the archiver runs, but does not answer the operator. */
   isSilent = false;
   readings = 0;
@@ -89,7 +91,12 @@ export class FakeBackups {
     const times = { from: null, to: null, lastBaseTime: null, lastVerifiedTime: null };
     const failure = this.isWriteFailing && { writeFailing: true, lastError: "Cannot write" };
     const following = this.isWriteHanging || (lastError === null && !this.isWriteFailing);
-    const state = { following, lastError, ...failure };
+    const state = {
+      following,
+      lastError,
+      ...failure,
+      ...(this.isStoringBase && { storingBase: true }),
+    };
     return Promise.resolve({ ensemble: null, gaps: [], ...times, ...state });
   };
 
