@@ -32,6 +32,8 @@ describe("healing keeps each quorum of waiting", () => {
     [955, "excused: a member was replaced twice in a row"],
     [718036415, "a replacement took the zone of a member between two of its pods"],
     [718036156, "excused: the twin followed its volume to a node that stayed"],
+    [548355167, "excused: a member's second node was away during its next replacement"],
+    [548355190, "excused: a member's second node failed while it was moved off that node"],
   ])("with seed %i (%s)", SLOW, (seed) => {
     expect(() => compareWithWaiting({ seed })).not.toThrow();
   });

@@ -82,8 +82,14 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
       const home = nodes.homeOf(sid);
       if (home === homes[index] && nodes.kept.get(sid)?.isRolledBack === true) return false;
       // A volume that is not local also lets the twin leave its first node.
-      const isApart = home !== undefined && home.name !== waiting.kube.nodes.homeOf(sid)?.name;
-      return isApart && (home.failure !== null || home.isFull);
+      const isApart = (node: Node | undefined): node is Node =>
+        node !== undefined && node.name !== waiting.kube.nodes.homeOf(sid)?.name;
+      // Until a new volume has the data, it is on the kept one.
+      const kept = healed.kube.claims.get(sid)?.disk.isWhole
+        ? undefined
+        : nodes.kept.get(sid)?.node;
+      if (isApart(kept) && kept.failure !== null) return true;
+      return isApart(home) && (home.failure !== null || home.isFull);
     });
     if (would && !serves && !isExcused) throw new Violation(NO_WORSE, `in round ${round}`);
     count(serves === would ? "equal" : serves ? "better" : "excused");
