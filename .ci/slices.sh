@@ -158,17 +158,18 @@ usual site 0m43s
 usual workflows 0m01s
 usual dependencies not measured
 usual package 3m45s
-usual node-22 5m23s
-usual node-26 4m53s
+usual node-22 2m00s
+usual node-26 1m55s
 usual servers-quorum 9m34s
 usual servers-clients 5m02s
 usual servers-features 1m59s
 usual servers-security 2m37s
-usual servers-backups 6m10s
+usual servers-backups 3m00s
 usual servers-tools 5m21s
 usual servers-operator 3m44s
 usual on-call 7m20s
 usual machine-procedures not measured
+usual unmerged-week 5m48s
 usual console 3m31s
 usual option-pairs 2m42s
 usual zookeeper 18m36s
@@ -178,7 +179,7 @@ usual compat-migration 9m35s
 usual compat-clients 3m57s
 usual compat-security 4m45s
 usual compat-backups 3m41s
-usual cloud-stores 6m40s
+usual cloud-stores 4m00s
 usual compat-tools 2m36s
 usual systems-clickhouse not measured
 usual systems-dubbo 1m14s
@@ -186,19 +187,19 @@ usual systems-flink 2m13s
 usual systems-hadoop 1m59s
 usual systems-kafka 1m52s
 usual systems-pulsar 2m16s
-usual systems-spark 3m49s
+usual systems-spark 2m42s
 usual systems-tenants 1m36s
 usual systems 1m58s
 usual compose 11m17s
 usual arm64 2m26s
 usual gitops 0m23s
-usual alerts 3m22s
-usual zookeeper-security 11m38s
+usual alerts 1m05s
+usual zookeeper-security 7m56s
 usual sim-other-defects 3m23s
 usual sim-mistakes-defects 4m43s
-usual sim-rare-faults 17m46s
+usual sim-rare-faults 5m04s
 usual sim-matrix 8m29s
-usual sim-static-faults not measured
+usual sim-static-faults 0m55s
 usual sim-starts not measured
 usual sim-interruptions 8m19s
 usual sim-joins 12m56s
@@ -206,48 +207,50 @@ usual sim-defects 5m37s
 usual guards-access 11m51s
 usual guards-others 10m31s
 usual power-cuts 6m24s
-usual faults 10m29s
-usual life-cycle 12m41s
-usual year-leak 9m42s
+usual faults 3m32s
+usual life-cycle 1m34s
+usual year-leak 3m48s
 usual year 23m37s
-usual fresh-sims not measured
-usual fresh-power-cuts 2m40s
-usual fresh-properties 2m54s
-usual fresh-faults-3 8m34s
-usual fresh-faults-5 5m18s
-usual fresh-contention 11m11s
+usual fresh-sims 3m54s
+usual fresh-power-cuts 0m23s
+usual fresh-properties 0m36s
+usual fresh-faults-3 8m14s
+usual fresh-faults-5 4m19s
+usual fresh-contention 8m20s
 usual kubernetes-api 4m05s
-usual kubernetes-1.30 4m10s
-usual kubernetes-1.37 4m08s
+usual kubernetes-1.30 2m29s
+usual kubernetes-1.37 2m25s
 usual pods-install 15m46s
 usual pods-upgrade-0.4 not measured
 usual pods-upgrade-0.3 8m24s
 usual pods-upgrade-0.2 9m32s
 usual pods-upgrade-0.1 9m29s
+usual pods-fleet not measured
 usual pods-tools 7m21s
 usual pods-runbooks 3m31s
 usual pods-members 4m57s
 usual pods-lost-nodes 10m09s
-usual pods-healing 12m19s
+usual pods-healing 8m18s
 usual pods-clients 4m12s
+usual pods-outside not measured
 usual pods-failed-move 5m07s
 usual pods-webhook 3m28s
 usual pods-sidecars 5m30s
 usual pods-rejected-specs 3m36s
 usual pods-platform 18m51s
 usual pods-ipv6 3m27s
-usual pods-restores 12m23s
-usual pods-disasters 7m46s
-usual pods-standby not measured
+usual pods-restores 7m17s
+usual pods-disasters 5m29s
+usual pods-standby 3m39s
 usual pods-cloud-stores 6m25s
 usual pods-copies 7m35s
 usual pods-security 15m23s
 usual pods-tenants 4m49s
 usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
-usual pods-migration 11m14s
+usual pods-migration 11m26s
 usual pods-release 4m16s
-usual pods-soak-1 18m57s
+usual pods-soak-1 16m47s
 usual pods-soak-2 18m34s
 usual pods-pauses not measured
 usual costs not measured
