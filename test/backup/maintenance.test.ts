@@ -317,6 +317,7 @@ test("the server reports probes, metrics and the status", async () => {
   expect(await (await get("/status")).json()).toEqual({
     ensemble: null,
     following: false,
+    writeFailing: false,
     from: null,
     to: null,
     lagSeconds: null,

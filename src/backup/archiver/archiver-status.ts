@@ -34,8 +34,8 @@ import type { ArchiverTask, MaintenanceEvent } from "./maintenance-event.ts";
 export interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
-  /** Present while the store does not take the buffered transactions. */
-  readonly writeFailing?: true;
+  /** Whether the store does not take the buffered transactions. */
+  readonly writeFailing: boolean;
   /** Present while it stores the base backup that begins a connection. */
   readonly storingBase?: true;
   /** The oldest and the latest recovery point that can be restored. */
@@ -267,7 +267,7 @@ export class ArchiverStatus {
     return {
       ensemble: this.#ensemble,
       following: this.#isFollowing,
-      ...(this.#isWriteFailing && { writeFailing: true }),
+      writeFailing: this.#isWriteFailing,
       ...(this.#isStoringBase && { storingBase: true }),
       from: first === undefined ? null : toIso(first.from.timeMs),
       to: this.#end === null ? null : toIso(this.#end.timeMs),

@@ -64,7 +64,8 @@ const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
-  readonly writeFailing?: true;
+  /** Absent in releases up to 0.5.0, whose buffer may be in use at any time. */
+  readonly writeFailing?: boolean;
   readonly storingBase?: true;
   readonly from: string | null;
   readonly to: string | null;
@@ -155,7 +156,7 @@ async function askForBuffer(
 
 /** Behind a store that hangs, an archiver counts as following until it reports the stall. */
 function usesBuffer({ following, writeFailing, storingBase }: ArchiverReport): boolean {
-  return following || writeFailing === true || storingBase === true;
+  return following || writeFailing !== false || storingBase === true;
 }
 
 /**
@@ -257,7 +258,7 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  if (excuse !== null && seen.writeFailing !== true)
+  if (excuse !== null && seen.writeFailing === false)
     return { ...(excuse === HIBERNATED && usesBuffer(seen) ? STORING : excuse), facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;

@@ -675,6 +675,7 @@ test("an archiver is starting while its Ensemble forms, and stalled once it keep
     gaps: [],
     from: null,
     to: null,
+    writeFailing: false,
     lastError: "Cannot connect",
   };
   run("zk-archiver", { podIP: "10.0.0.9" });
@@ -700,8 +701,8 @@ test.each([
       spec: { ...ensemble.spec, hibernated: true, paused },
       status: { ensembleUid: "uid-1", phase: "Running", leader: "zk-0", readyReplicas: 1 },
     });
-    const lastError = "it closed the connection";
-    answers["/status"] = { ensemble: "uid-1", gaps: [], from: null, to: null, lastError };
+    const failure = { writeFailing: false, lastError: "it closed the connection" };
+    answers["/status"] = { ensemble: "uid-1", gaps: [], from: null, to: null, ...failure };
     run("zk-archiver", { podIP: "10.0.0.9" });
     await settle();
     create("EnsembleBackupSchedule", "zk", SCHEDULE);

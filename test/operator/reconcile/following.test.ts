@@ -73,6 +73,24 @@ test("the archiver rests only once the store has taken its buffer", async () => 
   await rig.whenPhase("backupschedule", "zk", "Suspended");
 });
 
+test("an archiver that does not report its buffer never rests", async () => {
+  const rig = await archiving();
+  const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
+  const holder = podName();
+  Object.assign(rig.backups, { isOld: true, isWriteFailing: true });
+  rig.want({ hibernated: true });
+  await rig.world.until(() => rig.server.get("pods", "zk-0") === undefined);
+  await rig.pass(35);
+  await rig.world.stopOperators();
+  rig.world.startOperator();
+  await rig.pass(35);
+  expect(podName()).toBe(holder);
+  expect(rig.statusOf("backupschedule", "zk").phase).toBe("NotArchiving");
+  expect(JSON.stringify(rig.statusOf("backupschedule", "zk"))).toContain("Cannot write");
+  Object.assign(rig.backups, { isOld: false, isWriteFailing: false });
+  await rig.world.until(() => podName() === undefined);
+});
+
 test("after a rollout restart, a new common label restarts no member", async () => {
   const { world, server, want, whenReady, pass } = await archiving({ replicas: 1 });
   const set = server.get("statefulsets", "zk")!;

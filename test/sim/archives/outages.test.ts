@@ -97,6 +97,7 @@ test("a write that hangs is reported within a minute, until it completes", async
   });
   expect(during).toMatchObject({
     following: false,
+    writeFailing: true,
     problems: [expect.stringContaining("Still waiting")],
   });
   expect([status.isFollowing, await latest()]).toEqual([true, source.last.zxid]);

@@ -41,6 +41,8 @@ export class FakeBackups {
   isStoringBase = false;
   /** Whether the archiver runs, but does not answer the operator. */
   isSilent = false;
+  /** Whether the archiver is of 0.5.0, whose report says nothing of its buffer. */
+  isOld = false;
   readings = 0;
   /** The end of the archive in the data that a member took. */
   taken: string | undefined;
@@ -89,12 +91,13 @@ export class FakeBackups {
     if (this.isSilent) return Promise.reject(new Error("timed out"));
     const lastError = this.#members.leader === null ? "Cannot connect" : null;
     const times = { from: null, to: null, lastBaseTime: null, lastVerifiedTime: null };
-    const failure = this.isWriteFailing && { writeFailing: true, lastError: "Cannot write" };
+    const failure = this.isWriteFailing && { lastError: "Cannot write" };
     const following = this.isWriteHanging || (lastError === null && !this.isWriteFailing);
     const state = {
       following,
       lastError,
       ...failure,
+      ...(!this.isOld && { writeFailing: this.isWriteFailing }),
       ...(this.isStoringBase && { storingBase: true }),
     };
     return Promise.resolve({ ensemble: null, gaps: [], ...times, ...state });
