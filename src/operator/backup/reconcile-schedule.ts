@@ -128,7 +128,7 @@ export async function reconcileSchedule(
   return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
 }
 
-/** Returns why the archiver is to rest; null if it is to run. A bootstrap needs its quota. */
+/** Returns why the archiver is to rest; null if it is to run. */
 function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject): Report | null {
   const { spec, status } = ensemble;
   // A paused ensemble may serve, whatever its spec and its phase say.
@@ -148,9 +148,11 @@ async function askForBuffer(
   { ask, cache }: BackupTools,
 ): Promise<"empty" | "inUse" | "unknown"> {
   const [pod] = findPods(cache, { ...ensemble.metadata, instance });
-  if (pod === undefined || isBeingDeleted(pod) || isBootstrapping(ensemble)) return "empty";
+  if (pod === undefined || isBeingDeleted(pod)) return "empty";
   const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
   if (seen !== null) return usesBuffer(seen) ? "inUse" : "empty";
+  // Silence must not hold up a bootstrap, which may need the archiver's quota.
+  if (isBootstrapping(ensemble)) return "empty";
   return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running ? "unknown" : "empty";
 }
 

@@ -91,6 +91,32 @@ test("an archiver that does not report its buffer never rests", async () => {
   await rig.world.until(() => podName() === undefined);
 });
 
+test.each([
+  ["stays for its buffer", { isWriteFailing: true }, true],
+  ["rests if it has none", {}, false],
+  ["rests if it does not answer", { isSilent: true }, false],
+])("when its Ensemble is created again, the archiver %s", async (_, state, stays) => {
+  const rig = await archiving();
+  const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
+  const holder = podName();
+  await rig.world.stopOperators();
+  // The bootstrap gets nothing from the store either.
+  Object.assign(rig.backups, { end: null, ...state });
+  rig.world.cluster.nodeOf = () => null;
+  for (const plural of ["ensembles", "statefulsets"]) rig.server.remove(plural, "zk");
+  for (const index of [0, 1, 2]) {
+    rig.server.remove("pods", `zk-${index}`);
+    rig.server.remove("persistentvolumeclaims", `data-zk-${index}`);
+  }
+  await rig.pass(5);
+  rig.want({ bootstrap: { restore: { store: "zk" } } });
+  rig.world.startOperator();
+  await rig.pass(35);
+  expect(podName()).toBe(stays ? holder : undefined);
+  rig.backups.isWriteFailing = false;
+  await rig.world.until(() => podName() === undefined);
+});
+
 test("after a rollout restart, a new common label restarts no member", async () => {
   const { world, server, want, whenReady, pass } = await archiving({ replicas: 1 });
   const set = server.get("statefulsets", "zk")!;
