@@ -25,7 +25,13 @@ export const ROOT = `${PLAIN}-root`;
 
 const home = mkdtempSync(join(tmpdir(), "podman-"));
 const url = `unix://${home}/socket`;
-const env = { CONTAINERS_CONF: `${home}/conf`, DOCKER_HOST: url, COMPOSE_HTTP_TIMEOUT: "240" };
+const env = {
+  CONTAINERS_CONF: `${home}/conf`,
+  DOCKER_HOST: url,
+  COMPOSE_HTTP_TIMEOUT: "240",
+  PYTHONPATH: join(import.meta.dirname, "python"),
+  PYTHONDONTWRITEBYTECODE: "1",
+};
 const STORE = ["--root", `${home}/store`, "--runroot", `${home}/run`, "--tmpdir", `${home}/tmp`];
 
 const SETTINGS = `[containers]
