@@ -103,11 +103,17 @@ test("a member without the log of an earlier epoch votes only with all data", as
   // As beside a ZooKeeper server, no comparison of the trees repairs it later.
   for (const { zooCfgPath } of group.members)
     appendFileSync(zooCfgPath, "ensemble.resyncOnMismatch=false\n");
+  const logs = join(logsOf(3), "version-2");
+  const isLogged = (text: string): boolean =>
+    readdirSync(logs).some((name) => readFileSync(join(logs, name)).includes(text));
   for (const path of ["/acknowledged", "/later"]) {
     const writer = await group.client(3);
     await writer.create(path, "");
     await expect(writer.create(path, "")).rejects.toMatchObject({ code: "nodeExists" });
+    await writer.create(`${path}/last`, "");
     await writer.close();
+    // The other two are a quorum, so 3 may answer before its own log has the writes.
+    await eventually("3 has logged them", () => isLogged(`${path}/last`));
     await group.kill();
     if (path === "/acknowledged") await group.start("ensemble");
   }
