@@ -151,8 +151,6 @@ async function askForBuffer(
   if (pod === undefined || isBeingDeleted(pod)) return "empty";
   const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
   if (seen !== null) return usesBuffer(seen) ? "inUse" : "empty";
-  // Silence must not hold up a bootstrap, which may need the archiver's quota.
-  if (isBootstrapping(ensemble)) return "empty";
   return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running ? "unknown" : "empty";
 }
 

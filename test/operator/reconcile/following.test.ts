@@ -94,7 +94,7 @@ test("an archiver that does not report its buffer never rests", async () => {
 test.each([
   ["stays for its buffer", { isWriteFailing: true }, true],
   ["rests if it has none", {}, false],
-  ["rests if it does not answer", { isSilent: true }, false],
+  ["stays if it does not answer", { isWriteFailing: true, isSilent: true }, true],
 ])("when its Ensemble is created again, the archiver %s", async (_, state, stays) => {
   const rig = await archiving();
   const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
@@ -113,7 +113,7 @@ test.each([
   rig.world.startOperator();
   await rig.pass(35);
   expect(podName()).toBe(stays ? holder : undefined);
-  rig.backups.isWriteFailing = false;
+  Object.assign(rig.backups, { isWriteFailing: false, isSilent: false });
   await rig.world.until(() => podName() === undefined);
 });
 
