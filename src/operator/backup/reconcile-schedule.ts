@@ -1,4 +1,5 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
+import { familyOf } from "../../backup/index.ts";
 import { DEPLOYMENT, KubeError, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
 import { containerOf, statusOf } from "../../kube/index.ts";
 import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
@@ -17,7 +18,7 @@ import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
-import type { Report } from "../objects/phase-status.ts";
+import { readStatus, type Report } from "../objects/phase-status.ts";
 import { OperatorError } from "../operator-error.ts";
 import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
@@ -99,13 +100,16 @@ export async function reconcileSchedule(
   const { metadata } = templateOf(live);
   const digest =
     sources.problems.length > 0 ? metadata?.annotations?.[SOURCES_DIGEST] : sources.digest;
+  const rest = describeRest(ensembleObject, ensemble, live);
+  const buffer = rest && (await askForBuffer(name, ensemble, tools));
+  const hasLastCopy =
+    isArchivingFormer(object, ensemble) &&
+    (buffer ?? (await askForBuffer(name, ensemble, tools))) !== "empty";
   const {
     continues = findContinued(tools, context),
     keptImage,
     ...kept
-  } = findKept(live, ensemble, tools);
-  const rest = describeRest(ensembleObject, ensemble, live);
-  const buffer = rest && (await askForBuffer(name, ensemble, tools));
+  } = findKept(live, ensemble, hasLastCopy, tools);
   const resting = buffer === "empty" ? rest : null;
   const rests = resting !== null;
   const options = { ...kept, sourcesDigest: digest, rests };
@@ -141,6 +145,12 @@ function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject)
   return replicas === 0 ? { phase: "Starting", message: "The Ensemble does not serve yet" } : null;
 }
 
+/** Whether the archiver last reported the archive of an ensemble that has been replaced since. */
+function isArchivingFormer(schedule: KubeObject, { status }: Ensemble): boolean {
+  const { archive } = readStatus(schedule);
+  return archive !== undefined && familyOf(archive) !== status?.ensembleUid;
+}
+
 /** An archiver's buffer can be the last copy of its transactions. */
 async function askForBuffer(
   instance: string,
@@ -162,9 +172,15 @@ function usesBuffer({ following, writeFailing, storingBase }: ArchiverReport): b
 /**
  * Returns what an archiver keeps, because any change stops it before its successor is admitted.
  * Derived resources stay until they fail, and so do pod settings until a member runs with new ones.
- * The image stays until all members run the operator's. `--continues` outlives the EnsembleRestore.
+ * The image stays until all members run the operator's, and while the buffer may have transactions
+ * that no member has. `--continues` outlives the EnsembleRestore.
  */
-function findKept(live: KubeObject | undefined, ensemble: Ensemble, tools: BackupTools) {
+function findKept(
+  live: KubeObject | undefined,
+  ensemble: Ensemble,
+  hasLastCopy: boolean,
+  tools: BackupTools,
+) {
   if (live === undefined) return {};
   const template = templateOf(live);
   const { args = [], resources, image } = containerIn(live) ?? {};
@@ -177,14 +193,14 @@ function findKept(live: KubeObject | undefined, ensemble: Ensemble, tools: Backu
   const { ensembleUid = "", updatedReplicas, upgrade } = ensemble.status ?? {};
   const isRolling = isUnderWay(upgrade) && upgrade.readyTime === undefined;
   const isBehind = isRolling || defaultImageOf(ensemble, tools.image) !== tools.image;
+  const isHeld = isBehind || hasLastCopy;
   const continues = args.filter(
     (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
   );
   const isCurrent = continues[1]?.startsWith(`${ensembleUid}=`) === true;
   return {
     continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
-    keptImage:
-      isBehind && mayKeep && (isRunning(pod) || problemOf(pod) === null) ? image : undefined,
+    keptImage: isHeld && mayKeep && (isRunning(pod) || problemOf(pod) === null) ? image : undefined,
     keptResources: isDerived && mayKeep ? resources : undefined,
     keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };

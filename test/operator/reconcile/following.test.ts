@@ -2,7 +2,7 @@
  * What must survive a change of an Ensemble, or a restart of the operator.
  * @module-tag slow
  */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
 import { MISSPELT, type Template, type Workload } from "./support/fake-backups.ts";
 
@@ -91,6 +91,24 @@ test("an archiver that does not report its buffer never rests", async () => {
   await rig.world.until(() => podName() === undefined);
 });
 
+const RESTORING = { bootstrap: { restore: { store: "zk" } } };
+
+/** Deletes the Ensemble with its claims, and creates it again, while no operator runs. */
+async function recreate(rig: BackupWorld, state: object, spec: object = RESTORING): Promise<void> {
+  await rig.world.stopOperators();
+  // The bootstrap gets nothing from the store either.
+  Object.assign(rig.backups, { end: null, ...state });
+  if (spec === RESTORING) rig.world.cluster.nodeOf = () => null;
+  for (const plural of ["ensembles", "statefulsets"]) rig.server.remove(plural, "zk");
+  for (const index of [0, 1, 2]) {
+    rig.server.remove("pods", `zk-${index}`);
+    rig.server.remove("persistentvolumeclaims", `data-zk-${index}`);
+  }
+  await rig.pass(5);
+  rig.want(spec);
+  rig.world.startOperator();
+}
+
 test.each([
   ["stays for its buffer", { isWriteFailing: true }, true],
   ["rests if it has none", {}, false],
@@ -99,22 +117,68 @@ test.each([
   const rig = await archiving();
   const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
   const holder = podName();
-  await rig.world.stopOperators();
-  // The bootstrap gets nothing from the store either.
-  Object.assign(rig.backups, { end: null, ...state });
-  rig.world.cluster.nodeOf = () => null;
-  for (const plural of ["ensembles", "statefulsets"]) rig.server.remove(plural, "zk");
-  for (const index of [0, 1, 2]) {
-    rig.server.remove("pods", `zk-${index}`);
-    rig.server.remove("persistentvolumeclaims", `data-zk-${index}`);
-  }
-  await rig.pass(5);
-  rig.want({ bootstrap: { restore: { store: "zk" } } });
-  rig.world.startOperator();
+  await recreate(rig, state);
   await rig.pass(35);
   expect(podName()).toBe(stays ? holder : undefined);
   Object.assign(rig.backups, { isWriteFailing: false, isSilent: false });
   await rig.world.until(() => podName() === undefined);
+});
+
+describe("a new image of the operator", () => {
+  const NEW_IMAGE = "ensemble:2.0.0";
+  const STATES = [
+    ["whose writes fail", { isWriteFailing: true }],
+    ["that does not report its buffer", { isOld: true }],
+    ["that does not answer", { isSilent: true }],
+  ] as const;
+  const podName = (rig: BackupWorld) => rig.backups.podOf("zk-archiver")?.metadata.name;
+  const hasNewImage = (rig: BackupWorld) =>
+    rig.server.get("deployments", "zk-archiver")!.spec.template.spec.containers[0].image ===
+    NEW_IMAGE;
+
+  /** Returns an Ensemble whose upgrade waits for its window. */
+  async function waiting(): Promise<BackupWorld> {
+    const window = { schedule: "0 2 29 2 *", timeZone: "UTC", minutes: 10 };
+    const rig = await archiving({ upgrades: { window } });
+    rig.backups.archive = rig.statusOf("").ensembleUid;
+    await rig.world.upgradeOperator(NEW_IMAGE);
+    await rig.pass(20);
+    expect(hasNewImage(rig)).toBe(false);
+    return rig;
+  }
+
+  test.each(STATES)("waits during a bootstrap for an archiver %s", async (_, state) => {
+    const rig = await waiting();
+    const holder = podName(rig);
+    await recreate(rig, state);
+    await rig.pass(35);
+    expect(podName(rig)).toBe(holder);
+    Object.assign(rig.backups, { isWriteFailing: false, isOld: false, isSilent: false });
+    await rig.world.until(() => podName(rig) === undefined);
+    expect(hasNewImage(rig)).toBe(true);
+  });
+
+  test.each(STATES)("waits beside a new, empty Ensemble for an archiver %s", async (_, state) => {
+    const rig = await waiting();
+    const holder = podName(rig);
+    await recreate(rig, state, {});
+    await rig.whenReady();
+    await rig.world.upgradeOperator(NEW_IMAGE);
+    await rig.pass(35);
+    expect(podName(rig)).toBe(holder);
+    const archive = rig.statusOf("").ensembleUid;
+    Object.assign(rig.backups, { archive, isWriteFailing: false, isSilent: false });
+    await rig.world.until(() => hasNewImage(rig));
+  });
+
+  test.each(STATES)("replaces an archiver %s, if the members have its data", async (_, state) => {
+    const rig = await waiting();
+    rig.backups.archive += "~2";
+    await rig.pass(20);
+    Object.assign(rig.backups, state);
+    rig.want({ upgrades: {} });
+    await rig.world.until(() => hasNewImage(rig));
+  });
 });
 
 test("after a rollout restart, a new common label restarts no member", async () => {

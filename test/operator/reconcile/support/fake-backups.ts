@@ -33,6 +33,8 @@ export class FakeBackups {
   isGrowing = false;
   /** Whether members that wait for a restore pod cannot reach it. */
   isCutOff = false;
+  /** The archive that the archiver reports. */
+  archive: string | null = null;
   /** Whether the store refuses the transactions that the archiver has buffered. */
   isWriteFailing = false;
   /** Whether a write of the archiver hangs, which it has not yet reported. */
@@ -100,7 +102,7 @@ export class FakeBackups {
       ...(!this.isOld && { writeFailing: this.isWriteFailing }),
       ...(this.isStoringBase && { storingBase: true }),
     };
-    return Promise.resolve({ ensemble: null, gaps: [], ...times, ...state });
+    return Promise.resolve({ ensemble: this.archive, gaps: [], ...times, ...state });
   };
 
   /** Whether a member may start that the ConfigMap sends to a restore pod first. */
@@ -148,8 +150,9 @@ export class FakeBackups {
     if (command === "summary")
       return end(formatListing({ histories: [], warnings: [] }, "default"));
     if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
-    if (command === "offer" || serves) return READY;
-    return { podIP: READY.podIP, containerStatuses: [{ name: "backup", state: { running: {} } }] };
+    const containerStatuses = [{ name: "backup", state: { running: {} } }];
+    if (command === "offer" || serves) return { ...READY, containerStatuses };
+    return { podIP: READY.podIP, containerStatuses };
   }
 
   #offer(isBootstrap: boolean) {
