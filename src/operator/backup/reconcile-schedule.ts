@@ -16,7 +16,7 @@ import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
-import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
+import { annotationsOf, createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
 import { OperatorError } from "../operator-error.ts";
@@ -101,10 +101,11 @@ export async function reconcileSchedule(
   const digest =
     sources.problems.length > 0 ? metadata?.annotations?.[SOURCES_DIGEST] : sources.digest;
   const rest = describeRest(ensembleObject, ensemble, live);
-  const buffer = rest && (await askForBuffer(name, ensemble, tools));
+  const [pod] = findPods(tools.cache, { namespace, instance: name });
+  const buffer = rest && (await askForBuffer(pod, tools));
   const hasLastCopy =
-    isArchivingFormer(object, ensemble) &&
-    (buffer ?? (await askForBuffer(name, ensemble, tools))) !== "empty";
+    isLeftOver(pod, object, ensembleObject, ensemble) &&
+    (buffer ?? (await askForBuffer(pod, tools))) !== "empty";
   const {
     continues = findContinued(tools, context),
     keptImage,
@@ -145,19 +146,23 @@ function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject)
   return replicas === 0 ? { phase: "Starting", message: "The Ensemble does not serve yet" } : null;
 }
 
-/** Whether the archiver last reported the archive of an ensemble that has been replaced since. */
-function isArchivingFormer(schedule: KubeObject, { status }: Ensemble): boolean {
+/** Whether an archiver has outlived an Ensemble, and still reports that one's archive. */
+function isLeftOver(
+  pod: KubeObject | undefined,
+  schedule: KubeObject,
+  successor: KubeObject,
+  { status }: Ensemble,
+): boolean {
   const { archive } = readStatus(schedule);
-  return archive !== undefined && familyOf(archive) !== status?.ensembleUid;
+  const isOlder = pod !== undefined && createdMsOf(pod) < createdMsOf(successor);
+  return isOlder && archive !== undefined && familyOf(archive) !== status?.ensembleUid;
 }
 
 /** An archiver's buffer can be the last copy of its transactions. */
 async function askForBuffer(
-  instance: string,
-  ensemble: Ensemble,
-  { ask, cache }: BackupTools,
+  pod: KubeObject | undefined,
+  { ask }: BackupTools,
 ): Promise<"empty" | "inUse" | "unknown"> {
-  const [pod] = findPods(cache, { ...ensemble.metadata, instance });
   if (pod === undefined || isBeingDeleted(pod)) return "empty";
   const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
   if (seen !== null) return usesBuffer(seen) ? "inUse" : "empty";
@@ -193,14 +198,14 @@ function findKept(
   const { ensembleUid = "", updatedReplicas, upgrade } = ensemble.status ?? {};
   const isRolling = isUnderWay(upgrade) && upgrade.readyTime === undefined;
   const isBehind = isRolling || defaultImageOf(ensemble, tools.image) !== tools.image;
-  const isHeld = isBehind || hasLastCopy;
+  const waits = isBehind && mayKeep && (isRunning(pod) || problemOf(pod) === null);
   const continues = args.filter(
     (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
   );
   const isCurrent = continues[1]?.startsWith(`${ensembleUid}=`) === true;
   return {
     continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
-    keptImage: isHeld && mayKeep && (isRunning(pod) || problemOf(pod) === null) ? image : undefined,
+    keptImage: waits || hasLastCopy ? image : undefined,
     keptResources: isDerived && mayKeep ? resources : undefined,
     keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };
@@ -274,7 +279,8 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  if (excuse !== null && seen.writeFailing === false)
+  // An archiver of 0.5.0 does not say whether its writes fail. That must not stall a bootstrap.
+  if (excuse !== null && !(seen.writeFailing ?? excuse === HIBERNATED))
     return { ...(excuse === HIBERNATED && usesBuffer(seen) ? STORING : excuse), facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;

@@ -126,15 +126,18 @@ test.each([
 
 describe("a new image of the operator", () => {
   const NEW_IMAGE = "ensemble:2.0.0";
+  const OOM_KILLED = { terminated: { exitCode: 137, reason: "OOMKilled" } };
   const STATES = [
     ["whose writes fail", { isWriteFailing: true }],
     ["that does not report its buffer", { isOld: true }],
     ["that does not answer", { isSilent: true }],
+    ["that once ran out of memory", { isWriteFailing: true, lastState: OOM_KILLED }],
   ] as const;
   const podName = (rig: BackupWorld) => rig.backups.podOf("zk-archiver")?.metadata.name;
-  const hasNewImage = (rig: BackupWorld) =>
-    rig.server.get("deployments", "zk-archiver")!.spec.template.spec.containers[0].image ===
-    NEW_IMAGE;
+  const hasNewImage = ({ server }: BackupWorld) => {
+    const { template } = (server.get("deployments", "zk-archiver") as Workload).spec;
+    return template.spec.containers[0].image === NEW_IMAGE;
+  };
 
   /** Returns an Ensemble whose upgrade waits for its window. */
   async function waiting(): Promise<BackupWorld> {
@@ -171,9 +174,27 @@ describe("a new image of the operator", () => {
     await rig.world.until(() => hasNewImage(rig));
   });
 
+  test("does not stall the schedule while it waits for a healthy archiver of 0.5.0", async () => {
+    const rig = await waiting();
+    await recreate(rig, { isOld: true });
+    await rig.pass(35);
+    expect(rig.statusOf("backupschedule").phase).toBe("Starting");
+  });
+
+  test("replaces a silent archiver that is younger than the Ensemble", async () => {
+    const rig = await waiting();
+    await recreate(rig, { isSilent: true }, {});
+    await rig.whenReady();
+    expect(hasNewImage(rig)).toBe(false);
+    rig.server.remove("pods", podName(rig)!);
+    await rig.world.until(() => hasNewImage(rig));
+    await rig.world.upgradeOperator("ensemble:3.0.0");
+    await rig.world.until(() => archiverOf(rig)?.containers[0].image === "ensemble:3.0.0");
+  });
+
   test.each(STATES)("replaces an archiver %s, if the members have its data", async (_, state) => {
     const rig = await waiting();
-    rig.backups.archive += "~2";
+    rig.backups.archive = `${rig.backups.archive!}~2`;
     await rig.pass(20);
     Object.assign(rig.backups, state);
     rig.want({ upgrades: {} });

@@ -45,6 +45,8 @@ export class FakeBackups {
   isSilent = false;
   /** Whether the archiver is of 0.5.0, whose report says nothing of its buffer. */
   isOld = false;
+  /** How the containers of the pods ended before they were restarted. */
+  lastState: Json = {};
   readings = 0;
   /** The end of the archive in the data that a member took. */
   taken: string | undefined;
@@ -150,7 +152,9 @@ export class FakeBackups {
     if (command === "summary")
       return end(formatListing({ histories: [], warnings: [] }, "default"));
     if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
-    const containerStatuses = [{ name: "backup", state: { running: {} } }];
+    const containerStatuses = [
+      { name: "backup", state: { running: {} }, lastState: this.lastState },
+    ];
     if (command === "offer" || serves) return { ...READY, containerStatuses };
     return { podIP: READY.podIP, containerStatuses };
   }

@@ -116,7 +116,7 @@ export class World {
     this.server.create("ensembles", {
       apiVersion: "ensemble.dev/v1",
       kind: "Ensemble",
-      metadata: { name, namespace: "default" },
+      metadata: { name, namespace: "default", creationTimestamp: this.now() },
       spec,
     });
   }
