@@ -1,6 +1,6 @@
 # The image of Ensemble: one program for servers, operator and command line.
-#   docker build -t ensemble:0.6.0 .
-#   docker build -t ensemble:0.6.0-root --target root .
+#   docker build -t ensemble:0.7.0 .
+#   docker build -t ensemble:0.7.0-root --target root .
 # The base gives Debian and the user `node`; the runtime itself is the one of package-lock.json,
 # so that the image runs on exactly the Node.js that the tests ran on.
 ARG BASE_IMAGE=official

@@ -4033,7 +4033,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -4050,7 +4050,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # For users of any console, including the plugin's. Not aggregated into view, edit or admin.
@@ -4061,7 +4061,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -4079,7 +4079,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -4094,7 +4094,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-console
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -4111,7 +4111,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 # Watch Ensembles; "patch" is for the finalizer of those whose volumes are deleted with them.
@@ -4245,7 +4245,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -4268,7 +4268,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [ensemble.dev]
@@ -4289,7 +4289,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ensemble-operator}
 subjects:
@@ -4308,7 +4308,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -4327,7 +4327,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: ensemble-operator-leader-election}
 subjects:
@@ -4343,7 +4343,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -4360,7 +4360,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -4373,7 +4373,7 @@ spec:
       labels:
         app.kubernetes.io/name: ensemble-operator
         app.kubernetes.io/instance: ensemble-operator
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: ensemble-operator
@@ -4397,7 +4397,7 @@ spec:
                   app.kubernetes.io/instance: ensemble-operator
       containers:
       - name: operator
-        image: "ensemble:0.6.0"
+        image: "ensemble:0.7.0"
         imagePullPolicy: IfNotPresent
         # The operator's state is small and changes rarely. With the servers' heap settings,
         # garbage would take most of its memory.
@@ -4408,7 +4408,7 @@ spec:
         - /opt/ensemble/dist/main/ensemble.js
         args:
         - operator
-        - --image=ensemble:0.6.0
+        - --image=ensemble:0.7.0
         - --log-level=info
         env:
         - name: POD_NAME
@@ -4450,7 +4450,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -4473,7 +4473,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # Without the CRD there are no Ensembles to check, and namespaces must remain deletable.
@@ -4517,7 +4517,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   failurePolicy: Fail
@@ -4539,7 +4539,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:
@@ -4585,7 +4585,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: ensemble-operator.ensemble-system.ensemble.dev
@@ -4598,7 +4598,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: data.ensemble-operator.ensemble-system.ensemble.dev
@@ -4612,7 +4612,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: definition.ensemble-operator.ensemble-system.ensemble.dev
@@ -4625,7 +4625,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ensemble-operator
     app.kubernetes.io/instance: ensemble-operator
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: kubectl
   annotations: { helm.sh/resource-policy: keep }
 spec:

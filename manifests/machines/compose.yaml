@@ -5,7 +5,7 @@
 name: ensemble
 
 x-server: &server
-  image: ensemble:0.6.0
+  image: ensemble:0.7.0
   restart: unless-stopped
   depends_on:
     first-start:
@@ -52,7 +52,7 @@ services:
 
   # Lets the servers form an ensemble, but only if there is no data and no backup at all.
   first-start:
-    image: ensemble:0.6.0
+    image: ensemble:0.7.0
     user: "0"
     command:
       - sh
