@@ -16,6 +16,8 @@ export const FOURTH = "334c385";
 export const FIFTH = "485918b";
 /** Version 0.5.0. */
 export const SIXTH = "1cb8a68";
+/** Version 0.6.0, the release that `PREVIOUS_RELEASE` names. */
+export const PREVIOUS = "aa1f75d";
 /** The oldest comes first. Where releases conflict, the newest holds. */
 export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /** The commit that introduced data format 2. Only its encrypted files count as released. */
