@@ -15,6 +15,7 @@ import { RESPONSE_TIMEOUT_MS, failure, failureOfError, failureOfTimeout } from "
 import type { AdminAddress, Answer, AskOptions, Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
 import type { RootLogin } from "./root-login.ts";
+import { describeOldRelease, stepForOldRelease } from "./versions.ts";
 
 export type AdminBody = Readonly<Record<string, unknown>>;
 
@@ -97,17 +98,20 @@ export async function askAdmin<Name extends AdminName>(
   options: AdminOptions = {},
 ): Promise<Answer<AdminAnswer<Name>>> {
   const answer = await askCommand(admin, name, options);
-  return answer.ok ? readAnswer(name, answer.value) : answer;
+  return answer.ok ? readAnswer(name, answer.value, admin.reportedBy) : answer;
 }
 
-/** Checks the fields of a command's answer. */
+/** Checks the fields of a command's answer. The server's report may explain a mismatch. */
 export function readAnswer<Name extends AdminName>(
   name: Name,
   body: unknown,
+  report?: ServerReport,
 ): Answer<AdminAnswer<Name>> {
   const parsed = safeParse(ADMIN_COMMANDS[name], body);
   if (parsed.success) return { ok: true, value: parsed.output };
-  return failure("badAnswer", "unexpected response format");
+  const old = describeOldRelease(report?.version ?? null);
+  const cause = old === null ? "" : `: the server ${old}; ${stepForOldRelease("it")}`;
+  return failure("badAnswer", `unexpected response format${cause}`);
 }
 
 /** Runs a command, and leaves the fields of its answer unchecked. */

@@ -30,5 +30,5 @@ export async function askOwnAdmin<Name extends AdminName>(
   if (answer.value["server_id"] !== (report.id ?? 0)) {
     return failure("badAnswer", `${port} belongs to another server`);
   }
-  return readAnswer(name, answer.value);
+  return readAnswer(name, answer.value, report);
 }

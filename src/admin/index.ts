@@ -33,6 +33,7 @@ export {
 } from "./parse-words.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
 export type { TenantReport } from "./tenant-report.ts";
+export { describeOldRelease, nameVersion, stepForOldRelease } from "./versions.ts";
 export type {
   Cause,
   Connection,

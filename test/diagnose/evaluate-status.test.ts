@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { failure, type FailureCode, type Member } from "../../src/admin/member.ts";
 import { parseMembership, parseMntr, parseSrvr } from "../../src/admin/parse-words.ts";
+import { PREVIOUS_RELEASE } from "../../src/base/releases.ts";
 import { formatStatus } from "../../src/cli/status/format-status.ts";
 import { evaluateStatus } from "../../src/diagnose/status/evaluate-status.ts";
 import type { Probe } from "../../src/diagnose/status/gather-status.ts";
@@ -58,6 +59,50 @@ test("prints the state, the table, the server's own words, and the steps", () =>
     "Next: free up space or inodes on server 2 (zk2:2181); it resumes automatically",
     "Then: if the cause is still unclear, run 'doctor'",
   ]);
+});
+
+describe("the support window", () => {
+  const runs = (suffix: string): string => `Zookeeper version: 3.9.5${suffix}, built on 2026-11-21`;
+  const previous = runs(`-ensemble-${PREVIOUS_RELEASE}`);
+  const upgrade = (who: string): string =>
+    `upgrade ${who} to ${PREVIOUS_RELEASE} first, or stop all servers and upgrade them together: ` +
+    "see 'ensemble docs operate/upgrade#upgrade-from-an-older-release'";
+
+  test("names each member of an older release, and the way on", () => {
+    const old = [follows(2, runs("-ensemble-0.5.0")), follows(3, runs("-ensemble"))];
+    const status = evaluate(three, leads(1, [2, 3], previous), ...old);
+    expect(status).toMatchObject({ state: "degraded", inSync: 3, mayFail: 1 });
+    expect(status.problems).toEqual([null, "oldRelease", "oldRelease"]);
+    const older = `which is older than the previous release, ${PREVIOUS_RELEASE}`;
+    expect(formatStatus(status, (_, text) => text).slice(-4)).toEqual([
+      expect.stringMatching(/^Versions: /u),
+      `zk2:2181: It runs Ensemble 0.5.0, ${older}`,
+      `zk3:2181: It runs Ensemble without a release number, ${older}`,
+      `Next: ${upgrade("server 2 (zk2:2181) and server 3 (zk3:2181)")}`,
+    ]);
+  });
+
+  test("an old member with another problem gets only its upgrade, and the others their steps", () => {
+    const old = follows(2, runs("-ensemble-0.4.0"), "Cause: other-branch: It has diverged");
+    const status = evaluate(three, leads(1, [2], previous), old, fails(3, "connectionRefused"));
+    expect(status.problems).toEqual([null, "otherBranch", "connectionRefused"]);
+    expect(status.next).toEqual([
+      upgrade("server 2 (zk2:2181)"),
+      expect.stringMatching(/^start server 3/u),
+    ]);
+  });
+
+  test("ZooKeeper, the previous release and a later one are supported", () => {
+    const others = [follows(2, runs("-293c895a8d966a3e")), follows(3, runs("-ensemble-10.0.0"))];
+    const status = evaluate(three, leads(1, [2, 3], previous), ...others);
+    expect(status).toMatchObject({ state: "well", next: [] });
+  });
+
+  test("an old server of another ensemble is not to be upgraded", () => {
+    const foreign = follows(3, runs("-ensemble"), "Ensemble id: b");
+    const status = evaluate(three, leads(1, [2], "Ensemble id: a"), follows(2), foreign);
+    expect(status.next[0]).toMatch(/^take server 3/u);
+  });
 });
 
 test("a rotation of session keys waits for an absent voter", () => {

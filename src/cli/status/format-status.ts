@@ -1,4 +1,5 @@
 /** Prints the result of `status` for people. */
+import { describeOldRelease, nameVersion } from "../../admin/index.ts";
 import { formatCount, formatDuration, orDash } from "../../base/index.ts";
 import {
   describeProblem,
@@ -76,11 +77,6 @@ function formatVersions(members: readonly MemberStatus[]): string[] {
   const groups = [...Map.groupBy(known, ({ version }) => nameVersion(version ?? ""))];
   if (groups.length < 2) return groups.map(([version]) => `Version: ${version}`);
   const parts = groups.map(([one, some]) => `${one} on ${some.map(({ name }) => name).join(", ")}`);
-  return [`Rolling upgrade in progress: ${parts.join("; ")}`];
-}
-
-function nameVersion(text: string): string {
-  const [, own] = text.split(/-ensemble-?/u);
-  if (own === undefined) return `ZooKeeper ${text.replace(/-.*/u, "")}`;
-  return `Ensemble ${own || "up to 0.2.0"}`;
+  const isSupported = known.every(({ version }) => describeOldRelease(version) === null);
+  return [`${isSupported ? "Rolling upgrade in progress" : "Versions"}: ${parts.join("; ")}`];
 }

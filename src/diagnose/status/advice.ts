@@ -1,5 +1,5 @@
 /** The sentences below the table of `status`: what is unknown, and what to do next. No I/O. */
-import { acceptsClients } from "../../admin/index.ts";
+import { acceptsClients, describeOldRelease } from "../../admin/index.ts";
 import { findIdle } from "../../health/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { adviseOnBranches, adviseOnForeignMajority } from "./branches.ts";
@@ -36,6 +36,7 @@ type Known = Pick<Status, "state" | "members" | "alerts" | "dataRoom"> & Tenancy
 /** Returns a step for each cause and each alert, the most urgent first. */
 export function adviseOn(known: Known, observation: Observation, doctor: string): string[] {
   const { state, members } = known;
+  if (members.some(runsOldRelease)) return adviseBesideOldRelease(known);
   const isCause = state !== "well" && members.some(({ problem }) => problem !== null);
   // A lone server cannot tell whether the others are down, or cut off from it.
   const areOthersUnknown = !isMemberListComplete(observation) && state !== "well";
@@ -84,7 +85,20 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
   ];
 }
 
-/** Returns the steps for alerts, ignored settings, tenants and data capacity, faults first. */
+function runsOldRelease({ version, problem }: MemberStatus): boolean {
+  return problem !== "otherEnsemble" && describeOldRelease(version) !== null;
+}
+
+/**
+ * An old release does not report all that a comparison of disks, histories or keys needs. So no
+ * step rests on one, and the only step for such a member's problem is its upgrade.
+ */
+function adviseBesideOldRelease(known: Known): string[] {
+  const supported = known.members.filter((member) => !runsOldRelease(member));
+  return [...adviseOnAlerts(known), ...adviseOnMembers({ ...known, members: supported }, true)];
+}
+
+/** Returns the steps for old releases, alerts, ignored settings, tenants and data capacity. */
 export function adviseOnAlerts(known: Known): string[] {
   const { members, alerts, dataRoom } = known;
   const groups = Map.groupBy(
@@ -102,7 +116,11 @@ export function adviseOnAlerts(known: Known): string[] {
   }
   steps.push(...adviseOnTenants(known));
   const room = adviseOnCapacity(dataRoom);
-  return dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room];
+  const old = members.filter(runsOldRelease);
+  return [
+    ...(old.length === 0 ? [] : [stepFor("oldRelease", namesOf(old))]),
+    ...(dataRoom?.state === "full" ? [...room, ...steps] : [...steps, ...room]),
+  ];
 }
 
 const WHEN_HEALTHY = "once the ensemble is healthy, ";

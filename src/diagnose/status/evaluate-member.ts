@@ -1,5 +1,5 @@
 /** Decides what is wrong with one member, and whether a quorum can count on it. No I/O. */
-import { numberOf, type ServerReport } from "../../admin/index.ts";
+import { describeOldRelease, numberOf, type ServerReport } from "../../admin/index.ts";
 import { sharesMember, type QuorumConfig } from "../../wire/index.ts";
 import { describeHistory, isOnOtherBranch } from "./branches.ts";
 import {
@@ -152,6 +152,8 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
   const fault = activeAlertsOf(probe, observation).find(({ isFault }) => isFault);
   if (fault !== undefined)
     return { problem: problemOfFault(fault.alert), detail: fault.message, isInSync: true };
+  const old = describeOldRelease(report.version);
+  if (old !== null) return { problem: "oldRelease", detail: `It ${old}`, isInSync: true };
   const keyFault = findKeyFault(probe, ownProbes(observation));
   const { failedReloads: detail } = report;
   if (keyFault !== null && detail === null)

@@ -1,4 +1,5 @@
 /** Member problems: the state label for the table, and the remedy. */
+import { stepForOldRelease } from "../../admin/index.ts";
 import { describeFix, type AlertName } from "../../health/index.ts";
 import type { VolumeState } from "../../wire/index.ts";
 
@@ -173,6 +174,7 @@ const wordings = {
   diskNearlyFull: ["disk nearly full", fixOf("EnsembleVolumeFills")],
   certificateExpired: ["certificate expired", fixOf("EnsembleCertificateExpires")],
   crlExpired: ["CRL expired", fixOf("EnsembleCrlExpires")],
+  oldRelease: ["release too old", stepForOldRelease],
   lacksSessionKey: [
     "lacks session key",
     (who) => `add the others' session keys on ${who}: their clients cannot move there`,
@@ -258,9 +260,9 @@ export function isCallerRejected(
   return members.some(({ problem }) => isRefusal(problem));
 }
 
-/** Whether a problem is that of a member that serves, and has the step of an alert. */
+/** Whether a problem is that of a member that serves, and has its step in `adviseOnAlerts`. */
 export function isFault(problem: Problem | null): boolean {
-  return problem === "fault" || [...FAULTS.values()].some((fault) => fault === problem);
+  return ["fault", "oldRelease", ...FAULTS.values()].includes(problem ?? "");
 }
 
 /** Whether this step of `Status.next` is taken instead of the one before it. */
