@@ -29,7 +29,7 @@ export const HEAP_USED =
 export const FILES_USED =
   "(open_file_descriptor_count{$scope} / max_file_descriptor_count{$scope})";
 
-/** Returns the used share of each quota of one kind. ZooKeeper and 0.4.0 have only `key`. */
+/** Returns the used share of each quota of one kind. ZooKeeper has only `key`. */
 export function quotaUsed(kind: "count" | "bytes"): string {
   const limit = `quota_${kind}_limit_per_namespace{$scope} > 0`;
   const sums = `quota_${kind}_usage_per_namespace{$scope} / (${limit})`;

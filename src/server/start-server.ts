@@ -397,7 +397,7 @@ function createElectionNetwork(
     failed,
     received: (from, notification) => {
       if (notification.leader !== DISPLACED_VOTE)
-        reach.heard(from, capabilitiesOf(notification).toleratesProbes);
+        reach.heard(from, capabilitiesOf(notification).isEnsemble);
       sessionKeys.hasPeerFile ||= notification.hasSessionKeys === true;
       replica.receiveNotification(from, notification);
     },

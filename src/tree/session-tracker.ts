@@ -88,10 +88,6 @@ export class SessionTracker {
     return this.#sessions.get(id)?.timeoutMs;
   }
 
-  *ownedElsewhere(here: SessionOwner): Generator<bigint> {
-    for (const [id, { owner = here }] of this.#sessions) if (owner !== here) yield id;
-  }
-
   replaceOwner(former: SessionOwner, next: SessionOwner): void {
     for (const session of this.#sessions.values())
       if (session.owner === former) session.owner = next;

@@ -74,7 +74,7 @@ export function isLatecomer(own: Standing, leader: Standing): boolean {
   const origin = newOrigin(own);
   if (origin === undefined || origin.replaces.includes(leader.historyId ?? "")) return false;
   const key = leader.branch?.origin?.key;
-  // 0.2.0 and ZooKeeper leaders keep no record of a restore, so only the epoch shows it.
+  // ZooKeeper and the disks of 0.2.0 have no record of a restore, so only the epoch shows it.
   if (key === undefined) return origin.key !== UNRECORDED_KEY && leader.currentEpoch > origin.epoch;
   return key === origin.key || key === UNRECORDED_KEY;
 }

@@ -58,7 +58,7 @@ export interface ServerExtensions {
   readonly takesRuns?: boolean;
   /** Sent with a vote: the text of a configuration in the sender's log that is not in force. */
   readonly proposedConfig?: string | undefined;
-  /** The sender's own history, with its branch. Servers up to 0.2.0 send none. */
+  /** The sender's own history, with its branch. */
   readonly standing?: Standing | undefined;
   /** From a learner: it offers ClickHouse's writes. From a leader: it does them. @default false */
   readonly hasKeeperOps?: boolean;

@@ -33,7 +33,7 @@ export type VolumeRecord = StateFields & VolumeFacts;
 interface StateFields {
   readonly isIncomplete: boolean;
   readonly isShort?: true | undefined;
-  /** Releases up to 0.5.0 ignore and drop it. */
+  /** Absent on disks of releases up to 0.5.0. */
   readonly cause?: VolumeState | undefined;
 }
 
@@ -72,7 +72,7 @@ export interface VolumeFacts {
    * until a leader has named the history.
    */
   readonly historyId?: string | undefined;
-  /** Absent if `historyId` is not enforced: up to 0.2.0, and under ZooKeeper leaders. */
+  /** Absent if `historyId` is not enforced: on disks of releases up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
   readonly ancestry?: Ancestry | undefined;
   /**
@@ -92,7 +92,7 @@ export interface VolumeFacts {
   readonly memberLines?: string | undefined;
   /** Whether `memberLines` may be outdated, and name retired machines (decision 0037). */
   readonly isUnproven?: boolean | undefined;
-  /** 0.4.0's record: its server's id and address, or `copy`, which is still written for it. */
+  /** On disks of 0.4.0, in place of `memberLines`: the server's id and address, or `copy`. */
   readonly owner?: string | undefined;
   /** The incarnations that must never take part again, oldest first; absent if none. */
   readonly fenced?: readonly string[] | undefined;
@@ -113,7 +113,7 @@ export const plainVolume: VolumeRecord = {
   isIncomplete: false,
 };
 
-/** The version stays 1, because 0.2.0 must read the record. It ignores the fields that it lacks. */
+/** The version stays 1, because a rollback must read the record. Unknown fields are ignored. */
 export function formatVolumeRecord(record: VolumeRecord): string {
   const { ensembleId, isIdSettled, isIncomplete, historyId, fenced } = record;
   const fields = { version: 1, ensembleId, isIdSettled, isIncomplete, historyId, fenced };

@@ -1,6 +1,6 @@
 /**
  * The optional kinds of writes that the leader turns into transactions. A server may announce only
- * these to its clients. ZooKeeper servers and Ensemble up to 0.2.0 report none.
+ * these to its clients. ZooKeeper servers report none.
  *
  * The core only keeps the facts; the code that turns requests into transactions uses them.
  */

@@ -9,7 +9,7 @@
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */
-import { capabilitiesOf, type ServerExtensions } from "../wire/index.ts";
+import type { ServerExtensions } from "../wire/index.ts";
 
 export class FrameLimits {
   /** This server's own limit, in bytes. */
@@ -85,7 +85,6 @@ export class FrameLimits {
   }
 
   #limitOf(told: ServerExtensions): number {
-    // The first build of 0.1.0 reports no limit; it has the same settings as this server.
-    return told.frameBytesMax ?? (capabilitiesOf(told).isEnsemble ? this.own : this.#zookeepers);
+    return told.frameBytesMax ?? this.#zookeepers;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The memory limits of the servers of an ensemble. When a learner joins, both sides report their
  * own limit and those that they know of the voters. So a new leader hears of a voter that is down.
- * ZooKeeper servers and Ensemble 0.1.0 report none, and do not count.
+ * ZooKeeper servers report none, and do not count.
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */

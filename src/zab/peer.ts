@@ -163,7 +163,7 @@ export class Peer {
     return this.#context.movesLoggedSince;
   }
 
-  /** Whether the leader logs session moves. ZooKeeper and releases up to 0.3.0 do not. */
+  /** Whether the leader logs session moves. ZooKeeper does not. */
   get logsMoves(): boolean {
     return this.movesLoggedSince <= this.currentEpoch;
   }
@@ -199,11 +199,10 @@ export class Peer {
 
   /**
    * Whether a new link to the same leader takes over from this one. An observer's former master may
-   * still forward its requests, and a leader up to 0.4.0 leaves the sessions with the old link.
+   * still forward its requests, and a ZooKeeper leader leaves the sessions with the old link.
    */
   get isResumable(): boolean {
-    const isDirect = this.#role instanceof Follower && !this.#role.isRelayed;
-    return isDirect && this.#context.leaseSupport.of(this.leaderSid ?? -1n).resumesLinks;
+    return this.#role instanceof Follower && !this.#role.isRelayed && !this.#role.followsZooKeeper;
   }
 
   /** The link to the leader, on a learner that has one. */

@@ -187,17 +187,8 @@ export type PeerEvent =
   | { readonly kind: "odd-vote"; readonly from: bigint }
   /** A server whose disk belongs to another ensemble looks for a leader; its vote was ignored. */
   | { readonly kind: "foreign-vote"; readonly from: bigint }
-  /**
-   * On a leader or observer master: a learner goes into service that can keep clients through a
-   * hand-over. If the leader of `fromEpoch` handed over to this one, the learner may have kept
-   * some.
-   */
-  | {
-      readonly kind: "client-holder-synced";
-      readonly link: LinkId;
-      readonly sid: bigint;
-      readonly fromEpoch: number;
-    }
+  /** On a leader or observer master: a learner goes into service that may have kept clients. */
+  | { readonly kind: "client-holder-synced"; readonly link: LinkId; readonly sid: bigint }
   /** A learner's link is gone; `cause` is set if this server closed it. */
   | {
       readonly kind: "learner-lost";

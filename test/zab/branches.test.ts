@@ -212,7 +212,7 @@ test("records of format 1 are read as they were written, and others are refused"
   const record = { ...plainVolume, historyId: "new", branch, committedZxid: 7n, givesWay: true };
   const text = formatVolumeRecord(record);
   expect(parseVolumeRecord(text)).toEqual(record);
-  // 0.2.0 reads only records of this version.
+  // The previous release reads only records of this version.
   expect(JSON.parse(text)).toMatchObject({ version: 1, branch: { format: 1 } });
   expect(() => parseVolumeRecord(text.replace('"format":1', '"format":2'))).toThrow("format 1");
   const empty = { currentEpoch: 0, lastZxid: -1n };

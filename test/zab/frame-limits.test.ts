@@ -13,14 +13,11 @@ test("a leader applies the lowest request limit of itself and its learners", () 
   expect(limits.inForce).toBe(4000);
   limits.admit(2n, { ...ours, frameBytesMax: 3000 });
   expect(limits.inForce).toBe(3000);
-  // The server has the first build of 0.1.0, which does not report its limit.
-  limits.admit(2n, ours);
-  expect(limits.inForce).toBe(4000);
   // ZooKeeper servers do not report a limit.
   limits.admit(3n, {});
   expect(limits.inForce).toBe(1000);
   limits.forget(3n);
-  expect(limits.inForce).toBe(4000);
+  expect(limits.inForce).toBe(3000);
 });
 
 test("a learner applies and reports the lower of its own and its leader's request limit", () => {

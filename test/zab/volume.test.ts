@@ -76,7 +76,7 @@ test("a disk without transactions defends no commit, and keeps its state", () =>
   expect([volume.state, volume.lostZxid]).toEqual(["lost", undefined]);
 });
 
-test.each(VOLUME_STATES)("the state %s is stored, with the flags that 0.5.0 reads", (state) => {
+test.each(VOLUME_STATES)("the state %s is stored, with its flags", (state) => {
   const text = formatVolumeRecord(withState(withState(short, "late"), state));
   expect(volumeStateOf(parseVolumeRecord(text))).toBe(state);
   const { version, isIncomplete, isShort = false } = JSON.parse(text) as Record<string, unknown>;

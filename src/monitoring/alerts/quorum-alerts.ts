@@ -133,7 +133,7 @@ const leaderFlaps: Alert = {
   name: "EnsembleLeaderFlaps",
   source: "member",
   severity: "warning",
-  // ZooKeeper and earlier releases have only the second metric, which includes transfers.
+  // ZooKeeper has only the second metric, which includes transfers.
   expression:
     `round(sum by ($group) (increase(ensemble_elections_won_total${FLAP_RANGE}) or ` +
     `increase(leader_unavailable_time_count${FLAP_RANGE}))) > $<newLeaders> or ` +

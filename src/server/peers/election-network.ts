@@ -146,7 +146,6 @@ export class ElectionNetwork {
   send(to: bigint, notification: Notification): void {
     if (this.#isDisplaced && notification.state !== PeerState.looking) return;
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
-    // It keeps the standing: without one, 0.4.0 takes a member with data for an empty disk.
     const question = { leader: DISPLACED_VOTE, zxid: -1n };
     const vote = { ...notification, hasSessionKeys: this.#options.hasSessionKeys };
     const message = encodeNotification({ ...vote, ...(this.#isDisplaced && question) });

@@ -10,7 +10,6 @@ import { StorageError, type Storage } from "../../storage/index.ts";
 import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
 import { volumeStateOf, withState, zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
 import { assertCommitKept, resolveAdoption } from "../../zab/index.ts";
-import { readState } from "../reconfig/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
 import { beginAlone, replaceLostRecord, settleRestore, rollBackBranch } from "./start-branch.ts";
@@ -62,9 +61,8 @@ export async function settleVolume(
   }
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
-  const { memberRecord } = found;
-  const owner = readState(memberRecord?.memberLines ?? "")?.version ? "copy" : undefined;
-  if (memberRecord !== undefined) volume = { ...volume, ...memberRecord, owner };
+  // `memberLines` supersedes `owner`.
+  if (found.memberRecord) volume = { ...volume, ...found.memberRecord, owner: undefined };
   if (!volume.isIncomplete && isEmpty && config.replicated && config.bootstrap === "automatic") {
     logger.warn(
       "The disk is empty, but this server votes, as ZooKeeper servers do. If the disk was " +

@@ -144,7 +144,7 @@ export class ClientRetention {
     if (!replica.isServing) return;
     for (const connection of this.#end()) {
       if (this.#served.logsMoves) this.#resubmit(connection);
-      // ZooKeeper or an older release may not support the request.
+      // ZooKeeper may not support the request.
       else if (connection.pendingCount > 0) closer.closeNow(connection);
       connection.frames.uncork();
     }

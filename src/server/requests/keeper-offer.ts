@@ -12,11 +12,9 @@ interface Clients {
 }
 
 /** Whether ClickHouse's writes may go to the leader. ZooKeeper would never answer them. */
-export function takesKeeperWrites(config: ServerConfig, { peer }: Replica): boolean {
-  if (!config.clickHouse) return false;
-  // A leader of 0.2.0 does not tell its features, but it answers with an error if it lacks them.
-  const isLedByEnsemble = !peer.followsZooKeeper && config.observerMasterPort === null;
-  return isLedByEnsemble || peer.features.hasKeeperOps === true;
+export function takesKeeperWrites(config: ServerConfig, replica: Replica): boolean {
+  // Without a leader they are writes like any other: a read-only server refuses them as such.
+  return config.clickHouse && (!replica.isServing || replica.peer.features.hasKeeperOps === true);
 }
 
 /** Call this in each turn, and before clients are served under a new leader. */

@@ -157,13 +157,18 @@ export class RequestRouter {
    * but the new owner.
    */
   sessionMoved(sessionId: bigint, owner: SessionOwner, before: SessionOwner | undefined): void {
-    const { leader } = this.#options.replica.peer;
+    const { replica } = this.#options;
     const links: LinkId[] = [];
-    for (const { link, stage, supports } of leader?.learners() ?? []) {
+    for (const { link, stage, supports } of replica.peer.leader?.learners() ?? []) {
       const isConcerned = before === undefined ? link !== owner : link === before;
       if (isConcerned && supports.knowsHandOver && stage === "synced") links.push(link);
     }
-    this.#notifyMoved(links, sessionId);
+    if (links.length === 0) return;
+    const data = new JuteWriter(8);
+    data.writeLong(sessionId);
+    const type = PacketType.sessionMoved;
+    replica.links.send(links, { type, zxid: -1n, data: data.take(), authInfo: null });
+    replica.schedule();
   }
 
   /** Handles an event of the core; must be called for all events. */
@@ -183,7 +188,6 @@ export class RequestRouter {
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") {
       sessions.leading?.joined(event.sid, event.link);
-      this.#notifyMovedSessions(event);
     } else if (event.kind === "role" && !event.serving) {
       this.relay.reset();
       this.isClosedToLearners = false;
@@ -229,31 +233,6 @@ export class RequestRouter {
   #leaderLink(): LinkId | undefined {
     const { replica } = this.#options;
     return replica.isServing ? replica.peer.leaderLink : undefined;
-  }
-
-  /**
-   * Notifies a learner that may have kept clients through the last hand-over. It learns which of
-   * their sessions moved to other servers before it connected.
-   */
-  #notifyMovedSessions({
-    link,
-    fromEpoch,
-  }: Extract<PeerEvent, { kind: "client-holder-synced" }>): void {
-    const { replica, sessions } = this.#options;
-    const { leading } = sessions;
-    const { leader } = replica.peer;
-    if (leading === undefined || leader === undefined || fromEpoch !== leader.epoch - 1) return;
-    for (const sessionId of leading.ownedElsewhere(link)) this.#notifyMoved([link], sessionId);
-  }
-
-  #notifyMoved(links: readonly LinkId[], sessionId: bigint): void {
-    if (links.length === 0) return;
-    const { replica } = this.#options;
-    const data = new JuteWriter(8);
-    data.writeLong(sessionId);
-    const type = PacketType.sessionMoved;
-    replica.links.send(links, { type, zxid: -1n, data: data.take(), authInfo: null });
-    replica.schedule();
   }
 
   /** Whether the request is too long for a server that would get it, or its transaction. */

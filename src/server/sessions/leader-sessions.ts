@@ -54,11 +54,6 @@ export class LeaderSessions {
     return this.#tracker.owner(id);
   }
 
-  /** Yields the sessions that are known to be served by others than `owner`. */
-  ownedElsewhere(owner: SessionOwner): Iterable<bigint> {
-    return this.#tracker.ownedElsewhere(owner);
-  }
-
   /** Gives a learner that rejoins the sessions of its former link. */
   joined(sid: bigint, link: SessionOwner): void {
     const former = this.#links.get(sid);

@@ -1,7 +1,7 @@
 /**
  * Values that a learner piggybacks on each PING to its leader. They precede the list of active
- * sessions, encoded as the timeouts of sessions that cannot exist. ZooKeeper and earlier releases
- * ignore unknown sessions.
+ * sessions, encoded as the timeouts of sessions that cannot exist. ZooKeeper ignores unknown
+ * sessions.
  */
 
 /** The ids of these sessions. */

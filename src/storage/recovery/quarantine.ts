@@ -24,7 +24,6 @@ import { isQuarantineName, moveAside, type FolderPair } from "./set-aside.ts";
 export const MARK_NAME = "quarantined";
 const DAMAGED = "quarantine-";
 const GIVEN_UP = "given-up-";
-/** Releases up to 0.3.0 would take a directory with an unknown prefix for misplaced files. */
 const UNPROVEN = "given-up-unproven-";
 const PLAN_NAME = "given-up-unproven-next";
 
@@ -142,10 +141,8 @@ export class Quarantine {
     const mark = await this.#readMark();
     if (mark === undefined) return;
     this.#isMarked = true;
-    const [state, ...names] = mark;
-    const name = names.at(-1) ?? "";
-    this.#isGivenUp = name.startsWith(GIVEN_UP);
-    if (state === "moving" && isQuarantineName(name)) return this.#moveAll(name);
+    this.#isGivenUp = mark.name.startsWith(GIVEN_UP);
+    if (mark.isMoving && isQuarantineName(mark.name)) return this.#moveAll(mark.name);
     for (const folder of this.#folders) await removeHistory(folder);
   }
 
@@ -157,17 +154,14 @@ export class Quarantine {
     isGivenUp = false,
   }: QuarantineReason): Promise<void> {
     // Resume a move that a full disk interrupted, or the history would be split in two.
-    const [state, ...begun] = (await this.#readMark()) ?? [];
-    const names = state === "moving" ? begun : [await this.#freeName(DAMAGED)];
-    // 0.2.0 reads the first name, and would remove the files if that were unknown to it.
-    if (isGivenUp && state !== "moving") names.push(await this.#freeName(GIVEN_UP));
-    const name = names.at(-1) ?? "";
+    const mark = await this.#readMark();
+    const name = mark?.isMoving ? mark.name : await this.#freeName(isGivenUp ? GIVEN_UP : DAMAGED);
     const folder = this.#home.fileOf(name);
     const next = "resyncing from the leader";
     if (isGivenUp) this.#logger.warn(`Superseded history moved aside: ${next}`, { reason, folder });
     else
       this.#logger.error(`Damaged history moved aside: ${next}`, { file, offset, reason, folder });
-    await this.#home.replaceText(MARK_NAME, `moving ${names.join(" ")}\n`);
+    await this.#home.replaceText(MARK_NAME, `moving ${name}\n`);
     this.#isMarked = true;
     this.#isGivenUp = isGivenUp;
     await this.#moveAll(name);
@@ -182,8 +176,12 @@ export class Quarantine {
     this.#logger.info(`Replaced the ${former} history with the leader's`);
   }
 
-  async #readMark(): Promise<string[] | undefined> {
-    return (await this.#home.readText(MARK_NAME, MARK_BYTES_MAX))?.trim().split(" ");
+  async #readMark(): Promise<{ readonly isMoving: boolean; readonly name: string } | undefined> {
+    const text = await this.#home.readText(MARK_NAME, MARK_BYTES_MAX);
+    if (text === null) return undefined;
+    // Releases up to 0.6.0 wrote an unused name before that of a `given-up-<n>`.
+    const [state, ...names] = text.trim().split(" ");
+    return { isMoving: state === "moving", name: names.at(-1) ?? "" };
   }
 
   async #freeName(prefix: string): Promise<string> {

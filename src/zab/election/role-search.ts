@@ -231,7 +231,7 @@ export class RoleSearch {
 
   #count(from: bigint, vote: Notification): void {
     const { configs, nowMs } = this.#context;
-    if (capabilitiesOf(vote).takesResults && configs.isObserver(from)) this.#askers.add(from);
+    if (capabilitiesOf(vote).isEnsemble && configs.isObserver(from)) this.#askers.add(from);
     this.#election.receive(from, vote, nowMs);
   }
 

@@ -4,7 +4,7 @@
  * Raft's pre-vote. A wrong verdict costs an election, but never affects safety.
  */
 import { Fifo } from "../../base/index.ts";
-import { PeerState, capabilitiesOf } from "../../wire/index.ts";
+import { PeerState } from "../../wire/index.ts";
 import type { Notification, ServerExtensions } from "../../wire/index.ts";
 import { hasVote, type PeerContext } from "../peer-context.ts";
 import { HEARTBEAT_MS } from "../peer-options.ts";
@@ -109,8 +109,8 @@ export class FailureDetector {
     const canVote = state !== PeerState.observing && zxid !== -1n && this.#context.voters.has(from);
     if (canVote && (hasLeft || suspectsLeader === true)) {
       if (!this.hasPreVoteOf(from)) this.#askedAtMs = -Infinity;
-      // An election needs both directions of the link. 0.4.0 does not report on them.
-      const counts = hasLeft || vote.isMutual === true || !capabilitiesOf(vote).answersPreVotes;
+      // An election needs both directions of the link.
+      const counts = hasLeft || vote.isMutual === true;
       this.#preVotes.set(from, { atMs: this.#context.nowMs, counts });
     } else this.#preVotes.delete(from);
   }

@@ -230,7 +230,7 @@ export class Follower implements RoleMachine {
     const { electionTimeout, leaseSupport, nowMs, hasServed } = this.#context;
     // A leader that a reconfiguration has replaced sends no more heartbeats.
     const getsHeartbeats = this.#handshake.leader.sendsHeartbeats && this.designated === undefined;
-    const answersProbes = !hasServed && leaseSupport.of(this.#leader).answersPreVotes;
+    const answersProbes = !hasServed && leaseSupport.of(this.#leader).hasLeases;
     this.detector.tick(getsHeartbeats || answersProbes || this.#phase === "dialing");
     if (!this.detector.hasLeaderFailed) return;
     this.#end(`A quorum lost contact with the leader for ${this.detector.timeoutMs} ms`);

@@ -202,10 +202,10 @@ export class JoinHandshake {
       return this.#context.volume.writeZxid > 0n && !isProven;
     }
     if (own.lastZxid <= 0n || newOrigin(own) !== undefined) return false;
-    // Restored files that never served are no loss, and a rolling upgrade must leave no copies.
+    // Restored files that never served are no loss.
     const isRestored = zxidEpoch(own.lastZxid) === own.branch?.origin?.epoch && !own.committedZxid;
     const isSameName = own.historyId !== undefined && own.historyId === this.#historyId;
-    if (isSameName && (isRestored || this.#standing?.ancestry === undefined)) return false;
+    if (isSameName && isRestored) return false;
     return !descendsFrom({ currentEpoch: this.#epoch, ...this.#standing, lastZxid }, own);
   }
 

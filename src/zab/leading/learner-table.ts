@@ -185,8 +185,7 @@ export class LearnerTable {
     learner.stage = "synced";
     outbox.send(link, PacketType.upToDate, -1n);
     if (!supports.knowsHandOver || history === undefined) return;
-    const { currentEpoch: fromEpoch } = history;
-    outbox.pending.events.push({ kind: "client-holder-synced", link, sid, fromEpoch });
+    outbox.pending.events.push({ kind: "client-holder-synced", link, sid });
   }
 
   /** Handles ACKEPOCH. Returns the learner's current epoch, or undefined if it was dropped. */

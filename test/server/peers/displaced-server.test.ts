@@ -128,10 +128,6 @@ test("its vote is ignored, and does not tell short disks that their writes are l
   expect(peer.volumeState).toBe("complete");
 });
 
-test("its vote reports its log, without which a short disk on 0.4.0 gives up its writes", async () => {
-  expect((await displacedVote()).standing?.lastZxid).toBe(makeZxid(1, 2));
-});
-
 test("an earlier vote with its id no longer completes the voters", async () => {
   const { peer } = voter(1n, 5, short);
   peer.receiveNotification(3n, voter(3n, 2).vote);

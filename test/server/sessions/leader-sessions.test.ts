@@ -30,7 +30,7 @@ test("a new leader knows each session before it has taken over all", () => {
   end(11_004n);
   for (let turn = 0; turn < 2; turn++) expect(leading.expire(() => 1)).toEqual([]);
   expect(leading.hasOverdue).toBe(false);
-  expect([...leading.ownedElsewhere(1)]).toEqual([11_001n]);
+  expect([11_000n, 11_001n].map((id) => leading.ownerOf(id))).toEqual([1, 2]);
   for (const id of [11_003n, 11_004n]) expect(leading.reopen(id, TIMEOUT_MS, 2)).toBe(false);
 });
 

@@ -287,13 +287,6 @@ export const handOvers: Partial<SimOptions> = {
   },
 };
 
-/** The same, and servers freeze, so that they join the next leader late. */
-export const lateArrivals: Partial<SimOptions> = {
-  ...handOvers,
-  clients: 10,
-  faults: { ...noFaults, ...handOvers.faults, freezeEveryMs: 300, freezeMaxMs: 900 },
-};
-
 /** Leaders try to hand over to servers that cannot lead, and other servers join late. */
 export const failingHandOvers: Partial<SimOptions> = {
   ...busy,

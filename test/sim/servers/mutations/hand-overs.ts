@@ -1,12 +1,12 @@
 /** Defects in hand-overs of the leadership, which harm clients, requests and sessions. */
-import { calmHandOvers, failingHandOvers, handOvers, lateArrivals } from "./circumstances.ts";
+import { calmHandOvers, failingHandOvers, handOvers } from "./circumstances.ts";
 import type { Mutation } from "./mutation.ts";
 
 const handOver = "src/zab/leading/hand-over.ts";
 const sessions = "src/server/sessions/session-service.ts";
 const processor = "src/server/requests/request-processor.ts";
-/** Servers up to 0.3.0 ignore move records, and depend on SESSION MOVED. */
-const asOldRelease = { file: processor, find: "txn.cxid === MOVE_CXID", replace: "false" };
+/** A move record would hide the lack of SESSION MOVED. */
+const withoutMoveRecords = { file: processor, find: "txn.cxid === MOVE_CXID", replace: "false" };
 
 export const handOverMutations: readonly Mutation[] = [
   {
@@ -15,7 +15,7 @@ export const handOverMutations: readonly Mutation[] = [
     seenIn: "decision 0007",
     override: handOvers,
     edits: [
-      asOldRelease,
+      withoutMoveRecords,
       {
         file: sessions,
         find: "    if (before !== owner) this.#host.sessionMoved(sessionId, owner, before);\n",
@@ -29,7 +29,7 @@ export const handOverMutations: readonly Mutation[] = [
     seenIn: "decision 0007",
     override: handOvers,
     edits: [
-      asOldRelease,
+      withoutMoveRecords,
       {
         file: "src/server/requests/request-router.ts",
         find: "before === undefined ? link !== owner : link === before",
@@ -83,20 +83,6 @@ export const handOverMutations: readonly Mutation[] = [
           "    const known = self.last;\n" +
           "    known.trackAll(new Map([...sessions].filter(([id]) => !known.has(id))));\n" +
           "    this.#leading = known;\n",
-      },
-    ],
-  },
-  {
-    name: "late-untold",
-    defect: "a server that comes late to a new leader is not told which sessions have left it",
-    seenIn: "this server, found here",
-    override: lateArrivals,
-    edits: [
-      asOldRelease,
-      {
-        file: "src/server/requests/request-router.ts",
-        find: "this.#notifyMovedSessions(event);",
-        replace: "void this.#notifyMovedSessions;",
       },
     ],
   },
