@@ -263,8 +263,8 @@ function isInUse(dataDir: string): boolean {
     lockFolder(dataDir, basename(LOCK_GUARD_NAME, ".guard")).release();
     return false;
   } catch (error) {
-    // The server explains a copied lock, and a directory that it cannot write to.
-    if (error instanceof FolderInUseError) return !error.isByFile;
+    if (error instanceof FolderInUseError) return true;
+    // The server explains a directory that it cannot write to.
     if (errnoOf(error) === undefined) throw error;
     return false;
   }

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { takeClaim } from "../../src/system/files/claim-file.ts";
@@ -54,19 +54,13 @@ describe.each(kinds)("lockFolder() %s", (kind) => {
   test.each([
     ["a process that does not run", `${deadMark}\n`],
     ["an earlier process with the id of one that runs", `${process.ppid} 1\n`],
+    ["a process whose start time was unknown", `${process.ppid} -\n`],
+    ["a process that holds no lock here, as in a copy or after a reboot", `${otherMark}\n`],
     ["nobody, as a crash has cut it off", ""],
-  ])("takes over a lock file that an older version wrote for %s", (_, text) => {
+  ])("takes over a lock file that names %s", (_, text) => {
     const folder = folderOf(kind);
     writeFileSync(path.join(folder, "lock"), text);
     expect(lock(folder).wasStale).toBe(true);
-  });
-
-  test("respects the lock file of a running process of an older version", () => {
-    const folder = folderOf(kind);
-    const file = path.join(folder, "lock");
-    writeFileSync(file, `${otherMark}\n`);
-    expect(() => lock(folder)).toThrow(new FolderInUseError(folder, process.ppid, true));
-    expect(readFileSync(file, "utf8")).toBe(`${otherMark}\n`);
   });
 
   test.each([
@@ -94,15 +88,24 @@ describe.each(kinds)("lockFolder() %s", (kind) => {
   });
 });
 
-test("lockFolder() ignores a process with the id and start time of a killed holder", () => {
+test("a process that can lock the guard respects the claim of one that cannot", () => {
   const folder = temporaryFolder();
   const file = path.join(folder, "lock");
-  lock(folder).release();
-  // As after a reboot: the old holder's file, and by chance a process with its id and start time.
-  writeFileSync(file, `${otherMark}\n`);
-  const then = new Date("2026-01-01T00:00:00Z");
-  for (const one of [file, `${file}.guard`]) utimesSync(one, then, then);
-  expect(lock(folder).wasStale).toBe(true);
+  const claim = takeClaim(file);
+  if (typeof claim === "string") throw new Error(`Expected a claim, got '${claim}'`);
+  expect(() => lock(folder)).toThrow(new FolderInUseError(folder, process.pid));
+  claim.release();
+  writeFileSync(`${file}.claim ${deadMark} 1`, "");
+  lock(folder);
+});
+
+test("a process that cannot lock the guard respects a holder that has it open", () => {
+  const folder = folderOf("without kernel locks");
+  const guard = openSync(path.join(folder, "lock.guard"), "r");
+  writeFileSync(path.join(folder, "lock"), `${markOf(process.pid)}\n`);
+  expect(() => lock(folder)).toThrow(new FolderInUseError(folder, process.pid));
+  closeSync(guard);
+  lock(folder);
 });
 
 test("takeClaim() removes the claims of processes that have ended", () => {

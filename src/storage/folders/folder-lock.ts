@@ -21,8 +21,7 @@ export async function lockDataFolder(folder: string): Promise<HeldLock> {
   } catch (error) {
     if (!(error instanceof FolderInUseError)) throw StorageError.from(error, "lock", folder);
     const who = error.pid === null ? "" : `, process ${error.pid}`;
-    const hint = error.isByFile ? `. If the directory is a copy, remove its '${LOCK_NAME}'` : "";
-    const message = `Cannot use '${folder}': another server is running on it${who}${hint}`;
+    const message = `Cannot use '${folder}': another server is running on it${who}`;
     throw new StorageError("locked", message, { file });
   }
 }

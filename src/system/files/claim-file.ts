@@ -11,6 +11,8 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { isRunning, markOf } from "./process-mark.ts";
 
+const INFIX = ".claim ";
+
 /** A claim that this process holds. */
 export interface Claim {
   release(): void;
@@ -21,19 +23,26 @@ export interface Claim {
  * @returns the claim, or the mark of another process that has one.
  */
 export function takeClaim(file: string): Claim | string {
+  const own = `${file}${INFIX}${markOf(process.pid)} ${randomUUID()}`;
+  const claim = { release: () => rmSync(own, { force: true }) };
+  writeFileSync(own, "");
+  const other = findClaim(file, path.basename(own));
+  if (other !== null) claim.release();
+  return other ?? claim;
+}
+
+/**
+ * Returns the mark of a running process that has claimed `file`, and removes stale claims.
+ * @param ownName the file name of a claim to skip.
+ */
+export function findClaim(file: string, ownName?: string): string | null {
   const folder = path.dirname(file);
-  const prefix = `${path.basename(file)}.claim `;
-  const own = `${prefix}${markOf(process.pid)} ${randomUUID()}`;
-  const claim = { release: () => rmSync(path.join(folder, own), { force: true }) };
-  writeFileSync(path.join(folder, own), "");
+  const prefix = `${path.basename(file)}${INFIX}`;
   for (const name of readdirSync(folder)) {
-    if (!name.startsWith(prefix) || name === own) continue;
+    if (!name.startsWith(prefix) || name === ownName) continue;
     const mark = name.slice(prefix.length, name.lastIndexOf(" "));
-    if (isRunning(mark)) {
-      claim.release();
-      return mark;
-    }
+    if (isRunning(mark)) return mark;
     rmSync(path.join(folder, name), { force: true });
   }
-  return claim;
+  return null;
 }

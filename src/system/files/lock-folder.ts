@@ -4,7 +4,7 @@
  *
  * - `NAME.guard` is locked by the kernel while the holder runs, and stays when the holder ends.
  * - `NAME.claim …` files replace the guard in directories whose files cannot be locked.
- * - `NAME` names the holder, for people and for the first build of 0.1.0, which knows no other.
+ * - `NAME` names the holder, for people and for `holderOf`.
  *
  * A holder that was killed leaves nothing behind that keeps the next process out.
  */
@@ -17,12 +17,11 @@ import {
   renameSync,
   rmSync,
   statSync,
-  utimesSync,
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
-import { takeClaim } from "./claim-file.ts";
+import { findClaim, takeClaim } from "./claim-file.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 import { isRunning, markOf, pidOf } from "./process-mark.ts";
 
@@ -39,13 +38,9 @@ export class FolderInUseError extends Error {
   /** Process id of the holder in its own container; null when the holder has only just begun. */
   readonly pid: number | null;
 
-  /** Whether the only evidence is the lock file, which may have been copied with the directory. */
-  readonly isByFile: boolean;
-
-  constructor(folder: string, pid: number | null, isByFile = false) {
+  constructor(folder: string, pid: number | null) {
     super(`Another process is using '${folder}'`);
     this.pid = pid;
-    this.isByFile = isByFile;
   }
 }
 
@@ -55,24 +50,19 @@ export class FolderInUseError extends Error {
  */
 export function lockFolder(folder: string, name: string): FolderLock {
   const file = path.join(folder, name);
-  const guard = `${file}.guard`;
   accessSync(folder, constants.W_OK);
-  const hadGuard = existsSync(guard);
-  const kernelLock = takeKernelLock(guard);
+  const kernelLock = takeKernelLock(`${file}.guard`);
   const hold = kernelLock === "unsupported" ? takeClaim(file) : kernelLock;
   if (typeof hold === "string") {
     throw new FolderInUseError(folder, pidOf(hold === "taken" ? (readHolder(file) ?? "") : hold));
   }
   try {
-    const last = readHolder(file);
-    // If the last holder wrote its file under the guard's lock, it has ended, because the lock was
-    // free. Another process may have its id by now.
-    const isOver = hadGuard && kernelLock !== "unsupported" && haveSameTime(file, guard);
-    if (last !== null && !isOver && isRunning(last)) {
-      throw new FolderInUseError(folder, pidOf(last), true);
-    }
+    // The holder may use the other kind of lock: not every user can lock the same guard.
+    const other =
+      kernelLock === "unsupported" ? holderOf(folder, name) : pidOf(findClaim(file) ?? "");
+    if (other !== null) throw new FolderInUseError(folder, other);
+    const wasStale = readHolder(file) !== null;
     writeHolder(file);
-    if (kernelLock !== "unsupported") setSameTime(file, guard);
     let isHeld = true;
     const release = (): void => {
       if (!isHeld) return;
@@ -83,7 +73,7 @@ export function lockFolder(folder: string, name: string): FolderLock {
         hold.release();
       }
     };
-    return { wasStale: last !== null, release };
+    return { wasStale, release };
   } catch (error) {
     hold.release();
     throw error;
@@ -134,22 +124,4 @@ function writeHolder(file: string): void {
     rmSync(tempFile, { force: true });
     throw error;
   }
-}
-
-/**
- * Marks `file` as written under the lock of `guard`, by giving both the same modification time. The
- * first build of 0.1.0 leaves different times.
- */
-function setSameTime(file: string, guard: string): void {
-  const now = new Date();
-  try {
-    for (const one of [file, guard]) utimesSync(one, now, now);
-  } catch {
-    // The guard belongs to another user. The process id decides, as in the first build of 0.1.0.
-  }
-}
-
-function haveSameTime(file: string, guard: string): boolean {
-  const [one, other] = [file, guard].map((each) => statSync(each, { throwIfNoEntry: false }));
-  return one !== undefined && one.mtimeMs === other?.mtimeMs;
 }

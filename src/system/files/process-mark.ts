@@ -33,6 +33,5 @@ export function isRunning(mark: string): boolean {
     // The process exists, but belongs to another user, so this one may not signal it.
     if (errnoOf(error) !== "EPERM") return false;
   }
-  // In the first build of 0.1.0, `ensemble up` wrote "-" if the system did not show the start time.
-  return markOf(pid) === mark.replace(/ -$/u, "");
+  return markOf(pid) === mark;
 }
