@@ -29,7 +29,7 @@ import { Draft, wrongVariable } from "./draft.ts";
 import { checkMissingData } from "./missing-data.ts";
 import { findRecovered } from "./recovered.ts";
 import { checkRunningAlone, hasTakenPart } from "./run-alone.ts";
-import { formatStartNote, readStartNote, startNoteFile } from "./start-note.ts";
+import { formatStartNote, hasStartedAsMember, startNoteFile } from "./start-note.ts";
 
 const HEADER = "# Written by 'ensemble container' at each start, unless it was changed: ";
 
@@ -101,7 +101,7 @@ export async function prepareContainer(
     return prepared;
   }
   // An id that an earlier start has written can be corrected until the server has used it.
-  const isIdFree = draft.id[1] !== undefined && readStartNote(dataDir)?.isAlone === false;
+  const isIdFree = draft.id[1] !== undefined && hasStartedAsMember(dataDir);
   const storedId = isIdFree && !(await hasTakenPart(dataDir)) ? null : readTextFile(idFile);
   const newFiles = new Map<string, string>();
   const jaas = generatedJaasFile(draft, lines);
@@ -122,10 +122,10 @@ export async function prepareContainer(
   warnings.push(...traceWarnings(draft, config.warnings).filter((one) => !isExpected(one)));
   warnings.push(...(recovered ?? []), ...checkMember(draft, config, storedId));
   if (isStart) {
-    const note = await checkRunningAlone(config, draft, env);
+    const isAlone = await checkRunningAlone(config, draft, env);
     warnings.push(...checkVolumes(config, chosen, choice.root));
     warnings.push(...(await checkMissingData(config, chosen, choice)));
-    newFiles.set(startNoteFile(dataDir), formatStartNote(note));
+    newFiles.set(startNoteFile(dataDir), formatStartNote(isAlone));
   } else if (choice.changesData) {
     rejectEphemeral(config, choice.root);
   }

@@ -7,13 +7,12 @@ import { peekFolders, readEpochs } from "../storage/index.ts";
 import type { Environment } from "../system/index.ts";
 import { hasVoterBesides } from "../wire/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
-import type { StartNote } from "./start-note.ts";
 import { storedFiles } from "./stored-files.ts";
 
 const CONSENT = "ENSEMBLE_RUN_ALONE";
 
 /**
- * Returns the note for this start.
+ * Returns whether the server is the only voter.
  *
  * @throws ConfigError if the server would run alone, and seems not meant to.
  */
@@ -21,20 +20,17 @@ export async function checkRunningAlone(
   config: ServerConfig,
   draft: Draft,
   env: Environment,
-): Promise<StartNote> {
+): Promise<boolean> {
   const consent = env[CONSENT] ?? "";
   if (!/^(?:true|false|)$/u.test(consent)) throw wrongVariable(CONSENT, "true or false", consent);
-  const epochs = await readEpochsOf(config);
   const active = parseMembership((await peekFolders(config)).activeConfig ?? "");
   // After a reconfiguration, a server with `standaloneEnabled=false` follows its data's list.
   const isActive = config.replicated && active !== null && active.version >= config.configVersion;
-  if (hasVoterBesides(isActive ? active : config, config.myId)) {
-    return { isAlone: false, aloneEpoch: 0 };
-  }
+  if (hasVoterBesides(isActive ? active : config, config.myId)) return false;
   // Only a reconfiguration or `ensemble recover` gives a list a version.
   const isDecided = isActive || (config.replicated && config.configVersion > 0n);
   if (consent !== "true" && !isDecided) refuseUnusedList(config, draft);
-  return { isAlone: true, aloneEpoch: Math.max(epochs.current, epochs.accepted) + 1 };
+  return true;
 }
 
 /** Whether a server has promised or stored anything, so that its id must stay. */

@@ -1,26 +1,17 @@
-/**
- * The file in which `ensemble container` notes whether it last started its server alone. 0.2.0
- * needs the epoch in it to start a single server again.
- */
+/** The file in which `ensemble container` notes whether it last started its server alone. */
 import { join } from "node:path";
 import { readTextIfExists } from "../system/files/index.ts";
-
-export interface StartNote {
-  readonly isAlone: boolean;
-  /** The epoch in which the server served alone, or was about to; 0 if it did not. */
-  readonly aloneEpoch: number;
-}
 
 export function startNoteFile(dataDir: string): string {
   return join(dataDir, "last-start");
 }
 
-export function formatStartNote({ isAlone, aloneEpoch }: StartNote): string {
-  return `${isAlone ? "alone" : "member"} ${aloneEpoch}\n`;
+/** The format has a number, which has no meaning. */
+export function formatStartNote(isAlone: boolean): string {
+  return `${isAlone ? "alone" : "member"} 0\n`;
 }
 
-export function readStartNote(dataDir: string): StartNote | null {
-  const text = readTextIfExists(startNoteFile(dataDir)) ?? "";
-  const [, kind, epoch] = /^(alone|member) (\d+)$/mu.exec(text) ?? [];
-  return kind === undefined ? null : { isAlone: kind === "alone", aloneEpoch: Number(epoch) };
+/** Whether the last start was as one of several voters. */
+export function hasStartedAsMember(dataDir: string): boolean {
+  return /^member \d+$/mu.test(readTextIfExists(startNoteFile(dataDir)) ?? "");
 }
