@@ -7,16 +7,6 @@ import { fitTables } from "../../src/cli/docs/fit-tables.ts";
 import { readManual } from "../../src/cli/docs/read-manual.ts";
 import { registerDocs } from "../../src/cli/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
-import { runCommands } from "./support/run-commands.ts";
-
-/** The pages of 0.1.0. */
-const FLAT = `
-  ARCHITECTURE admin-api adopt archives audit backup backup-resources benchmarks clickhouse client
-  commands configuration console cores data-centres doctor encryption ensemble files identities
-  image kubectl kubernetes kubernetes-tls limits member-files members metrics migration mirror
-  monitoring nodes packages performance protocol quorum-sasl recovery running safety scripts
-  security security-tests sessions shell status test-servers testing tls troubleshooting
-  recipes/lock systems/kafka decisions/0005-a-full-disk runbooks/README`;
 
 const NAMES = Object.keys(readManual());
 
@@ -52,39 +42,13 @@ test("prints one section, up to the next heading of its level", async () => {
   expect(await docs("start/local#ten-minutes-on-one-machine")).toContain("## Next");
 });
 
-test("follows a section to the page that it has moved to", async () => {
-  expect(await docs("tools/status#quotas")).toBe(await docs("reference/status-output#quotas"));
-});
-
-test.for([
-  ["status#quotas", ["This is reference/status-output#quotas: tools/status has no such section"]],
-  ["backup", ["This is operate/backup. Also named 'backup': kubernetes/backup"]],
-  ["operate/backup", []],
-  ["README", []],
-  ["doctor", []],
-] as const)("names the other pages that '%s' may mean", async ([name, remarks]) => {
-  expect(await runCommands([registerDocs], ["docs", name])).toMatchObject({ remarks });
-});
-
-test("finds each page of 0.1.0, and each page by its own path", () => {
-  for (const name of FLAT.trim().split(/\s+/u)) {
-    expect(NAMES).toContain(findPage(`docs/${name}.md`, NAMES));
-  }
-  expect(findPage("docs/kubernetes.md", NAMES)).toMatch(/^kubernetes\//u);
-  expect(findPage("docs/security.md", NAMES)).toBe("security/README");
+test("finds each page by its own path, and a README by its directory", () => {
   expect(NAMES.map((name) => findPage(`docs/${name}.md`, NAMES))).toEqual(NAMES);
+  expect(findPage("security", NAMES)).toBe("security/README");
 });
 
 test.for([
-  ["docs/decisions/0007-handing-over-the-leadership.md", "0007-leadership-transfer"],
-  ["internals/decisions/0034-readers-pull-changes", "0034-change-feed"],
-  ["0029-a-member-judges-itself", "0029-health-checks"],
-] as const)("finds a renamed decision record as '%s'", ([former, current]) => {
-  expect(findPage(former, NAMES)).toBe(`internals/decisions/${current}`);
-});
-
-test.for([
-  ["0034-fast-failover", "No page is named '0034-fast-failover'"],
+  ["backup", "Several pages match 'backup': expected one of kubernetes/backup, operate/backup"],
   ["decisions/9999-none", "No page is named 'decisions/9999-none'"],
   ["docter", "No page is named 'docter': did you mean 'tools/doctor'?"],
   ["../package.json", "No page is named '../package.json': 'ensemble docs' lists them"],

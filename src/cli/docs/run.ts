@@ -1,10 +1,9 @@
 /** Prints the list of the manual's pages, a page, or one of its sections. */
-import { posix } from "node:path";
 import { EnsembleError, nearestName } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags, type Paint } from "../shared/output/output.ts";
 import { formatTable } from "../shared/output/table.ts";
-import { findOtherMatches, findPage } from "./find-page.ts";
+import { findPage } from "./find-page.ts";
 import { fitTables } from "./fit-tables.ts";
 import { listHeadings } from "./headings.ts";
 import { readManual, type Manual } from "./read-manual.ts";
@@ -19,30 +18,12 @@ export function runDocs(given: string | undefined, flags: OutputFlags, deps: Com
     return;
   }
   const [name = "", anchor = ""] = given.split(/#(.*)/su);
-  const named = findPage(name, Object.keys(manual), (word) => findSections(word, manual));
-  const page = anchor === "" ? named : findPageOfSection(named, anchor, manual);
+  const page = findPage(name, Object.keys(manual), (word) => findSections(word, manual));
   const whole = manual[page] ?? "";
   const text = anchor === "" ? whole : cutSection(page, whole, anchor);
   const { isTTY, columns } = deps.stdout;
   const shown = isTTY === true ? fitTables(text, columns || 80, output.paint) : text;
   output.result({ page, text }, (_, paint) => formatPage(shown, paint));
-  if (output.isJson) return;
-  const others = findOtherMatches(name, page, Object.keys(manual));
-  if (page !== named) output.remark(`This is ${page}#${anchor}: ${named} has no such section`);
-  else if (others.length > 0) {
-    output.remark(`This is ${page}. Also named '${name}': ${others.join(", ")}`);
-  }
-}
-
-/** A section that has moved is on a page that its former page links to. */
-function findPageOfSection(named: string, anchor: string, manual: Manual): string {
-  const hasIt = (page: string): boolean =>
-    listHeadings(manual[page] ?? "").some((heading) => heading.anchor === anchor);
-  if (hasIt(named)) return named;
-  const links = (manual[named] ?? "").matchAll(/\]\(([\w./-]+)\.md[#)]/gu);
-  const linked = new Set(links.map(([, path = ""]) => posix.join(named, "..", path)));
-  const found = [...linked].filter(hasIt);
-  return found.length === 1 ? found[0]! : named;
 }
 
 function listPages(manual: Manual, output: Output): void {
