@@ -24,11 +24,11 @@ test.each([
 });
 
 test("the message about a wrong identity does not repeat it", async () => {
-  const words = ["export", "/app", "--auth", "hunter2"];
-  const { error, remarks } = await runCommands([registerSubtree], words);
-  expect(remarks).toEqual([expect.stringMatching(/^warning: .* into --auth-file$/u)]);
+  const file = `${temporaryFolder()}/auth`;
+  await writeFile(file, ["hunter2"]);
+  const error = await failureOf("export", "/app", "--auth-file", file);
   expect(error).toMatchObject({ exitCode: 2 });
-  expect(String(error)).toContain("--auth is not a valid identity: expected scheme:credentials");
+  expect(String(error)).toContain("is not a valid identity: expected scheme:credentials");
   expect(String(error)).not.toContain("hunter2");
 });
 

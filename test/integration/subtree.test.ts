@@ -310,13 +310,14 @@ test("what the servers refuse is explained", async () => {
     acl: [...locked, { perms: 31, id: { scheme: "auth", id: "" } }],
   });
   await owner.create("/locked/below");
+  writeFileSync(path.join(folder, "other.auth"), "digest:other:secret\n");
   await done(
     "export",
     "/locked",
     "-s",
     ensemble.connectString(),
-    "--auth",
-    "digest:other:secret",
+    "--auth-file",
+    "other.auth",
     "-o",
     "locked",
   );

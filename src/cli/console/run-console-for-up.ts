@@ -36,7 +36,7 @@ export async function runConsoleForUp(flags: ConsoleFlags, deps: ConsoleDeps): P
     checksAs: { auth },
     clock: deps.clock,
     adminLogins: () => ({ auth }),
-    connect: () => connectByFlags({ ...members.flags, auth: [`digest:${login}`] }, {}),
+    connect: () => connectByFlags(members.flags, {}, { auth }),
   });
   const serving = serveEnsemble(
     { ensemble, caller: { name: loginName(), lacks: {} }, token },

@@ -17,9 +17,6 @@ import { addOutputOptions } from "../shared/output/output.ts";
 import type { ArchiveExportFlags, ExportFlags } from "./run-export.ts";
 import type { ImportFlags } from "./run-import.ts";
 
-const AUTH_WARNING =
-  "warning: other users of this machine can read --auth: put the identity into --auth-file";
-
 /**
  * Adds the commands, and `export` to the group `backup`. Their actions reject with `SubtreeError`,
  * `BackupError` or `ZkError`.
@@ -41,7 +38,7 @@ export function registerSubtree(program: Command, deps: CommandDeps): void {
       await runExport(root, flags, deps);
     });
   addExamples(
-    withConnection(withExportOptions(withQuorumAccess(live)), deps),
+    addServerOptions(withExportOptions(withQuorumAccess(live))),
     ["export /app -s zk1:2181 -o app.jsonl", "Save a subtree"],
     ["export /app --archive /backups --time 2026-12-18T14:00Z", "Print it as it was then"],
   );
@@ -85,20 +82,10 @@ function registerImport(program: Command, deps: CommandDeps): void {
       await runImport(file, flags, deps);
     });
   addExamples(
-    withConnection(addOutputOptions(command), deps),
+    addServerOptions(addOutputOptions(command)),
     ["import app.jsonl -s zk1:2181 --dry-run", "See what would change"],
     ["import app.jsonl -s zk1:2181 --only-missing", "Recover deleted znodes"],
   );
-}
-
-/** `--auth` is there for old scripts. */
-function withConnection(command: Command, { stderr }: CommandDeps): Command {
-  const collect = (text: string, texts: readonly string[] = []): string[] => [...texts, text];
-  return addServerOptions(command)
-    .addOption(new Option("--auth <identity>").argParser(collect).hideHelp())
-    .hook("preAction", () => {
-      if (command.getOptionValue("auth") !== undefined) stderr.write(`${AUTH_WARNING}\n`);
-    });
 }
 
 function withExportOptions(command: Command): Command {

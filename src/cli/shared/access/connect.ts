@@ -3,11 +3,10 @@ import { connectOnce } from "../../../admin/index.ts";
 import type { ClientOptions, EnsembleClient, TlsOptions, Access } from "../../../client/index.ts";
 import type { Environment } from "../../../system/index.ts";
 import { readMs } from "../option-values.ts";
-import { readAccess, readIdentity } from "./read-access.ts";
+import { readAccess } from "./read-access.ts";
 import type { ServerFlags } from "./server-options.ts";
 
 export interface ConnectFlags extends ServerFlags {
-  readonly auth?: readonly string[];
   /** TLS options that a command has completed itself. They replace those of the flags. */
   readonly tlsOptions?: TlsOptions | undefined;
 }
@@ -29,10 +28,9 @@ export async function connectByFlags(
   });
 }
 
-/** Returns the access that the shared options and `--auth` give. */
+/** Returns the access that the options give. */
 export function accessOf(flags: ConnectFlags, env: Environment): Access {
-  const given = (flags.auth ?? []).map((text) => readIdentity("--auth", text));
   const access = readAccess(flags, env);
   const { tlsOptions: tls } = flags;
-  return { ...access, ...(tls !== undefined && { tls }), auth: [...given, ...access.auth] };
+  return { ...access, ...(tls !== undefined && { tls }) };
 }

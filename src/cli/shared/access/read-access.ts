@@ -48,7 +48,7 @@ function readIdentities(values: AccessValues): Credentials[] {
 }
 
 /** Reads `scheme:credentials`. The message leaves out the text, which may be a password. */
-export function readIdentity(place: string, text: string): Credentials {
+function readIdentity(place: string, text: string): Credentials {
   const [, scheme, auth] = /^(\w+):(.+)$/su.exec(text) ?? [];
   if (scheme !== undefined && auth !== undefined) return { scheme, auth };
   const expected = "expected scheme:credentials, such as digest:user:password";
