@@ -12,14 +12,8 @@ import { copyPackages, findCopiedPackages } from "./copy-packages.ts";
 import { ROOT, isPackageFile } from "./module-ids.ts";
 import { formatNotices } from "./single/notices.ts";
 
-/** Files of `src/`, without their extension. Programs for 0.1.0 import the last three by their paths. */
-export const LIBRARY_ENTRIES = [
-  "index",
-  "testing/index",
-  "client/index",
-  "recipes/index",
-  "wire/index",
-];
+/** Files of `src/`, without their extension. */
+export const LIBRARY_ENTRIES = ["index", "testing/index"];
 
 const TESTING = ["./src/main/testing-supervisor.ts", "./src/main/testing-server.ts"];
 const PROGRAMS = {

@@ -404,7 +404,7 @@ export class Caller {
       this.#hasWarned = true;
       events.warn(
         "exactlyOnce is inactive, so a write can fail with an unknown outcome. It needs a global " +
-          "session that was opened on Ensemble 0.4.0 or later, and such a server and leader",
+          "session that was opened on Ensemble, and a server and leader that run Ensemble",
       );
     }
     // Other authentication failures surface in `connect`, the first request or `addAuth`.

@@ -17,7 +17,6 @@ import { Caller } from "./caller.ts";
 import { createOrSet, createProtected, createWithParents } from "./protected-create.ts";
 import { ensurePath, needsSeveralRequests } from "./protected-create.ts";
 import { followChanges, type ChangeSet } from "./changes/follow-changes.ts";
-import { fixedSession } from "./client-options.ts";
 import type { AddWatchOptions, ClientOptions, CreateOptions } from "./client-options.ts";
 import type { CreateOrSetOptions, DeleteSubtreeOptions, ReadOptions } from "./client-options.ts";
 import type { EnsurePathOptions, ReconfigureOptions } from "./client-options.ts";
@@ -77,18 +76,6 @@ export class EnsembleClient extends ClientSession {
     if (options.followMembers !== false) {
       this.#caller.followMembers((readOptions) => this.getConfig(readOptions));
     }
-  }
-
-  /**
-   * Connects as the first build of 0.1.0 did: the client stays with the given servers, and
-   * ends with its session. New programs call the function `connect`.
-   */
-  static async connect(
-    connectString: string,
-    options: ClientOptions = {},
-  ): Promise<EnsembleClient> {
-    checkArgument("connect", "options", options, is.object);
-    return connect(connectString, { ...fixedSession, ...options });
   }
 
   /** Creates a node; resolves with its path, to which a sequential mode has appended a number. */

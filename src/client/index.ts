@@ -51,16 +51,3 @@ export type { Transport, TransportConnection, TransportHandlers } from "./transp
 export type { RemovableWatches } from "./watch-removal.ts";
 export { MultiError, ZkError, hasCode } from "./zk-error.ts";
 export type { ZkErrorCode, ZkErrorOptions } from "./zk-error.ts";
-
-/** @public Version 0.1.0 offered these here. */
-export { formatAddress as formatServer } from "../base/index.ts";
-/** @public */
-export type { Timers } from "../system/index.ts";
-/** @public */
-export { Perms, joinPath, openAcl, parentPath } from "../wire/index.ts";
-/** @public */
-export type { Acl, Id, Stat } from "../wire/index.ts";
-/** @public */
-export { DEFAULT_CLIENT_PORT as defaultClientPort } from "./servers/connect-string.ts";
-/** @public */
-export type { ConnectString } from "./servers/connect-string.ts";

@@ -17,7 +17,7 @@ export async function withErrorContext<T>(
 
 /**
  * Returns an error with the code and reason of `error`, and with this action and path. The signal's
- * reason stays as it is. A `MultiError` stays one, as in 0.1.0, with the `name` of 0.2.0.
+ * reason stays as it is. A `MultiError` stays one.
  */
 export function asErrorOf(
   action: string,
@@ -30,5 +30,6 @@ export function asErrorOf(
   const named = ZkError.because(code, action, { path, reason, outcomeUnknown, cause: error });
   if (!(error instanceof MultiError)) return named;
   Object.setPrototypeOf(named, MultiError.prototype);
-  return Object.assign(named, { failedIndex: error.failedIndex, codes: error.codes });
+  const { name, failedIndex, codes } = error;
+  return Object.assign(named, { name, failedIndex, codes });
 }

@@ -39,8 +39,3 @@ export type { NodeReader, Shape } from "./recognize/shape.ts";
 export { orNull, pauseBeforeRetry, unlessAborted, withRetry } from "./retry.ts";
 export { RUN_NODES, parseRun, type Run } from "./run-format.ts";
 export { deleteInBatches, scanSubtree, type ScannedNode, type SubtreeScan } from "./subtree.ts";
-
-/** @public Version 0.1.0 offered these here. */
-export { pauseBeforeRetry as pause, withRetry as patiently } from "./retry.ts";
-/** @public */
-export { hasCode } from "../client/index.ts";

@@ -232,8 +232,6 @@ export {
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";
 export { StatAt, type EncodedNodes } from "./encoded-nodes.ts";
-/** @public Version 0.1.0 offered this here. */
-export { setIntAt } from "./big-endian.ts";
 export { matchEnsemble, parseEvidence, sharesMember } from "./same-ensemble.ts";
 export type { EnsembleMatch, Evidence } from "./same-ensemble.ts";
 export { RECORDED_HEADER, VERDICT_PATH } from "./restore-offer.ts";

@@ -179,36 +179,17 @@ test("the package shows the pages that its messages name", async () => {
   expect(await node(program, "docs", "tools/doctor#voters")).toMatch(/^#+ `?voters`?\n/u);
 });
 
-test("the package exports what is documented, and its other files as 0.1.0 did", () => {
+test("the package exports what is documented, and nothing else", () => {
   const { resolve } = createRequire(join(folder, "program.js"));
   const programs = ["start", "ensemble", "kubectl-ensemble"].map((name) => `dist/main/${name}.js`);
   const [crd] = readdirSync(join(installed, "crds"));
   const data = ["manifests/install.yaml", `crds/${crd}`, "charts/ensemble/Chart.yaml"];
-  const libraries = ["dist/index.js", "dist/client/index.js"];
-  for (const file of ["package.json", ...programs, ...data, ...libraries]) {
+  for (const file of ["package.json", ...programs, ...data]) {
     expect(resolve(`ensemble/${file}`)).toBe(join(installed, file));
   }
-  for (const file of ["dist/library/client.js", "dist/main/server.chunk.js", "README.md"]) {
+  for (const file of ["dist/index.js", "dist/main/server.chunk.js", "README.md"]) {
     expect(statSync(join(installed, file)).isFile()).toBe(true);
-    expect(resolve(`ensemble/${file}`)).toBe(join(installed, file));
-  }
-});
-
-test.for([
-  ["client/index", "EnsembleClient"],
-  ["client/zk-error", "MultiError"],
-  ["recipes/index", "Queue"],
-  ["recipes/locks/lock", "Lock"],
-  ["wire/index", "Perms"],
-])("dist/%s.js of 0.1.0 gives the library's own %s", async ([file, name]) => {
-  const program = `
-    const paths = ["ensemble", "ensemble/dist/${file}.js"];
-    const isSame = ([one, other]) => "${name}" in one && one.${name} === other.${name};
-    Promise.all(paths.map((path) => import(path))).then((imported) => {
-      console.log(JSON.stringify([imported, paths.map((path) => require(path))].map(isSame)));
-    });`;
-  for (const flags of [[], ["--no-experimental-require-module"]]) {
-    expect(await node(...flags, "--eval", program)).toBe("[true,true]\n");
+    expect(() => resolve(`ensemble/${file}`)).toThrow('is not defined by "exports"');
   }
 });
 
@@ -227,8 +208,7 @@ test.for([
   "--module esnext --moduleResolution bundler --skipLibCheck",
 ])("TypeScript finds the types with %s", async (flags) => {
   const program = `
-    import { Lock, type EnsembleClient, type Stat } from "ensemble";
-    import { Queue } from "ensemble/dist/recipes/index.js";
+    import { Lock, Queue, type EnsembleClient, type Stat } from "ensemble";
     import { startEnsemble } from "ensemble/testing";
     import { connect } from "ensemble-client";
     export async function run(): Promise<Stat | null> {

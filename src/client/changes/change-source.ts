@@ -162,7 +162,7 @@ export class ChangeSource {
     });
     if (answer === CHANGES_PROBE.answer) return;
     const server = caller.server ?? "the server";
-    const reason = `${server} has no change feed: it runs ZooKeeper, or Ensemble 0.2.0 or earlier`;
+    const reason = `${server} has no change feed: it runs ZooKeeper, or an unsupported release`;
     throw ZkError.because("unimplemented", FOLLOW, { path, reason });
   }
 }

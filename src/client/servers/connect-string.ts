@@ -22,8 +22,8 @@ export interface ConnectString {
   readonly chroot: string;
 }
 
-/** @public The client port of a server that is given without a port. */
-export const DEFAULT_CLIENT_PORT = 2181;
+/** The client port of a server that is given without a port. */
+const DEFAULT_CLIENT_PORT = 2181;
 
 const isConnectString = is.where(
   "a string such as 'host1:2181,host2:2181'",

@@ -281,6 +281,7 @@ test("errors of a put and of a counter name the call and the path", async () => 
   );
   await expect(new Queue(steady, "/barred").put("a")).rejects.toBeInstanceOf(MultiError);
   await expect(new Counter(steady, "/barred").add()).rejects.toBeInstanceOf(MultiError);
+  await expect(new Counter(steady, "/barred").add()).rejects.toHaveProperty("name", "MultiError");
   await expect(new Queue(steady, "/large").put(HUGE)).rejects.toThrow(
     /^Cannot add to the queue '\/large': (?!Cannot)/u,
   );
