@@ -6,7 +6,7 @@
 import { systemTimers } from "../system/index.ts";
 import { isZooKeeperPath, joinPath } from "../wire/index.ts";
 import type { DeleteSubtreeOptions, RequestOptions } from "./client-options.ts";
-import { retryTransient } from "./failure-kind.ts";
+import { retryTransient } from "./retry.ts";
 import type { ChildrenAndStat } from "./replies.ts";
 import type { TransactionOp } from "./transaction.ts";
 import { ZkError, hasCode } from "./zk-error.ts";

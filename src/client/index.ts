@@ -32,6 +32,7 @@ export { textOf, toJson, valueOf } from "./node-values.ts";
 export type { TextAndStat, ValueAndStat } from "./node-values.ts";
 export type { EnsembleConfig, MembershipChange } from "./reconfiguration.ts";
 export type { AclAndStat, ChildrenAndStat, ClientIdentity, DataAndStat } from "./replies.ts";
+export { RETRY_DELAY_MS, retry } from "./retry.ts";
 export { parseConnectString } from "./servers/connect-string.ts";
 export type { ServerAddress } from "./servers/connect-string.ts";
 export type { SessionState } from "./session/session-request.ts";

@@ -8,7 +8,8 @@ import { Perms, joinPath, parentPath, type Acl, type Stat } from "../wire/index.
 import type { FailureContext } from "./client-events.ts";
 import type { CreateOptions, CreateOrSetOptions, EnsurePathOptions } from "./client-options.ts";
 import type { RequestOptions } from "./client-options.ts";
-import { failureKind, retryTransient } from "./failure-kind.ts";
+import { failureKind } from "./failure-kind.ts";
+import { retryTransient } from "./retry.ts";
 import type { ChildrenAndStat } from "./replies.ts";
 import type { NodeData, TransactionOp } from "./transaction.ts";
 import { MultiError, ZkError, hasCode } from "./zk-error.ts";

@@ -1,33 +1,25 @@
 /** Retry helpers for recipes. */
-import { ZkError, failureKind, hasCode } from "../client/index.ts";
+import { RETRY_DELAY_MS, ZkError, failureKind, hasCode, retry } from "../client/index.ts";
 import type { EnsembleClient, RequestOptions } from "../client/index.ts";
 import { pause, systemTimers } from "../system/index.ts";
 
 export { unlessAborted } from "../system/index.ts";
 
-/** Milliseconds between attempts that fail at once. */
-const RETRY_DELAY_MS = 100;
-const OPEN_CLIENT = { hasEnded: false };
+/** Ignores the end of a client: its next attempt fails at once, with the cause of that end. */
+function isTransient(error: unknown): boolean {
+  return error instanceof ZkError && error.retriable;
+}
 
 /**
  * Retries `attempt`, which must be idempotent, on transient errors until `signal` aborts.
  *
  * @throws the signal's reason, or a permanent error.
  */
-export async function withRetry<T>(
+export function withRetry<T>(
   signal: AbortSignal | undefined,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  for (;;) {
-    signal?.throwIfAborted();
-    try {
-      return await attempt();
-    } catch (error) {
-      // The next attempt of a client that has ended fails at once, with the cause of its end.
-      if (failureKind(OPEN_CLIENT, error) !== "passing") throw error;
-    }
-    await pauseBeforeRetry(signal);
-  }
+  return retry({ isTransient, signal }, attempt);
 }
 
 /** Resolves after `ms`, or when `signal` aborts. */
@@ -44,18 +36,13 @@ export function isRenewal(client: EnsembleClient, error: unknown): boolean {
  * Repeats `attempt` as `withRetry` does, and in the next session, too, when one ends: for requests
  * that do not depend on ephemeral nodes.
  */
-export async function inAnySession<T>(
+export function inAnySession<T>(
   client: EnsembleClient,
   signal: AbortSignal | undefined,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  for (;;) {
-    try {
-      return await withRetry(signal, attempt);
-    } catch (error) {
-      if (!isRenewal(client, error)) throw error;
-    }
-  }
+  const policy = { isTransient: (error: unknown) => isRenewal(client, error), signal, delayMs: 0 };
+  return retry(policy, () => withRetry(signal, attempt));
 }
 
 /** Whether `error` is permanent for this request, while the client remains usable. */

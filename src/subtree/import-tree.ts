@@ -15,7 +15,7 @@ import {
   type ImportStep,
 } from "./plan-import.ts";
 import { isProtected, protectAcls } from "./protection.ts";
-import { LiveReader, hasNode, retry, walkRows, type OnProgress } from "./read-subtree.ts";
+import { LiveReader, hasNode, retryRead, walkRows, type OnProgress } from "./read-subtree.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import type { Subtree } from "./subtree-format.ts";
 import { inBatches } from "./subtree-table.ts";
@@ -46,7 +46,7 @@ export async function compareSubtree({
   if (isZooKeeperPath(serverRoot) || (serverRoot === "/" && nodes.table.find("/zookeeper"))) {
     throw new SubtreeError("usage", "Cannot import into '/zookeeper': the path is reserved");
   }
-  await retry(() => client.sync(root));
+  await retryRead(() => client.sync(root));
   if (!(await hasNode(client, root)) && !(await hasNode(client, parentPath(root)))) {
     const advice = ", or choose another path with --to";
     const problem = `'${parentPath(root)}' does not exist: create it first`;

@@ -6,7 +6,7 @@ export { batchSteps } from "./plan-batches.ts";
 export { ImportPlanner, describeStep } from "./plan-import.ts";
 export type { ImportOptions, ImportPlan, ImportStep } from "./plan-import.ts";
 export { describeExposed } from "./protection.ts";
-export { isHidden, readSubtree, retry, type LiveSubtree } from "./read-subtree.ts";
+export { isHidden, readSubtree, retryRead, type LiveSubtree } from "./read-subtree.ts";
 export { SubtreeError } from "./subtree-error.ts";
 export { SubtreeParser, blocksOf, formatEntry, formatSubtree } from "./subtree-format.ts";
 export { pathAt, subpathIn, type Subtree } from "./subtree-format.ts";

@@ -6,7 +6,7 @@ import { hasCode, type EnsembleClient } from "../client/index.ts";
 import { orNull } from "../recipes/index.ts";
 import { publicPerms } from "../tree/index.ts";
 import { PROTECTION_PROBE, joinPath, openAcl, parentPath, type Acl } from "../wire/index.ts";
-import { isHidden, retry } from "./read-subtree.ts";
+import { isHidden, retryRead } from "./read-subtree.ts";
 import { inBatches } from "./subtree-table.ts";
 
 export interface AclChange {
@@ -40,7 +40,7 @@ export async function protectAcls(
   const opensAny = changes.some(({ old, acl }) => opens(old, acl));
   if (!decided && !(opensAny && (await isProtected(client, root)))) return result;
   const after = new Map<string, Promise<readonly Acl[] | undefined>>();
-  const read = (path: string) => retry(() => orNull(client.getAcl(path), "noNode"));
+  const read = (path: string) => retryRead(() => orNull(client.getAcl(path), "noNode"));
   const aclOf = async (path: string) =>
     after.get(path) ?? decided?.get(path) ?? (await orNull(read(path), "noAuth"))?.acl;
   const decide = async ({ path, acl, old }: AclChange) => {
@@ -82,7 +82,7 @@ function opens(before: readonly Acl[] | undefined, after: readonly Acl[]): boole
 /** Whether `path` is at, below or above an inheriting path. A reload may change the response. */
 export async function isProtected(client: EnsembleClient, path: string): Promise<boolean> {
   try {
-    await retry(() => client.getAcl(joinPath(path, PROTECTION_PROBE)));
+    await retryRead(() => client.getAcl(joinPath(path, PROTECTION_PROBE)));
     return false;
   } catch (error) {
     if (!hasCode(error, "invalidAcl", "noNode", "noAuth")) throw error;

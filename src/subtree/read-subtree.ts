@@ -6,7 +6,7 @@
  *
  * A client cannot see whether a node is a container or has a time to live.
  */
-import { ZkError, hasCode, type DataAndStat, type EnsembleClient } from "../client/index.ts";
+import { ZkError, hasCode, retry, type DataAndStat, type EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
 import { counterOf } from "../tree/index.ts";
 import { isZooKeeperPath, type Acl, type Stat, type StatPersisted } from "../wire/index.ts";
@@ -69,7 +69,7 @@ export async function readSubtree(
     if (found === null) exists.set(row, 0);
     else node.aclIndex = table.acls.acquire(found.acl);
   };
-  await retry(() => client.sync(root));
+  await retryRead(() => client.sync(root));
   let zxid = 0n;
   for (let pass = 0; pass < passes && changed.length > 0; pass++) {
     await walkRows(changed.splice(0), read, onProgress);
@@ -142,7 +142,7 @@ export class LiveReader {
   async #ask<T>(row: number, read: (path: string) => Promise<T>): Promise<T | null> {
     const path = pathAt(this.#root, this.#table.subpathAt(row));
     try {
-      return await retry(() => read(path));
+      return await retryRead(() => read(path));
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
       if (error.code === "noNode") return null;
@@ -159,7 +159,7 @@ export class LiveReader {
 /** Whether a node exists, even if this client may not read it. */
 export async function hasNode(client: EnsembleClient, path: string): Promise<boolean> {
   try {
-    return (await retry(() => client.exists(path))) !== null;
+    return (await retryRead(() => client.exists(path))) !== null;
   } catch (error) {
     if (hasCode(error, "noAuth")) return true;
     throw error;
@@ -167,14 +167,9 @@ export async function hasNode(client: EnsembleClient, path: string): Promise<boo
 }
 
 /** Repeats a read whose connection was lost. The client finds the next server itself. */
-export async function retry<T>(read: () => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await read();
-    } catch (error) {
-      if (!hasCode(error, "connectionLoss") || tries === TRIES_MAX) throw error;
-    }
-  }
+export function retryRead<T>(read: () => Promise<T>): Promise<T> {
+  const isTransient = (error: unknown): boolean => hasCode(error, "connectionLoss");
+  return retry({ isTransient, triesMax: TRIES_MAX, delayMs: 0 }, read);
 }
 
 function isSame(left: Stat, right: StatPersisted): boolean {

@@ -8,7 +8,7 @@ import { readChangesReply, writeChangesRequest } from "../../wire/index.ts";
 import type { ChangeBatch, JuteReader } from "../../wire/index.ts";
 import type { Caller } from "../caller.ts";
 import type { RequestOptions } from "../client-options.ts";
-import { retryTransient } from "../failure-kind.ts";
+import { retryTransient } from "../retry.ts";
 import { readNothing } from "../replies.ts";
 import { ZkError, hasCode } from "../zk-error.ts";
 

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { formatCount } from "../../base/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { orNull } from "../../recipes/index.ts";
-import { formatEntry, inBatches, retry } from "../../subtree/index.ts";
+import { formatEntry, inBatches, retryRead } from "../../subtree/index.ts";
 import type { ImportPlan, ImportStep, SubtreeNode } from "../../subtree/index.ts";
 import type { Change, Comparison, Excerpt } from "../api/imports.ts";
 import { previewOf } from "../tree/node-value.ts";
@@ -29,7 +29,7 @@ export async function describePlan(
   const readOld = async ({ type, path }: ImportStep): Promise<Content | undefined> => {
     if (type === "create" || type === "raise") return undefined;
     const read = () => Promise.all([client.getData(path), client.getAcl(path)]);
-    const found = await orNull(retry(read), "noNode");
+    const found = await orNull(retryRead(read), "noNode");
     return found ? { data: found[0].data, acl: found[1].acl } : undefined;
   };
   const listed: Record<Change["type"], Change[]> = {
