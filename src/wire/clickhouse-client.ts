@@ -23,11 +23,37 @@ export function isKeeperProbe(buffer: Buffer, offset: number, end: number): bool
   return PROBES.some((probe) => (isFirst ? path.endsWith(probe) : path === probe));
 }
 
-/** Returns the closest code that ClickHouse has a name for. Any other can crash its server. */
+/** The codes that ClickHouse has a name for. Any other can crash its server. */
+const KNOWN_CODES: ReadonlySet<number> = new Set([
+  ErrorCode.ok,
+  ErrorCode.systemError,
+  ErrorCode.runtimeInconsistency,
+  ErrorCode.dataInconsistency,
+  ErrorCode.connectionLoss,
+  ErrorCode.marshallingError,
+  ErrorCode.unimplemented,
+  ErrorCode.operationTimeout,
+  ErrorCode.badArguments,
+  ErrorCode.apiError,
+  ErrorCode.noNode,
+  ErrorCode.noAuth,
+  ErrorCode.badVersion,
+  ErrorCode.noChildrenForEphemerals,
+  ErrorCode.nodeExists,
+  ErrorCode.notEmpty,
+  ErrorCode.sessionExpired,
+  ErrorCode.invalidCallback,
+  ErrorCode.invalidAcl,
+  ErrorCode.authFailed,
+  ErrorCode.sessionMoved,
+  ErrorCode.notReadOnly,
+  // Only releases that know this one send a request that can get it.
+  ErrorCode.noWatcher,
+]);
+
+/** Returns the closest code that ClickHouse knows. */
 export function toClickHouseCode(err: number): number {
-  // Only releases that know `noWatcher` send a request that can get it.
-  const isApiError = err <= ErrorCode.apiError && err >= ErrorCode.notReadOnly;
-  if (err >= ErrorCode.badArguments || isApiError || err === ErrorCode.noWatcher) return err;
+  if (KNOWN_CODES.has(err)) return err;
   // ClickHouse takes this one as a definite failure, and keeps its session.
   return err === ErrorCode.sessionClosedRequireSaslAuth ? ErrorCode.noAuth : ErrorCode.systemError;
 }
