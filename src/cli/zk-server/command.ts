@@ -33,7 +33,7 @@ export function registerZkServer(program: Command, deps: ZkServerDeps): void {
     .description("reload the configuration of a server on this machine")
     .argument("[file]", FILE)
     .action(async (file?: string) => {
-      const { runAction } = await import("./run.ts");
-      await runAction("reload", file, {}, deps);
+      const { runReload } = await import("./reload.ts");
+      await runReload(file, deps);
     });
 }
