@@ -44,7 +44,7 @@ const noLeader: Alert = {
         "Most disks are lost (`too-few-whole-disks`): bring them back if you can. Otherwise " +
         "rebuild the ensemble from one survivor, which may lose the last writes. These commands " +
         "change nothing; they show what survives. Outside Kubernetes, stop the server " +
-        "first. `ensemble docs operate/recovery` has the steps.",
+        "first. `ensemble docs operate/quorum-loss` has the steps.",
       machine: ["sudo -u zookeeper /usr/local/bin/ensemble recover /etc/zookeeper/zoo.cfg"],
       up: ["ensemble recover $MEMBER/data/zoo.cfg"],
       compose: [`${RUN_STOPPED} recover zoo.cfg`],

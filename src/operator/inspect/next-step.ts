@@ -123,7 +123,7 @@ function adviseOnConditions({ conditions, name, namespace }: ClusterState): stri
   if (progressing !== undefined) return `Wait for the operator: ${progressing.message}`;
   if (degraded?.reason === "QuorumLost") {
     const logs = `kubectl ensemble logs ${name} -n ${namespace} --since 10m`;
-    const lost = "If their volumes are lost, follow 'ensemble docs operate/recovery'";
+    const lost = "If their volumes are lost, follow 'ensemble docs operate/quorum-loss'";
     return `Bring back a majority of the members. ${lost}. Otherwise: ${logs}`;
   }
   const other = degraded?.reason === "MemberUnavailable" ? undefined : degraded;

@@ -20,7 +20,7 @@ export function adviseOnLostNode(
   if (lost === undefined) return null;
   const back = lost.node === null ? `the node of ${lost.pod}` : `node ${lost.node}`;
   const isDown = state.conditions.some(({ reason }) => reason === "QuorumLost");
-  const recover = "If its volumes are lost, follow 'ensemble docs operate/recovery'";
+  const recover = "If its volumes are lost, follow 'ensemble docs operate/quorum-loss'";
   if (isDown) return `Bring back ${back}. ${recover}`;
   const lacksRoom = state.conditions.some(({ message }) => message.includes(WAITS_FOR_ROOM));
   if (lacksRoom) return `Bring back ${back}, or add a node with room for ${lost.pod}`;
