@@ -1,17 +1,9 @@
-/** A server with `ensemble.clickhouse` under leaders that do not tell their features. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
+/** A server with `ensemble.clickhouse` under a leader that does not tell its features. */
 import { expect, onTestFinished, test } from "vitest";
 import { ErrorCode } from "../../src/wire/index.ts";
-import { THIRD } from "../promises/support/recordings.ts";
-import { unpack } from "../promises/support/unpack.ts";
-import { askAdminJson, enableAdminServers } from "../support/clients/admin-client.ts";
 import { readOffer, tryCheck } from "../support/clients/keeper-probe.ts";
 import { RawClient } from "../integration/support/raw-client.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
-import { ENTRY_POINT } from "../support/entry-point.ts";
-import { eventually } from "../support/eventually.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
 import { describeWithPeers } from "./support/real-peers.ts";
 
@@ -36,33 +28,4 @@ await describeWithPeers("Under a ZooKeeper leader", [install], () => {
     expect(await tryCheck(port)).toEqual([ErrorCode.marshallingError, ErrorCode.unimplemented]);
     await session.close();
   });
-});
-
-test("a leader of 0.2.0 ends the connections that were promised more", async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), "ensemble-release-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const release = unpack(THIRD, folder).entry;
-  const group = await layOutSteady(3, SETTINGS, {
-    argsOf: ({ id, zooCfgPath }) => [id === 3 ? release : ENTRY_POINT, "server", zooCfgPath],
-  });
-  onTestFinished(() => group.dispose());
-  const adminPorts = await enableAdminServers(group);
-  await group.start("ensemble", [1, 2]);
-  await group.start("ensemble", 3);
-  const port = group.clientPort(1);
-  const open = () => RawClient.session({ port, timeoutMs: 120_000 });
-  const [promised, other] = [await open(), await open()];
-  expect(await readOffer(promised)).toMatchObject({ checksAbsence: true });
-  // A leader that stops would pass over server 3 if that is slow to answer.
-  await eventually("server 3 leads", async () => {
-    const leader = await group.whenLed();
-    if (leader === 3) return true;
-    const request = { method: "POST", headers: { Authorization: "ip" } };
-    await askAdminJson(adminPorts[leader - 1]!, "/commands/transfer_leadership?target=3", request);
-    return false;
-  });
-  await eventually("the connection ends", () => promised.isClosed);
-  expect(await readOffer(other)).toMatchObject(ONLY_READS);
-  expect(await tryCheck(port)).toEqual([ErrorCode.ok, ErrorCode.ok]);
-  await other.close();
 });

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { keepsWord } from "./offers/commands.ts";
 import { keepsField } from "./offers/schemas.ts";
-import { findBreaks, splitConflicts, typesOf, valuesOf } from "./support/facts.ts";
+import { findBreaks, typesOf, valuesOf } from "./support/facts.ts";
 
 test("additions pass, and removals and changes are named", () => {
   const recorded = { kept: 1, changed: 1, removed: 1, declined: null };
@@ -10,14 +10,6 @@ test("additions pass, and removals and changes are named", () => {
     "changed was 1, and is 2",
     "removed is gone",
   ]);
-});
-
-test("the ruling release overrules what it contradicts, and not what it lacks", () => {
-  const earlier = { same: 1, other: 1, declined: 1, lacking: 1 };
-  expect(splitConflicts(earlier, { same: 1, other: 2, declined: null })).toEqual({
-    promised: { same: 1, lacking: 1 },
-    overruled: { other: 1, declined: 1 },
-  });
 });
 
 test("a field of JSON may be null, but keeps its name and its type", () => {

@@ -1,41 +1,31 @@
 /**
- * Runs a released commit, and records what it offers and stores.
- * Usage: node test/promises/record.ts COMMIT [NAME...], with names of offers or stores.
+ * Runs the previous release, and records what it offers and stores.
+ * Usage: node test/promises/record.ts [NAME...], with names of offers or stores.
  */
 import { cpSync, existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { OFFERS, openSite } from "./offers/index.ts";
 import { STORES, openCopy } from "./stores/index.ts";
 import type { Store } from "./stores/store.ts";
-import {
-  FORMAT_2,
-  FOURTH,
-  contentFile,
-  offerFile,
-  storeFolder,
-  writeFacts,
-} from "./support/recordings.ts";
+import { PREVIOUS, contentFile, offerFile, storeFolder, writeFacts } from "./support/recordings.ts";
 import { SCRATCH_PREFIX, scratchFolder } from "./support/scratch-folder.ts";
-import { bundle, git, unpack } from "./support/unpack.ts";
+import { bundle, unpack } from "./support/unpack.ts";
 
-const [commit, ...names] = process.argv.slice(2);
+const names = process.argv.slice(2);
 const known = [...OFFERS, ...STORES].map(({ name }) => name);
-if (commit === undefined || names.some((name) => !known.includes(name))) {
-  console.error(`Usage: node test/promises/record.ts COMMIT [${known.join(" | ")}]...`);
+if (names.some((name) => !known.includes(name))) {
+  console.error(`Usage: node test/promises/record.ts [${known.join(" | ")}]...`);
   process.exit(2);
 }
-const release = git("rev-parse", "--verify", `${commit}^{commit}`).slice(0, 7);
-const all = release === FORMAT_2 ? ["encrypted-folder"] : known;
-const wanted = names.length > 0 ? names : all;
+const wanted = names.length > 0 ? names : known;
 
 using unpacked = scratchFolder();
-const sources = unpack(release, unpacked.path);
-const version = sources.includes(FOURTH) ? bundle(sources) : sources;
+const version = bundle(unpack(PREVIOUS, unpacked.path));
 // The program starts some hundred times, and need not be compiled each time.
 process.env["NODE_COMPILE_CACHE"] ??= join(unpacked.path, "compiled");
 await recordOffers();
 for (const store of STORES) {
-  if (wanted.includes(store.name) && version.includes(store.since)) await recordStore(store);
+  if (wanted.includes(store.name)) await recordStore(store);
 }
 
 async function recordOffers(): Promise<void> {
@@ -44,25 +34,25 @@ async function recordOffers(): Promise<void> {
     // On a shared server, the requests of one offer would become promised metrics.
     await using site = await openSite(version);
     const facts = await observe(site);
-    writeFacts(offerFile(release, name), facts);
-    console.log(`${release} ${name}: ${Object.keys(facts).length} facts`);
+    writeFacts(offerFile(name), facts);
+    console.log(`${name}: ${Object.keys(facts).length} facts`);
   }
 }
 
 async function recordStore(store: Store): Promise<void> {
-  const file = contentFile(release, store.name);
+  const file = contentFile(PREVIOUS, store.name);
   if (existsSync(file)) {
-    console.log(`${release} ${store.name}: recorded already`);
+    console.log(`${store.name}: recorded already`);
     return;
   }
   using folder = scratchFolder();
-  const target = storeFolder(release, store.name);
+  const target = storeFolder(PREVIOUS, store.name);
   for (const kept of await store.write(version, folder.path)) {
     cpSync(join(folder.path, kept), join(target, kept), { recursive: true, filter: isPortable });
   }
   const facts = await openCopy(store, version, target);
   writeFacts(file, facts);
-  console.log(`${release} ${store.name}: ${Object.keys(facts).length} facts`);
+  console.log(`${store.name}: ${Object.keys(facts).length} facts`);
 }
 
 /** Log messages and files with the folder's own path stay out. Each start writes them again. */

@@ -1,13 +1,10 @@
 /**
  * Command lines that are run in this order against a real server. Each is the words after
  * `ensemble`. `$SERVER` is the server, `$NOBODY` a free port, `$DIR` a folder with `FILES`, and
- * `$APACHE` the data folder of a ZooKeeper server. Since 0.2.0, `$SESSION` owns the node `/held`.
+ * `$APACHE` the data folder of a ZooKeeper server. `$SESSION` owns the node `/held`.
  */
-import { FIFTH, FIRST, FOURTH, SECOND, SIXTH, THIRD } from "../support/recordings.ts";
 
 export interface CommandCase {
-  /** The first release that has the command. */
-  readonly since: string;
   readonly line: string;
   /**
    * What counts besides the exit code: the text of standard output, the values of its JSON lines,
@@ -31,21 +28,29 @@ export const FILES: Readonly<Record<string, string>> = {
   "misspelt.cfg": "dataDir=$DIR/unused\nclientPort=$NOBODY_PORT\nensemble.session.keyFiel=keys\n",
   "no-folder.cfg":
     "dataDir=$DIR/good.cfg/below\nclientPort=$NOBODY_PORT\nadmin.enableServer=false\n",
+  "good.yaml":
+    "apiVersion: ensemble.dev/v1\nkind: Ensemble\nmetadata:\n  name: good\nspec:\n  replicas: 3\n",
   "wrong.yaml": "apiVersion: ensemble.dev/v1\nkind: Ensemble\nspec:\n  replicas: many\n",
   "value.txt": "from a file\n",
   "log.1": "This is no transaction log, though its name says that it is one.\n",
   "alice.auth": "digest:alice:secret\n",
 };
 
-type Case = Omit<CommandCase, "since">;
-
-const text = (line: string, more?: Partial<Case>): Case => ({ line, output: "text", ...more });
-const values = (line: string): Case => ({ line, output: "values" });
-const types = (line: string): Case => ({ line, output: "types" });
-const code = (line: string, more?: Partial<Case>): Case => ({ line, output: "none", ...more });
-const shell = (line: string): Case => text(`shell -s $SERVER ${line}`);
-const json = (line: string): Case => values(`shell -s $SERVER --json ${line}`);
-const script = (...lines: string[]): Case =>
+const text = (line: string, more?: Partial<CommandCase>): CommandCase => ({
+  line,
+  output: "text",
+  ...more,
+});
+const values = (line: string): CommandCase => ({ line, output: "values" });
+const types = (line: string): CommandCase => ({ line, output: "types" });
+const code = (line: string, more?: Partial<CommandCase>): CommandCase => ({
+  line,
+  output: "none",
+  ...more,
+});
+const shell = (line: string): CommandCase => text(`shell -s $SERVER ${line}`);
+const json = (line: string): CommandCase => values(`shell -s $SERVER --json ${line}`);
+const script = (...lines: string[]): CommandCase =>
   text("shell -s $SERVER", { input: `${lines.join("\n")}\n` });
 const storing = (path: string) => (data: string) => script(`set ${path} ${data}`, `get ${path}`);
 
@@ -55,7 +60,7 @@ const LOG = "$APACHE/version-2/log.100000001";
 const SNAPSHOT = "$APACHE/version-2/snapshot.200000010";
 const OLDER_SNAPSHOT = "$APACHE/version-2/snapshot.100000017";
 
-const first: Case[] = [
+export const COMMAND_CASES: readonly CommandCase[] = [
   ...["--version", "-V", "version"].map((line) => text(line)),
   ...["--help", "help shell", "inspect --help"].map((line) => code(line)),
   ...["nonsense", "shell -s $SERVER --nonsense", "server", "inspect log", "recover"].map((line) =>
@@ -106,9 +111,7 @@ const first: Case[] = [
   code("server $DIR/no-folder.cfg", { isProcess }),
   code("recover $DIR/good.cfg"),
   code("up $DIR/wrong.yaml", { isProcess }),
-];
 
-const second: Case[] = [
   types("version --json"),
   text("shell get /a", { env: { ENSEMBLE_SERVER: "$SERVER" }, isProcess }),
   text("shell -s $SERVER --auth-file $DIR/alice.auth get /secret"),
@@ -175,9 +178,7 @@ const second: Case[] = [
   code("elect /election -s $SERVER -- true"),
   code("run-once /once -s $SERVER -- false"),
   code("run-once /once -s $SERVER -- true"),
-];
 
-const third: Case[] = [
   ...["docs", "docs start/local", "docs tools/doctor#voters", "docs nonsense"].map((w) => code(w)),
   code("sessions -s $SERVER -t 60000 --sort watches --limit 5"),
   types("sessions -s $SERVER -t 60000 --json /held"),
@@ -194,9 +195,7 @@ const third: Case[] = [
     env: { ENSEMBLE_AUTH: "digest:alice:secret" },
     isProcess,
   }),
-];
 
-const fourth: Case[] = [
   types("rebalance -s $SERVER -t 60000 --json"),
   code("rebalance -s $NOBODY -t 100"),
   code("changes /t -s $SERVER --after 0x100000001 --history other"),
@@ -206,17 +205,12 @@ const fourth: Case[] = [
   code("restore $DIR/archive --into $DIR/member.cfg --yes"),
   types("rejoin $DIR/member.cfg --json"),
   types("rejoin $DIR/member.cfg --accept-data-loss --json"),
-];
 
-const fifth: Case[] = [
   // `zoo.cfg` belongs to `$SERVER`. No server runs with `good.cfg`.
   ...["zoo", "good", "none"].map((name) => code(`reload $DIR/${name}.cfg`, { isProcess })),
   code("restore $DIR/archive --into $DIR/member.cfg --yes -D zookeeper.snapCount=1000"),
   code("rejoin $DIR/member.cfg --accept-data-loss -D zookeeper.snapCount=1000"),
-  code("docs internals/decisions/0034-readers-pull-changes"),
-];
 
-const sixth: Case[] = [
   ...["-t 1min --session-timeout 1m30s get /a", "create -t 1h /hour x", "-t 5x get /a"].map(shell),
   code("status -s $SERVER -t 1m"),
   code("mirror start $SERVER/t $SERVER/mirrored --once -t 60s --rescan 1h"),
@@ -226,13 +220,8 @@ const sixth: Case[] = [
   code("backup create $DIR/archive -s $SERVER --continues nonsense"),
   code("backup list s3:/bucket"),
   code("docs internals/decisions/0034-change-feed"),
-];
-
-export const COMMAND_CASES: readonly CommandCase[] = [
-  ...first.map((one) => ({ ...one, since: FIRST })),
-  ...second.map((one) => ({ ...one, since: SECOND })),
-  ...third.map((one) => ({ ...one, since: THIRD })),
-  ...fourth.map((one) => ({ ...one, since: FOURTH })),
-  ...fifth.map((one) => ({ ...one, since: FIFTH })),
-  ...sixth.map((one) => ({ ...one, since: SIXTH })),
+  code("docs tenant"),
+  code("up --check $DIR/good.yaml"),
+  code("up --check $DIR/wrong.yaml"),
+  code("backup create $DIR/archive -s $SERVER --restored-to nonsense"),
 ];

@@ -3,7 +3,6 @@ import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { parseLines, typesOf, valuesOf, type Facts } from "../support/facts.ts";
-import { FIFTH, FOURTH, SIXTH, THIRD } from "../support/recordings.ts";
 import { start, startServer } from "../support/running.ts";
 import { scratchFolder } from "../support/scratch-folder.ts";
 import { loadLibrary, openClient, outputOf, runProcess } from "../support/version.ts";
@@ -44,21 +43,16 @@ export async function observeCommandLines(site: Site): Promise<Facts> {
     facts[`${name}: exit code`] = exitCode;
     describeOutput(one, `${name}: output`, unfill(stdout), facts);
   };
-  const cases = COMMAND_CASES.filter(({ since }) => version.includes(since));
-  const olderCount = COMMAND_CASES.findIndex(({ since }) => since === THIRD);
-  for (const one of cases.slice(0, olderCount)) await observe(one);
-  if (!version.includes(THIRD)) return facts;
-  // The older cases were recorded without this session.
   await using holder = await openClient(version, server.address);
   await holder.create("/held", "", { mode: "ephemeral" });
   places.push(["$SESSION", `0x${holder.sessionId.toString(16)}`]);
-  for (const one of cases.slice(olderCount)) await observe(one);
-  if (!version.includes(FOURTH)) return facts;
-  Object.assign(facts, await observeChanges(site));
-  if (!version.includes(FIFTH)) return facts;
-  Object.assign(facts, await observeProtectedAcls(site));
-  if (!version.includes(SIXTH)) return facts;
-  return { ...facts, ...(await observeUnits(site)) };
+  for (const one of COMMAND_CASES) await observe(one);
+  return {
+    ...facts,
+    ...(await observeChanges(site)),
+    ...(await observeProtectedAcls(site)),
+    ...(await observeUnits(site)),
+  };
 }
 
 /** `backup prune` reports its `--grace` in milliseconds, which shows what each unit means. */

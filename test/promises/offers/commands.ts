@@ -1,9 +1,6 @@
 /** Observes the commands with their flags, and those of the shell. */
-import { join } from "node:path";
 import type * as Idle from "../../../src/cli/idle-program.ts";
-import { runCommand } from "../../support/processes/run-command.ts";
 import { THERE, isSame, typesOf, type Facts, type Keeps } from "../support/facts.ts";
-import { SECOND, THIRD } from "../support/recordings.ts";
 import { start } from "../support/running.ts";
 import { load, outputOf, type Version } from "../support/version.ts";
 import { describeCommand } from "./describe-command.ts";
@@ -21,8 +18,7 @@ export async function observeCommands(site: Site): Promise<Facts> {
     facts[`shell command ${name}`] = THERE;
     for (const flag of flags) facts[`shell command ${name} ${flag}`] = THERE;
   }
-  if (site.version.includes(THIRD))
-    typesOf("ensemble up --json: output", await readUpLine(site), facts);
+  typesOf("ensemble up --json: output", await readUpLine(site), facts);
   return facts;
 }
 
@@ -43,27 +39,14 @@ export const keepsWord: Keeps = (recorded, later) => {
 };
 
 async function readDefinitions(version: Version): Promise<Facts> {
-  if (version.includes(SECOND)) {
-    const files = ["src/cli/idle-program.ts", "src/main/idle-program.ts"];
-    const { createIdleProgram } = await load<typeof Idle>(version, ...files);
-    return describeCommand(createIdleProgram(), "ensemble");
-  }
-  const hook = join(import.meta.dirname, "print-commands.ts");
-  const { stdout } = await runCommand(process.execPath, ["--import", hook, version.entry]);
-  return JSON.parse(stdout) as Facts;
+  const { createIdleProgram } = await load<typeof Idle>(version, "src/cli/idle-program.ts");
+  return describeCommand(createIdleProgram(), "ensemble");
 }
 
 async function readShellHelp({ version, server }: Site): Promise<[string, string[]][]> {
-  const shell = ["shell", "-s", server.address];
-  if (version.includes(SECOND)) {
-    const { commands } = JSON.parse(await outputOf(version, ...shell, "--json", "help")) as {
-      commands: { name: string; flags: { name: string }[] }[];
-    };
-    return commands.map(({ name, flags }) => [name, flags.map((flag) => flag.name)]);
-  }
-  const { stdout } = await version.run(shell, { input: "help\n" });
-  return [...stdout.matchAll(/^(\w+)(.*)$/gmu)].map(([, name = "", usage = ""]) => [
-    name,
-    usage.match(/(?<=\[)-\w+/gu) ?? [],
-  ]);
+  const help = await outputOf(version, "shell", "-s", server.address, "--json", "help");
+  const { commands } = JSON.parse(help) as {
+    commands: { name: string; flags: { name: string }[] }[];
+  };
+  return commands.map(({ name, flags }) => [name, flags.map((flag) => flag.name)]);
 }

@@ -26,11 +26,7 @@ const ECHOES = /^(?:warnings|shown\w+|settings|settingSources)$/u;
 const IDLE_LINE = "jute.maxbuffer.extrasize=7";
 
 export async function observeConfigKeys({ version }: Site): Promise<Facts> {
-  const config = await load<typeof Config>(
-    version,
-    "src/config/index.ts",
-    "src/server/config/index.ts",
-  );
+  const config = await load<typeof Config>(version, "src/config/index.ts");
   const readFile = (path: string): string | null => (path.endsWith("myid") ? "1" : null);
   /** Returns the settings as text, or null if the line is refused. */
   const settingsWith = (line: string, isOwnFile: boolean): string | null => {
@@ -50,7 +46,7 @@ export async function observeConfigKeys({ version }: Site): Promise<Facts> {
 
   const facts: Facts = {};
   for (const key of config.CONFIG_KEYS) {
-    const names = [key.name, ...(key.aliases ?? []), ...[key.formerName ?? []].flat()];
+    const names = [key.name, ...(key.aliases ?? [])];
     const isUsed = (key.support ?? "used") === "used";
     // Lines with unknown keys are accepted too, so a prefix without effect needs no row.
     if (key.support === "noEffect" && key.name.endsWith("*")) continue;

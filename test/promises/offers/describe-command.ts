@@ -1,4 +1,7 @@
-/** Describes the definition of a command and of those below it, also the hidden ones. */
+/**
+ * Describes the definition of a command and of those below it. Hidden flags are not in the manual.
+ * Hidden commands count, because the previous operator's pods run them with the new image.
+ */
 import type { Command } from "commander";
 import type { Facts } from "../support/facts.ts";
 
@@ -10,7 +13,7 @@ export function describeCommand(command: Command, name: string, facts: Facts = {
     wordsMax: words.some(({ variadic }) => variadic) ? Number.MAX_SAFE_INTEGER : words.length,
     ...(mandatory.length > 0 && { mandatory: mandatory.map(({ long }) => long) }),
   };
-  for (const option of command.options) {
+  for (const option of command.options.filter(({ hidden }) => !hidden)) {
     const value = option.required ? "value" : option.optional ? "optional value" : "no value";
     for (const flag of [option.short, option.long]) {
       if (flag !== undefined) facts[`${name} ${flag}`] = value;

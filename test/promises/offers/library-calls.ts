@@ -3,7 +3,6 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type * as Library from "../../../src/index.ts";
 import type * as Testing from "../../../src/testing/index.ts";
 import { THERE, valuesOf, type Facts } from "../support/facts.ts";
-import { FIFTH, FOURTH, SECOND, SIXTH, THIRD } from "../support/recordings.ts";
 import { load, loadLibrary } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
@@ -32,33 +31,18 @@ export async function observeLibraryCalls({ version, server }: Site): Promise<Fa
   const address = `${server.address}/library`;
   const client = new library.EnsembleClient(address, { sessionTimeoutMs: 30_000 });
   try {
-    await useNodes({ library, client, see });
-    await useAccess({ library, client, see });
-    if (version.includes(SECOND)) {
-      await useLaterCalls({ library, client, see });
-      await useRecipes({ library, client, see });
-      await see("connect", async () => (await library.connect(address)).close());
-      await useRefusedRecipes({ library, client, see });
-    }
-    if (version.includes(THIRD)) {
-      await useHelpers({ library, client, see });
-      await useTestServers(await load<typeof Testing>(version, "src/testing/index.ts"), see);
-    }
-    if (version.includes(FOURTH)) {
-      await useChanges({ library, client, see });
-      await useQueueOptions({ library, client, see });
-    }
-    if (version.includes(FIFTH)) await useExactlyOnce({ library, client, see }, address);
-    if (version.includes(SIXTH)) await useIsExactlyOnce({ library, client, see }, address);
-    // The second build of 0.1.0 lacks this way to connect.
-    if ("connect" in library.EnsembleClient) {
-      await see("EnsembleClient.connect", async () => {
-        const other = await library.EnsembleClient.connect(address, { sessionTimeoutMs: 20_000 });
-        const seen = [other.state, other.sessionTimeoutMs];
-        await other.close();
-        return seen;
-      });
-    }
+    const program = { library, client, see };
+    await useNodes(program);
+    await useAccess(program);
+    await useSubtreeCalls(program);
+    await useRecipes(program);
+    await see("connect", async () => (await library.connect(address)).close());
+    await useRefusedRecipes(program);
+    await useHelpers(program);
+    await useTestServers(await load<typeof Testing>(version, "src/testing/index.ts"), see);
+    await useChanges(program);
+    await useQueueOptions(program);
+    await useExactlyOnce(program, address);
   } finally {
     await see("close", () => client.close());
   }
@@ -126,7 +110,7 @@ async function useAccess({ library, client, see }: Program): Promise<void> {
   await see("reconfigure that is refused", () => client.reconfigure({ remove: [1] }));
 }
 
-async function useLaterCalls({ client, see }: Program): Promise<void> {
+async function useSubtreeCalls({ client, see }: Program): Promise<void> {
   await see("chroot", () => client.chroot);
   await see("countDescendants", () => client.countDescendants("/a"));
   await see("getEphemerals", () => client.getEphemerals());
@@ -209,7 +193,7 @@ async function useRecipes({ library, client, see }: Program): Promise<void> {
   });
 }
 
-/** A refused write of a recipe is a `MultiError` in 0.1.0, and names the call in 0.2.0. */
+/** A refused write of a recipe is a `MultiError` that names the recipe's path. */
 async function useRefusedRecipes({ library, client, see }: Program): Promise<void> {
   const counter = new library.Counter(client, "/refusing-counter");
   const queue = new library.Queue(client, "/refusing-queue");
@@ -230,7 +214,6 @@ async function useRefusedRecipes({ library, client, see }: Program): Promise<voi
   }
 }
 
-/** The calls that came with 0.2.0. */
 async function useHelpers({ library, client, see }: Program): Promise<void> {
   await see("ensurePath", () => client.ensurePath("/h/a/b"));
   await see("createOrSet of no node", () => client.createOrSet("/h/text", "one"));
@@ -282,7 +265,6 @@ async function useHelpers({ library, client, see }: Program): Promise<void> {
   }
 }
 
-/** The reads that came with 0.3.0. */
 async function useChanges({ client, see }: Program): Promise<void> {
   await client.transaction().create("/c", "one").create("/c/a", "two").commit();
   await see("getChildrenWithData", async () => [...(await client.getChildrenWithData("/c"))]);
@@ -304,7 +286,6 @@ async function useChanges({ client, see }: Program): Promise<void> {
   await see("changes of another history", () => first({ after: snapshot.zxid, history: "other" }));
 }
 
-/** The queue calls that came with 0.3.0. */
 async function useQueueOptions({ library, client, see }: Program): Promise<void> {
   const queue = new library.Queue(client, "/delaying-queue");
   await see("Queue#putOp", async () => {
@@ -325,8 +306,8 @@ async function useQueueOptions({ library, client, see }: Program): Promise<void>
   });
 }
 
-/** The calls that came with 0.4.0. */
-async function useExactlyOnce({ library, see }: Program, address: string): Promise<void> {
+async function useExactlyOnce(program: Program, address: string): Promise<void> {
+  const { library, client: plain, see } = program;
   const options = { exactlyOnce: true, sessionTimeoutMs: 30_000 };
   await using client = await library.connect(address, options);
   await see("exactlyOnce: create", () => client.create("/once", "one"));
@@ -341,13 +322,8 @@ async function useExactlyOnce({ library, see }: Program, address: string): Promi
     const counter = new library.Counter(client, "/once/counter");
     return Promise.all([1n, 2n, 3n].map((amount) => counter.add(amount)));
   });
-}
-
-/** The property that came with 0.5.0. */
-async function useIsExactlyOnce({ library, client, see }: Program, address: string): Promise<void> {
-  await using once = await library.connect(address, { exactlyOnce: true });
-  await see("isExactlyOnce", () => once.isExactlyOnce);
-  await see("isExactlyOnce without the option", () => client.isExactlyOnce);
+  await see("isExactlyOnce", () => client.isExactlyOnce);
+  await see("isExactlyOnce without the option", () => plain.isExactlyOnce);
 }
 
 async function useTestServers(testing: typeof Testing, see: Program["see"]): Promise<void> {

@@ -2,22 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { THERE, valuesOf, type Facts } from "../support/facts.ts";
-import { FOURTH, SECOND, THIRD } from "../support/recordings.ts";
-import { load, type Version } from "../support/version.ts";
+import { load } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
-/** 0.2.0 did not export `recipes/` and `wire/` by their paths. */
-const exportsFolders = ({ includes }: Version): boolean =>
-  includes(FOURTH) || (includes(SECOND) && !includes(THIRD));
-
-/** The entries of the library, each with the prefix of its facts and the releases that export it. */
-const ENTRIES: readonly (readonly [string, string, (version: Version) => boolean])[] = [
-  ["src/index.ts", "", ({ includes }) => includes(SECOND)],
-  ["src/client/index.ts", "client: ", () => true],
-  ["src/recipes/index.ts", "recipes: ", exportsFolders],
-  ["src/wire/index.ts", "wire: ", exportsFolders],
-  ["src/testing/index.ts", "testing: ", ({ includes }) => includes(THIRD)],
-];
+/** The entries of the library, each with the prefix of its facts. */
+const ENTRIES = [
+  ["src/index.ts", ""],
+  ["src/testing/index.ts", "testing: "],
+] as const;
 
 const DISPOSALS: Readonly<Record<string, string>> = {
   GeneratorFunction: "dispose",
@@ -30,14 +22,13 @@ export async function observeExports({ version }: Site): Promise<Facts> {
   const { bin, exports = {} } = JSON.parse(read("package.json")) as Record<string, object>;
   for (const name of Object.keys(bin ?? {})) facts[`program ${name}`] = THERE;
   for (const name of Object.keys(exports)) facts[`package export ${name}`] = THERE;
-  for (const [file, prefix, isExportedBy] of ENTRIES) {
-    if (version.isRelease && !isExportedBy(version)) continue;
+  for (const [file, prefix] of ENTRIES) {
     for (const [name, value] of Object.entries(await load<object>(version, file))) {
       if (typeof value === "function") describeFunction(prefix + name, value as object, facts);
       else valuesOf(prefix + name, value, facts);
       // A class that was offered as a type alone is still a type when it can be constructed.
       const isClass = typeof value === "function" && String(value).startsWith("class ");
-      if (isClass && !version.isRelease) facts[`${prefix}type ${name}`] = THERE;
+      if (isClass) facts[`${prefix}type ${name}`] = THERE;
     }
     for (const [, names = ""] of read(file).matchAll(/^export type \{([^}]*)\}/gmu)) {
       for (const name of names.match(/\w+/gu) ?? []) facts[`${prefix}type ${name}`] = THERE;

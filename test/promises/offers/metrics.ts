@@ -6,7 +6,6 @@ import { configOf } from "../../kube/support/fixture.ts";
 import { askFourLetterWord } from "../../support/clients/four-letter-word.ts";
 import { findFreePorts } from "../../support/processes/ports.ts";
 import { THERE, typesOf, type Facts } from "../support/facts.ts";
-import { SECOND, THIRD } from "../support/recordings.ts";
 import { fetchText, start } from "../support/running.ts";
 import { openClient } from "../support/version.ts";
 import type { Site } from "./site.ts";
@@ -31,7 +30,6 @@ export async function observeMetrics(site: Site): Promise<Facts> {
     (name) => fields.has(name),
   );
   Object.assign(facts, await observeOperator(site));
-  if (!version.includes(SECOND)) return facts;
   const { address } = server;
   const archiver = ["backup", "archive", join(site.folder, "followed"), "-s", address];
   const mirror = ["mirror", "start", `${address}/measured`, `${address}/measured-copy`];
@@ -78,7 +76,7 @@ async function observeOperator({ version, folder }: Site): Promise<Facts> {
       const now = (await fetchText(`http://127.0.0.1:${metrics}/metrics`)) ?? "";
       const hasReconciled = /^workqueue_work_duration_seconds_count\S* [1-9]/mu.test(now);
       // The conditions come from the cache, which sees the new status only after the reconcile.
-      const hasSeenStatus = !version.includes(THIRD) || /^ensemble_operator_condition/mu.test(now);
+      const hasSeenStatus = /^ensemble_operator_condition/mu.test(now);
       return hasReconciled && hasSeenStatus && now;
     });
     return describeMetrics("operator", text);

@@ -2,7 +2,6 @@
 import type * as Config from "../../../src/config/index.ts";
 import { askFourLetterWord } from "../../support/clients/four-letter-word.ts";
 import { THERE, typesOf, type Facts } from "../support/facts.ts";
-import { FOURTH } from "../support/recordings.ts";
 import { load, openClient } from "../support/version.ts";
 import type { Site } from "./site.ts";
 
@@ -45,7 +44,7 @@ export async function observeRoutes(site: Site): Promise<Facts> {
   }
 }
 
-async function observeHttp({ version, server }: Site): Promise<Facts> {
+async function observeHttp({ server }: Site): Promise<Facts> {
   const facts: Facts = {};
   const ask = async (
     method: string,
@@ -70,9 +69,7 @@ async function observeHttp({ version, server }: Site): Promise<Facts> {
     const path = `/commands/${name}${QUERIES[name] ?? ""}`;
     if ((await ask("GET", path, !STATUS_ONLY.has(name))) === 405) await ask("POST", path, true);
   }
-  if (version.includes(FOURTH)) {
-    await ask("POST", "/commands/shed_connections", true, '{"percentage":0}');
-  }
+  await ask("POST", "/commands/shed_connections", true, '{"percentage":0}');
   for (const name of SHORT_NAMES.split(" ")) {
     const response = await fetch(`${server.adminUrl}/commands/${name}${QUERIES[name] ?? ""}`);
     await response.arrayBuffer();
@@ -82,11 +79,7 @@ async function observeHttp({ version, server }: Site): Promise<Facts> {
 }
 
 async function observeWords({ version, server }: Site): Promise<Facts> {
-  const { FOUR_LETTER_WORDS } = await load<typeof Config>(
-    version,
-    "src/config/index.ts",
-    "src/server/config/index.ts",
-  );
+  const { FOUR_LETTER_WORDS } = await load<typeof Config>(version, "src/config/index.ts");
   const facts: Facts = {};
   for (const word of FOUR_LETTER_WORDS) {
     // `stmk` reads a number of eight bytes.

@@ -1,5 +1,6 @@
 /** An archive of three histories. The later two record in `continues.json` what they continue. */
 import { join } from "node:path";
+import type * as Succession from "../../../src/backup/archive/succession.ts";
 import type * as Backup from "../../../src/backup/index.ts";
 import { SIXTH } from "../support/recordings.ts";
 import { startServer } from "../support/running.ts";
@@ -7,9 +8,11 @@ import { scratchFolder } from "../support/scratch-folder.ts";
 import { load, outputOf } from "../support/version.ts";
 import type { Store } from "./store.ts";
 
+const SUCCESSION = "src/backup/archive/succession.ts";
+
 const HISTORIES = [
   ["--name", "first"],
-  ["--name", "second", "--continues", "second=first"],
+  ["--name", "second", "--continues", "second=first", "--restored-to", "first=0x100000000"],
   ["--name", "third", "--continues", "third=second,*"],
 ];
 
@@ -31,6 +34,9 @@ export const continuedArchive: Store = {
     const store = await backup.openStore(join(folder, "archive"));
     const { histories, warnings } = await backup.summariseHistories(store);
     const records = histories.map((one) => [`${one.name} continues`, one.succession] as const);
-    return { ...Object.fromEntries(records), warnings };
+    const { readSuccession } = await load<typeof Succession>(version, SUCCESSION);
+    const ends = Object.entries((await readSuccession(store, "third"))?.ends ?? {});
+    const endFacts = ends.map(([name, zxid]) => [`${name} ends`, zxid] as const);
+    return { ...Object.fromEntries([...records, ...endFacts]), warnings };
   },
 };

@@ -13,6 +13,7 @@ import { retainedLogs } from "./retained-logs.ts";
 import { encryptedFolder, serverFolder } from "./server-folders.ts";
 import { sessionKeys } from "./session-keys.ts";
 import type { Store } from "./store.ts";
+import { tenantObjects, upTenants } from "./tenants.ts";
 import { upFolder } from "./up-folder.ts";
 
 export const STORES: readonly Store[] = [
@@ -29,6 +30,8 @@ export const STORES: readonly Store[] = [
   retainedLogs,
   sessionKeys,
   continuedArchive,
+  tenantObjects,
+  upTenants,
 ];
 
 /** Opens a copy, because a version may change the files that it opens. */

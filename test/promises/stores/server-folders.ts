@@ -3,7 +3,7 @@ import { deepStrictEqual, ok } from "node:assert";
 import { chmodSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { writeKeys } from "../../support/disk-keys.ts";
-import { FIRST, FORMAT_2, SECOND } from "../support/recordings.ts";
+import { FIRST, FORMAT_2 } from "../support/recordings.ts";
 import { startServer, type Server, type ServerOptions } from "../support/running.ts";
 import { scratchFolder } from "../support/scratch-folder.ts";
 import type { Version } from "../support/version.ts";
@@ -31,23 +31,20 @@ export const encryptedFolder: Store = {
   since: FORMAT_2,
   async write(version, folder) {
     writeKeys(join(folder, "keys"), 1);
-    await writeFolder(version, folder, encryption(version, folder));
+    await writeFolder(version, folder, encryption(folder));
     const files = join(folder, "server/version-2");
     for (const name of readdirSync(files)) {
       ok(!readFileSync(join(files, name)).includes("/sample"), `${name} is not encrypted`);
     }
     return ["server", "keys"];
   },
-  open: (version, folder) => readFolder(version, folder, encryption(version, folder)),
+  open: (version, folder) => readFolder(version, folder, encryption(folder)),
 };
 
-function encryption(version: Version, folder: string): ServerOptions {
+function encryption(folder: string): ServerOptions {
   const file = join(folder, "keys");
   chmodSync(file, 0o600);
-  if (version.includes(SECOND)) return { lines: [`ensemble.encryption.keyFile=${file}`] };
-  return {
-    env: { NODE_OPTIONS: `--import=${new URL("give-storage-keys.ts", import.meta.url).href}` },
-  };
+  return { lines: [`ensemble.encryption.keyFile=${file}`] };
 }
 
 async function writeFolder(version: Version, folder: string, options: ServerOptions) {

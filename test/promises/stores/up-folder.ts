@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Facts } from "../support/facts.ts";
-import { FIRST, SECOND } from "../support/recordings.ts";
+import { FIRST } from "../support/recordings.ts";
 import { start } from "../support/running.ts";
 import type { Version } from "../support/version.ts";
 import { changeSample, openSampleClient, readTreeAt, writeSample } from "./sample-tree.ts";
@@ -50,8 +50,7 @@ export const upFolder: Store = {
 /** Runs the ensemble on any free ports, because those in the folder may be taken. */
 export async function startUp(version: Version, folder: string) {
   const flags = ["--data-dir", "up", "--client-port-base", "0", "--peer-port-base", "0"];
-  if (version.includes(SECOND)) flags.push("--no-console");
-  const up = await start(version, folder, ["up", "ensemble.yaml", ...flags]);
+  const up = await start(version, folder, ["up", "ensemble.yaml", "--no-console", ...flags]);
   const servers = await up.until(() => /^Connection string: (.*)\n/mu.exec(up.output())?.[1]);
   return { ...up, addresses: servers.split(",") };
 }

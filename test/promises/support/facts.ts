@@ -26,20 +26,6 @@ export function findBreaks(recorded: Facts, later: Facts, keeps: Keeps = isSame)
   });
 }
 
-/**
- * Separates the facts of an earlier release that the ruling release contradicts. A fact that the
- * ruling release only lacks is no conflict, because a version can have both.
- */
-export function splitConflicts(earlier: Facts, ruling: Facts, keeps: Keeps = isSame) {
-  const promised: Facts = {};
-  const overruled: Facts = {};
-  for (const [name, value] of Object.entries(earlier)) {
-    const isConflict = value !== null && Object.hasOwn(ruling, name) && !keeps(value, ruling[name]);
-    (isConflict ? overruled : promised)[name] = value;
-  }
-  return { promised, overruled };
-}
-
 /** Returns the type of each field of a JSON value. The items of a list share their facts. */
 export function typesOf(name: string, value: unknown, facts: Facts = {}): Facts {
   if (value === null) {

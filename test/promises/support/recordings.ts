@@ -18,13 +18,12 @@ export const FIFTH = "485918b";
 export const SIXTH = "1cb8a68";
 /** Version 0.6.0, the release that `PREVIOUS_RELEASE` names. */
 export const PREVIOUS = "aa1f75d";
-/** The oldest comes first. Where releases conflict, the newest holds. */
-export const RELEASES: readonly string[] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /** The commit that introduced data format 2. Only its encrypted files count as released. */
 export const FORMAT_2 = "bac0f53";
 
-export const offerFile = (release: string, offer: string): string =>
-  join(RECORDINGS, release, "offered", `${offer}.json`);
+/** The file with what the previous release offered. Earlier interfaces are not promised. */
+export const offerFile = (offer: string): string =>
+  join(RECORDINGS, PREVIOUS, "offered", `${offer}.json`);
 
 /** The folder with the files that the release wrote. */
 export const storeFolder = (release: string, store: string): string =>

@@ -14,8 +14,6 @@ import type { RunOptions, Version } from "./version.ts";
 export const today: Version = {
   root: fileURLToPath(new URL("../../..", import.meta.url)),
   entry: ENTRY_POINT,
-  isRelease: false,
-  includes: () => true,
   run,
 };
 

@@ -1,5 +1,5 @@
 /** Unpacks a commit of this repository, so that its program can run. */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess, type Version } from "./version.ts";
@@ -25,14 +25,7 @@ export function unpack(commit: string, root: string): Version {
     execFileSync("npm", ["ci", ...flags, "--ignore-scripts"], { cwd: root, stdio: "inherit" });
   }
   const entry = join(root, "src/main/ensemble.ts");
-  return {
-    root,
-    entry,
-    isRelease: true,
-    includes: (other) =>
-      spawnSync("git", ["merge-base", "--is-ancestor", other, commit], { cwd: CLONE }).status === 0,
-    run: (args, options) => runProcess(entry, args, options),
-  };
+  return { root, entry, run: (args, options) => runProcess(entry, args, options) };
 }
 
 /** Builds the program with the release's own bundler. It starts faster than the sources. */

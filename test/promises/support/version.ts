@@ -1,5 +1,4 @@
 /** A version of Ensemble that can be run: an unpacked release, or today's code. */
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type * as Library from "../../../src/index.ts";
 import { runCommand, type CommandResult } from "../../support/processes/run-command.ts";
@@ -14,9 +13,6 @@ export interface Version {
   readonly root: string;
   /** The file that starts the `ensemble` command. */
   readonly entry: string;
-  readonly isRelease: boolean;
-  /** Whether the version is this commit, or a later one. */
-  readonly includes: (commit: string) => boolean;
   /** Runs a command that ends by itself, perhaps in this process. */
   readonly run: (args: readonly string[], options?: RunOptions) => Promise<CommandResult>;
 }
@@ -34,16 +30,13 @@ export async function outputOf(version: Version, ...args: string[]): Promise<str
   throw new Error(`'ensemble ${args.join(" ")}' ended with ${exitCode}: ${stderr}${stdout}`);
 }
 
-/** Imports the first of these files that the version has. */
-export async function load<Module>(version: Version, ...files: string[]): Promise<Module> {
-  const file = files.map((each) => join(version.root, each)).find((each) => existsSync(each));
-  if (file === undefined) throw new Error(`There is no ${files.join(" or ")}`);
-  return (await import(file)) as Module;
+/** Imports a source file of the version. */
+export async function load<Module>(version: Version, file: string): Promise<Module> {
+  return (await import(join(version.root, file))) as Module;
 }
 
-/** Returns the client library. The first build of 0.1.0 had it only in the client's folder. */
 export function loadLibrary(version: Version): Promise<typeof Library> {
-  return load(version, "src/index.ts", "src/client/index.ts");
+  return load(version, "src/index.ts");
 }
 
 /** Opens a session with the version's own client. */
