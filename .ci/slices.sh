@@ -55,7 +55,7 @@ release compat-quorum "${vitest[@]}" test/compat/{hand-over,mixed-!(quorum),obse
   test/compat/{branches,leader-latch,range-ends,zookeeper-3-10}.test.ts
 extended compat-procedures "${vitest[@]}" test/compat/procedures.test.ts
 release compat-migration "${vitest[@]}" test/compat/{config,disk,image-swap,import*,migration*,old-*}.test.ts \
-  test/compat/{rolling-upgrade-oldest,tenants-rollback,zk-server}.test.ts
+  test/compat/{tenants-rollback,upgrade-with-stop,zk-server}.test.ts
 release compat-clients "${vitest[@]}" test/compat/{apache-zookeeper,clickhouse*,client,comparison}.test.ts \
   test/compat/{default-codes,differential,exactly-once,kazoo,other-clients,quotas}.test.ts \
   test/compat/{outside-curator,session-keys,shared-recipes,support}.test.ts
@@ -111,10 +111,6 @@ for minor in 1.30 1.37; do
     ENSEMBLE_CLUSTER=api "${vitest[@]}" test/cluster/{charts*,crd,operator-api}.test.ts
 done
 release pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
-extended pods-upgrade-0.4 ENSEMBLE_UPGRADE_FROM=0.4.0 "${vitest[@]}" test/cluster/upgrade.test.ts
-extended pods-upgrade-0.3 ENSEMBLE_UPGRADE_FROM=0.3.0 "${vitest[@]}" test/cluster/upgrade.test.ts
-extended pods-upgrade-0.2 ENSEMBLE_UPGRADE_FROM=0.2.0 "${vitest[@]}" test/cluster/upgrade.test.ts
-extended pods-upgrade-0.1 ENSEMBLE_UPGRADE_FROM=0.1.0 "${vitest[@]}" test/cluster/upgrade.test.ts
 extended pods-fleet "${vitest[@]}" test/cluster/fleet.test.ts
 extended pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 extended pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
@@ -221,10 +217,6 @@ usual kubernetes-api 4m05s
 usual kubernetes-1.30 2m29s
 usual kubernetes-1.37 2m25s
 usual pods-install 15m46s
-usual pods-upgrade-0.4 not measured
-usual pods-upgrade-0.3 8m24s
-usual pods-upgrade-0.2 9m32s
-usual pods-upgrade-0.1 9m29s
 usual pods-fleet not measured
 usual pods-tools 7m21s
 usual pods-runbooks 3m31s

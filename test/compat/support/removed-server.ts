@@ -6,7 +6,10 @@ import { startListing } from "../../support/ensemble/reconfiguration.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
-export async function upgradeRemovedServer(release: string): Promise<void> {
+export async function upgradeRemovedServer(
+  release: string,
+  { withStop = false } = {},
+): Promise<void> {
   let entry = unpack(release, temporaryFolder()).entry;
   const argsOf = ({ zooCfgPath }: { zooCfgPath: string }) => [entry, "server", zooCfgPath];
   const ensemble = await layOutReconfigurable(2, {}, { argsOf });
@@ -21,6 +24,10 @@ export async function upgradeRemovedServer(release: string): Promise<void> {
   await ensemble.stop(1);
 
   entry = ENTRY_POINT;
+  if (withStop) {
+    await ensemble.stop(2);
+    await ensemble.start("ensemble", 2);
+  }
   await startListing(ensemble, 1, [1]);
   await ensemble.whenServing(1);
   await (await ensemble.client(1)).create("/upgraded");
