@@ -209,8 +209,8 @@ describe("parseServerConfig() of a standalone server", () => {
       "zoo.cfg:2: clientPort: expected a whole number from 0 to 65535, found '70000'",
     ],
     [
-      "dataDir=/d\njute.maxbuffer=2000\nephemeralNodes.total.byte.limit=4001",
-      "zoo.cfg:3: ephemeralNodes.total.byte.limit: expected at most 4000, twice " +
+      "dataDir=/d\njute.maxbuffer=2000\nensemble.ephemeralPathsMaxInBytes=4001",
+      "zoo.cfg:3: ensemble.ephemeralPathsMaxInBytes: expected at most 4000, twice " +
         "jute.maxbuffer, found '4001'",
     ],
     [

@@ -30,8 +30,6 @@ export interface ConfigKey {
    * that Ensemble's own programs write.
    */
   readonly aliases?: readonly string[];
-  /** The earlier name of one of Ensemble's own keys; it still works. */
-  readonly formerName?: string;
   /** @default "property" */
   readonly from?: ConfigOrigin;
   readonly kind: ConfigKind;

@@ -95,7 +95,6 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
   },
   {
     name: "ensemble.ephemeralPathsMaxInBytes",
-    formerName: "ephemeralNodes.total.byte.limit",
     kind: "integer",
     default: "as many as members read: twice the least jute.maxbuffer",
     unit: "bytes",

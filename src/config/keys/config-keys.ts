@@ -49,12 +49,8 @@ export const LIVE_KEYS: readonly string[] = CONFIG_KEYS.filter(
 ).flatMap(({ name, aliases = [] }) => [name, ...aliases]);
 
 const keysByName = new Map(CONFIG_KEYS.map((key) => [key.name, key]));
-const keysByOtherName = new Map(
-  CONFIG_KEYS.flatMap((key) =>
-    [...(key.aliases ?? []), ...(key.formerName === undefined ? [] : [key.formerName])].map(
-      (name) => [name, key] as const,
-    ),
-  ),
+const keysByAlias = new Map(
+  CONFIG_KEYS.flatMap((key) => (key.aliases ?? []).map((alias) => [alias, key] as const)),
 );
 const families = CONFIG_KEYS.filter(({ name }) => name.endsWith(".*"));
 
@@ -67,12 +63,12 @@ export function findExactKey(name: string): ConfigKey | null {
 
 /**
  * Returns the row of the key that a name stands for, or null if the name is unknown. The name may
- * have ZooKeeper's prefix, or be an alias or a former name. `find-setting.ts` decides whether
- * ZooKeeper would find the key under that name.
+ * have ZooKeeper's prefix, or be an alias. `find-setting.ts` decides whether ZooKeeper would find
+ * the key under that name.
  */
 export function findConfigKey(name: string): ConfigKey | null {
   const plain = name.startsWith("zookeeper.") ? name.slice("zookeeper.".length) : name;
-  return keysByOtherName.get(plain) ?? findExactKey(plain) ?? findExactKey(name);
+  return keysByAlias.get(plain) ?? findExactKey(plain) ?? findExactKey(name);
 }
 
 /** Whether the server uses a key's value exactly as it was written, such as a password. */
