@@ -8,7 +8,7 @@ import { ConfigError } from "./config-error.ts";
 import { readTextFile } from "./load-server-config.ts";
 import type { StoreSettings, TlsSettings } from "./security/port-tls.ts";
 import { FILE_KEY, jaasPathOf, kerberosModuleOf } from "./security/sasl-settings.ts";
-import { readCiphers, readStore, readVersions } from "./security/tls-settings.ts";
+import { readCiphers, readStore, readVersions, type StoreName } from "./security/tls-settings.ts";
 import { parseJaasFile, type JaasModule } from "./syntax/jaas-file.ts";
 import { readJvmFlags } from "./syntax/jvm-flags.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
@@ -78,7 +78,7 @@ function javaProperties({ variable }: ClientConfigOptions): Property[] {
 }
 
 function readTls(values: ClientProperties): ClientTls {
-  const storeOf = (name: string): StoreSettings | null => {
+  const storeOf = (name: StoreName): StoreSettings | null => {
     const store = readStore(values, name);
     if (store !== null) return { ...store, key: `zookeeper.${name}` };
     return values.skip(`zookeeper.${name}.location is not set`, () =>

@@ -28,6 +28,7 @@ export {
 } from "./members/recovered-config.ts";
 export type { MetricsConfig, MntrFormat } from "./metrics-config.ts";
 export { parseServerConfig } from "./parse-server-config.ts";
+export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./parse-server-config.ts";
 export { readReportedProperties, readReportedSettings } from "./reported-settings.ts";
 export { OPERATOR_DIGEST_ALGORITHM, type AuthSettings } from "./security/auth-settings.ts";
 export { parseDiskEncryption, type DiskEncryption } from "./security/disk-encryption.ts";
@@ -59,7 +60,6 @@ export {
   type Tenant,
 } from "./security/tenants.ts";
 export type { KeySource, KeysUrl, TokenSettings } from "./security/token-settings.ts";
-export type { AdminConfig, RequestLimitSettings, ServerConfig } from "./server-config.ts";
 export { isSecretSetting, showEntry } from "./shown-entries.ts";
 export { editProperties } from "./syntax/edit-properties.ts";
 export { readJvmFlags } from "./syntax/jvm-flags.ts";

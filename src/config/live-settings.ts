@@ -3,76 +3,104 @@
  * and read it each time they need a value. Only `ActiveSettings` changes it. `ConfigKey.live`
  * marks the keys that these settings come from.
  */
-import type { IdentityLimits } from "./security/identity-limits.ts";
+import { isInSubtree, isValidPath } from "../wire/index.ts";
+import { parseFourLetterWords } from "./four-letter-words.ts";
+import type { LiveField } from "./keys/config-keys.ts";
+import { readAdvertisedAddresses } from "./members/advertised-addresses.ts";
 import type { QuorumTlsSettings } from "./security/port-tls.ts";
+import { readIdentityLimits } from "./security/read-identity-limits.ts";
+import type { ConfigValues } from "./syntax/config-values.ts";
 
 /** The current values of the live settings. */
-export interface LiveSettings {
-  /** Shortest session timeout granted, in ms. @default 2 ticks */
-  readonly minSessionTimeoutMs: number;
-  /** Longest session timeout granted, in ms. @default 20 ticks */
-  readonly maxSessionTimeoutMs: number;
-  /** Connections from one address; 0 is unlimited. @default 60 */
-  readonly maxClientCnxns: number;
-  /** Connections in total; 0 is unlimited. @default 0 */
-  readonly maxCnxns: number;
-  /** Feeds for archivers at a time; 0 is none. @default 10 */
-  readonly feedsMax: number;
-  /** Readers of changes at a time; 0 is none. @default 10000 */
-  readonly changeReadersMax: number;
-  /** True if each read waits for a sync. @default false */
-  readonly hasLinearizableReads: boolean;
-  /** The paths below which new nodes inherit ACLs, sorted. None is below another. */
-  readonly inheritingPaths: readonly string[];
-  /** Whether a leader refuses writes that would outgrow the memory of a voter. @default true */
-  readonly isMemoryGuarded: boolean;
-  /**
-   * Number of requests in flight above which connections that have one of them are not read.
-   * @default 1000
-   */
-  readonly globalOutstandingLimit: number;
-  /** How fast sessions may be opened. */
-  readonly connectionThrottle: ConnectionThrottleSettings;
-  /** The limits of each identity. @default none */
-  readonly identityLimits: IdentityLimits;
-  /** The four-letter words that are answered. @default srvr */
-  readonly fourLetterWords: ReadonlySet<string>;
+export type LiveSettings = ReturnType<typeof readLiveSettings>;
+
+/** How fast sessions may be opened. */
+export type ConnectionThrottleSettings = ReturnType<typeof readConnectionThrottle>;
+
+/** The tokens that each kind of session takes. */
+export type SessionWeights = NonNullable<ReturnType<typeof readWeights>>;
+
+interface PeerSettings {
   /** TLS for new connections between servers; null when there is none. */
   readonly quorumTls: QuorumTlsSettings | null;
   /** Hosts that may log in to the ports between servers with Kerberos, besides the members. */
   readonly saslGuests: readonly string[];
-  readonly advertised: AdvertisedAddresses;
 }
 
-/** The members' addresses for clients of the external port, as `HOST:PORT` with placeholders. */
-export interface AdvertisedAddresses {
-  /** For all members that are not in `byId`. */
-  readonly pattern: string | null;
-  readonly byId: ReadonlyMap<bigint, string>;
+/** Reads the live settings. @throws ConfigError for a value out of its range. */
+export function readLiveSettings(values: ConfigValues, tickTimeMs: number, peers: PeerSettings) {
+  return {
+    ...peers,
+    ...readSessionTimeouts(values, tickTimeMs),
+    maxClientCnxns: values.integer("maxClientCnxns"),
+    maxCnxns: values.integer("maxCnxns"),
+    feedsMax: values.integer("ensemble.maxFeeds"),
+    changeReadersMax: values.integer("ensemble.maxChangeReaders"),
+    hasLinearizableReads: values.choice("ensemble.reads") === "linearizable",
+    inheritingPaths: readInheritingPaths(values),
+    isMemoryGuarded: values.boolean("ensemble.memoryGuard"),
+    globalOutstandingLimit: values.integer("globalOutstandingLimit"),
+    connectionThrottle: readConnectionThrottle(values),
+    identityLimits: readIdentityLimits(values),
+    advertised: readAdvertisedAddresses(values),
+    fourLetterWords: parseFourLetterWords(
+      values.text("4lw.commands.whitelist"),
+      values.boolean("readonlymode.enabled"),
+    ),
+  } as const satisfies Record<LiveField, unknown>;
 }
 
-/** How fast sessions may be opened, from the keys `connection_throttle_…`. */
-export interface ConnectionThrottleSettings {
-  /** Size of the bucket, in sessions; 0 turns the throttle off. @default 0 */
-  readonly tokens: number;
-  /** `fillCount` tokens come back every `fillTimeMs`. @default 1 and 1 */
-  readonly fillTimeMs: number;
-  readonly fillCount: number;
-  /** Minimum ms between drop probability changes; -1 disables drops. @default -1 */
-  readonly freezeTimeMs: number;
-  /** Growth of the drop probability while the bucket is empty. @default 0.02 */
-  readonly dropIncrease: number;
-  /** Decrease of the drop probability while few tokens are missing. @default 0.002 */
-  readonly dropDecrease: number;
-  /** Share of the bucket up to which missing tokens count as few. @default 0 */
-  readonly decreaseRatio: number;
-  /** Tokens that each kind of session takes; null when each takes one. */
-  readonly weights: SessionWeights | null;
+/** Returns the paths below which new nodes inherit ACLs, sorted. None is below another. */
+function readInheritingPaths(values: ConfigValues): readonly string[] {
+  const name = "ensemble.acl.inherit";
+  const texts = values
+    .text(name)
+    ?.split(",")
+    .map((text) => text.trim());
+  const paths = [...new Set(texts)].sort();
+  // These are more likely wrong separators, a comment or a pattern than parts of a name.
+  if (!paths.every((path) => isValidPath(path) && !/[\s;*]/u.test(path))) {
+    throw values.error(name, "comma-separated paths, such as /shop,/kafka");
+  }
+  return paths.filter((path) => !paths.some((top) => top !== path && isInSubtree(path, top)));
 }
 
-/** Tokens for a new global session, a new local session, and a resumed session. */
-export interface SessionWeights {
-  readonly global: number;
-  readonly local: number;
-  readonly renewed: number;
+function readSessionTimeouts(values: ConfigValues, tickTimeMs: number) {
+  const minSet = values.integer("minSessionTimeout") ?? -1;
+  const maxSet = values.integer("maxSessionTimeout") ?? -1;
+  const minSessionTimeoutMs = minSet === -1 ? tickTimeMs * 2 : minSet;
+  const maxSessionTimeoutMs = maxSet === -1 ? tickTimeMs * 20 : maxSet;
+  if (minSessionTimeoutMs > maxSessionTimeoutMs) {
+    throw values.error(
+      minSet === -1 ? "maxSessionTimeout" : "minSessionTimeout",
+      `minSessionTimeout (${minSessionTimeoutMs} ms) not to exceed ` +
+        `maxSessionTimeout (${maxSessionTimeoutMs} ms)`,
+    );
+  }
+  return { minSessionTimeoutMs, maxSessionTimeoutMs };
+}
+
+function readConnectionThrottle(values: ConfigValues) {
+  return {
+    tokens: values.integer("connection_throttle_tokens"),
+    fillTimeMs: values.integer("connection_throttle_fill_time"),
+    fillCount: values.integer("connection_throttle_fill_count"),
+    freezeTimeMs: values.integer("connection_throttle_freeze_time"),
+    dropIncrease: values.number("connection_throttle_drop_increase"),
+    dropDecrease: values.number("connection_throttle_drop_decrease"),
+    decreaseRatio: values.number("connection_throttle_decrease_ratio"),
+    /** Null when each session takes one token. */
+    weights: readWeights(values),
+  } as const;
+}
+
+/** As in ZooKeeper, global and renewed sessions never weigh less than local ones. */
+function readWeights(values: ConfigValues) {
+  if (!values.boolean("connection_throttle_weight_enabled")) return null;
+  const local = values.integer("connection_throttle_local_session_weight");
+  return {
+    local,
+    global: Math.max(local, values.integer("connection_throttle_global_session_weight")),
+    renewed: Math.max(local, values.integer("connection_throttle_renew_session_weight")),
+  } as const;
 }

@@ -7,7 +7,7 @@ import type { ConfigSource } from "./config-source.ts";
 import { readLaunch, type Variables } from "./launch/read-launch.ts";
 import { loadServerConfig, readTextFile } from "./load-server-config.ts";
 import { parseServerConfig } from "./parse-server-config.ts";
-import type { ServerConfig } from "./server-config.ts";
+import type { ServerConfig } from "./parse-server-config.ts";
 import { parseProperties } from "./syntax/properties.ts";
 
 /** How the server of a configuration file is started. */

@@ -6,9 +6,8 @@ import { pathExists } from "../system/files/index.ts";
 import { readUserBytes, readFailureReason } from "../system/files/user-files.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
-import { parseServerConfig } from "./parse-server-config.ts";
+import { parseServerConfig, type ServerConfig } from "./parse-server-config.ts";
 import type { TextFileKind } from "./read-text-file.ts";
-import type { ServerConfig } from "./server-config.ts";
 
 const CONFIG_FILE_BYTES_MAX = 1024 * 1024;
 

@@ -15,10 +15,10 @@ import { warnIfUnsafe, warnIfUnreachable } from "./checks/warn-of-settings.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { SESSION_KEY_FILE_KEY } from "./keys/config-keys-encryption.ts";
 import { accountForFlags } from "./launch/account-for-flags.ts";
+import { readLiveSettings } from "./live-settings.ts";
 import { readExternalPort } from "./members/advertised-addresses.ts";
 import { readHost, readMembership } from "./members/membership.ts";
 import { readMetricsConfig } from "./metrics-config.ts";
-import { readLiveSettings } from "./read-live-settings.ts";
 import type { ReadTextFile } from "./read-text-file.ts";
 import { readAuthSettings } from "./security/auth-settings.ts";
 import { readDiskEncryption } from "./security/disk-encryption.ts";
@@ -27,12 +27,28 @@ import { SASL_GUESTS_KEY, readQuorumSasl } from "./security/quorum-sasl-settings
 import { readGuests, readQuorumTls } from "./security/quorum-tls-settings.ts";
 import { withTenantRules } from "./security/tenants.ts";
 import { readTlsSettings } from "./security/tls-settings.ts";
-import type { AdminConfig, ServerConfig } from "./server-config.ts";
-import { showEntry, showProperties } from "./shown-entries.ts";
-import { ConfigValues } from "./syntax/config-values.ts";
+import { showEntries, showProperties } from "./shown-entries.ts";
+import { ConfigValues, listChoices } from "./syntax/config-values.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
 import { sortEntries } from "./syntax/sort-entries.ts";
 import { withoutSecrets, type ConfigWarning } from "./config-warning.ts";
+
+/**
+ * The configuration of one server process. Its fields are those that the readers below return, and
+ * the table of keys describes them. The names follow ZooKeeper's keys, with the unit at the end.
+ */
+export interface ServerConfig extends ReturnType<typeof readServerConfig> {
+  /** Digest by which the program that wrote the settings recognises them; null if none needs it. */
+  readonly settingsDigest: string | null;
+  /** Distinguishes servers that share an id: the pod UID. No file sets it. */
+  readonly incarnation: string | null;
+}
+
+/** The admin server: commands and probes over HTTP. */
+export type AdminConfig = ServerConfig["admin"];
+
+/** The fixed limits on the requests that clients may have in flight. */
+export type RequestLimitSettings = ServerConfig["requestLimits"];
 
 const AUTOPURGE_RETAIN_MIN = 3;
 
@@ -51,6 +67,16 @@ export function parseServerConfig(
   readFile: ReadTextFile,
   source: ConfigSource = {},
 ): ServerConfig {
+  const config = readServerConfig(text, file, readFile, source);
+  return { ...config, settingsDigest: null, incarnation: null };
+}
+
+function readServerConfig(
+  text: string,
+  file: string,
+  readFile: ReadTextFile,
+  source: ConfigSource,
+) {
   const warnings: ConfigWarning[] = [];
   const serverLines: Property[] = [];
   const values = new ConfigValues(file);
@@ -73,12 +99,17 @@ export function parseServerConfig(
   const live = readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests });
   const auth = readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost });
   return {
+    /** The file that this was read from, as the user named it. */
     file,
     live: { ...live, identityLimits: withTenantRules(live.identityLimits, auth.tenancy) },
+    /**
+     * The text of each key that is set, by its name in the table. Includes secrets, but not the
+     * members' lines.
+     */
     settings: values.texts(),
+    /** The place that sets each of these keys, such as `zoo.cfg:9` or `JVMFLAGS`. */
     settingSources: values.sources(),
-    settingsDigest: null,
-    incarnation: null,
+    /** As written in the file; relative to the working directory. */
     dataDir,
     ...times,
     ...membership,
@@ -94,6 +125,7 @@ export function parseServerConfig(
     ...readIdentity(values),
     quorumListenOnAllIps: values.boolean("quorumListenOnAllIPs"),
     tcpKeepAlive: values.boolean("tcpKeepAlive"),
+    /** Null for initLimit. */
     epochWaitMs: nonNegative(values.integer("leader.maxTimeToWaitForEpoch")),
     // A standalone server is the whole ensemble, so its sessions are global in any case.
     localSessionsEnabled: membership.replicated && values.boolean("localSessionsEnabled"),
@@ -101,31 +133,37 @@ export function parseServerConfig(
     readOnlyModeEnabled: membership.replicated && values.boolean("readonlymode.enabled"),
     skipAcl: values.boolean("skipACL"),
     ...readSecurePort(values),
+    /**
+     * Port whose clients see the advertised addresses. In all else it is like `clientPort`, or like
+     * `secureClientPort` if that is the only one.
+     */
     externalPort: readExternalPort(values, membership, live.advertised, warnings),
+    /** Null when no client port accepts TLS. */
     tls,
     auth,
+    /** Null when servers do not log in to each other. */
     quorumSasl,
     ...readNodeKinds(values),
     ...readNodeLimits(values),
     clickHouse: values.boolean("ensemble.clickhouse"),
     admin: readAdmin(values, warnings),
-    shownEntries: properties.map(showEntry),
+    /** The main file's entries in their order, without secrets, for display. */
+    shownEntries: showEntries(properties),
+    /**
+     * Settings that are Java system properties in ZooKeeper, without secrets, for display. If a
+     * name occurs twice, the later entry wins.
+     */
     shownProperties: showProperties(properties, source.properties ?? []),
     metrics: readMetricsConfig(values, source),
     auditFile: readAuditFile(values, dataDir),
-    warnings: warnings.map(withoutSecrets),
-  };
+    warnings: warnings.map(withoutSecrets) as readonly ConfigWarning[],
+  } as const;
 }
 
 /** Returns null for a negative value, which means that the key is not set. */
 function nonNegative(value: number): number | null {
   return value < 0 ? null : value;
 }
-
-type Times = Pick<
-  ServerConfig,
-  "tickTimeMs" | "initLimitTicks" | "syncLimitTicks" | "electionTimeoutMs" | "diskStallLimitMs"
->;
 
 /**
  * The limits of ZooKeeper's sample file, for a standalone server. It uses only the second one, for
@@ -136,23 +174,22 @@ const SYNC_LIMIT_STANDALONE = 5;
 /** Four heartbeats. */
 const ELECTION_TIMEOUT_MS_MIN = 400;
 
-function readTimes(values: ConfigValues): Times {
+function readTimes(values: ConfigValues) {
   const tickTimeMs = values.integer("tickTime");
-  const ticks = (name: string, standalone: number): number => {
-    const set = values.integerOrNull(name) ?? 0;
+  const ticks = (name: "initLimit" | "syncLimit", standalone: number): number => {
+    const set = values.integer(name) ?? 0;
     return set < 1 ? standalone : set;
   };
   const syncLimitTicks = ticks("syncLimit", SYNC_LIMIT_STANDALONE);
   const electionMs =
-    values.integerOrNull("ensemble.election.timeout") ??
+    values.integer("ensemble.election.timeout") ??
     Math.max(1000, Math.ceil((syncLimitTicks * tickTimeMs) / 10));
   return {
     tickTimeMs,
     initLimitTicks: ticks("initLimit", INIT_LIMIT_STANDALONE),
     syncLimitTicks,
     electionTimeoutMs: electionMs === 0 ? 0 : Math.max(electionMs, ELECTION_TIMEOUT_MS_MIN),
-    diskStallLimitMs:
-      values.integerOrNull("ensemble.disk.stallLimit") ?? syncLimitTicks * tickTimeMs,
+    diskStallLimitMs: values.integer("ensemble.disk.stallLimit") ?? syncLimitTicks * tickTimeMs,
   };
 }
 
@@ -171,10 +208,12 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: ConfigWarning
     dbAutocreate: values.boolean("db.autocreate"),
     snapshotTrustEmpty: values.boolean("snapshot.trust.empty"),
     snapCount: values.integer("snapCount"),
+    /** Whether large trees get fewer snapshots. */
     snapCountGrows: !values.has("snapCount"),
     snapSizeLimitKb: values.integer("snapSizeLimitInKb"),
     snapshotCompression: readCompression(values, warnings),
     diskEncryption: readDiskEncryption(values),
+    /** Null for ZooKeeper's scheme of session passwords. */
     sessionKeyFile: values.nonEmptyText(SESSION_KEY_FILE_KEY, "the path of a key file"),
     txnLogSizeLimitKb: values.integer("txnLogSizeLimitInKb"),
     preAllocSizeKb: values.integer("preAllocSize"),
@@ -185,9 +224,11 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: ConfigWarning
     snapshotSizeFactor: values.number("snapshotSizeFactor"),
     learnerQueueMaxKb: values.integer("ensemble.learnerQueueMaxInKb"),
     memory: {
-      limitMiB: values.integerOrNull("ensemble.memoryLimitInMb"),
+      /** Null for the limit of the cgroup or the machine. */
+      limitMiB: values.integer("ensemble.memoryLimitInMb"),
+      /** If so, `learnerQueueMaxKb` applies also with little memory. */
       isLearnerQueueSet: values.has("ensemble.learnerQueueMaxInKb"),
-    },
+    } as const,
     maxConcurrentSnapSyncs: values.integer("leader.maxConcurrentSnapSyncs"),
     maxConcurrentDiffSyncs: values.integer("leader.maxConcurrentDiffSyncs"),
     autopurgeEnabled: values.integer("autopurge.purgeInterval") > 0,
@@ -198,6 +239,7 @@ function readDisk(values: ConfigValues, dataDir: string, warnings: ConfigWarning
 function readObserverSettings(values: ConfigValues) {
   const port = values.integer("observerMasterPort");
   return {
+    /** Null when observers learn from the leader. */
     observerMasterPort: port > 0 ? port : null,
     observerMasterBytesMax: values.integer("observerMaster.sizeLimit"),
     observerReconnectDelayMs: values.integer("observer.reconnectDelayMs"),
@@ -206,32 +248,28 @@ function readObserverSettings(values: ConfigValues) {
 }
 
 function readIdentity(values: ConfigValues) {
-  const bootstrap = values.text("ensemble.bootstrap")?.toLowerCase() ?? "automatic";
-  if (bootstrap !== "automatic" && bootstrap !== "explicit") {
-    throw values.error("ensemble.bootstrap", "automatic or explicit");
-  }
+  const bootstrap = values.choice("ensemble.bootstrap");
   const ensembleId = values.text("ensemble.id");
   if (ensembleId !== null && !isEnsembleId(ensembleId)) {
     throw values.error("ensemble.id", "a UUID, or up to 64 letters, digits and ._-");
   }
   const takesJoiners = values.boolean("ensemble.joiners") || values.boolean("reconfigEnabled");
-  return { bootstrap, ensembleId, takesJoiners } as const;
+  return { bootstrap, ensembleId, takesJoiners };
 }
 
-function readCompression(
-  values: ConfigValues,
-  warnings: ConfigWarning[],
-): ServerConfig["snapshotCompression"] {
+function readCompression(values: ConfigValues, warnings: ConfigWarning[]) {
   const key = "snapshot.compression.method";
-  const method = values.text(key)?.toLowerCase() ?? null;
-  if (method === null || method === "gz" || method === "snappy") return method;
-  warnings.push(values.wrongValue(key, "gz or snappy", "snapshots are not compressed"));
-  return null;
+  const method = values.findChoice(key);
+  if (method === null && values.text(key) !== null) {
+    warnings.push(values.wrongValue(key, listChoices(key), "snapshots are not compressed"));
+  }
+  return method;
 }
 
 function readClientLimits(values: ConfigValues) {
   const backlog = values.integer("clientPortListenBacklog");
   return {
+    /** Null leaves it to the system. */
     clientPortListenBacklog: backlog < 1 ? null : backlog,
     sessionlessTimeoutMs: values.integer("nio.sessionlessCnxnTimeout"),
     juteMaxBufferBytes: values.integer("jute.maxbuffer"),
@@ -249,11 +287,11 @@ function readClientLimits(values: ConfigValues) {
 function readZooKeeperMaxBuffer(values: ConfigValues): number {
   const name = "jute.maxbuffer";
   const isFlag = values.has(name) && values.place(name).line === 0;
-  const stated = values.integerOrNull("ensemble.zookeeperMaxBuffer");
+  const stated = values.integer("ensemble.zookeeperMaxBuffer");
   return stated ?? (isFlag ? values.integer(name) : DEFAULT_JUTE_MAX_BYTES);
 }
 
-function readRequestLimits(values: ConfigValues): ServerConfig["requestLimits"] {
+function readRequestLimits(values: ConfigValues) {
   return {
     requestThrottleMax: values.integer("request_throttle_max_requests"),
     throttledOpWaitMs: values.integer("throttled_op_wait_time"),
@@ -264,7 +302,7 @@ function readRequestLimits(values: ConfigValues): ServerConfig["requestLimits"] 
       values.integer("ensemble.replyMaxInBytes"),
       Math.min(2 * values.integer("jute.maxbuffer"), 2 ** 30),
     ),
-  };
+  } as const;
 }
 
 function readNodeKinds(values: ConfigValues) {
@@ -272,27 +310,34 @@ function readNodeKinds(values: ConfigValues) {
     extendedTypesEnabled: values.boolean("extendedTypesEnabled"),
     emulate353TtlNodes:
       values.boolean("extendedTypesEnabled") && values.boolean("emulate353TTLNodes"),
+    /**
+     * ZooKeeper servers read the transaction according to their own setting. If it differs, they
+     * conclude that the tree is wrong.
+     */
     closeSessionTxnEnabled: values.boolean("closeSessionTxn.enabled"),
-    multiCreate2: values.has("ensemble.multiCreate2")
-      ? values.boolean("ensemble.multiCreate2")
-      : null,
+    /** Null: a multi's transaction has create2 parts only if other servers send them. */
+    multiCreate2: values.boolean("ensemble.multiCreate2"),
     containerCheckIntervalMs: values.integer("znode.container.checkIntervalMs"),
-    containerMaxPerMinute: values.integerOrNull("znode.container.maxPerMinute"),
+    containerMaxPerMinute: values.integer("znode.container.maxPerMinute"),
     containerMaxNeverUsedIntervalMs: values.integer("znode.container.maxNeverUsedIntervalMs"),
   };
 }
 
 function readNodeLimits(values: ConfigValues) {
   const name = "ensemble.ephemeralPathsMaxInBytes";
-  const ephemeralBytesMax = values.integerOrNull(name);
+  const ephemeralBytesMax = values.integer(name);
   const limit = 2 * values.integer("jute.maxbuffer");
   if (ephemeralBytesMax !== null && ephemeralBytesMax > limit) {
     throw values.error(name, `at most ${limit}, twice jute.maxbuffer`);
   }
-  return { enforceQuota: values.boolean("enforceQuota"), ephemeralBytesMax };
+  return {
+    enforceQuota: values.boolean("enforceQuota"),
+    /** Null for as much as every member can read. */
+    ephemeralBytesMax,
+  };
 }
 
-function readHostNames(values: ConfigValues): string[] | null {
+function readHostNames(values: ConfigValues): readonly string[] | null {
   const key = "ensemble.admin.hostNames";
   const expected = "names without ports, separated by commas, or *";
   const names =
@@ -305,23 +350,25 @@ function readHostNames(values: ConfigValues): string[] | null {
   return names;
 }
 
-function readAdmin(values: ConfigValues, warnings: ConfigWarning[]): AdminConfig {
-  const commandUrl = values.text("admin.commandURL") ?? "/commands";
+function readAdmin(values: ConfigValues, warnings: ConfigWarning[]) {
+  const commandUrl = values.textOrDefault("admin.commandURL");
   if (!/^(\/[A-Za-z0-9._~-]+)+$/u.test(commandUrl)) {
     throw values.error("admin.commandURL", "a path such as /commands, of letters, digits and ._~-");
   }
   return {
     isEnabled: values.boolean("admin.enableServer"),
-    address: values.text("admin.serverAddress") ?? "127.0.0.1",
+    address: values.textOrDefault("admin.serverAddress"),
     port: values.integer("admin.serverPort"),
+    /** Starts with a slash and does not end with one. */
     commandUrl,
     idleTimeoutMs: values.integer("admin.idleTimeout"),
     rateLimiterIntervalMs: values.integer("admin.rateLimiterIntervalInMS"),
     isSnapshotEnabled: values.boolean("admin.snapshot.enabled"),
     isRestoreEnabled: values.boolean("admin.restore.enabled"),
+    /** Accepted besides the server's own; null exempts most callers from the check. */
     hostNames: readHostNames(values),
     https: readAdminHttps(values, warnings),
-  };
+  } as const;
 }
 
 function readAuditFile(values: ConfigValues, dataDir: string): string | null {
@@ -330,7 +377,7 @@ function readAuditFile(values: ConfigValues, dataDir: string): string | null {
 }
 
 function readSecurePort(values: ConfigValues) {
-  const secureClientPort = values.integerOrNull("secureClientPort");
+  const secureClientPort = values.integer("secureClientPort");
   const secureClientPortAddress = readHost(values, "secureClientPortAddress");
   if (secureClientPort === null && secureClientPortAddress !== null) {
     throw values.error("secureClientPortAddress", "secureClientPort to be set as well");
@@ -340,5 +387,12 @@ function readSecurePort(values: ConfigValues) {
   if (isClientTlsRequired && !clientPortUnification) {
     throw values.error("ensemble.ssl.required", "client.portUnification=true to be set as well");
   }
-  return { clientPortUnification, isClientTlsRequired, secureClientPort, secureClientPortAddress };
+  return {
+    clientPortUnification,
+    isClientTlsRequired,
+    /** Null for none, 0 to let the system choose. */
+    secureClientPort,
+    /** Null means every interface. */
+    secureClientPortAddress,
+  };
 }

@@ -6,7 +6,7 @@ import { warnOfUnknownWords } from "./checks/warn-of-settings.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigWarning } from "./config-warning.ts";
 import { findExactKey } from "./keys/index.ts";
-import type { ServerConfig } from "./server-config.ts";
+import type { ServerConfig } from "./parse-server-config.ts";
 import { ConfigValues } from "./syntax/config-values.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
 import { sortEntries } from "./syntax/sort-entries.ts";

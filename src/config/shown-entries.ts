@@ -12,6 +12,10 @@ export function showEntry({ key, value }: Property): ShownEntry {
   return [key, hideSecrets(value.replace(/^(https?:[^?]*\?).+/isu, `$1${HIDDEN}`))];
 }
 
+export function showEntries(entries: readonly Property[]): readonly ShownEntry[] {
+  return entries.map(showEntry);
+}
+
 export function isSecretSetting(key: string, value: string): boolean {
   return value.startsWith("digest:") || /passw|secret|superDigest|operatorDigest/iu.test(key);
 }
@@ -26,9 +30,9 @@ const MEMBER_KEY = /^(server|group|weight)\./u;
 export function showProperties(
   lines: readonly Property[],
   properties: readonly Property[],
-): ShownEntry[] {
+): readonly ShownEntry[] {
   const fromLines = lines
     .filter(({ key }) => MEMBER_KEY.test(key) || findExactKey(key)?.from !== "line")
     .map((line) => ({ ...line, key: `zookeeper.${line.key}` }));
-  return [...properties, ...fromLines].map(showEntry);
+  return showEntries([...properties, ...fromLines]);
 }

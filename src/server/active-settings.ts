@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
 import { JAAS_KEY, TENANTS_KEY, quorumConfigOf, withTenantRules } from "../config/index.ts";
 import type { LiveSettings, ServerConfig } from "../config/index.ts";
-import { findConfigKey } from "../config/keys/index.ts";
+import { findConfigKey, liveFieldOf } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
 import { SessionKeys } from "./auth/index.ts";
 import type { ServerTls } from "./tls/index.ts";
@@ -114,7 +114,7 @@ export class ActiveSettings {
   #reload(): Reloaded {
     const next = this.#read();
     const changed = this.#changedKeys(next);
-    const changesTls = changed.some((name) => findConfigKey(name)?.live === "quorumTls");
+    const changesTls = changed.some((name) => liveFieldOf(name) === "quorumTls");
     const commitTls = changesTls ? this.#tls?.prepare(next) : undefined;
     const commitKeys = this.sessionKeys.prepareReload(next);
     // The last step that may fail, and the first that changes anything.
@@ -127,7 +127,7 @@ export class ActiveSettings {
     if (!keepsLogins && !changed.includes(JAAS_KEY)) changed.push(JAAS_KEY);
     const awaitingRestart = this.#changesMembers(next) ? ["server.*"] : [];
     for (const name of changed) {
-      const field = findConfigKey(name)?.live;
+      const field = liveFieldOf(name);
       if (field === undefined) {
         awaitingRestart.push(name);
         continue;

@@ -23,6 +23,15 @@ describe("the table of configuration keys", () => {
     expect(keys.filter(({ support }) => support !== undefined)).toEqual([]);
   });
 
+  test("has choices in lower case, and the default among them", () => {
+    const keys = CONFIG_KEYS.filter((key) => key.choices !== undefined);
+    expect(keys).not.toEqual([]);
+    for (const { name, choices = [], default: preset } of keys) {
+      expect(choices.join(), name).toBe(choices.join().toLowerCase());
+      expect([null, ...choices], name).toContain(preset);
+    }
+  });
+
   test("has each name once", () => {
     const names = CONFIG_KEYS.flatMap((key) => [key.name, ...(key.aliases ?? [])]);
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);

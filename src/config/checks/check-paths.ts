@@ -5,11 +5,12 @@
 import { isAbsolute, resolve } from "node:path";
 import { SESSION_KEY_FILE_KEY } from "../keys/config-keys-encryption.ts";
 import { TENANTS_KEY } from "../keys/config-keys-identities.ts";
+import type { TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
-const FOLDERS: readonly string[] = ["dataDir", "dataLogDir"];
-const FILES: readonly string[] = [
+const FOLDERS: readonly TextKey[] = ["dataDir", "dataLogDir"];
+const FILES: readonly TextKey[] = [
   "dynamicConfigFile",
   "ensemble.audit.file",
   "ensemble.encryption.keyFile",

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import path from "node:path";
 import { ConfigError } from "../config-error.ts";
-import type { ServerConfig } from "../server-config.ts";
+import type { ServerConfig } from "../parse-server-config.ts";
 
 /**
  * Loads the configuration of a server.

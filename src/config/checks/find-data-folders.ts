@@ -18,7 +18,7 @@ export function findDataFolders(
   holdsData: (folder: string) => boolean,
   warnings: ConfigWarning[],
 ): void {
-  for (const name of ["dataDir", "dataLogDir"]) {
+  for (const name of ["dataDir", "dataLogDir"] as const) {
     const stated = values.text(name);
     if (stated === null) continue;
     const others = otherNames(stated).filter(holdsData);

@@ -1,7 +1,8 @@
 /** Finds settings that give up safety. */
+import type { KeyName } from "../keys/key-types.ts";
 
 export interface UnsafeSetting {
-  readonly key: string;
+  readonly key: KeyName;
   readonly value: string;
   /** True if it can lose data or open it to everybody in normal operation. */
   readonly isGrave: boolean;

@@ -12,7 +12,7 @@ export function warnIfUnreachable(
   clientPort: number | null,
   warnings: ConfigWarning[],
 ): void {
-  if (clientPort === null && values.integerOrNull("secureClientPort") === null) {
+  if (clientPort === null && values.integer("secureClientPort") === null) {
     warnings.push(values.warning("no_clients", "clientPort", "is not set: no client can connect"));
   }
   warnOfUnknownWords(values, warnings);

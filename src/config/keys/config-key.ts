@@ -1,9 +1,7 @@
 /**
  * The type of a row in the table of configuration keys (`config-keys.ts`), and helpers that create
- * rows, mostly for keys that the server does not use.
+ * rows. The helpers keep a row's name, kind and default in its type, for `key-types.ts`.
  */
-
-import type { LiveSettings } from "../live-settings.ts";
 
 /** The type of a value. `read-value.ts` interprets its text. */
 export type ConfigKind = "integer" | "number" | "boolean" | "text";
@@ -50,6 +48,12 @@ export interface ConfigKey {
   readonly takesUnit?: boolean;
   /** The default as written in the file, or described in words when it depends on other keys. */
   readonly default: string | null;
+  /** For a text: whether `default` is a description, and so no value. @default false */
+  readonly isDescribed?: boolean;
+  /** For a text: the accepted words, in lower case. */
+  readonly choices?: readonly string[];
+  /** Whether `choices` are accepted in lower case only. @default false */
+  readonly isCaseSensitive?: boolean;
   readonly unit?: string;
   /** Smallest and largest value accepted, inclusive. */
   readonly min?: number;
@@ -70,10 +74,10 @@ export interface ConfigKey {
   /** One sentence for the documentation. */
   readonly doc: string;
   /**
-   * The live setting that this key determines, if a running server can apply a new value. All other
-   * keys take effect when the server starts.
+   * The field of `LiveSettings` that this key determines, if a running server can apply a new
+   * value. All other keys take effect when the server starts.
    */
-  readonly live?: keyof LiveSettings;
+  readonly live?: string;
   /** @default "used" */
   readonly support?: ConfigSupport;
   /** Why the key has no effect or is refused; set for all keys that are not used. */
@@ -84,14 +88,42 @@ export interface ConfigKey {
   readonly harmless?: readonly string[];
 }
 
-/** Creates the row of a key that is accepted but has no effect. */
-export function noEffect(name: string, doc: string, reason = "it is not needed here"): ConfigKey {
-  return { name, kind: "text", default: null, doc, support: "noEffect", reason };
+/** Creates the row of a text key that the server uses. */
+export function text<Name extends string, Default extends string | null>(
+  name: Name,
+  preset: Default,
+  doc: string,
+) {
+  return { name, kind: "text", default: preset, doc } as const;
 }
 
-/** Marks a key as one that ZooKeeper reads only from a line of the file, as a value of `kind`. */
-export function fromLine(key: ConfigKey, kind: ConfigKind = key.kind): ConfigKey {
-  return { ...key, from: "line", kind };
+/** Like `text`, for a key whose default is described in words. */
+export function describedText<Name extends string>(name: Name, description: string, doc: string) {
+  return { ...text(name, description, doc), isDescribed: true } as const;
+}
+
+/** Creates the row of a boolean key that the server uses. */
+export function flag<Name extends string>(name: Name, preset: "true" | "false", doc: string) {
+  return { name, kind: "boolean", default: preset, doc } as const;
+}
+
+/** Creates the row of a key that is accepted but has no effect. */
+export function noEffect<Name extends string>(
+  name: Name,
+  doc: string,
+  reason = "it is not needed here",
+) {
+  return { ...text(name, null, doc), support: "noEffect", reason } as const;
+}
+
+/** Marks a key as one that ZooKeeper reads only from a line of the file. */
+export function fromLine<const Key extends ConfigKey>(key: Key): Key {
+  return { ...key, from: "line" };
+}
+
+/** Like `fromLine`, for a key without effect whose value must still be of this `kind`. */
+export function checkedLine(key: ConfigKey, kind: ConfigKind): ConfigKey {
+  return { ...fromLine(key), kind };
 }
 
 /** Creates the row of a key that stops the server if it is switched on. */
@@ -100,17 +132,17 @@ export function refusedIfOn(name: string, doc: string, reason: string): ConfigKe
 }
 
 /** Creates the row of a key that stops the server unless its value is one of `harmless`. */
-export function refused(
-  name: string,
+export function refused<Name extends string>(
+  name: Name,
   doc: string,
   reason: string,
   harmless: readonly string[],
-): ConfigKey {
-  return { name, kind: "text", default: null, doc, support: "refused", reason, harmless };
+) {
+  return { ...text(name, null, doc), support: "refused", reason, harmless } as const;
 }
 
-/** Parses a boolean in a file of Ensemble's own programs; null if the text is none. */
-export function parseOwnFlag(text: string): boolean | null {
-  if (/^(?:true|yes)$/iu.test(text)) return true;
-  return /^(?:false|no)$/iu.test(text) ? false : null;
+/** Parses a boolean in a file of Ensemble's own programs; null if the word is none. */
+export function parseOwnFlag(word: string): boolean | null {
+  if (/^(?:true|yes)$/iu.test(word)) return true;
+  return /^(?:false|no)$/iu.test(word) ? false : null;
 }

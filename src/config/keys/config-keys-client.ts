@@ -10,7 +10,7 @@ export const EXTERNAL_PORT_KEY = "ensemble.externalPort";
 export const ADVERTISED_KEY = "ensemble.advertisedAddress";
 
 /** Keys about client connections, sessions and requests. */
-export const CLIENT_KEYS: readonly ConfigKey[] = [
+export const CLIENT_KEYS = [
   {
     name: "4lw.commands.whitelist",
     kind: "text",
@@ -32,6 +32,7 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: "every interface",
+    isDescribed: true,
     doc: "Client listen address; 0.0.0.0 means all IPv4 and IPv6 interfaces.",
   },
   {
@@ -185,6 +186,8 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
     name: "ensemble.reads",
     kind: "text",
     default: "local",
+    choices: ["local", "linearizable"],
+    isCaseSensitive: true,
     live: "hasLinearizableReads",
     doc: "With `linearizable`, each read on this server sees all previously acknowledged writes.",
   },
@@ -230,10 +233,10 @@ export const CLIENT_KEYS: readonly ConfigKey[] = [
       "Serves reads without a quorum, to clients that ask for read-only sessions. Starts " +
       "after two seconds (or a tick, if longer) without a leader.",
   },
-];
+] as const satisfies readonly ConfigKey[];
 
 /** Keys about the admin server, the audit log and metrics. */
-export const ADMIN_KEYS: readonly ConfigKey[] = [
+export const ADMIN_KEYS = [
   {
     name: "admin.commandURL",
     kind: "text",
@@ -319,6 +322,7 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     name: "ensemble.audit.file",
     kind: "text",
     default: "zookeeper_audit.log in dataDir",
+    isDescribed: true,
     doc: "Audit log file. It is rotated at 10 MB, and ten old files are kept.",
   },
   {
@@ -366,4 +370,4 @@ export const ADMIN_KEYS: readonly ConfigKey[] = [
     noEffect("metricsProvider.workerShutdownTimeoutMs", "Shutdown timeout.", ADDED_AT_ONCE),
     noEffect("metricsProvider.*", "How metrics are exported.", "only Prometheus is supported"),
   ].map((key) => fromLine(key)),
-];
+] as const satisfies readonly ConfigKey[];

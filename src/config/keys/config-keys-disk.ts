@@ -5,7 +5,7 @@
 import { noEffect, type ConfigKey } from "./config-key.ts";
 
 /** Keys about files and the log. */
-export const DISK_KEYS: readonly ConfigKey[] = [
+export const DISK_KEYS = [
   {
     name: "autopurge.purgeInterval",
     from: "line",
@@ -47,6 +47,7 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     from: "line",
     kind: "text",
     default: "dataDir",
+    isDescribed: true,
     doc: "Directory for transaction logs.",
   },
   {
@@ -149,6 +150,7 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     name: "snapshot.compression.method",
     kind: "text",
     default: null,
+    choices: ["gz", "snappy"],
     doc: "Compression of new snapshots: gz, snappy, or none if empty. All kinds are readable.",
   },
   {
@@ -173,4 +175,4 @@ export const DISK_KEYS: readonly ConfigKey[] = [
     unit: "KiB",
     doc: "Size at which the transaction log rolls over; 0 or less is unlimited.",
   },
-];
+] as const satisfies readonly ConfigKey[];

@@ -3,14 +3,14 @@ import type { ConfigKey } from "./config-key.ts";
 
 export const SESSION_KEY_FILE_KEY = "ensemble.session.keyFile";
 
-export const SESSION_KEY_FILE: ConfigKey = {
+export const SESSION_KEY_FILE = {
   name: SESSION_KEY_FILE_KEY,
   kind: "text",
   default: null,
   doc: "Key file for session passwords, against hijacking. The first key issues; all are accepted.",
-};
+} as const satisfies ConfigKey;
 
-export const ENCRYPTION_KEYS: readonly ConfigKey[] = [
+export const ENCRYPTION_KEYS = [
   {
     name: "ensemble.encryption.keyFile",
     kind: "text",
@@ -23,4 +23,4 @@ export const ENCRYPTION_KEYS: readonly ConfigKey[] = [
     default: "false",
     doc: "Writes new logs and snapshots unencrypted, using the key file only to decrypt.",
   },
-];
+] as const satisfies readonly ConfigKey[];

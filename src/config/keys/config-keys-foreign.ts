@@ -2,7 +2,7 @@
  * ZooKeeper keys that mean nothing to this server: details of the Java server, and client settings
  * that appear in server files.
  */
-import { fromLine, noEffect, type ConfigKey } from "./config-key.ts";
+import { checkedLine, noEffect, type ConfigKey } from "./config-key.ts";
 
 /** Keys about threads, caches and classes of the Java server. */
 export const JVM_KEYS: readonly ConfigKey[] = [
@@ -37,11 +37,11 @@ export const JVM_KEYS: readonly ConfigKey[] = [
   "watcherCleanThreadsNum",
   "watcherCleanThreshold",
 ]
-  .map((name) => noEffect(name, "Specific to the Java server."))
+  .map((name): ConfigKey => noEffect(name, "Specific to the Java server."))
   .concat(
-    fromLine(noEffect("jvm.pause.monitor", "Monitors JVM pauses."), "boolean"),
+    checkedLine(noEffect("jvm.pause.monitor", "Monitors JVM pauses."), "boolean"),
     ["jvm.pause.info-threshold.ms", "jvm.pause.sleep.time.ms", "jvm.pause.warn-threshold.ms"].map(
-      (name) => fromLine(noEffect(name, "Tunes the JVM pause monitor."), "integer"),
+      (name) => checkedLine(noEffect(name, "Tunes the JVM pause monitor."), "integer"),
     ),
   );
 

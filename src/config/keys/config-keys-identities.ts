@@ -3,7 +3,7 @@ import type { ConfigKey } from "./config-key.ts";
 
 export const TENANTS_KEY = "ensemble.tenants.file";
 
-function limit(name: string, what: string): ConfigKey {
+function limit<Name extends string>(name: Name, what: string) {
   return {
     name: `ensemble.limits.${name}`,
     kind: "integer",
@@ -11,10 +11,10 @@ function limit(name: string, what: string): ConfigKey {
     min: 0,
     live: "identityLimits",
     doc: `${what} allowed per identity on each server; 0 is unlimited.`,
-  };
+  } as const;
 }
 
-export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
+export const IDENTITY_LIMIT_KEYS = [
   limit("requestsPerSecond", "Requests per second"),
   limit("bytesPerSecond", "Bytes per second, in and out,"),
   limit("watches", "Watches, and separately change feeds,"),
@@ -33,4 +33,4 @@ export const IDENTITY_LIMIT_KEYS: readonly ConfigKey[] = [
     default: null,
     doc: "The file of [tenants](../security/teams.md). A reload applies changes of its content.",
   },
-];
+] as const satisfies readonly ConfigKey[];

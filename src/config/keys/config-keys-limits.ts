@@ -7,7 +7,7 @@ import { noEffect, type ConfigKey } from "./config-key.ts";
 const NOT_READ = "throttled requests stay unread in the socket buffer";
 
 /** Keys about throttles. */
-export const LIMIT_KEYS: readonly ConfigKey[] = [
+export const LIMIT_KEYS = [
   {
     name: "connection_throttle_tokens",
     aliases: ["connectionMaxTokens"],
@@ -186,4 +186,4 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     ),
     aliases: ["requestStaleConnectionCheck"],
   },
-];
+] as const satisfies readonly ConfigKey[];

@@ -1,7 +1,7 @@
 /** Keys about observers: which server they learn from, and when they connect. */
 import type { ConfigKey } from "./config-key.ts";
 
-export const OBSERVER_KEYS: readonly ConfigKey[] = [
+export const OBSERVER_KEYS = [
   {
     name: "observer.election.DelayMs",
     below: 0,
@@ -39,4 +39,4 @@ export const OBSERVER_KEYS: readonly ConfigKey[] = [
       "Bytes of committed transactions that a server with `observerMasterPort` keeps in " +
       "memory for lagging learners, in addition to `commitLogCount`.",
   },
-];
+] as const satisfies readonly ConfigKey[];

@@ -2,26 +2,19 @@
  * Keys about authentication, access and encryption, a part of the table in `config-keys.ts`.
  * `config-key.ts` explains the columns. Each list is roughly in alphabetical order.
  */
-import { fromLine, noEffect, refused, refusedIfOn, type ConfigKey } from "./config-key.ts";
+import { describedText, flag, fromLine, noEffect, text } from "./config-key.ts";
+import { refused, refusedIfOn, type ConfigKey } from "./config-key.ts";
+
+export const CLIENT_AUTH_LEVELS = ["none", "want", "need"] as const;
 
 const NO_TICKETS = "the server gets tickets from its keytab when it needs them";
-
-/** Creates the row of a text key that the server uses. */
-function text(name: string, defaultText: string | null, doc: string): ConfigKey {
-  return { name, kind: "text", default: defaultText, doc };
-}
-
-/** Creates the row of a boolean key that the server uses. */
-function flag(name: string, defaultText: "true" | "false", doc: string): ConfigKey {
-  return { name, kind: "boolean", default: defaultText, doc };
-}
 
 function misleading(name: string, doc: string, reason: string): ConfigKey {
   return { ...noEffect(name, doc, reason), isMisleading: true };
 }
 
 /** Keys about client authentication and access control. */
-const AUTH_KEYS: readonly ConfigKey[] = [
+const AUTH_KEYS = [
   flag("allowSaslFailedClients", "false", "Whether a client that fails SASL stays connected."),
   text("authProvider.*", null, "Enables a built-in ZooKeeper authentication provider, by class."),
   text("DigestAuthenticationProvider.digestAlg", "SHA1", "The hash of the digest scheme."),
@@ -109,10 +102,10 @@ const AUTH_KEYS: readonly ConfigKey[] = [
   text("superUser", null, "A SASL superuser."),
   text("superUser.*", null, "Additional SASL superusers."),
   text("X509AuthenticationProvider.superUser", null, "The superuser's client certificate subject."),
-];
+] as const satisfies readonly ConfigKey[];
 
 /** Keys about TLS for clients. */
-const TLS_KEYS: readonly ConfigKey[] = [
+const TLS_KEYS = [
   noEffect(
     "client.certReload",
     "Reloads rotated certificates.",
@@ -129,7 +122,13 @@ const TLS_KEYS: readonly ConfigKey[] = [
     max: 65535,
     doc: "The port for clients with TLS.",
   },
-  fromLine(text("secureClientPortAddress", "every interface", "The address for clients with TLS.")),
+  fromLine(
+    describedText(
+      "secureClientPortAddress",
+      "every interface",
+      "The address for clients with TLS.",
+    ),
+  ),
   flag(
     "ssl.allowReverseDnsLookup",
     "false",
@@ -137,7 +136,14 @@ const TLS_KEYS: readonly ConfigKey[] = [
   ),
   refused("ssl.authProvider", "Verifies certificates.", "Java classes cannot be loaded", ["x509"]),
   text("ssl.ciphersuites", null, "The cipher suites by their standard names, separated by commas."),
-  text("ssl.clientAuth", "need", "Client certificates: none, want (verified if sent) or need."),
+  {
+    ...text(
+      "ssl.clientAuth",
+      "need",
+      "Client certificates: none, want (verified if sent) or need.",
+    ),
+    choices: CLIENT_AUTH_LEVELS,
+  },
   flag(
     "ssl.clientHostnameVerification",
     "false",
@@ -149,7 +155,7 @@ const TLS_KEYS: readonly ConfigKey[] = [
     "Fetches revocation lists.",
     "Node cannot fetch them; use ensemble.ssl.crlFile",
   ),
-  text("ssl.enabledProtocols", "ssl.protocol", "Comma-separated TLS versions."),
+  describedText("ssl.enabledProtocols", "ssl.protocol", "Comma-separated TLS versions."),
   {
     name: "ssl.handshakeDetectionTimeoutMillis",
     kind: "integer",
@@ -162,18 +168,18 @@ const TLS_KEYS: readonly ConfigKey[] = [
   text("ssl.keyStore.location", null, "Key store with the server's key and certificates."),
   text("ssl.keyStore.password", null, "The password of that file and its key."),
   text("ssl.keyStore.passwordPath", null, "File to read the password from."),
-  text("ssl.keyStore.type", "by its content", "PEM, JKS or PKCS12."),
+  describedText("ssl.keyStore.type", "by its content", "PEM, JKS or PKCS12."),
   refusedIfOn("ssl.ocsp", "Checks revocation with OCSP.", "Node does not support it"),
   text("ssl.protocol", "TLS", "A single TLS version, or TLS for 1.2 and 1.3."),
   noEffect("ssl.sslProvider", "Chooses a TLS library of Java.", "it is OpenSSL"),
   text("ssl.trustStore.location", null, "Trust store with the CA certificates."),
   text("ssl.trustStore.password", null, "The password of that file."),
   text("ssl.trustStore.passwordPath", null, "File to read the password from."),
-  text("ssl.trustStore.type", "by its content", "PEM, JKS or PKCS12."),
-];
+  describedText("ssl.trustStore.type", "by its content", "PEM, JKS or PKCS12."),
+] as const satisfies readonly ConfigKey[];
 
 /** Keys about security between servers. */
-const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
+const QUORUM_SECURITY_KEYS = [
   ...[
     flag("quorum.auth.enableSasl", "false", "Enables SASL authentication between servers."),
     flag("quorum.auth.learnerRequireSasl", "false", "Authenticates this server to its peers."),
@@ -193,12 +199,14 @@ const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
       "zkquorum/localhost",
       "The principal of the other servers; `_HOST` stands for the host in `server.N`.",
     ),
+  ].map((key) => fromLine(key)),
+  fromLine(
     misleading(
       "quorum.auth.*",
       "Other keys with this prefix.",
       "ZooKeeper does not read it either",
     ),
-  ].map((key) => fromLine(key)),
+  ),
   {
     ...text(
       "ensemble.quorum.auth.guests",
@@ -207,11 +215,11 @@ const QUORUM_SECURITY_KEYS: readonly ConfigKey[] = [
     ),
     live: "saslGuests",
   },
-];
+] as const satisfies readonly ConfigKey[];
 
 /** Keys about authentication, access and encryption. */
-export const SECURITY_KEYS: readonly ConfigKey[] = [
+export const SECURITY_KEYS = [
   ...AUTH_KEYS,
   ...TLS_KEYS,
   ...QUORUM_SECURITY_KEYS,
-];
+] as const satisfies readonly ConfigKey[];

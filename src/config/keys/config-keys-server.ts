@@ -2,12 +2,12 @@
  * Keys about the quorum, a part of the table in `config-keys.ts`. `config-key.ts` explains the
  * columns. The keys are roughly in alphabetical order.
  */
-import { fromLine, noEffect, refused, type ConfigKey } from "./config-key.ts";
+import { checkedLine, fromLine, noEffect, refused, type ConfigKey } from "./config-key.ts";
 
 const ONE_ADDRESS = "each server has one address";
 
 /** Keys about communication and replication between servers. */
-export const QUORUM_KEYS: readonly ConfigKey[] = [
+export const QUORUM_KEYS = [
   {
     name: "closeSessionTxn.enabled",
     kind: "boolean",
@@ -25,7 +25,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     min: 1,
     doc: "Connect timeout for a peer's election port.",
   },
-  fromLine(
+  checkedLine(
     noEffect(
       "connectToLearnerMasterLimit",
       "Time for a learner to reach its leader.",
@@ -53,6 +53,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     name: "ensemble.bootstrap",
     kind: "text",
     default: "automatic",
+    choices: ["automatic", "explicit"],
     doc:
       "When a server with an empty disk may vote: `automatic` (always, as in ZooKeeper) or " +
       "`explicit` (only once, with an `initialize` file).",
@@ -195,15 +196,15 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     min: 1,
     doc: "Number of observers that receive missing transactions at the same time.",
   },
-  fromLine(
+  checkedLine(
     noEffect("multiAddress.enabled", "Gives a server several addresses.", ONE_ADDRESS),
     "boolean",
   ),
-  fromLine(
+  checkedLine(
     noEffect("multiAddress.reachabilityCheckEnabled", "Probes each address.", ONE_ADDRESS),
     "boolean",
   ),
-  fromLine(
+  checkedLine(
     noEffect("multiAddress.reachabilityCheckTimeoutMs", "Probe timeout.", ONE_ADDRESS),
     "integer",
   ),
@@ -215,7 +216,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "participant",
     doc: "This server's role, participant or observer. Its server line takes precedence.",
   },
-  fromLine(noEffect("quorum.cnxn.threads.size", "Threads for authentication."), "integer"),
+  checkedLine(noEffect("quorum.cnxn.threads.size", "Threads for authentication."), "integer"),
   noEffect("quorumCnxnTimeoutMs", "Read timeout of election connections."),
   {
     name: "quorumListenOnAllIPs",
@@ -245,7 +246,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     default: "true",
     doc: "Whether a single server line makes the server standalone.",
   },
-  fromLine(
+  checkedLine(
     noEffect("syncEnabled", "Lets observers keep a log and snapshots.", "always done"),
     "boolean",
   ),
@@ -307,4 +308,4 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
     min: 1,
     doc: "Maximum container and TTL znodes deleted per minute. Default: no limit.",
   },
-];
+] as const satisfies readonly ConfigKey[];

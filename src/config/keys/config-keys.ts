@@ -1,7 +1,7 @@
 /**
  * The table of configuration keys: every key in the administrator's guide of ZooKeeper 3.9, and how
  * this server treats it. Parsing (kind, range, default), the warnings about unknown and ineffective
- * keys, and the documentation all use this table.
+ * keys, the documentation and the types of the values (`key-types.ts`) all use this table.
  *
  * A key is *used*, has *no effect*, or is *refused*. For a key without effect, the server logs the
  * reason when it starts. A key is refused if it would be less safe to start without the requested
@@ -24,8 +24,7 @@ import { DISK_KEYS } from "./config-keys-disk.ts";
 import { QUORUM_KEYS } from "./config-keys-server.ts";
 import { PORT_TLS_KEYS } from "./config-keys-tls.ts";
 
-/** The table, divided into the sections of the documentation. */
-export const CONFIG_SECTIONS: readonly { title: string; keys: readonly ConfigKey[] }[] = [
+const SECTIONS = [
   { title: "Clients", keys: CLIENT_KEYS },
   { title: "Throttles and limits", keys: LIMIT_KEYS },
   { title: "Limits per identity", keys: IDENTITY_LIMIT_KEYS },
@@ -38,7 +37,16 @@ export const CONFIG_SECTIONS: readonly { title: string; keys: readonly ConfigKey
   { title: "Administration and observation", keys: ADMIN_KEYS },
   { title: "Details of the Java server", keys: JVM_KEYS },
   { title: "Settings of clients", keys: FOREIGN_KEYS },
-];
+] as const;
+
+/** The union of all rows, each with its own name, kind and default. */
+export type KeyRow = (typeof SECTIONS)[number]["keys"][number];
+
+/** The fields of `LiveSettings`. */
+export type LiveField = Extract<KeyRow, { live: string }>["live"];
+
+/** The table, divided into the sections of the documentation. */
+export const CONFIG_SECTIONS: readonly { title: string; keys: readonly ConfigKey[] }[] = SECTIONS;
 
 /** Every known key. */
 export const CONFIG_KEYS: readonly ConfigKey[] = CONFIG_SECTIONS.flatMap(({ keys }) => keys);
@@ -52,6 +60,7 @@ const keysByName = new Map(CONFIG_KEYS.map((key) => [key.name, key]));
 const keysByAlias = new Map(
   CONFIG_KEYS.flatMap((key) => (key.aliases ?? []).map((alias) => [alias, key] as const)),
 );
+const securityKeys = new Set<ConfigKey>([...SECURITY_KEYS, ...PORT_TLS_KEYS]);
 const families = CONFIG_KEYS.filter(({ name }) => name.endsWith(".*"));
 
 /** Returns the row of the key with exactly this name, or null. Aliases do not count. */
@@ -71,13 +80,18 @@ export function findConfigKey(name: string): ConfigKey | null {
   return keysByAlias.get(plain) ?? findExactKey(plain) ?? findExactKey(name);
 }
 
+/** Returns the live setting that a key determines; undefined if a new value needs a restart. */
+export function liveFieldOf(name: string): LiveField | undefined {
+  return findConfigKey(name)?.live as LiveField | undefined;
+}
+
 /** Whether the server uses a key's value exactly as it was written, such as a password. */
 export function isUsedText({ kind, support }: ConfigKey): boolean {
   return kind === "text" && (support === undefined || support === "used");
 }
 
 export function isSecurityKey(key: ConfigKey): boolean {
-  return SECURITY_KEYS.includes(key) || PORT_TLS_KEYS.includes(key);
+  return securityKeys.has(key);
 }
 
 /** Returns the key that a name probably misspells, if it is unknown or in an ignored family. */

@@ -10,6 +10,7 @@ export {
   findConfigKey,
   findExactKey,
   isUsedText,
+  liveFieldOf,
   suggestConfigKey,
 } from "./config-keys.ts";
 export { formatProperty } from "./format-property.ts";

@@ -1,6 +1,6 @@
 /** Compares a configuration with the Java system properties of a ZooKeeper that runs. */
 import { findConfigKey } from "../keys/index.ts";
-import type { ServerConfig } from "../server-config.ts";
+import type { ServerConfig } from "../parse-server-config.ts";
 import { showEntry } from "../shown-entries.ts";
 import { isOwnKey } from "../syntax/find-setting.ts";
 import { meaningOf } from "./property-meaning.ts";

@@ -2,10 +2,17 @@
 import { formatHost, isWildcard, parsePort } from "../../base/index.ts";
 import { parseNumber, type ClientAddress, type ServerSpec } from "../../wire/index.ts";
 import type { ConfigWarning } from "../config-warning.ts";
-import type { AdvertisedAddresses } from "../live-settings.ts";
-import type { ServerConfig } from "../server-config.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { ADVERTISED_KEY, EXTERNAL_PORT_KEY } from "../keys/index.ts";
+import type { Property } from "../syntax/properties.ts";
+import type { Membership } from "./membership.ts";
+
+/** The members' addresses for clients of the external port, as `HOST:PORT` with placeholders. */
+export interface AdvertisedAddresses {
+  /** For all members that are not in `byId`. */
+  readonly pattern: string | null;
+  readonly byId: ReadonlyMap<bigint, string>;
+}
 
 const ADDRESS = /^(?:\[(?<v6>[\da-f:.]+)\]|(?<name>[\w.-]+)):(?<port>\d+)$/iu;
 const EXPECTED = "HOST:PORT up to port 65535, in which only {id} and {name} are replaced";
@@ -28,15 +35,15 @@ function expand(pattern: string, sid: bigint, name: string): ClientAddress | und
 
 /** @throws ConfigError */
 export function readAdvertisedAddresses(values: ConfigValues): AdvertisedAddresses {
-  const check = (key: string, text: string, sid: bigint): string => {
+  const check = (key: Property | typeof ADVERTISED_KEY, text: string, sid: bigint): string => {
     if (expand(text, sid, "name") === undefined) throw values.error(key, EXPECTED);
     if (values.has(EXTERNAL_PORT_KEY)) return text;
     throw values.error(key, `${EXTERNAL_PORT_KEY} to be set as well`);
   };
-  const own = values.family(`${ADVERTISED_KEY}.*`).map(({ key, value }) => {
-    const sid = parseNumber(key.split(`${ADVERTISED_KEY}.`)[1] ?? "");
-    if (sid === undefined) throw values.error(key, "a server id at the end of the key");
-    return [sid, check(key, value, sid)] as const;
+  const own = values.family(`${ADVERTISED_KEY}.*`).map((entry) => {
+    const sid = parseNumber(entry.key.split(`${ADVERTISED_KEY}.`)[1] ?? "");
+    if (sid === undefined) throw values.error(entry, "a server id at the end of the key");
+    return [sid, check(entry, entry.value, sid)] as const;
   });
   const pattern = values.text(ADVERTISED_KEY);
   return { pattern: pattern && check(ADVERTISED_KEY, pattern, 1n), byId: new Map(own) };
@@ -45,11 +52,11 @@ export function readAdvertisedAddresses(values: ConfigValues): AdvertisedAddress
 /** @throws ConfigError */
 export function readExternalPort(
   values: ConfigValues,
-  { clientPort, servers, myId }: Pick<ServerConfig, "clientPort" | "servers" | "myId">,
+  { clientPort, servers, myId }: Membership,
   advertised: AdvertisedAddresses,
   warnings: ConfigWarning[],
 ): number | null {
-  const port = values.integerOrNull(EXTERNAL_PORT_KEY);
+  const port = values.integer(EXTERNAL_PORT_KEY);
   if (port === null) return null;
   const own = servers.get(myId ?? -1n)?.addresses ?? [];
   const taken = own.flatMap(({ quorumPort, electionPort }) => [quorumPort, electionPort]);
@@ -61,7 +68,7 @@ export function readExternalPort(
   const shared = texts.find((text, at) => texts.indexOf(text) !== at);
   if (shared !== undefined)
     warnings.push(values.warning("no_clients", ADVERTISED_KEY, `gives several members ${shared}`));
-  const others = [clientPort, values.integerOrNull("secureClientPort")];
+  const others = [clientPort, values.integer("secureClientPort")];
   if (!others.includes(port) && others.some((other) => other !== null)) return port;
   throw values.error(EXTERNAL_PORT_KEY, "a further port besides clientPort or secureClientPort");
 }

@@ -9,7 +9,7 @@ import { QuorumConfigError, parseRole, participantsOf } from "../../wire/index.t
 import type { ClientAddress, ServerRole, ServerSpec } from "../../wire/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
-import type { ServerConfig } from "../server-config.ts";
+import type { KeyName, TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { parseProperties, type Property } from "../syntax/properties.ts";
 import { readMembers } from "./member-lines.ts";
@@ -26,22 +26,10 @@ export interface MembershipSettings {
   readonly warnings: ConfigWarning[];
 }
 
-type MembershipConfig = Pick<
-  ServerConfig,
-  | "myId"
-  | "replicated"
-  | "servers"
-  | "groups"
-  | "weights"
-  | "configVersion"
-  | "clientPort"
-  | "clientPortAddress"
-  | "reconfigEnabled"
-  | "standaloneEnabled"
->;
+export type Membership = ReturnType<typeof readMembership>;
 
 /** Reads the members, this server's id and its client address. @throws ConfigError */
-export function readMembership(settings: MembershipSettings): MembershipConfig {
+export function readMembership(settings: MembershipSettings) {
   const { values, warnings } = settings;
   const standaloneEnabled = values.boolean("standaloneEnabled");
   const { lines, linesFile, version } = findServerLines(settings);
@@ -54,8 +42,8 @@ export function readMembership(settings: MembershipSettings): MembershipConfig {
   const own = myId === null ? undefined : servers.get(myId);
   checkRole(settings, own);
   if (replicated) {
-    for (const name of ["initLimit", "syncLimit"]) {
-      if ((values.integerOrNull(name) ?? 0) < 1) throw values.error(name, "1 tick or more");
+    for (const name of ["initLimit", "syncLimit"] as const) {
+      if ((values.integer(name) ?? 0) < 1) throw values.error(name, "1 tick or more");
     }
     if (voterCount === 2) {
       warnings.push(
@@ -65,16 +53,26 @@ export function readMembership(settings: MembershipSettings): MembershipConfig {
   }
   const client = readClientAddress(settings, "clientPort", own?.clientAddress);
   if (own !== undefined) adoptSecureAddress(settings, own);
+  const members = replicated ? stated : readMembers([], linesFile);
   return {
+    /** This server's id; null only when it is standalone without a `myid` file. */
     myId,
+    /** Whether this server is part of a quorum, even as its only voter, and not standalone. */
     replicated,
-    ...(replicated ? stated : { servers: new Map(), groups: new Map(), weights: new Map() }),
+    /** Members by server id, in ascending order; empty for a standalone server. */
+    servers: members.servers,
+    /** Server ids by group of a hierarchical quorum; empty when a quorum is a simple majority. */
+    groups: members.groups,
+    weights: members.weights,
+    /** Version of this membership, from the dynamic file's name; 0 when there is none. */
     configVersion: version,
     reconfigEnabled: values.boolean("reconfigEnabled"),
     standaloneEnabled,
+    /** From the key or this server's own line; null for none, 0 to let the system choose. */
     clientPort: client.port,
+    /** Null means every interface. */
     clientPortAddress: client.host,
-  };
+  } as const;
 }
 
 interface ServerLines {
@@ -194,8 +192,8 @@ function readClientAddress(
   key: "clientPort" | "secureClientPort",
   own: ClientAddress | undefined,
 ): { port: number | null; host: string | null } {
-  const hostKey = `${key}Address`;
-  const port = values.integerOrNull(key);
+  const hostKey = `${key}Address` as const;
+  const port = values.integer(key);
   const host = readHost(values, hostKey);
   if (port === null && host !== null) {
     throw values.error(hostKey, `${key} to be set as well`);
@@ -230,7 +228,7 @@ function adoptSecureAddress(settings: MembershipSettings, own: ServerSpec): void
     return;
   }
   const { port, host } = readClientAddress(settings, "secureClientPort", own.secureClientAddress);
-  const set = (key: string, value: string | null): void => {
+  const set = (key: KeyName, value: string | null): void => {
     values.set(key, value === null ? null : { key, value, line: 0 });
   };
   set("secureClientPort", String(port));
@@ -241,7 +239,7 @@ function adoptSecureAddress(settings: MembershipSettings, own: ServerSpec): void
  * Returns an address to listen on, or null if it is not set. An empty value means loopback, as in
  * Java.
  */
-export function readHost(values: ConfigValues, name: string): string | null {
+export function readHost(values: ConfigValues, name: TextKey): string | null {
   if (!values.has(name)) return null;
   return values.text(name)?.replace(/^\[(.*)\]$/u, "$1") ?? "127.0.0.1";
 }

@@ -4,46 +4,16 @@
  */
 import { createHash } from "node:crypto";
 import type { ReadTextFile } from "../read-text-file.ts";
+import type { TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
-import { readSaslSettings, type SaslSettings } from "./sasl-settings.ts";
+import { readSaslSettings } from "./sasl-settings.ts";
 import { TENANTS_KEY } from "../keys/config-keys-identities.ts";
 import { parseTenancy, type Tenancy } from "./tenants.ts";
-import { readTokenSettings, type TokenSettings } from "./token-settings.ts";
+import { readTokenSettings } from "./token-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
 /** How clients authenticate, and whether they must. */
-export interface AuthSettings extends SaslSettings {
-  /**
-   * Schemes that clients may use, in `addauth` and in ACLs, besides `world` and `auth`.
-   * @default ip and digest
-   */
-  readonly schemes: ReadonlySet<string>;
-  /** Hash of the digest scheme, as `node:crypto` names it. @default sha1 */
-  readonly digestAlgorithm: string;
-  /** The digest identity of the administrator, `user:<base64 of hash>`; null when there is none. */
-  readonly superDigest: string | null;
-  /**
-   * A second identity with the same permissions, for a program that operates the ensemble:
-   * `user:<base64 of SHA-256>`; null when there is none.
-   */
-  readonly operatorDigest: string | null;
-  /** SASL users who may do everything. */
-  readonly saslSuperUsers: ReadonlySet<string>;
-  /** Whether a client that fails SASL keeps its connection. @default false */
-  readonly allowSaslFailedClients: boolean;
-  /**
-   * A client must authenticate with one of these schemes before any request; null for no such rule.
-   */
-  readonly requiredSchemes: ReadonlySet<string> | null;
-  /** Names of this ensemble in the scheme `ensemble`; null when any name is accepted. */
-  readonly ensembleNames: ReadonlySet<string> | null;
-  /** Subject of the client certificate whose owner may do everything; null when there is none. */
-  readonly x509SuperUser: string | null;
-  /** Null when there is no scheme `jwt`. */
-  readonly tokens: TokenSettings | null;
-  /** Absent without a file of tenants. A reload replaces it. */
-  readonly tenancy?: Tenancy;
-}
+export type AuthSettings = ReturnType<typeof readAuthSettings>;
 
 /** ZooKeeper's own providers, by class name in lower case. */
 const providers: ReadonlyMap<string, string> = new Map([
@@ -92,7 +62,7 @@ export function readAuthSettings(
   readFile: ReadTextFile,
   warnings: ConfigWarning[],
   { hasTls, ownHost }: { readonly hasTls: boolean; readonly ownHost: string | undefined },
-): AuthSettings {
+) {
   const schemes = readSchemes(values, hasTls);
   const isWanted = schemes.has("sasl");
   const tenancy = readTenancy(values, readFile);
@@ -112,24 +82,32 @@ export function readAuthSettings(
   const digestAlgorithm = readDigestAlgorithm(values);
   const superUsers = [...values.family("superUser.*").map(({ value }) => value)];
   const superUser = values.text("superUser");
-  const saslSuperUsers = new Set(superUser === null ? superUsers : [superUser, ...superUsers]);
+  const saslSuperUsers: ReadonlySet<string> = new Set(
+    superUser === null ? superUsers : [superUser, ...superUsers],
+  );
   const clash = tenancy?.tenants.find(({ name }) => saslSuperUsers.has(name));
   if (clash !== undefined)
     throw values.error(TENANTS_KEY, `no tenant with the name of the superuser ${clash.name}`);
   return {
+    // Absent without a file of tenants. A reload replaces it.
     ...(tenancy && { tenancy }),
-    schemes,
+    /** Schemes that clients may use, in `addauth` and in ACLs, besides `world` and `auth`. */
+    schemes: schemes as ReadonlySet<string>,
+    /** Hash of the digest scheme, as `node:crypto` names it. */
     digestAlgorithm,
     superDigest: readDigest(values, "DigestAuthenticationProvider.superDigest", digestAlgorithm),
     operatorDigest: readDigest(values, "ensemble.operatorDigest", OPERATOR_DIGEST_ALGORITHM),
     ...readSaslSettings(values, readFile, { isWanted: isWanted && !tenancy, warnings, ownHost }),
     saslSuperUsers,
     allowSaslFailedClients: values.boolean("allowSaslFailedClients"),
+    /** A client must authenticate with one of these before any request; null for no such rule. */
     requiredSchemes: readRequiredSchemes(values, schemes),
+    /** Null when any name is accepted. */
     ensembleNames,
     x509SuperUser: values.text("X509AuthenticationProvider.superUser"),
+    /** Null when there is no scheme `jwt`. */
     tokens,
-  };
+  } as const;
 }
 
 function readTenancy(values: ConfigValues, readFile: ReadTextFile): Tenancy | undefined {
@@ -144,10 +122,10 @@ function readTenancy(values: ConfigValues, readFile: ReadTextFile): Tenancy | un
 function readSchemes(values: ConfigValues, hasTls: boolean): Set<string> {
   const schemes = new Set(["ip"]);
   if (values.boolean("DigestAuthenticationProvider.enabled")) schemes.add("digest");
-  for (const { key, value } of values.family("authProvider.*")) {
-    const scheme = providers.get(value.toLowerCase());
+  for (const entry of values.family("authProvider.*")) {
+    const scheme = providers.get(entry.value.toLowerCase());
     if (scheme === undefined) {
-      throw values.error(key, "a built-in ZooKeeper provider (Java classes cannot be loaded)");
+      throw values.error(entry, "a built-in ZooKeeper provider (Java classes cannot be loaded)");
     }
     schemes.add(scheme);
   }
@@ -164,7 +142,7 @@ function readRequiredSchemes(
   const needsSasl = values.boolean("sessionRequireClientSASLAuth");
   if (!needsSasl && !values.boolean("enforce.auth.enabled")) return null;
   const key = needsSasl ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes";
-  const required = needsSasl ? new Set(["sasl"]) : splitList(values.text(key));
+  const required = needsSasl ? new Set(["sasl"]) : splitList(values.text("enforce.auth.schemes"));
   if (required === null) {
     throw values.error(key, "the schemes that clients must authenticate with");
   }
@@ -179,7 +157,7 @@ function readRequiredSchemes(
 
 function readDigestAlgorithm(values: ConfigValues): string {
   const key = "DigestAuthenticationProvider.digestAlg";
-  const name = values.text(key) ?? "SHA1";
+  const name = values.textOrDefault(key);
   const algorithm = digestAlgorithms.get(name.toUpperCase().replaceAll("-", ""));
   if (algorithm === undefined) {
     throw values.error(key, "SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA3-256 or another SHA3");
@@ -187,7 +165,7 @@ function readDigestAlgorithm(values: ConfigValues): string {
   return algorithm;
 }
 
-function readDigest(values: ConfigValues, key: string, algorithm: string): string | null {
+function readDigest(values: ConfigValues, key: TextKey, algorithm: string): string | null {
   const digest = values.text(key);
   if (digest === null) return null;
   const [, user = "", hash = ""] = /^([^:]+):([A-Za-z0-9+/]+={0,2})$/u.exec(digest) ?? [];

@@ -3,11 +3,7 @@ import { ConfigValues } from "../syntax/config-values.ts";
 import { parseProperties } from "../syntax/properties.ts";
 import { sortEntries } from "../syntax/sort-entries.ts";
 
-export interface DiskEncryption {
-  readonly keyFile: string;
-  /** Whether new files are plain. @default false */
-  readonly isDecryptOnly: boolean;
-}
+export type DiskEncryption = NonNullable<ReturnType<typeof readDiskEncryption>>;
 
 /** Reads only these settings from the text of a `zoo.cfg`. @throws ConfigError */
 export function parseDiskEncryption(text: string, file: string): DiskEncryption | null {
@@ -18,9 +14,9 @@ export function parseDiskEncryption(text: string, file: string): DiskEncryption 
 }
 
 /** Returns null without a key file. @throws ConfigError */
-export function readDiskEncryption(values: ConfigValues): DiskEncryption | null {
+export function readDiskEncryption(values: ConfigValues) {
   // An empty value is refused: a template that lacks its variable must not turn encryption off.
   const keyFile = values.nonEmptyText("ensemble.encryption.keyFile", "the path of a key file");
   const isDecryptOnly = values.boolean("ensemble.encryption.decryptOnly");
-  return keyFile === null ? null : { keyFile, isDecryptOnly };
+  return keyFile === null ? null : ({ keyFile, isDecryptOnly } as const);
 }

@@ -4,7 +4,7 @@
  */
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { HttpsSettings } from "./port-tls.ts";
-import { readCiphers, readCrlFile, readStores, readVersions } from "./tls-settings.ts";
+import { parseVersions, readCiphers, readCrlFile, readStores } from "./tls-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
 const DEFAULTS = {
@@ -48,12 +48,13 @@ export function readMetricsHttps(values: ConfigValues): HttpsSettings | null {
     if (values.family(`${prefix}.*`).length === 0) return null;
     throw values.error("metricsProvider.httpsPort", `a port, because ${prefix}.* is set`);
   }
+  const versionsKey = `${prefix}.enabledProtocols`;
   const levels = ["need", "want"] as const;
   const clientAuth = levels.find((level) => values.boolean(`${prefix}.${level}.client.auth`));
   return {
     ...DEFAULTS,
     ...readStores(values, prefix, clientAuth ?? "none"),
-    ...readVersions(values, prefix, "TLS"),
+    ...parseVersions(values, versionsKey, values.textOrDefault(versionsKey)),
     ciphers: readCiphers(values, prefix),
   };
 }

@@ -5,24 +5,9 @@
 import { ConfigError } from "../config-error.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { JaasModule } from "../syntax/jaas-file.ts";
-import { parsePrincipalRules, type PrincipalRule } from "./principal-rules.ts";
+import { parsePrincipalRules } from "./principal-rules.ts";
 
-export interface KerberosSettings {
-  /** Where the login module is written, for messages. */
-  readonly place: { readonly file: string; readonly line: number };
-  readonly keytab: string;
-  /** The server's own name; null for `*`, which stands for the names in the keytab. */
-  readonly principal: string | null;
-  /** The realm of the rule `DEFAULT`; null to take it from the Kerberos configuration. */
-  readonly defaultRealm: string | null;
-  /** The Kerberos configuration; null for the machine's. */
-  readonly configFile: string | null;
-  readonly rules: readonly PrincipalRule[];
-  /** Whether a user's name leaves out the `/host` of the principal. */
-  readonly removeHost: boolean;
-  /** Whether a user's name leaves out the `@REALM` of the principal. */
-  readonly removeRealm: boolean;
-}
+export type KerberosSettings = ReturnType<typeof readKerberosSettings>;
 
 export const KERBEROS_MODULE = "com.sun.security.auth.module.Krb5LoginModule";
 
@@ -38,8 +23,8 @@ export function readKerberosSettings(
   { options, line }: JaasModule,
   file: string,
   ownHost?: string,
-): KerberosSettings {
-  const place = { file, line };
+) {
+  const place = { file, line } as const;
   const missing = (expected: string): ConfigError =>
     new ConfigError({ ...place, key: "Krb5LoginModule", expected });
   const [keytab = "", principal = ""] = [options.get("keyTab"), options.get("principal")];
@@ -47,17 +32,21 @@ export function readKerberosSettings(
     throw missing(`useKeyTab=true and keyTab="<file with the server's keys>"`);
   }
   if (principal === "") throw missing('principal="zookeeper/<host>@<REALM>"');
-  const rules = values.text(RULES_KEY) ?? "DEFAULT";
+  const rules = values.textOrDefault(RULES_KEY);
   return {
+    /** Where the login module is written, for messages. */
     place,
     keytab,
+    /** The server's own name; null for `*`, which stands for the names in the keytab. */
     principal: principal === "*" ? null : withHost(principal, ownHost),
+    /** The realm of the rule `DEFAULT`; null to take it from the Kerberos configuration. */
     defaultRealm: values.text("java.security.krb5.realm"),
+    /** The Kerberos configuration; null for the machine's. */
     configFile: values.text("java.security.krb5.conf"),
     rules: parsePrincipalRules(rules, (expected) => values.error(RULES_KEY, expected)),
     removeHost: values.boolean("kerberos.removeHostFromPrincipal"),
     removeRealm: values.boolean("kerberos.removeRealmFromPrincipal"),
-  };
+  } as const;
 }
 
 function withHost(principal: string, host: string | undefined): string {

@@ -26,7 +26,7 @@ export interface TlsSettings {
   readonly trustStore: StoreSettings | null;
   /** Revocation lists; null when there are none. */
   readonly crlFile: FileSetting | null;
-  /** Whether clients are asked for a certificate, and must have one. @default need */
+  /** Whether clients are asked for a certificate, and must have one. */
   readonly clientAuth: "none" | "want" | "need";
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
@@ -35,10 +35,9 @@ export interface TlsSettings {
   /**
    * What a client's certificate must name besides being trusted: nothing, the address that the
    * client connects from, or either that address or its host name in DNS.
-   * @default nothing
    */
   readonly clientHostCheck: "nothing" | "address" | "addressOrName";
-  /** Time for a client to complete the handshake, in ms. @default 5000 */
+  /** Time for a client to complete the handshake, in ms. */
   readonly handshakeTimeoutMs: number;
 }
 
@@ -48,9 +47,9 @@ export interface QuorumTlsSettings extends TlsSettings {
   readonly dialsTls: boolean;
   /** Whether other servers may connect without TLS (`portUnification`). */
   readonly takesPlain: boolean;
-  /** Whether the certificate of a dialled server must name the dialled host. @default true */
+  /** Whether the certificate of a dialled server must name the dialled host. */
   readonly checksDialled: boolean;
-  /** Whether the certificate of a connecting server must name a member or guest. @default true */
+  /** Whether the certificate of a connecting server must name a member or guest. */
   readonly checksAccepted: boolean;
   /** Names whose owners may connect although they are not members. */
   readonly guests: readonly string[];

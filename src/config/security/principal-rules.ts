@@ -34,7 +34,7 @@ const SUBSTITUTION = "s/(?<from>[^/]*)/(?<to>[^/]*)/(?<flags>g?)";
 const RULE = new RegExp(`^(?:DEFAULT|${HEAD}(?:${FILTER})?(?:${SUBSTITUTION})?)`, "u");
 
 /** Parses rules, with or without white space between them. */
-export function parsePrincipalRules(text: string, makeError: MakeError): PrincipalRule[] {
+export function parsePrincipalRules(text: string, makeError: MakeError): readonly PrincipalRule[] {
   const rules: PrincipalRule[] = [];
   let rest = text.trim();
   while (rest !== "") {

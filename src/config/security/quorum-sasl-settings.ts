@@ -4,6 +4,7 @@
  */
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
+import type { KeyWithDefault, TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { parseJaasFile, type JaasModule } from "../syntax/jaas-file.ts";
 import { readKerberosSettings, type KerberosSettings } from "./kerberos-settings.ts";
@@ -56,7 +57,7 @@ const SERVER_KEY = "quorum.auth.serverRequireSasl";
 const SERVICE_KEY = "quorum.auth.kerberos.servicePrincipal";
 
 /** The rollout steps, in order. Each requires the ones before it. */
-const STEPS: readonly string[] = [ENABLE_KEY, LEARNER_KEY, SERVER_KEY];
+const STEPS = [ENABLE_KEY, LEARNER_KEY, SERVER_KEY] as const;
 
 /**
  * Returns null when the server uses no SASL with other servers.
@@ -114,8 +115,8 @@ function readMechanism(
   const text = readFile(file);
   if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
   const sections = parseJaasFile(text, file);
-  const readSection = (key: string, usual: string): Section => {
-    const name = values.text(key) ?? usual;
+  const readSection = (key: TextKey & KeyWithDefault): Section => {
+    const name = values.textOrDefault(key);
     const modules = sections.get(name);
     if (modules === undefined) {
       throw new ConfigError({ file, expected: `a section '${name}', because of ${ENABLE_KEY}` });
@@ -124,17 +125,15 @@ function readMechanism(
     const kerberos = module && readKerberosSettings(values, module, file, ownHost);
     return { name, modules, kerberos, passwords: passwordsOf(modules, file) };
   };
-  const learner = readSection("quorum.auth.learner.saslLoginContext", "QuorumLearner");
-  const server = accepts
-    ? readSection("quorum.auth.server.saslLoginContext", "QuorumServer")
-    : learner;
+  const learner = readSection("quorum.auth.learner.saslLoginContext");
+  const server = accepts ? readSection("quorum.auth.server.saslLoginContext") : learner;
   if (!learner.kerberos && !server.kerberos)
     return readDigest(learner, accepts ? server : null, file);
   if (!learner.kerberos || !server.kerberos) {
     const expected = `Krb5LoginModule in both '${learner.name}' and '${server.name}', or in none`;
     throw new ConfigError({ file, expected });
   }
-  const service = values.text(SERVICE_KEY) ?? "zkquorum/localhost";
+  const service = values.textOrDefault(SERVICE_KEY);
   if (!/^[^/@\\\s]+\/[^/@\\\s]+(@[^/@\\\s]+)?$/u.test(service)) {
     throw values.error(SERVICE_KEY, "service/host[@REALM], such as zkquorum/_HOST");
   }

@@ -3,6 +3,7 @@
  * `ssl.quorum.*`. Nothing here opens a store.
  */
 import { existsSync } from "node:fs";
+import type { KeyName, TextKey } from "../keys/key-types.ts";
 import { ConfigValues } from "../syntax/config-values.ts";
 import { parseProperties } from "../syntax/properties.ts";
 import { sortEntries } from "../syntax/sort-entries.ts";
@@ -20,10 +21,10 @@ export function readQuorumTls(
   { replicated, isOwnFile }: { readonly replicated: boolean; readonly isOwnFile?: boolean },
   warnings: ConfigWarning[],
 ): QuorumTlsSettings | null {
-  const warn = (key: string, what: string): void => {
+  const warn = (key: KeyName, what: string): void => {
     warnings.push(values.warning("security", key, what));
   };
-  const key = ["sslQuorum", "portUnification"].find((name) => values.boolean(name));
+  const key = (["sslQuorum", "portUnification"] as const).find((name) => values.boolean(name));
   if (key === undefined) return null;
   if (!replicated) {
     warnings.push(values.ignored(key, "has no effect on a standalone server"));
@@ -82,7 +83,7 @@ function readSettings(values: ConfigValues): QuorumTlsSettings {
 
 /** Refuses checks of certificates that the server would leave out. */
 function refuseJavaChecks(values: ConfigValues): void {
-  for (const key of ["ssl.quorum.crl", "ssl.quorum.ocsp"]) {
+  for (const key of ["ssl.quorum.crl", "ssl.quorum.ocsp"] as const) {
     if (values.text(key)?.toLowerCase() !== "true") continue;
     throw values.error(key, "false; use ensemble.ssl.quorum.crlFile");
   }
@@ -91,7 +92,7 @@ function refuseJavaChecks(values: ConfigValues): void {
 }
 
 /** Reads a list of hosts that may connect without being members. @throws ConfigError */
-export function readGuests(values: ConfigValues, key: string): string[] {
+export function readGuests(values: ConfigValues, key: TextKey): string[] {
   const guests = (values.text(key)?.split(",") ?? []).map((name) => name.trim());
   if (guests.every((name) => /^[\w:][\w:.-]*$/u.test(name))) return guests;
   throw values.error(key, "host names or addresses without wildcards, separated by commas");

@@ -23,7 +23,7 @@ const ADDRESS = new RegExp(
 
 /** @throws ConfigError for a key or a value that cannot be used. */
 export function readIdentityLimits(values: ConfigValues): IdentityLimits {
-  const defaults = limitsOf((limit) => values.integer(PREFIX + limit));
+  const defaults = limitsOf((limit) => values.integer(`${PREFIX}${limit}`));
   const rules: LimitRule[] = [];
   const owners = new Map<string, string>();
   for (const [name, entries] of groupByRule(values)) {
@@ -70,9 +70,9 @@ function groupByRule(values: ConfigValues): Map<string, Map<string, Property>> {
 
 function readLimit(values: ConfigValues, entry: Property | undefined): number | undefined {
   if (entry === undefined) return undefined;
-  const { key, value } = entry;
+  const { value } = entry;
   if (/^\d+$/u.test(value) && Number(value) <= LIMIT_MAX) return Number(value);
-  throw values.error(key, `a whole number from 0 (no limit) to ${LIMIT_MAX}`);
+  throw values.error(entry, `a whole number from 0 (no limit) to ${LIMIT_MAX}`);
 }
 
 function readIdentity(values: ConfigValues, entry: Property): Omit<LimitRule, "name" | "limits"> {
@@ -85,7 +85,7 @@ function readIdentity(values: ConfigValues, entry: Property): Omit<LimitRule, "n
     throw errorAt(values, entry, "digest:<user>:<hash>, as in an ACL");
   }
   if (scheme === "ip" && !ADDRESS.test(id)) {
-    throw values.error(entry.key, "an address like ip:10.1.2.3, ip:10.1.* or ip:0:0:0:0:0:0:0:1");
+    throw values.error(entry, "an address like ip:10.1.2.3, ip:10.1.* or ip:0:0:0:0:0:0:0:1");
   }
   const isPrefix = id.endsWith("*");
   return { scheme, id: isPrefix ? id.slice(0, -1) : id, isPrefix };

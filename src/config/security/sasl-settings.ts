@@ -73,7 +73,7 @@ export function readSaslSettings(
   const warn = (remark: string, ignored = true): void => {
     warnings.push({ ...values.ignored(FILE_KEY, remark), message: `${file}: ${remark}`, ignored });
   };
-  const name = section ?? "Server";
+  const name = values.textOrDefault("sasl.serverconfig");
   const modules = parseJaasFile(text, file).get(name);
   if (modules === undefined) {
     if (section !== null) throw values.error("sasl.serverconfig", `a section of ${file}`);

@@ -4,13 +4,21 @@
  * prefix. Nothing here opens a store.
  */
 import { getCiphers } from "node:tls";
+import type { KeyName, TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { FileSetting, StoreSettings, TlsSettings, TlsVersion } from "./port-tls.ts";
 
 type Prefix = "ssl" | "ssl.quorum" | "metricsProvider.ssl";
 
+/** The prefix of the keys of a store. */
+export type StoreName = `${Prefix}.${"keyStore" | "trustStore"}`;
+
 /** The entries of a server's or of a client's file. */
-type Values = Pick<ConfigValues, "text" | "error" | "place">;
+interface Values extends Pick<ConfigValues, "text" | "place"> {
+  error(name: KeyName, expected: string): Error;
+}
+
+type VersionRange = Pick<TlsSettings, "minVersion" | "maxVersion">;
 
 const versions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
@@ -21,7 +29,7 @@ const versions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
  */
 export function readTlsSettings(values: ConfigValues): TlsSettings | null {
   const isWanted =
-    values.integerOrNull("secureClientPort") !== null || values.boolean("client.portUnification");
+    values.integer("secureClientPort") !== null || values.boolean("client.portUnification");
   if (!isWanted) return null;
   return { ...readPortTls(values, "ssl"), clientHostCheck: readClientHostCheck(values) };
 }
@@ -29,9 +37,9 @@ export function readTlsSettings(values: ConfigValues): TlsSettings | null {
 /** Reads the keys that the ports for clients and for servers have in common. @throws ConfigError */
 export function readPortTls(values: ConfigValues, prefix: "ssl" | "ssl.quorum"): TlsSettings {
   const settings: TlsSettings = {
-    ...readStores(values, prefix, readClientAuth(values, prefix)),
+    ...readStores(values, prefix, values.choice(`${prefix}.clientAuth`)),
     crlFile: readCrlFile(values, prefix),
-    ...readVersions(values, prefix, values.text(`${prefix}.protocol`) ?? "TLS"),
+    ...readVersions(values, prefix, values.textOrDefault(`${prefix}.protocol`)),
     ciphers: readCiphers(values, prefix),
     clientHostCheck: "nothing",
     handshakeTimeoutMs: values.integer(`${prefix}.handshakeDetectionTimeoutMillis`),
@@ -76,12 +84,12 @@ export function readCrlFile(
   values: ConfigValues,
   prefix: "ssl" | "ssl.quorum",
 ): FileSetting | null {
-  const key = `ensemble.${prefix}.crlFile`;
+  const key = `ensemble.${prefix}.crlFile` as const;
   const location = values.text(key);
   return location === null ? null : { key, location, ...values.place(key) };
 }
 
-export function readStore(values: Values, key: string): StoreSettings | null {
+export function readStore(values: Values, key: StoreName): StoreSettings | null {
   const location = values.text(`${key}.location`);
   if (location === null) return null;
   checkType(values, `${key}.type`);
@@ -98,15 +106,9 @@ export function readStore(values: Values, key: string): StoreSettings | null {
  * Rejects unknown store types. A valid type is not used, because the store's content shows its
  * type.
  */
-function checkType(values: Values, key: string): void {
+function checkType(values: Values, key: TextKey): void {
   const type = values.text(key)?.toUpperCase() ?? "PEM";
   if (!["PEM", "JKS", "PKCS12"].includes(type)) throw values.error(key, "PEM, JKS or PKCS12");
-}
-
-function readClientAuth(values: ConfigValues, prefix: Prefix): TlsSettings["clientAuth"] {
-  const text = values.text(`${prefix}.clientAuth`)?.toLowerCase() ?? "need";
-  if (text === "none" || text === "want" || text === "need") return text;
-  throw values.error(`${prefix}.clientAuth`, "none, want or need");
 }
 
 /**
@@ -115,12 +117,17 @@ function readClientAuth(values: ConfigValues, prefix: Prefix): TlsSettings["clie
  */
 export function readVersions(
   values: Values,
-  prefix: Prefix,
+  prefix: "ssl" | "ssl.quorum",
   protocol: string,
-): Pick<TlsSettings, "minVersion" | "maxVersion"> {
-  const enabledText = values.text(`${prefix}.enabledProtocols`);
-  const list = enabledText ?? (protocol === "TLS" ? versions.join(",") : protocol);
-  const key = `${prefix}.${enabledText === null ? "protocol" : "enabledProtocols"}`;
+): VersionRange {
+  const enabled = values.text(`${prefix}.enabledProtocols`);
+  if (enabled !== null) return parseVersions(values, `${prefix}.enabledProtocols`, enabled);
+  const list = protocol === "TLS" ? versions.join(",") : protocol;
+  return parseVersions(values, `${prefix}.protocol`, list);
+}
+
+/** @param key - the key that `list` comes from, for the error. */
+export function parseVersions(values: Values, key: TextKey, list: string): VersionRange {
   const names = list.split(",").map((name) => name.trim());
   for (const name of names) {
     if (!versions.some((version) => version === name)) {

@@ -1,5 +1,6 @@
 /** The settings of the scheme `jwt`: whose tokens count, and where the issuer's keys are. */
 import { ConfigError } from "../config-error.ts";
+import type { TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { KEY_SET, parseKeySet } from "./key-set.ts";
 import type { FileSetting } from "./port-tls.ts";
@@ -30,12 +31,13 @@ const KEYS_FILE = "ensemble.jwt.keysFile";
 const KEYS_URL = "ensemble.jwt.keysUrl";
 const CA_FILE = "ensemble.jwt.caFile";
 const BEARER_FILE = "ensemble.jwt.bearerTokenFile";
-const SOURCES = [KEYS, KEYS_FILE, KEYS_URL];
-const URL_FILES = [CA_FILE, BEARER_FILE];
+const SOURCES = [KEYS, KEYS_FILE, KEYS_URL] as const;
+const URL_FILES = [CA_FILE, BEARER_FILE] as const;
+const ALL_KEYS = [ISSUER, AUDIENCE, ...SOURCES, ...URL_FILES] as const;
 
 /** Returns null when no key about tokens is set. Opens no file. @throws ConfigError */
 export function readTokenSettings(values: ConfigValues): TokenSettings | null {
-  if (![ISSUER, AUDIENCE, ...SOURCES, ...URL_FILES].some((key) => values.has(key))) return null;
+  if (!ALL_KEYS.some((key) => values.has(key))) return null;
   return {
     issuer: readRequired(values, ISSUER, "the issuer that tokens name in 'iss'"),
     audience: readRequired(values, AUDIENCE, "the name that tokens must have in 'aud'"),
@@ -73,18 +75,18 @@ function readUrl(values: ConfigValues): KeysUrl {
   };
 }
 
-function readRequired(values: ConfigValues, key: string, expected: string): string {
+function readRequired(values: ConfigValues, key: TextKey, expected: string): string {
   const text = values.text(key);
   if (text === null) throw values.error(key, expected);
   return text;
 }
 
-function readFileSetting(values: ConfigValues, key: string): FileSetting | null {
+function readFileSetting(values: ConfigValues, key: TextKey): FileSetting | null {
   const location = values.nonEmptyText(key, "the path of a file");
   return location === null ? null : { key, location, ...values.place(key) };
 }
 
 /** Creates an error without the value, which may hold a secret. */
-function redactedError(values: ConfigValues, key: string, expected: string): ConfigError {
+function redactedError(values: ConfigValues, key: TextKey, expected: string): ConfigError {
   return new ConfigError({ ...values.place(key), key, expected });
 }

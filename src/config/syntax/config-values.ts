@@ -1,11 +1,13 @@
 /**
  * Typed access to the entries of a configuration file. Each getter finds the entry, and reads its
- * text and checks its range as the table of keys specifies. Numbers and booleans fall back to the
- * table's default. It is a bug to read a key with the wrong getter.
+ * text and checks its range as the table of keys specifies. A getter takes only the keys of its
+ * kind, and its result can be null only if the key has no fixed default, except that of `text()`.
  */
-import { assert, assertDefined } from "../../base/index.ts";
+import { assertDefined } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
-import { findConfigKey, type ConfigKey, type ConfigKind } from "../keys/index.ts";
+import { findConfigKey, type ConfigKey } from "../keys/index.ts";
+import type { BooleanKey, ChoiceKey, Choices, FamilyName, IntegerKey } from "../keys/key-types.ts";
+import type { KeyName, KeyWithDefault, NumberKey, TextKey } from "../keys/key-types.ts";
 import { showEntry } from "../shown-entries.ts";
 import type { Property } from "./properties.ts";
 import type { WarningCode, ConfigWarning } from "../config-warning.ts";
@@ -38,7 +40,12 @@ export class ConfigValues {
     return replaced;
   }
 
-  has(name: string): boolean {
+  /** Returns the entry of a name that is known only at run time. */
+  entry(name: string): Property | undefined {
+    return this.#entries.get(name);
+  }
+
+  has(name: KeyName): boolean {
     return this.#entries.has(name);
   }
 
@@ -51,18 +58,18 @@ export class ConfigValues {
 
   /** Checks the value of an entry, even if nothing reads it later. @throws ConfigError */
   check(key: ConfigKey, name: string): void {
-    if (!this.has(name) || key.name !== name) return;
-    if (key.kind === "boolean") this.boolean(name);
-    else if (key.kind === "integer") this.integerOrNull(name);
+    if (!this.#entries.has(name) || key.name !== name) return;
+    if (key.kind === "boolean") this.#boolean(key);
+    else if (key.kind === "integer") this.#integer(key);
   }
 
   /** Returns the text of every entry, by name. */
-  texts(): Map<string, string> {
+  texts(): ReadonlyMap<string, string> {
     return new Map([...this.#entries].map(([name, { value }]) => [name, value]));
   }
 
   /** Returns where each entry is set: `file:line`, or the origin of a system property. */
-  sources(): Map<string, string> {
+  sources(): ReadonlyMap<string, string> {
     const sourceOf = ({ line, origin }: Property): string => {
       return origin ?? (line === 0 ? "chosen by the server" : `${this.#file}:${line}`);
     };
@@ -70,8 +77,7 @@ export class ConfigValues {
   }
 
   /** Returns the non-empty entries of a key family, such as `authProvider.*`, in file order. */
-  family(name: string): readonly Property[] {
-    assert(name.endsWith(".*"), "a family's name ends in .*");
+  family(name: FamilyName): readonly Property[] {
     const prefix = name.slice(0, -1);
     const prefixes = [prefix, `zookeeper.${prefix}`];
     return [...this.#entries.values()].filter(
@@ -80,23 +86,47 @@ export class ConfigValues {
   }
 
   /** Like `text()`, for a key that must not be set to an empty value. @throws ConfigError */
-  nonEmptyText(name: string, expected: string): string | null {
+  nonEmptyText(name: TextKey, expected: string): string | null {
     const value = this.text(name);
     if (value === null && this.has(name)) throw this.error(name, expected);
     return value;
   }
 
   /** Returns a text, or null when it is missing or empty. The table's default does not count. */
-  text(name: string): string | null {
-    tableEntry(name, "text");
+  text(name: TextKey): string | null {
     const value = this.#entries.get(name)?.value ?? "";
     return value === "" ? null : value;
   }
 
-  /** Returns an integer, or null when the key is not set and has no fixed default. */
-  integerOrNull(name: string): number | null {
-    const key = tableEntry(name, "integer");
-    const property = this.#entries.get(name);
+  /** Returns a text, or the table's default when it is missing or empty. */
+  textOrDefault(name: TextKey & KeyWithDefault): string {
+    return this.text(name) ?? assertDefined(rowOf(name).default, `Key '${name}' has a default`);
+  }
+
+  /** Returns one of the key's `choices`. @throws ConfigError for any other text. */
+  choice<Name extends ChoiceKey & KeyWithDefault>(name: Name): Choices[Name] {
+    const choice = this.findChoice(name);
+    if (choice === null) throw this.error(name, listChoices(name));
+    return choice;
+  }
+
+  /** Returns the choice that the text or else the default names; null if it names none. */
+  findChoice<Name extends ChoiceKey>(name: Name): Choices[Name] | null {
+    const key = rowOf(name);
+    const text = this.text(name) ?? key.default ?? "";
+    const word = key.isCaseSensitive === true ? text : text.toLowerCase();
+    return key.choices?.includes(word) === true ? (word as Choices[Name]) : null;
+  }
+
+  /** Returns an integer; null when the key is not set and has no fixed default. */
+  integer(name: IntegerKey & KeyWithDefault): number;
+  integer(name: IntegerKey): number | null;
+  integer(name: IntegerKey): number | null {
+    return this.#integer(rowOf(name));
+  }
+
+  #integer(key: ConfigKey): number | null {
+    const property = this.#entries.get(key.name);
     if (property === undefined) {
       return /^-?[0-9]+$/u.test(key.default ?? "") ? Number(key.default) : null;
     }
@@ -104,19 +134,14 @@ export class ConfigValues {
     const max = key.max ?? INTEGER_MAX;
     const value = /^[+-]?[0-9]+$/u.test(property.value) ? Number(property.value) : Number.NaN;
     if (!(value >= min && value <= max)) {
-      throw this.error(name, `a whole number${unitOf(key)}${rangeOf(key)}`);
+      throw this.#error(key.name, `a whole number${unitOf(key)}${rangeOf(key)}`);
     }
     return value;
   }
 
-  /** Returns the integer of a key that has a fixed default. */
-  integer(name: string): number {
-    return assertDefined(this.integerOrNull(name), `Key '${name}' has a default`);
-  }
-
-  /** Returns the decimal number of a key that has a default. */
-  number(name: string): number {
-    const key = tableEntry(name, "number");
+  /** Returns a decimal number. */
+  number(name: NumberKey): number {
+    const key = rowOf(name);
     const text = this.#entries.get(name)?.value ?? key.default ?? "";
     const value = /^[+-]?[0-9]+(\.[0-9]+)?(e[+-]?[0-9]+)?$/u.test(text) ? Number(text) : Number.NaN;
     if (!(value >= (key.min ?? -INTEGER_MAX) && value <= (key.max ?? INTEGER_MAX))) {
@@ -125,18 +150,24 @@ export class ConfigValues {
     return value;
   }
 
-  /** Returns the boolean of a key that has a default. */
-  boolean(name: string): boolean {
-    const key = tableEntry(name, "boolean");
+  /** Returns a boolean; null when the key is not set and has no default. */
+  boolean(name: BooleanKey & KeyWithDefault): boolean;
+  boolean(name: BooleanKey): boolean | null;
+  boolean(name: BooleanKey): boolean | null {
+    return this.#boolean(rowOf(name));
+  }
+
+  #boolean(key: ConfigKey): boolean | null {
+    const text = (this.#entries.get(key.name)?.value ?? key.default)?.toLowerCase();
+    if (text === undefined) return null;
     const isWord = ["yes", "no"].includes(key.default ?? "");
-    const text = (this.#entries.get(name)?.value ?? key.default ?? "").toLowerCase();
     if (text === (isWord ? "yes" : "true")) return true;
     if (text === (isWord ? "no" : "false")) return false;
-    throw this.error(name, "true or false");
+    throw this.#error(key.name, "true or false");
   }
 
   /** Returns where a key is set, or the file and line 0 when it is not set. */
-  place(name: string): { readonly file: string; readonly line: number } {
+  place(name: KeyName): { readonly file: string; readonly line: number } {
     const property = this.#entries.get(name);
     return { file: property?.origin ?? this.#file, line: property?.line ?? 0 };
   }
@@ -148,7 +179,7 @@ export class ConfigValues {
   }
 
   /** Returns a warning about an entry, or about a key whether it is set or not. */
-  warning(code: WarningCode, about: Property | string, remark: string): ConfigWarning {
+  warning(code: WarningCode, about: Property | KeyName, remark: string): ConfigWarning {
     const isName = typeof about === "string";
     const entry = isName ? (this.#entries.get(about) ?? { key: about, value: "", line: 0 }) : about;
     const { file, line, key } = this.placeOf(entry);
@@ -157,18 +188,22 @@ export class ConfigValues {
   }
 
   /** Returns a warning about a security setting that has no effect. */
-  ignored(name: string, remark: string): ConfigWarning {
+  ignored(name: KeyName, remark: string): ConfigWarning {
     return { ...this.warning("security", name, remark), ignored: true };
   }
 
   /** Returns a warning about a wrong value that the server can do without. */
-  wrongValue(name: string, expected: string, instead: string): ConfigWarning {
+  wrongValue(name: KeyName, expected: string, instead: string): ConfigWarning {
     const { detail, key } = this.error(name, expected);
     return this.warning("odd_value", name, `${detail.slice(`${key ?? ""}: `.length)}; ${instead}`);
   }
 
-  /** Creates the error for a key, with its line and its value if it is set. */
-  error(name: string, expected: string): ConfigError {
+  /** Creates the error for a key or an entry of a family, with its line and value if it is set. */
+  error(about: Property | KeyName, expected: string): ConfigError {
+    return this.#error(typeof about === "string" ? about : about.key, expected);
+  }
+
+  #error(name: string, expected: string): ConfigError {
     const property = this.#entries.get(name);
     const misspelt = this.#misspelt.get(name);
     if (property !== undefined) {
@@ -185,10 +220,14 @@ export class ConfigValues {
   }
 }
 
-function tableEntry(name: string, kind: ConfigKind): ConfigKey {
-  const key = assertDefined(findConfigKey(name), `Key '${name}' is in the table`);
-  assert(key.kind === kind, `Key '${name}' is read as what the table says`);
-  return key;
+/** Returns a key's choices for a message, such as "none, want or need". */
+export function listChoices(name: ChoiceKey): string {
+  const { choices = [] } = rowOf(name);
+  return `${choices.slice(0, -1).join(", ")} or ${choices.at(-1) ?? ""}`;
+}
+
+function rowOf(name: KeyName): ConfigKey {
+  return assertDefined(findConfigKey(name), `Key '${name}' is in the table`);
 }
 
 function unitOf(key: ConfigKey): string {

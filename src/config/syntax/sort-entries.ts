@@ -6,6 +6,7 @@ import { nearestName } from "../../base/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { ConfigSource } from "../config-source.ts";
 import { findConfigKey, suggestConfigKey, type ConfigKey } from "../keys/index.ts";
+import type { KeyName } from "../keys/key-types.ts";
 import type { ConfigPlace, ConfigValues } from "./config-values.ts";
 import { findLine, findProperty, isOwnKey, mayProtect, type Setting } from "./find-setting.ts";
 import type { Property } from "./properties.ts";
@@ -24,7 +25,7 @@ export interface Sorting {
 const MEMBER_KEYS: readonly string[] = ["server.*", "group.*", "weight.*"];
 
 /** Defaults that apply only to files that Ensemble's own programs write. */
-const OWN_DEFAULTS: ReadonlyMap<string, string> = new Map([
+const OWN_DEFAULTS = new Map<KeyName, string>([
   ["autopurge.purgeInterval", "1"],
   ["ssl.protocol", "TLS"],
 ]);
@@ -96,7 +97,7 @@ function addEntry(
     return;
   }
   const name = key.name.endsWith(".*") ? property.key : key.name;
-  if (setting.remark !== null && values.has(name) && values.place(name).line === 0) {
+  if (setting.remark !== null && values.entry(name)?.line === 0) {
     warn("no_effect", "has no effect: a JVM flag overrides it");
     return;
   }
