@@ -1,6 +1,8 @@
-/** Ten ensembles of 0.5.0 meet a broken image, a rollback of the chart, and a good image. */
+/** Ten ensembles of the previous release meet a broken image, a rollback, and a good image. */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { PREVIOUS_RELEASE } from "../../src/base/index.ts";
 import type { PodSpec } from "../../src/kube/index.ts";
+import { PREVIOUS } from "../promises/support/recordings.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
 import { BackupObjects } from "./support/backup-objects.ts";
 import { EnsembleOnCluster, OPERATOR_NAMESPACE } from "./support/ensemble-on-cluster.ts";
@@ -52,7 +54,7 @@ async function breakUpgrade(): Promise<void> {
 }
 
 beforeAll(async () => {
-  const old = await prepareRelease("0.5.0", "1cb8a689");
+  const old = await prepareRelease(PREVIOUS_RELEASE, PREVIOUS);
   await buildImage(
     "test/cluster/broken-version",
     "ensemble:broken",
@@ -87,11 +89,12 @@ test(
     expect(await countNew()).toBe(1);
     const changed = { i: expect.anything(), "i-observers": expect.anything() };
     expect(await templates()).toEqual({ ...before, ...changed });
-    expect(await archiverImage()).toBe("ensemble:0.5.0");
+    expect(await archiverImage()).toBe(`ensemble:${PREVIOUS_RELEASE}`);
     await backups.whenPhase("ensemblebackupschedule j", "Archiving");
     const table = await plugin();
     expect(table).toMatch(/^fleet +i +- +2\/3 +degraded +UpgradeFailed +- +\S+:broken$/mu);
-    expect(table.match(/ 0\.5\.0 +\d\/\d +well +Halted +fleet\/i +\S+:broken$/gmu)).toHaveLength(9);
+    const halted = table.matchAll(/ (\S+) +\d\/\d +well +Halted +fleet\/i +\S+:broken$/gmu);
+    expect(Array.from(halted, ([, version]) => version)).toEqual(Array(9).fill(PREVIOUS_RELEASE));
 
     await must("helm", ["rollback", "ensemble-operator", "1", "-n", OPERATOR_NAMESPACE, "--wait"]);
     await eventually(

@@ -9,7 +9,7 @@ import {
   OPERATOR_NAMESPACE,
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
-import { apply, clusterEnv, get, kubectl, must } from "./support/kubectl.ts";
+import { apply, clusterEnv, get, kubectl } from "./support/kubectl.ts";
 
 const NAMESPACE = "with-operator";
 const POLL = { interval: 500 };
@@ -86,8 +86,14 @@ test("an archiver of 0.2.0 without an owner is taken over, and loses its first f
   expect(owner).toBe("EnsembleBackupSchedule");
 });
 
-test("the definition of 0.2.0 is refused while it would drop a field", async () => {
-  const old = await must("git", ["show", "6ecf53d9:crds/ensemble.dev_ensembles.yaml"]);
+test("a definition is refused while it would drop a field", async () => {
+  const definition = JSON.parse(
+    await kubectl("create --dry-run=client -o json -f crds/ensemble.dev_ensembles.yaml"),
+  );
+  const { properties } = definition.spec.versions[0].schema.openAPIV3Schema.properties.spec;
+  delete properties.commonMetadata;
+  delete properties.podTemplate.properties.userFromCluster;
+  const old = JSON.stringify(definition);
   const goBack = () => kubectl("apply --server-side --dry-run=server -f -", old).catch(String);
   expect(await goBack()).toContain("serverside-applied");
   await ensemble.want({ commonMetadata: {}, podTemplate: { userFromCluster: true } });

@@ -1,5 +1,7 @@
-/** What the operator of an earlier commit has made comes through `helm upgrade`, under clients. */
+/** What the operator of the previous release has made comes through `helm upgrade`, under clients. */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { PREVIOUS_RELEASE } from "../../src/base/index.ts";
+import { PREVIOUS } from "../promises/support/recordings.ts";
 import { connect } from "../support/strict-client.ts";
 import { BackupObjects } from "./support/backup-objects.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
@@ -15,28 +17,13 @@ import { apply, kubectl, must } from "./support/kubectl.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { VERSION } from "./support/versions.ts";
 
-const [OLD, NEW] = [process.env["ENSEMBLE_UPGRADE_FROM"] ?? "0.5.0", VERSION];
-const COMMIT = {
-  "0.1.0": "daf11d0",
-  "0.2.0": "6ecf53d9",
-  "0.3.0": "334c3856",
-  "0.4.0": "485918ba",
-  "0.5.0": "1cb8a689",
-}[OLD]!;
-/** Whether the old CRD lacks `spec.commonMetadata`. */
-const DROPS_FIELD = OLD === "0.1.0" || OLD === "0.2.0";
+const [OLD, NEW] = [PREVIOUS_RELEASE, VERSION];
 const NAMESPACE = "upgraded";
 /** Longer than the operator's pause between two looks at an ensemble that is as wanted. */
 const QUIET_MS = 20_000;
 const SMALL = {
   storage: { size: "100Mi" },
   resources: { requests: { cpu: "10m", memory: "64Mi" } },
-};
-const ADMIT_ALL = {
-  apiVersion: "networking.k8s.io/v1",
-  kind: "NetworkPolicy",
-  metadata: { name: "admit-all", namespace: NAMESPACE },
-  spec: { podSelector: {}, ingress: [{}] },
 };
 
 const three = new EnsembleOnCluster(NAMESPACE, "three");
@@ -53,7 +40,7 @@ async function write(path: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const old = await prepareRelease(OLD, COMMIT);
+  const old = await prepareRelease(OLD, PREVIOUS);
   await removeDefinitions();
   await helmUpgrade(old);
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
@@ -65,9 +52,7 @@ afterAll(async () => {
   await removeOperator();
 });
 
-test(`the operator of ${COMMIT} runs ensembles, a schedule and a backup`, async () => {
-  // A backup of 0.1.0 tries only once, and the ensemble's policy admits a new pod after a moment.
-  if (OLD === "0.1.0") await apply(ADMIT_ALL);
+test(`the operator of ${OLD} runs ensembles, a schedule and a backup`, async () => {
   await three.want(SMALL);
   await pinned.want({ ...SMALL, replicas: 1, version: OLD });
   await Promise.all([three.whenReady(), pinned.whenReady()]);
@@ -78,7 +63,6 @@ test(`the operator of ${COMMIT} runs ensembles, a schedule and a backup`, async 
   await write("/before");
   await backups.apply("EnsembleBackup", "old", spec);
   await backups.whenPhase("ensemblebackup old", "Complete");
-  await kubectl(`delete networkpolicy admit-all -n ${NAMESPACE} --ignore-not-found`);
   load = await UnderLoad.start(three.connectString);
 });
 
@@ -135,23 +119,16 @@ test("an upgraded ensemble is restored while its latest spec is rejected", async
   await backups.whenPhase("ensemblerestore back", "Complete");
 });
 
-test("a rollback is refused only while it would drop a field", async () => {
-  const rollBack = `rollback ensemble-operator 1 -n ${OPERATOR_NAMESPACE} --wait`.split(" ");
-  const lease = `get lease ensemble-operator -n ${OPERATOR_NAMESPACE} -o yaml`;
-  const isInUse = async () => (await kubectl(lease)).includes("Ensemble:commonMetadata");
+test("a rollback keeps the data, and returns the members to the old image", async () => {
   await kubectl(`delete ensemble restored -n ${NAMESPACE}`);
-  await three.want({ ...SMALL, version: NEW, commonMetadata: { labels: { team: "shop" } } });
-  await eventually("the field is in use", isInUse);
+  await three.want(SMALL);
   await three.whenReady();
-  if (DROPS_FIELD) {
-    await expect(must("helm", rollBack)).rejects.toThrow("would drop spec.commonMetadata");
-    expect(await kubectl(`get ensemble three -n ${NAMESPACE} -o yaml`)).toContain("team: shop");
-    await helmUpgrade(".");
-    await three.want({ ...SMALL, version: NEW });
-    await eventually("the field is not in use", async () => !(await isInUse()));
-  }
-  await must("helm", rollBack);
-  const team = `get ensemble three -n ${NAMESPACE} -o jsonpath={.spec.commonMetadata.labels.team}`;
-  expect(await kubectl(team)).toBe(DROPS_FIELD ? "" : "shop");
-  await write("/rolled-back");
+  await write("/before-rollback");
+  await must("helm", `rollback ensemble-operator 1 -n ${OPERATOR_NAMESPACE} --wait`.split(" "));
+  await eventually("all members are old", async () => {
+    const pods = await three.pods();
+    return pods.filter(({ spec }) => spec.containers[0]?.image.endsWith(OLD)).length === 3;
+  });
+  await three.whenReady();
+  await write("/before-rollback/after");
 });

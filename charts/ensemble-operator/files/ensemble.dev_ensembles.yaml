@@ -2381,6 +2381,10 @@ spec:
                         type: string
                         maxLength: 512
                         description: Why it is not ready.
+                      oldRelease:
+                        type: string
+                        maxLength: 512
+                        description: Its release, if that is older than the operator supports.
                     required:
                       - id
                     description: The last known state of a member.

@@ -100,6 +100,12 @@ const TABLE = {
         status: "False",
         meaning: "Reconciling this ensemble has failed for five minutes; see the operator's log.",
       },
+      ReleaseUnsupported: {
+        status: "False",
+        meaning:
+          "A member runs a release older than the previous one. The operator changes nothing, " +
+          "but can hibernate the ensemble; the message names the members and the way on.",
+      },
       RestoreRefused: { status: "False", meaning: "The bootstrap restore must be corrected." },
       SpecRefused: {
         status: "False",
@@ -117,6 +123,7 @@ const TABLE = {
       NameTaken: { status: "True", meaning: AS_PROGRESSING },
       ObjectRefused: { status: "True", meaning: AS_PROGRESSING },
       OperatorFails: { status: "True", meaning: AS_PROGRESSING },
+      ReleaseUnsupported: { status: "True", meaning: AS_PROGRESSING },
       RestoreRefused: { status: "True", meaning: AS_PROGRESSING },
       SpecRefused: { status: "True", meaning: AS_PROGRESSING },
     },

@@ -54,6 +54,7 @@ const MEMBER = open("The last known state of a member.", {
   podUid: line("The uid of the pod that was placed on that node."),
   ready: flag("Whether it serves clients."),
   reason: line("Why it is not ready."),
+  oldRelease: line("Its release, if that is older than the operator supports."),
 });
 
 const TARGET = open(

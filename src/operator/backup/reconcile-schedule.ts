@@ -15,6 +15,7 @@ import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
+import { isOldImage } from "../image-tags.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { annotationsOf, createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
@@ -65,8 +66,7 @@ const LINEAGE: readonly unknown[] = [CONTINUES, RESTORED_TO];
 interface ArchiverReport {
   readonly ensemble: string | null;
   readonly following: boolean;
-  /** Absent in releases up to 0.5.0, whose buffer may be in use at any time. */
-  readonly writeFailing?: boolean;
+  readonly writeFailing: boolean;
   readonly storingBase?: true;
   readonly from: string | null;
   readonly to: string | null;
@@ -89,6 +89,9 @@ export async function reconcileSchedule(
   }
   checkSchedule(spec);
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
+  if (hasOldMembers(ensemble, tools)) {
+    return { report: describeLeftAlone(namespace, name, tools), requeueAfterMs: POLL_MS };
+  }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
@@ -133,6 +136,22 @@ export async function reconcileSchedule(
   return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
 }
 
+/** Until this operator has written the status, only the image of its target tells. */
+function hasOldMembers({ status }: Ensemble, { image }: BackupTools): boolean {
+  const isReported = status?.members?.some(({ oldRelease }) => oldRelease !== undefined);
+  return isReported === true || isOldImage(status?.target?.image, image);
+}
+
+/** Today's archiver may not work with old members, so the one that runs is kept as it is. */
+function describeLeftAlone(namespace: string, instance: string, { cache }: BackupTools): Report {
+  const [pod] = findPods(cache, { namespace, instance });
+  const message =
+    "The archiver is left as it is, because the Ensemble has an unsupported release. " +
+    "See its Stalled condition";
+  if (isPodReady(pod)) return { phase: "Archiving", message };
+  return { phase: "NotArchiving", message, isWarning: true };
+}
+
 /** Returns why the archiver is to rest; null if it is to run. */
 function describeRest(object: KubeObject, ensemble: Ensemble, live?: KubeObject): Report | null {
   const { spec, status } = ensemble;
@@ -161,17 +180,21 @@ function isLeftOver(
 /** An archiver's buffer can be the last copy of its transactions. */
 async function askForBuffer(
   pod: KubeObject | undefined,
-  { ask }: BackupTools,
+  { ask, image }: BackupTools,
 ): Promise<"empty" | "inUse" | "unknown"> {
   if (pod === undefined || isBeingDeleted(pod)) return "empty";
-  const seen = (await ask(pod, "/status").catch(() => null)) as ArchiverReport | null;
+  // The answer of an unsupported release proves nothing.
+  const isOld = isOldImage(podSpecOf(pod).containers.find(isArchiver)?.image, image);
+  const seen = isOld
+    ? null
+    : ((await ask(pod, "/status").catch(() => null)) as ArchiverReport | null);
   if (seen !== null) return usesBuffer(seen) ? "inUse" : "empty";
   return containerOf(statusOf(pod), BACKUP_CONTAINER)?.state?.running ? "unknown" : "empty";
 }
 
 /** Behind a store that hangs, an archiver counts as following until it reports the stall. */
 function usesBuffer({ following, writeFailing, storingBase }: ArchiverReport): boolean {
-  return following || writeFailing !== false || storingBase === true;
+  return following || writeFailing || storingBase === true;
 }
 
 /**
@@ -190,15 +213,11 @@ function findKept(
   const template = templateOf(live);
   const { args = [], resources, image } = containerIn(live) ?? {};
   const [pod] = findPods(tools.cache, { ...ensemble.metadata, instance: live.metadata.name });
-  // A full heap ends the process before the kernel does.
-  const hasCrashed = ranOutOfMemory(pod) || (keepsFailing(pod) && !isRunning(pod));
-  const hasFailed = refusalOfDeployment(live) !== null || isUnschedulable(pod) || hasCrashed;
   const isDerived = template.metadata?.annotations?.[SIZED_BY] === undefined;
-  const mayKeep = isPodReady(pod) || !hasFailed;
-  const { ensembleUid = "", updatedReplicas, upgrade } = ensemble.status ?? {};
-  const isRolling = isUnderWay(upgrade) && upgrade.readyTime === undefined;
-  const isBehind = isRolling || defaultImageOf(ensemble, tools.image) !== tools.image;
-  const waits = isBehind && mayKeep && (isRunning(pod) || problemOf(pod) === null);
+  const mayKeep = isPodReady(pod) || !hasFailed(live, pod);
+  const canRun = mayKeep && (isRunning(pod) || problemOf(pod) === null);
+  const waits = canRun && areMembersBehind(ensemble, tools.image);
+  const { ensembleUid = "", updatedReplicas } = ensemble.status ?? {};
   const continues = args.filter(
     (_, at) => LINEAGE.includes(args[at]) || LINEAGE.includes(args[at - 1]),
   );
@@ -211,9 +230,26 @@ function findKept(
   };
 }
 
+/** Whether the archiver's pod is refused, finds no node, or crashes. */
+function hasFailed(deployment: KubeObject, pod: KubeObject | undefined): boolean {
+  if (refusalOfDeployment(deployment) !== null || isUnschedulable(pod)) return true;
+  // A full heap ends the process before the kernel does.
+  return ranOutOfMemory(pod) || (keepsFailing(pod) && !isRunning(pod));
+}
+
+/** Whether the members have yet to get the operator's image, or are getting it. */
+function areMembersBehind(ensemble: Ensemble, ofOperator: string): boolean {
+  if (defaultImageOf(ensemble, ofOperator) !== ofOperator) return true;
+  const { upgrade } = ensemble.status ?? {};
+  return isUnderWay(upgrade) && upgrade.readyTime === undefined;
+}
+
 function containerIn(deployment: object | undefined): Container | undefined {
-  const { containers } = podSpecOf(templateOf(deployment));
-  return containers.find(({ name }) => name === BACKUP_CONTAINER);
+  return podSpecOf(templateOf(deployment)).containers.find(isArchiver);
+}
+
+function isArchiver({ name }: Container): boolean {
+  return name === BACKUP_CONTAINER;
 }
 
 function optionsOf(deployment: object | undefined): string[] {
@@ -279,8 +315,7 @@ async function pollArchiver(
     const message = seen.lastError ?? `Every transaction is archived within seconds${tests}`;
     return { phase: "Archiving", message, facts, isWarning };
   }
-  // An archiver of 0.5.0 does not say whether its writes fail. That must not stall a bootstrap.
-  if (excuse !== null && !(seen.writeFailing ?? excuse === HIBERNATED))
+  if (excuse !== null && !seen.writeFailing)
     return { ...(excuse === HIBERNATED && usesBuffer(seen) ? STORING : excuse), facts };
   // Report `to` only here: it changes constantly while the archiver works.
   const end = seen.to === null ? "" : `The archive ends at ${seen.to}. `;

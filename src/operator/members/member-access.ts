@@ -49,6 +49,9 @@ export interface ImportSource {
 
 /** Requests to the members of an ensemble. */
 export interface MemberAccess {
+  /** Returns the release of each member that answers in time, by id, as `releaseOf()` names it. */
+  readReleases(target: EnsembleTarget, signal: AbortSignal): Promise<ReadonlyMap<number, string>>;
+
   /** Returns the reports of all members that answer in time, by id, with the lag of each. */
   readReports(
     target: EnsembleTarget,

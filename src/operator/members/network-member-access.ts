@@ -6,7 +6,7 @@
  */
 import { askCommand, MUTATION_OPTIONS, askAdmin } from "../../admin/index.ts";
 import type { AdminAddress, AdminName, AdminOptions } from "../../admin/index.ts";
-import { formatHost } from "../../base/index.ts";
+import { formatHost, releaseOf } from "../../base/index.ts";
 import { ZkError, type MembershipChange } from "../../client/index.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "../desired/child.ts";
 import { memberHost, serverLine } from "../desired/member-names.ts";
@@ -51,12 +51,31 @@ const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 15_000;
 /** Far more than a leader reports about the most learners and tenants that it can have. */
 const ANSWER_BYTES_MAX = 1024 * 1024;
+const RELEASE_LENGTH_MAX = 64;
 
 export class NetworkMemberAccess implements MemberAccess {
   readonly #addressing: MemberAddressing;
 
   constructor(places: MemberAddressing = POD_ADDRESSING) {
     this.#addressing = places;
+  }
+
+  async readReleases(
+    target: EnsembleTarget,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<number, string>> {
+    const ask = async (member: MemberTarget, limited: AbortSignal): Promise<[number, string][]> => {
+      const options = { timeoutMs: REPORT_TIMEOUT_MS, bytesMax: ANSWER_BYTES_MAX, signal: limited };
+      // Every release answers this command in the same form, also without a quorum.
+      const answer = await askCommand(this.#adminOf(target, member), "environment", options);
+      const version = answer.ok ? answer.value["zookeeper.version"] : null;
+      const release = typeof version === "string" ? releaseOf(version) : null;
+      return release === null ? [] : [[member.sid, release.slice(0, RELEASE_LENGTH_MAX)]];
+    };
+    return withTimeout(signal, REPORT_TIMEOUT_MS, async (limited) => {
+      const answers = await Promise.all(target.members.map((member) => ask(member, limited)));
+      return new Map(answers.flat());
+    });
   }
 
   async readReports(

@@ -32,6 +32,7 @@ import { planVolumes } from "./grow-volumes.ts";
 import { describeHold, planHold } from "./hold.ts";
 import { describeImport } from "./import-condition.ts";
 import { describeLostNodes } from "./node-conditions.ts";
+import { describeOldMembers } from "./old-releases.ts";
 import { sourceOf } from "./record.ts";
 import { describeRecovery } from "./recover.ts";
 import { outdatedMembers } from "./roll.ts";
@@ -87,13 +88,18 @@ export function describeConditions(
   };
 }
 
-type Common = typeof HIBERNATED | typeof FORMING | typeof NOT_OBSERVED;
+interface Common {
+  readonly reason: "Hibernated" | "Forming" | "NotObserved";
+  readonly message: string;
+}
 
 /** Returns the general fact that takes precedence over specific ones; null if there is none. */
 function describeCommon(view: EnsembleView): Common | null {
   const { observed } = view;
   const { phase } = observed.recorded;
   if (isToHibernate(view)) return HIBERNATED;
+  const old = describeOldMembers(view);
+  if (old !== null) return { reason: "NotObserved", message: old };
   if (phase === null || phase === "Forming") return FORMING;
   const ready = observed.members.filter(({ pod }) => pod?.isReady === true);
   const isSilent = ready.length > 0 && ready.every(({ report }) => report === null);
@@ -143,7 +149,7 @@ function describeReady(view: EnsembleView): ConditionFact<"Ready"> {
 function describeDegraded(view: EnsembleView, step: EnsembleStep): ConditionFact<"Degraded"> {
   const { wanted } = view;
   const common = describeCommon(view);
-  if (common === NOT_OBSERVED) return NOT_OBSERVED;
+  if (common?.reason === "NotObserved") return { reason: common.reason, message: common.message };
   const { phase, recovery, staging } = view.observed.recorded;
   // The members were stopped on purpose, for a restore.
   const isRestoring = phase === "Recovering" && sourceOf(recovery) !== null;

@@ -284,8 +284,10 @@ export interface ObservedMember {
   readonly canLeave?: readonly ("node" | "zone")[] | undefined;
   readonly former?: FormerVolumes | undefined;
   readonly probe?: ObservedProbe | undefined;
-  /** Null if it did not answer. */
+  /** Null if it did not answer, or has an `oldRelease`. */
   readonly report: ObservedReport | null;
+  /** Its release, if that is older than the previous one. */
+  readonly oldRelease?: string | undefined;
   /** The zxid of the last transaction that it was known to have, if that was recorded. */
   readonly lastZxid?: bigint | undefined;
   /** The digest of the settings that it must have; absent if unknown. */

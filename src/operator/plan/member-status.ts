@@ -12,6 +12,7 @@ import {
 import type { EnsembleView } from "./ensemble-view.ts";
 import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { lastZxidOf } from "./last-zxid.ts";
+import { hasOldMembers } from "./old-releases.ts";
 import { isStranded } from "./relocate.ts";
 
 /** The status fields about members. The adapter adds their names. */
@@ -44,7 +45,7 @@ const DISK_PROBLEMS = {
 export function describeMembers(wanted: EnsembleWanted, observed: EnsembleObserved): MembersStatus {
   const view = viewEnsemble(wanted, observed);
   const all = expectedMembers(view).filter(({ sid }) => !isImported(observed, sid));
-  const serving = all.filter((member) => isAvailable(view, member));
+  const serving = all.filter((member) => isReady(view, member));
   return {
     members: all.map((member) => describeMember(view, member)),
     leaderSid: all.find(({ sid }) => sid === view.leader?.sid)?.sid ?? null,
@@ -54,24 +55,30 @@ export function describeMembers(wanted: EnsembleWanted, observed: EnsembleObserv
   };
 }
 
+/** The operator reads no report of an old release, so the pod's probe decides. */
+function isReady(view: EnsembleView, member: ObservedMember): boolean {
+  return hasOldMembers(view.observed) ? member.pod?.isReady === true : isAvailable(view, member);
+}
+
 function describeMember(view: EnsembleView, member: ObservedMember): Omit<MemberStatus, "name"> {
-  const { sid, report, node } = member;
-  const isReady = isAvailable(view, member);
-  const reason = isReady ? {} : { reason: whyNotReady(view, member) };
+  const { sid, report, node, oldRelease } = member;
+  const ready = isReady(view, member);
+  const reason = ready ? {} : { reason: whyNotReady(view, member) };
   const zxid = lastZxidOf(member);
   const known = {
     ...(zxid === null ? {} : { zxid: formatHex(zxid) }),
     ...(node === undefined ? {} : { node: node.name }),
     ...(typeof node?.podUid === "string" ? { podUid: node.podUid } : {}),
+    ...(oldRelease === undefined ? {} : { oldRelease }),
   };
-  if (report === null) return { id: sid, role: "none", ...known, ready: isReady, ...reason };
+  if (report === null) return { id: sid, role: "none", ...known, ready, ...reason };
   return {
     id: sid,
     role: report.role === "learner" ? "observer" : report.role,
     ...known,
     ...(report.lag === null ? {} : { lag: report.lag }),
     configVersion: formatHex(report.configVersion),
-    ready: isReady,
+    ready,
     ...reason,
   };
 }

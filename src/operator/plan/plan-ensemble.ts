@@ -25,6 +25,7 @@
  * 11. A lost member is replaced only if a node has room for it. Its volume outlives its claim until
  *     the new one has all data.
  * 12. An action that keeps failing holds up only the steps that depend on it.
+ * 13. While a member is older than the previous release, nothing is done but to stop the ensemble.
  */
 import { findUnmarked, planRenewalMark } from "./adopt.ts";
 import { planFirstData, planLateArchive, planRefusal } from "./bootstrap.ts";
@@ -51,6 +52,7 @@ import {
   planImported,
   planTakeOver,
 } from "./import.ts";
+import { planOldMembers } from "./old-releases.ts";
 import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
 import { findProbing, planFencedPod, planRelocation, planUnboundClaims } from "./relocate.ts";
@@ -159,8 +161,12 @@ const PARTS = {
 /** Returns the next safe action, and the reason for it. */
 export function planEnsemble(wanted: EnsembleWanted, observed: EnsembleObserved): EnsembleStep {
   const view = viewEnsemble(wanted, observed);
-  if (wanted.isDeleted) return orWait(view, planDeletion(view));
   const { phase } = observed.recorded;
+  const held = planOldMembers(view);
+  // Only the deletion of an import needs more of the members than that they stop.
+  const mayDelete = held === null || phase !== "Importing";
+  if (wanted.isDeleted && mayDelete) return orWait(view, planDeletion(view));
+  if (held !== null) return orWait(view, held);
   const planned = wanted.isPaused
     ? PAUSED
     : (planSaslBootstrap(view) ??

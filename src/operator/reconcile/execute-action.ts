@@ -16,6 +16,7 @@ import { isSpreading, type RecordAction } from "../plan/action-traits.ts";
 import type { EnsembleAction } from "../plan/ensemble-action.ts";
 import type { Component, Sizes } from "../plan/ensemble-recorded.ts";
 import { memberOf } from "../plan/ensemble-view.ts";
+import { hasOldMembers } from "../plan/old-releases.ts";
 import type { GrowthRefusals } from "./children/growth-refusals.ts";
 import {
   outdateVolume,
@@ -67,7 +68,11 @@ export async function executeAction(
     case "applyChildren":
       return applyChildren(observation, action, options);
     case "resizeStatefulSet":
-      return resize(observation, action, options);
+      return (hasOldMembers(observation.observed) ? resizeOnly : resize)(
+        observation,
+        action,
+        options,
+      );
     case "addMember":
       return members.addMember(target, action, signal);
     case "removeMember":
@@ -163,6 +168,19 @@ async function resize(
       await putChild(child, live.configMap, options);
     }
   }
+}
+
+/** Changes nothing but the size, because old members may misread today's template and settings. */
+async function resizeOnly(
+  { live }: Observation,
+  { component, replicas }: Extract<ExternalAction, { readonly kind: "resizeStatefulSet" }>,
+  { client }: ExecuteOptions,
+): Promise<void> {
+  const { metadata } = assertDefined(live.sets[component], "A StatefulSet that is resized exists");
+  await client.patch(STATEFUL_SET, metadata, [
+    { op: "test", path: "/metadata/resourceVersion", value: metadata.resourceVersion },
+    { op: "add", path: "/spec/replicas", value: replicas },
+  ]);
 }
 
 /** Only the disruption budget orders this restart with a concurrent drain. */

@@ -19,6 +19,7 @@ import { isRecording, needsSpec } from "../plan/action-traits.ts";
 import type { EnsembleAction, EnsembleStep } from "../plan/ensemble-action.ts";
 import { viewEnsemble } from "../plan/ensemble-view.ts";
 import { planEnsemble } from "../plan/index.ts";
+import { hasOldMembers } from "../plan/old-releases.ts";
 import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
@@ -195,7 +196,7 @@ export class Reconciler {
       // This also happens while the leadership changes: no reason to act or to raise an alarm.
       return { requeueAfterMs: AFTER_CONFLICT_MS };
     }
-    if (isManaged(observation)) {
+    if (isManaged(observation) && !hasOldMembers(observation.observed)) {
       this.#assertLeader();
       if (step.action.kind === "recordRecovery" && step.action.operation === "copy") {
         await labelCopies(ensemble, observation.observed.members, this.#options.client);

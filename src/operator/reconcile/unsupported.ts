@@ -1,5 +1,6 @@
 /** Finds settings that the operator does not support (yet), to refuse instead of ignore them. */
 import { BackupError, Schedule } from "../../backup/index.ts";
+import { PREVIOUS_RELEASE, isOutsideSupportWindow } from "../../base/index.ts";
 import { SESSION_KEY_FILE_KEY, TENANTS_KEY } from "../../config/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findPodProblems } from "../container-problems.ts";
@@ -22,6 +23,7 @@ import { findGrantProblems, userOf } from "../tenant-grants.ts";
  */
 export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null): string[] {
   return [
+    ...findVersionProblems(ensemble),
     ...findPodProblems(ensemble),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findResourceProblems(ensemble),
@@ -32,6 +34,13 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findImportProblems(ensemble),
     ...findTenancyProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),
+  ];
+}
+
+function findVersionProblems({ spec: { version } }: Ensemble): string[] {
+  if (version === undefined || !isOutsideSupportWindow(version)) return [];
+  return [
+    `spec.version: expected ${PREVIOUS_RELEASE} or later, not ${version}: raise or remove it`,
   ];
 }
 
@@ -102,10 +111,8 @@ export function findTenancyProblems({ spec }: Ensemble): string[] {
     const isTenant = /^superUser(?:\.|$)/u.test(key) && users.includes(value);
     return isTenant ? `spec.config.${key}: must not name a tenant` : [];
   });
-  const isTooOld = /^0\.[0-5]\./u.test(spec.version ?? "");
-  const version = isTooOld ? ["spec.version: spec.tenancy is supported since 0.6.0"] : [];
   // All problems must fit into one condition.
-  return [...findGrantProblems(spec).slice(0, 10), ...clashes, ...version];
+  return [...findGrantProblems(spec).slice(0, 10), ...clashes];
 }
 
 /**

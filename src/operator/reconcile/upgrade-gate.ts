@@ -16,10 +16,11 @@ import { ENSEMBLE } from "../objects/resources.ts";
 import { OperatorError } from "../operator-error.ts";
 import { decideUpgrade, isUnderWay, recordStart } from "../plan/fleet.ts";
 import type { FleetEntry, FleetPolicy } from "../plan/fleet.ts";
-import { defaultImageOf } from "../plan/upgrade.ts";
+import { hasOldMembers } from "../plan/old-releases.ts";
+import { defaultImageOf, recordedImageOf } from "../plan/upgrade.ts";
 import { resolveImage } from "./children/desired-children.ts";
-import type { Subject } from "./children/live-children.ts";
 import { withUnstored, type EnsembleMemories } from "./ensemble-memory.ts";
+import type { Observation } from "./observe/observe.ts";
 import { SpecGate } from "./spec-gate.ts";
 
 /** The reasons of members that another image may repair. */
@@ -56,9 +57,14 @@ export class UpgradeGate {
   }
 
   /** Returns the record to report, and whether the cache allows a start. */
-  async judge(subject: Subject): Promise<{ record: UpgradeRecord; mayStart: boolean }> {
-    const { object, ensemble, rejection } = subject;
+  async judge(observation: Observation): Promise<{ record: UpgradeRecord; mayStart: boolean }> {
+    const { object, ensemble, rejection, observed } = observation;
     const { image: to } = this.#policy;
+    if (hasOldMembers(observed)) {
+      // Until the user chooses the stop, the previous operator must find the record as it was.
+      const defaultImage = ensemble.spec.hibernated ? to : (recordedImageOf(ensemble) ?? to);
+      return { record: { defaultImage }, mayStart: false };
+    }
     if (isBeingDeleted(object) || rejection?.allowsOnlyRepairs === true) {
       const { upgrade } = ensemble.status ?? {};
       const record = { defaultImage: defaultImageOf(ensemble, to), ...(upgrade && { upgrade }) };

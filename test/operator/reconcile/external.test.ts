@@ -69,22 +69,6 @@ test("existing Services switch only after all members listen, and switch back fi
   expect(targets()).toBe("client");
 });
 
-test("members with an older image keep their Services until they are upgraded", async () => {
-  await start({ version: "0.5.0", service: { external: {} } });
-  world.members().knowsExternalPort = false;
-  await world.until(isSettled);
-  const expectUnswitched = (): void =>
-    expect([targets(), status().externalConnectString]).toEqual(["client", undefined]);
-  await change(ADVERTISED, expectUnswitched);
-  world.apply({ hibernated: true });
-  await world.until(() => world.condition("QuorumAvailable") === "False/Hibernated");
-  expectUnswitched();
-  await change({ hibernated: false }, expectUnswitched);
-  world.members().knowsExternalPort = true;
-  await change({ version: "7.0.0" });
-  expect([targets(), status().externalConnectString]).toEqual(["external", listOf(0, 1, 2)]);
-});
-
 test("scaling restarts nobody, and a member keeps its Service until it has left", async () => {
   await start({ ...ADVERTISED, tls: {} });
   await world.until(isSettled);

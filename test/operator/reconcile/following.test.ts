@@ -6,8 +6,9 @@ import { describe, expect, test } from "vitest";
 import { openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
 import { MISSPELT, type Template, type Workload } from "./support/fake-backups.ts";
 
-async function archiving(spec = {}): Promise<BackupWorld> {
+async function archiving(spec = {}, image?: string): Promise<BackupWorld> {
   const rig = await openBackupWorld();
+  rig.world.image = image ?? rig.world.image;
   rig.want(spec);
   rig.create("EnsembleBackupSchedule");
   rig.world.startOperator();
@@ -73,24 +74,6 @@ test("the archiver rests only once the store has taken its buffer", async () => 
   await rig.whenPhase("backupschedule", "zk", "Suspended");
 });
 
-test("an archiver that does not report its buffer never rests", async () => {
-  const rig = await archiving();
-  const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
-  const holder = podName();
-  Object.assign(rig.backups, { isOld: true, isWriteFailing: true });
-  rig.want({ hibernated: true });
-  await rig.world.until(() => rig.server.get("pods", "zk-0") === undefined);
-  await rig.pass(35);
-  await rig.world.stopOperators();
-  rig.world.startOperator();
-  await rig.pass(35);
-  expect(podName()).toBe(holder);
-  expect(rig.statusOf("backupschedule", "zk").phase).toBe("NotArchiving");
-  expect(JSON.stringify(rig.statusOf("backupschedule", "zk"))).toContain("Cannot write");
-  Object.assign(rig.backups, { isOld: false, isWriteFailing: false });
-  await rig.world.until(() => podName() === undefined);
-});
-
 const RESTORING = { bootstrap: { restore: { store: "zk" } } };
 
 /** Deletes the Ensemble with its claims, and creates it again, while no operator runs. */
@@ -124,12 +107,23 @@ test.each([
   await rig.world.until(() => podName() === undefined);
 });
 
+test("an archiver of an old release stays, as it may have the last copy of its buffer", async () => {
+  const rig = await archiving({}, "ensemble:0.5.0");
+  const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
+  const holder = podName();
+  rig.world.image = "ensemble:2.0.0";
+  rig.backups.archive = rig.statusOf("").ensembleUid!;
+  await rig.pass(20);
+  await recreate(rig, {});
+  await rig.pass(35);
+  expect(podName()).toBe(holder);
+});
+
 describe("a new image of the operator", () => {
   const NEW_IMAGE = "ensemble:2.0.0";
   const OOM_KILLED = { terminated: { exitCode: 137, reason: "OOMKilled" } };
   const STATES = [
     ["whose writes fail", { isWriteFailing: true }],
-    ["that does not report its buffer", { isOld: true }],
     ["that does not answer", { isSilent: true }],
     ["that once ran out of memory", { isWriteFailing: true, lastState: OOM_KILLED }],
   ] as const;
@@ -156,7 +150,7 @@ describe("a new image of the operator", () => {
     await recreate(rig, state);
     await rig.pass(35);
     expect(podName(rig)).toBe(holder);
-    Object.assign(rig.backups, { isWriteFailing: false, isOld: false, isSilent: false });
+    Object.assign(rig.backups, { isWriteFailing: false, isSilent: false });
     await rig.world.until(() => podName(rig) === undefined);
     expect(hasNewImage(rig)).toBe(true);
   });
@@ -172,13 +166,6 @@ describe("a new image of the operator", () => {
     const archive = rig.statusOf("").ensembleUid;
     Object.assign(rig.backups, { archive, isWriteFailing: false, isSilent: false });
     await rig.world.until(() => hasNewImage(rig));
-  });
-
-  test("does not stall the schedule while it waits for a healthy archiver of 0.5.0", async () => {
-    const rig = await waiting();
-    await recreate(rig, { isOld: true });
-    await rig.pass(35);
-    expect(rig.statusOf("backupschedule").phase).toBe("Starting");
   });
 
   test("replaces a silent archiver that is younger than the Ensemble", async () => {

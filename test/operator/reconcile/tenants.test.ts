@@ -207,7 +207,6 @@ describe("The spec", () => {
     [{ config: { "ensemble.tenants.file": "/own" } }, "ensemble.tenants.file"],
     [{ config: { superUser: "shop.app" } }, "must not name a tenant"],
     [{ podTemplate: VOLUME }, "does not overlap the reserved /etc/ensemble-tenants"],
-    [{ version: "0.5.0" }, "spec.version: spec.tenancy is supported since 0.6.0"],
     [{ bootstrap: IMPORT }, "spec.tenancy: must not be set before the old servers have left"],
   ])("%j is refused", async (spec, words) => {
     const { world, server, when, messageOf } = await open({ tenancy: TENANCY, ...spec });

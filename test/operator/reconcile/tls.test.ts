@@ -274,14 +274,6 @@ describe("An ensemble without TLS", () => {
     expect(world.members().plainLearners.size).toBe(0);
   });
 
-  test("is what an image without support gets, until its next version", SLOW, async () => {
-    await start({ version: "0.0.1" }, () => (world.members().knowsTls = false));
-    await untilReady("Off");
-    world.members().knowsTls = true;
-    world.apply({ version: "2.0.0" });
-    await untilReady();
-  });
-
   test("is what a spec with its own TLS keys gets, and it cannot have both", SLOW, async () => {
     await start({ config: { portUnification: "true" } });
     await untilReady("Off");

@@ -345,7 +345,7 @@ test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", asyn
       ea: {},
       eb: {},
       mirror: { image: { repository: "mirror" } },
-      pinned: { version: "0.4.0" },
+      pinned: { version: "0.9.0" },
     },
   });
   const templates = names.map(templateOfSet);
@@ -364,7 +364,7 @@ test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", asyn
   expect(names.slice(1).map(templateOfSet)).toEqual(templates.slice(1));
   await world.upgradeOperator(FIXED);
   await until(["Upgraded", "Upgraded", "Upgraded", ""]);
-  expect(names.map(imageOf)).toEqual([FIXED, FIXED, "mirror:2.0.1", "ensemble:0.4.0"]);
+  expect(names.map(imageOf)).toEqual([FIXED, FIXED, "mirror:2.0.1", "ensemble:0.9.0"]);
 });
 
 test("an ensemble that has never served takes a corrected image at once", async () => {

@@ -28,6 +28,7 @@ import { exposesPodUid } from "../../desired/placement.ts";
 import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
 import { LOCAL_VOLUMES, RESTARTED_AT, type PodOptions } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
+import { tagOf } from "../../image-tags.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
 import { hashOf } from "../../objects/applied-children.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
@@ -196,11 +197,6 @@ export function resolveImage(spec: Ensemble["spec"], defaultImage: string): stri
   const name = repository ?? defaultImage.replace(/(?::[^/:@]+)?(?:@[^]*|$)/u, "");
   const tag = spec.version ?? (tagOf(defaultImage) || "latest");
   return `${name}:${tag}${digest === undefined ? "" : `@${digest}`}`;
-}
-
-/** Returns the tag of an image reference; empty if it has none. */
-export function tagOf(image: string): string {
-  return /:([^/:@]+)(?:@|$)/u.exec(image)?.[1] ?? "";
 }
 
 /** Returns the members' roles by id; empty if the members are unknown. */

@@ -51,6 +51,7 @@ import {
   observeSet,
   type ObservedSet,
 } from "./observe-pods.ts";
+import { findOldReleases } from "./observe-releases.ts";
 
 const COMPONENTS = ["members", "observers"] as const;
 
@@ -106,7 +107,12 @@ export async function observe(
   const pods = bySid(await reader.list(POD, name), ({ metadata }) => metadata.name);
   const claims = await reader.list(CLAIM, name);
   const plain = targetOf(subject, pods);
-  const reports = await options.members.readReports(plain, signal);
+  const [releases, answers] = await Promise.all([
+    options.members.readReleases(plain, signal),
+    options.members.readReports(plain, signal),
+  ]);
+  const oldReleases = findOldReleases(subject, releases, pods, live.sets);
+  const reports = new Map([...answers].filter(([sid]) => !oldReleases.has(sid)));
   const asked = { ...withReachable(plain, reports), tls: tlsOf(subject, pods, reports) };
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
@@ -119,6 +125,7 @@ export async function observe(
     pods,
     claims,
     reports,
+    oldReleases,
     committed,
     sets,
     liveSets: live.sets,
@@ -306,6 +313,7 @@ function joinMembers({
   pods,
   claims,
   reports,
+  oldReleases,
   committed,
   sets,
   liveSets,
@@ -316,6 +324,7 @@ function joinMembers({
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly claims: readonly KubeObject[];
   readonly reports: ReadonlyMap<number, ObservedReport>;
+  readonly oldReleases: ReadonlyMap<number, string>;
   readonly committed: Membership | null;
   readonly sets: { readonly members: ObservedSet | null; readonly observers: ObservedSet | null };
   readonly liveSets: LiveChildren["sets"];
@@ -328,6 +337,7 @@ function joinMembers({
   );
   const sids = new Set([
     ...pods.keys(),
+    ...oldReleases.keys(),
     ...[...claimsOf.keys()].filter((sid) => sid !== null),
     ...(committed?.voters ?? []),
     ...(committed?.observers ?? []),
@@ -346,6 +356,7 @@ function joinMembers({
         // "data-…" comes before "log-…".
         claims: own.sort((left, right) => (left.name < right.name ? -1 : 1)),
         report: reports.get(sid) ?? null,
+        oldRelease: oldReleases.get(sid),
         lastZxid: lastZxids.get(sid),
         settingsDigest,
       };

@@ -39,6 +39,7 @@ const OLD_CRD_MS = 600_000;
 
 /** The status fields that each release has added, newest first. */
 const ADDED_FIELDS = [
+  ["oldRelease"],
   [
     "updatedReplicas",
     "quorumLostTime",
@@ -57,7 +58,13 @@ const UNOBSERVED_MS = 30_000;
 const FAILING_MS = 300_000;
 
 /** The reasons of conditions, besides those of Degraded, that get a Warning. */
-const WARNINGS = ["SpecRefused", "DeadlineExceeded", "UpgradeFailed", "PasswordExpiring"];
+const WARNINGS = [
+  "SpecRefused",
+  "ReleaseUnsupported",
+  "DeadlineExceeded",
+  "UpgradeFailed",
+  "PasswordExpiring",
+];
 
 /** The tools and settings to maintain statuses with. */
 export interface StatusWriterOptions {

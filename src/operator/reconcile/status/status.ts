@@ -16,6 +16,7 @@ import type { EnsembleStatus, TargetStatus } from "../../api/status-schema.ts";
 import type { UpgradeRecord, UpgradeStatus } from "../../api/upgrades-schema.ts";
 import { podName } from "../../desired/member-names.ts";
 import { componentLabels } from "../../desired/pod-template.ts";
+import { tagOf } from "../../image-tags.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
 import type { EnsembleStep } from "../../plan/ensemble-action.ts";
 import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
@@ -33,7 +34,6 @@ import { describeTolerance } from "../../plan/node-conditions.ts";
 import { formatRecovery } from "../../plan/record.ts";
 import { describeUpgrade, followUpgrade } from "../../plan/upgrade.ts";
 import type { ChildError } from "../children/child-error.ts";
-import { tagOf } from "../children/desired-children.ts";
 import { largestVolumes } from "../children/volumes.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import type { Observation } from "../observe/observe.ts";
@@ -74,8 +74,9 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const target = buildTarget(parts);
   const volumeSizes = largestVolumes(observation.claims);
   const progress = buildProgress(parts, target);
+  const isUnsupported = parts.step.progress === "ReleaseUnsupported";
   const progressing =
-    rejection && rejection.reason !== "Waiting"
+    rejection && rejection.reason !== "Waiting" && !isUnsupported
       ? rejection
       : withDeadline(parts, parts.blockingError ?? facts.Progressing, progress);
   const noticed = withoutOwnSteps(facts.Degraded, ensemble.status ?? null, context.now);
@@ -160,7 +161,8 @@ function countUpdated({ children, members }: EnsembleObserved): number {
 
 /** Returns the step to report. An ensemble is not at rest while its latest spec waits. */
 function reportedStep({ step, observation: { rejection } }: StatusParts): EnsembleStep {
-  if (rejection?.reason !== "Waiting" || step.action.kind !== "none") return step;
+  const isAtRest = step.action.kind === "none" && step.progress !== "ReleaseUnsupported";
+  if (rejection?.reason !== "Waiting" || !isAtRest) return step;
   return { action: { kind: "wait" }, reason: rejection.message, progress: "Waiting" };
 }
 
@@ -256,6 +258,7 @@ function describeStall({
     case "DeadlineExceeded":
     case "NameTaken":
     case "ObjectRefused":
+    case "ReleaseUnsupported":
     case "RestoreRefused":
     case "SpecRefused":
       return { reason, message };

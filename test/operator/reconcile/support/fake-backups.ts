@@ -43,8 +43,6 @@ export class FakeBackups {
   isStoringBase = false;
   /** Whether the archiver runs, but does not answer the operator. */
   isSilent = false;
-  /** Whether the archiver is of 0.5.0, whose report says nothing of its buffer. */
-  isOld = false;
   /** How the containers of the pods ended before they were restarted. */
   lastState: Json = {};
   readings = 0;
@@ -101,7 +99,7 @@ export class FakeBackups {
       following,
       lastError,
       ...failure,
-      ...(!this.isOld && { writeFailing: this.isWriteFailing }),
+      writeFailing: this.isWriteFailing,
       ...(this.isStoringBase && { storingBase: true }),
     };
     return Promise.resolve({ ensemble: this.archive, gaps: [], ...times, ...state });

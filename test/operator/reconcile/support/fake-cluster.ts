@@ -329,7 +329,7 @@ export class FakeCluster {
         return;
       this.#waiting.delete(pod.metadata.uid);
       this.#started.set(pod.metadata.uid, { ensemble, sid });
-      members.start(sid, settings);
+      members.start(sid, { ...settings, image: podSpecOf(pod).containers[0]?.image });
       return;
     }
     // Simulates a kubelet that updates volumes only when the pod has changed.

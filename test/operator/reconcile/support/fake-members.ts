@@ -47,6 +47,7 @@ export interface MemberSettings {
   readonly hasExternalPort?: boolean;
   /** Undefined without tenancy, and null while their file is missing. */
   readonly tenants?: readonly Tenant[] | null | undefined;
+  readonly image?: string | undefined;
 }
 
 /** The identity of servers of another ensemble. They do not report it. */
@@ -73,6 +74,10 @@ export class FakeMembers implements MemberAccess {
   membershipReadings = 0;
   /** The changes that members were asked for and accepted, in order. */
   readonly deeds: string[] = [];
+  /** The releases that members report, by image. Members with other images report none. */
+  readonly releases = new Map<string | undefined, string>();
+  /** Members that serve, but do not answer the operator. */
+  readonly silent = new Set<number>();
   /** Whether members refuse all changes. */
   refuses = false;
   /** Members that do not serve, though their process runs. */
@@ -83,8 +88,6 @@ export class FakeMembers implements MemberAccess {
   readonly inflexible = new Set<number>();
   /** Whether the members' version has TLS between servers. */
   knowsTls = true;
-  /** Whether members that start from now on have a version with an external port. */
-  knowsExternalPort = true;
   /** The ids of the keys that the disks of all members need. */
   diskKeys: readonly string[] = [];
   /** Whether logins between members fail, as without a KDC. */
@@ -149,7 +152,7 @@ export class FakeMembers implements MemberAccess {
   /** Starts the member of a new pod. */
   start(sid: number, settings: MemberSettings): void {
     this.starts += 1;
-    this.#load(sid, this.knowsExternalPort ? settings : { ...settings, hasExternalPort: false });
+    this.#load(sid, settings);
     this.#link([sid]);
     const volume = this.#volumeOf(sid);
     if (volume.ensembleUid === settings.copyOf) volume.ensembleUid = settings.ensembleUid;
@@ -244,9 +247,17 @@ export class FakeMembers implements MemberAccess {
     }
   }
 
+  readReleases({ members }: EnsembleTarget): Promise<ReadonlyMap<number, string>> {
+    const answers = members.flatMap(({ sid }): [number, string][] => {
+      const release = this.releases.get(this.#alive.get(sid)?.image);
+      return release === undefined || this.silent.has(sid) ? [] : [[sid, release]];
+    });
+    return Promise.resolve(new Map(answers));
+  }
+
   readReports({ members, imported }: EnsembleTarget): Promise<ReadonlyMap<number, ObservedReport>> {
     const all = [...members, ...(imported?.servers ?? [])];
-    const asked = all.filter(({ sid }) => this.#alive.has(sid));
+    const asked = all.filter(({ sid }) => this.#alive.has(sid) && !this.silent.has(sid));
     return Promise.resolve(new Map(asked.map(({ sid }) => [sid, this.#report(sid)])));
   }
 

@@ -169,6 +169,7 @@ export class World {
     const controller = new Controller({
       ...dependencies,
       members: {
+        readReleases: (target) => this.members(target.ensemble.metadata.name).readReleases(target),
         readReports: (target) => this.members(target.ensemble.metadata.name).readReports(target),
         readMembership: (target) =>
           this.members(target.ensemble.metadata.name).readMembership(target),
