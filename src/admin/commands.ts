@@ -19,8 +19,8 @@ const counts = {
   writes: number,
   events: number,
   bytes: number,
-  /** By their codes. 0.2.0 does not count them. */
-  errors: v.optional(v.record(text, number)),
+  /** By their codes. */
+  errors: v.record(text, number),
 };
 
 /** Versions of ZooKeeper differ in these fields. */
@@ -146,9 +146,9 @@ export const ADMIN_COMMANDS = {
     total: v.object(counts),
     paths: v.array(v.object({ ...counts, path: text })),
     sessions: v.array(
-      v.object({ ...counts, session_id_hex: text, address: text, watches: v.optional(number, 0) }),
+      v.object({ ...counts, session_id_hex: text, address: text, watches: number }),
     ),
-    short_sessions: v.optional(v.array(v.object({ ...counts, address: text })), []),
+    short_sessions: v.array(v.object({ ...counts, address: text })),
   }),
   transfer_leadership: v.object({ leader_id: number, took_ms: number }),
 };

@@ -7,16 +7,7 @@ export const whole = v.pipe(number, v.safeInteger());
 export const text = v.string();
 export const flag = v.boolean();
 
-/** The warnings about a configuration. A server of 0.1.0 has only their messages. */
-export const codedWarnings = v.optional(
-  v.array(v.object({ code: text, message: text, key: v.nullable(text), remark: text })),
+/** The warnings about a configuration. */
+export const codedWarnings = v.array(
+  v.object({ code: text, message: text, key: v.nullable(text), remark: text }),
 );
-
-export function warningsIn(
-  coded: v.InferOutput<typeof codedWarnings>,
-  messages: readonly string[],
-) {
-  return (
-    coded ?? messages.map((message) => ({ code: "unknown", message, key: null, remark: message }))
-  );
-}

@@ -7,7 +7,6 @@ export { MUTATION_OPTIONS, askOwnAdmin } from "./ask-own-admin.ts";
 export { askServer, askWord } from "./ask-word.ts";
 export type { AdminAnswer, AdminFields, AdminName } from "./commands.ts";
 export { canOpenSession, connectOnce } from "./connect-once.ts";
-export { warningsIn } from "./fields.ts";
 export { findMembers, withConfig } from "./find-members.ts";
 export type { FolderReport, HostAnswer, HostReport, PeerReport } from "./host-answer.ts";
 export { identifyServer, type FindOptions } from "./identify-server.ts";

@@ -16,13 +16,14 @@ function sample(name: string, atMs: number, own: Partial<Counters>): LoadSample 
 }
 
 function counting(name: string, seconds: number, paths: string[]): LoadSample {
-  const counts = { reads: 10, writes: 2, events: 4, bytes: 1000 };
+  const counts = { reads: 10, writes: 2, events: 4, bytes: 1000, errors: {} };
   const body = {
     seconds,
     exact: true,
     total: counts,
     paths: paths.map((path) => ({ path, ...counts })),
     sessions: [{ session_id_hex: `0x${name}`, address: "10.0.0.1", watches: 3, ...counts }],
+    short_sessions: [],
   };
   return sample(name, 0, { traffic: readAnswer("traffic", body) });
 }

@@ -166,7 +166,14 @@ const OF_AN_ARCHIVER: Record<string, readonly object[]> = {
 };
 
 async function stepsWithArchiver(changes: object): Promise<readonly string[]> {
-  const fine = { following: true, lagSeconds: 60, drillAgeSeconds: 8 * 86_400, lastError: null };
+  const fine = {
+    following: true,
+    writeFailing: false,
+    lagSeconds: 60,
+    drillAgeSeconds: 8 * 86_400,
+    lastError: null,
+    problems: [],
+  };
   const server = createServer((_, response) =>
     response.end(JSON.stringify({ ...fine, ...changes })),
   );

@@ -12,8 +12,8 @@ export interface ClientsView {
   readonly next: string | null;
   /** The session of the console itself, if it has one. */
   readonly own: string | null;
-  /** Spells out the short names in `lastOperation`. A relayed older console omits it. */
-  readonly operationTitles?: Readonly<Record<string, string>>;
+  /** Spells out the short names in `lastOperation`. */
+  readonly operationTitles: Readonly<Record<string, string>>;
   readonly pageSize: number;
   readonly total: number;
   readonly matching: number;

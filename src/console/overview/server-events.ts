@@ -9,18 +9,15 @@ export type EventText = readonly [tone: Tone, text: string];
 const ids = v.array(v.number());
 const keys = v.array(v.string());
 
-/** 0.1.0 servers omit this field. */
-const stallField = { stood_still: v.optional(v.boolean(), false) };
-
 const serverEvent = v.variant("kind", [
   v.object({ kind: v.literal("started") }),
   v.object({ kind: v.literal("stood_still"), ms: v.number() }),
   v.object({
     kind: v.literal("looking"),
     hand_over: v.boolean(),
-    leader_id: v.optional(v.number()),
-    reason: v.optional(v.string(), ""),
-    ...stallField,
+    leader_id: v.number(),
+    reason: v.string(),
+    stood_still: v.boolean(),
   }),
   v.object({
     kind: v.literal("serving"),
@@ -32,7 +29,7 @@ const serverEvent = v.variant("kind", [
     kind: v.literal("learner_lost"),
     learner_id: v.number(),
     cause: v.string(),
-    ...stallField,
+    stood_still: v.boolean(),
   }),
   v.object({ kind: v.picklist(["problem", "problem_over"]), code: v.string() }),
   v.object({ kind: v.picklist(["sessions_expired", "slow_syncs"]), count: v.number() }),
@@ -107,7 +104,7 @@ function electionCause(
   if (event.stood_still) return ": it stalled";
   if (event.reason === "") return "";
   const reason = event.reason.charAt(0).toLowerCase() + event.reason.slice(1);
-  const hasFollowed = id !== null && event.leader_id !== undefined && event.leader_id !== id;
+  const hasFollowed = id !== null && event.leader_id !== id;
   return hasFollowed ? `: ${reason} (it followed server ${event.leader_id})` : `: ${reason}`;
 }
 

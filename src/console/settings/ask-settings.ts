@@ -1,6 +1,6 @@
 /** Gets one server's settings from Ensemble's `settings` command, or a subset from `conf`. */
 import { askEnsemble, type Server } from "../../admin/actions/index.ts";
-import { askAdmin, askWord, failure, parseConf, textsOf, warningsIn } from "../../admin/index.ts";
+import { askAdmin, askWord, failure, parseConf, textsOf } from "../../admin/index.ts";
 import type { Answer } from "../../admin/index.ts";
 import { showEntry, readReportedProperties, seriousWarnings } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
@@ -18,7 +18,7 @@ export async function askSettings(server: Server): Promise<Answer<ReportedSettin
   const reported: ReportedSettings = {
     server: server.name,
     values: new Map(values),
-    warnings: warningsIn(own.value.coded_warnings, own.value.warnings),
+    warnings: own.value.coded_warnings,
     risks: await askRisks(server),
     lack: null,
   };

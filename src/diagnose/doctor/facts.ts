@@ -141,7 +141,7 @@ export interface Connections {
   readonly perAddressMax: number;
   /** The timeouts that were granted, by the session's id in hexadecimal. */
   readonly timeoutsMs?: ReadonlyMap<string, number>;
-  /** Those that were asked for. Absent for ZooKeeper, and for Ensemble up to 0.2.0. */
+  /** Those that were asked for. Absent for ZooKeeper. */
   readonly askedMs?: ReadonlyMap<string, number>;
 }
 

@@ -109,9 +109,9 @@ function loadOfTraffic(traffic: Traffic, server: string): MemberLoad {
     writes: rate(writes),
     events: rate(events),
     bytes: rate(bytes),
-    errors: errors ? rate(Object.values(errors).reduce((sum, count) => sum + count, 0)) : null,
+    errors: rate(Object.values(errors).reduce((sum, count) => sum + count, 0)),
     errorCodes: Object.fromEntries(
-      Object.entries(errors ?? {}).map(([code, count]) => [code, rate(count)]),
+      Object.entries(errors).map(([code, count]) => [code, rate(count)]),
     ),
   });
   return {

@@ -222,8 +222,6 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
       note("the cause on %: ZooKeeper reports it only in its log", member);
     } else if (report?.hasDetails === false) {
       note("the disks of %: ZooKeeper does not report a full or stalled disk", member);
-    } else if (report?.concerns === null) {
-      note("most alerts of %: its version does not evaluate alerts", member);
     }
     const { isAlone, origin } = report?.standing?.branch ?? {};
     if (isAlone === true && origin?.cause === "alone" && member.problem === null) {

@@ -1,18 +1,18 @@
 /** Evaluates an archiver by its page `/status`, as the alerts about backups do. */
 import * as v from "valibot";
 import { askPage, type AskOptions } from "../../admin/index.ts";
-import { formatAddress, formatDuration } from "../../base/index.ts";
+import { PREVIOUS_RELEASE, formatAddress, formatDuration } from "../../base/index.ts";
 import type { ServerAddress } from "../../client/index.ts";
 import { LIMITS, type AlertName } from "../../health/index.ts";
 import type { MemberAlert } from "./status-result.ts";
 
 const page = v.object({
   following: v.boolean(),
-  writeFailing: v.optional(v.boolean(), false),
+  writeFailing: v.boolean(),
   lagSeconds: v.nullable(v.number()),
-  drillAgeSeconds: v.optional(v.number(), 0),
+  drillAgeSeconds: v.number(),
   lastError: v.nullable(v.string()),
-  problems: v.optional(v.array(v.string()), []),
+  problems: v.array(v.string()),
 });
 
 export async function askArchiver(
@@ -26,7 +26,10 @@ export async function askArchiver(
   };
   if (!answer.ok) return [found("EnsembleNotArchived", `is unreachable (${answer.message})`)];
   const { success, output } = v.safeParse(page, answer.value.body);
-  if (!success) return [found("EnsembleNotArchived", "gives no status: is it its --health-port?")];
+  if (!success) {
+    const hint = `is it its --health-port, and does it run ${PREVIOUS_RELEASE} or later?`;
+    return [found("EnsembleNotArchived", `gives no status: ${hint}`)];
+  }
   const {
     following,
     lagSeconds,

@@ -163,7 +163,7 @@ function formatDigests({ replica }: ServerFacts): string {
 }
 
 function formatMonitor(facts: ServerFacts): string {
-  const values = monitorValues(facts, "mntr");
+  const values = monitorValues(facts);
   // Collectors split a line at its first blank, and the label of a name may have one.
   return values
     .map(([name, value]) => `zk_${name.replaceAll(/\s/gu, "_20_")}\t${String(value)}\n`)

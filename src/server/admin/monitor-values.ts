@@ -7,7 +7,7 @@ import { Double } from "./java-text.ts";
 import { VERSION_TEXT, type MonitorValue, type ServerFacts } from "./server-facts.ts";
 
 /** Returns all values of a server that serves clients; the version and the state come first. */
-export function monitorValues(facts: ServerFacts, command: "mntr" | "monitor"): MonitorValue[] {
+export function monitorValues(facts: ServerFacts): MonitorValue[] {
   const values: MonitorValue[] = [
     ["version", VERSION_TEXT],
     ["server_state", facts.mode ?? "unknown"],
@@ -15,7 +15,7 @@ export function monitorValues(facts: ServerFacts, command: "mntr" | "monitor"): 
   ];
   if (facts.adminPort !== null) values.push(["ensemble_admin_port", facts.adminPort]);
   const names = new Set(values.map(([name]) => name));
-  for (const [name, value, isDecimal] of facts.metrics.metricPairs(command)) {
+  for (const [name, value, isDecimal] of facts.metrics.metricPairs()) {
     if (!names.has(name)) values.push([name, isDecimal ? new Double(value) : value]);
   }
   return values;

@@ -47,22 +47,7 @@ export function formatMetricPairs(
   return [...pairs, ...others];
 }
 
-/** Returns the pairs of `mntr`, and those that `monitor` had in 0.1.0. JSON takes any name. */
-export const formatMonitorPairs: typeof formatMetricPairs = (rows, reading, format) => {
-  const at = { ...reading, gauges: { ...reading.gauges } };
-  const { quorumSize } = at.gauges;
-  if (format === "none") return quorumSize === null ? [] : [whole("quorum_size", quorumSize)];
-  if (quorumSize !== null) at.gauges.syncedObservers ??= 0;
-  const unescaped = (row: MetricRow) => defaultPairs(row, at, (key, name) => `${key}_${name}`);
-  const names = new Set<string>();
-  return [
-    ...formatMetricPairs(rows, reading, format),
-    ...(format === "prometheus" ? [] : rows.flatMap(unescaped)),
-    ...(format === "default" ? [] : formatMetricPairs(rows, at, "prometheus")),
-  ].filter(([name]) => !names.has(name) && names.add(name));
-};
-
-function defaultPairs(row: MetricRow, reading: Reading, nameOf = nameWithKey): MetricPair[] {
+function defaultPairs(row: MetricRow, reading: Reading): MetricPair[] {
   if (row.type === "histogram") return [];
   if (row.type === "summary") {
     if ("read" in row) return summaryPairs(row.name, row.read(reading), row.isDetailed);
@@ -71,7 +56,9 @@ function defaultPairs(row: MetricRow, reading: Reading, nameOf = nameWithKey): M
     });
   }
   if ("label" in row) {
-    return Array.from(row.readAll(reading), ([key, value]) => whole(nameOf(key, row.name), value));
+    return Array.from(row.readAll(reading), ([key, value]) =>
+      whole(nameWithKey(key, row.name), value),
+    );
   }
   const value = row.read(reading);
   if (value === null) return [];

@@ -8,7 +8,7 @@ import type { Logger, Summary } from "../../base/index.ts";
 import type { MetricsConfig } from "../../config/index.ts";
 import type { ServerTls } from "../tls/index.ts";
 import type { MachineProbe } from "./machine-probe.ts";
-import { formatMetricPairs, formatMonitorPairs, type MetricPair } from "./metric-pairs.ts";
+import { formatMetricPairs, type MetricPair } from "./metric-pairs.ts";
 import type { Reading } from "./metric-row.ts";
 import { samplesOf, seriesOf } from "./metric-samples.ts";
 import { METRIC_ROWS } from "./metric-table.ts";
@@ -64,10 +64,9 @@ export class MetricsService {
     for (const endpoint of this.#endpoints) endpoint.close();
   }
 
-  /** Returns what the command shows besides version and role, without the prefix `zk_`. */
-  metricPairs(command: "mntr" | "monitor"): MetricPair[] {
-    const format = command === "mntr" ? formatMetricPairs : formatMonitorPairs;
-    const pairs = format(METRIC_ROWS, this.#read(), this.#config.mntrFormat);
+  /** Returns what `mntr` shows besides version and role, without the prefix `zk_`. */
+  metricPairs(): MetricPair[] {
+    const pairs = formatMetricPairs(METRIC_ROWS, this.#read(), this.#config.mntrFormat);
     if (this.#before.size === 0) return pairs;
     return pairs.map(([name, value, isDecimal]) => {
       return [name, value - (this.#before.get(name) ?? 0), isDecimal];
@@ -84,7 +83,7 @@ export class MetricsService {
     const reading = this.#read();
     const counters = METRIC_ROWS.filter(({ type }) => type === "counter");
     this.#before = new Map(
-      formatMonitorPairs(counters, reading, "default").map(([name, value]) => [name, value]),
+      formatMetricPairs(counters, reading, "default").map(([name, value]) => [name, value]),
     );
     const totals = METRIC_ROWS.filter(({ type }) => type === "summary" || type === "histogram")
       .flatMap((row) => samplesOf(row, reading))

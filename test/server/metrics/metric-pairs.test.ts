@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { p99Of } from "../../../src/admin/index.ts";
 import { Summary } from "../../../src/base/index.ts";
 import type { MntrFormat } from "../../../src/config/index.ts";
-import { formatMetricPairs, formatMonitorPairs } from "../../../src/server/metrics/metric-pairs.ts";
+import { formatMetricPairs } from "../../../src/server/metrics/metric-pairs.ts";
 import type { Reading } from "../../../src/server/metrics/metric-row.ts";
 import { METRIC_ROWS } from "../../../src/server/metrics/metric-table.ts";
 import { ServerMetrics } from "../../../src/server/metrics/server-metrics.ts";
@@ -157,20 +157,4 @@ describe("formatMetricPairs()", () => {
   test("returns no metrics for the null provider", () => {
     expect(pairs(reading(), "none").size).toBe(0);
   });
-});
-
-test.for([
-  ["default", ["synced_observers", "a b_quota_count_limit_per_namespace"]],
-  ["both", ["synced_observers", 'readlatency{quantile="0.5"}']],
-  ["prometheus", ["synced_observers"]],
-  ["none", ["quorum_size"]],
-] as const)("in the format %s, a follower's monitor has mntr's pairs, and %j", ([format, keys]) => {
-  const quota = { path: "/a b", countLimit: 9, bytesLimit: -1, countUsage: 3, bytesUsage: 4 };
-  const at = reading({ quorumSize: 3, syncedObservers: null, quotas: [quota] });
-  const mntr = formatMetricPairs(METRIC_ROWS, at, format);
-  const monitor = formatMonitorPairs(METRIC_ROWS, at, format);
-  const names = monitor.map(([name]) => name);
-  expect(monitor.slice(0, mntr.length)).toEqual(mntr);
-  expect(names.slice(mntr.length)).toEqual(expect.arrayContaining([...keys]));
-  expect(new Set(names).size).toBe(names.length);
 });

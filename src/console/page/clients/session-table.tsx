@@ -62,7 +62,6 @@ export function SessionTable({ view, sort, onSort, onEnd }: Props): JSX.Element 
 function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">): JSX.Element {
   const { session, view, onEnd } = props;
   const { id, identities, ephemerals, watches, perSecond, timeoutMs, lastOperation } = session;
-  const titles = view.operationTitles;
   const [chosen, setChosen] = useState<boolean | null>(null);
   // A link from the tree finds one session, whose nodes are of interest.
   const isOpen = (chosen ?? view.matching === 1) && (ephemerals ?? 0) > 0;
@@ -110,7 +109,7 @@ function Row(props: { session: ListedSession } & Pick<Props, "view" | "onEnd">):
           {perSecond && (perSecond < 10 ? perSecond : formatCount(perSecond))}
         </Cell>
         <Cell label="Last operation" class="client-operation">
-          {lastOperation && (titles ? titles[lastOperation] : lastOperation)}
+          {lastOperation && view.operationTitles[lastOperation]}
         </Cell>
         <td class="client-action">
           <Button

@@ -2,7 +2,7 @@
  * Reads a server's settings, host and process details from its admin port. Ensemble has one command
  * for all of them. ZooKeeper reports only its settings and heap.
  */
-import { askAdmin, parseMembership, textsOf, warningsIn } from "../../../admin/index.ts";
+import { askAdmin, parseMembership, textsOf } from "../../../admin/index.ts";
 import type { AdminAddress, Failure, HostAnswer } from "../../../admin/index.ts";
 import {
   ConfigError,
@@ -65,7 +65,7 @@ export async function askEnsembleDetails(
     admin,
     ...(answer.members !== null && { id: answer.serverId }),
     members: answer.members === null ? null : parseMembership(answer.members),
-    settings: { texts, warnings: warningsIn(answer.codedWarnings, answer.warnings) },
+    settings: { texts, warnings: answer.codedWarnings },
     host: answer.host,
     clock: { minMs: answer.answeredAtMs - receivedMs, maxMs: answer.askedAtMs - sentMs },
     clockJumpMs: answer.process.clockJumpMs,

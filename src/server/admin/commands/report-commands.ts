@@ -56,7 +56,7 @@ export const reportCommands: readonly AdminCommand[] = [
   { names: ["last_snapshot", "lsnp"], run: lastSnapshot },
   {
     names: ["monitor", "mntr"],
-    run: ({ facts }) => data(Object.fromEntries(monitorValues(facts, "monitor"))),
+    run: ({ facts }) => data(Object.fromEntries(monitorValues(facts))),
   },
   { names: ["ruok"], run: () => none },
   { names: ["server_stats", "srvr"], run: async ({ facts }) => data(await serverStats(facts)) },

@@ -36,7 +36,7 @@ function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
       sessions: sessions.map((session) => ({
         session_id_hex: formatHex(session.key),
         address: session.label,
-        watches: watches.get(session.key),
+        watches: watches.get(session.key) ?? 0,
         ...countsOf(session),
       })),
       short_sessions: report.sessions.flatMap(({ key, ...row }) =>
