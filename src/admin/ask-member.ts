@@ -22,7 +22,10 @@ export async function askMember(
   return { ...unproven, unprovenReport: answer.value };
 }
 
-/** Returns the check for the address in the line of server `id`. */
+/**
+ * Returns the check for the address in the line of server `id`. One seed of the same ensemble
+ * confirms the server there. It is another server only if no seed leaves a doubt.
+ */
 export function confirmAgainst(
   seeds: readonly Seed[],
   { id, address }: { readonly id: number | null; readonly address: ServerAddress },
@@ -31,27 +34,36 @@ export function confirmAgainst(
   // Reading it may take a session.
   let lines: QuorumConfig | null = null;
   const compare = async (seed: Seed, found: ServerReport): Promise<EnsembleMatch> => {
-    const again = seed.report?.mode === null ? await askServer(seed.address, options) : null;
-    const named = again?.ok === true ? again.value : seed.report;
+    const named = await reportOfSeed(seed, options);
     if (named === undefined) return "other";
-    const match = matchEnsemble({ ...named, config: null }, found);
-    // A member with a foreign disk differs from its own peers, and needs a diagnosis.
-    if (match === "other" && [named, found].some(isRejectedByPeers)) return "unproven";
+    const byIds = matchEnsemble({ ...named, config: null }, found);
     // Two sites may have the same lines, so these count only where servers serve without ids.
-    if (match !== "unproven" || named.mode === null || found.mode === null) return match;
-    lines ??= found.config ?? (await identifyServer(address, options)).config;
-    return matchEnsemble({ ...named, config: seed.config }, { ...found, config: lines });
+    if (byIds === "unproven" && named.mode !== null && found.mode !== null) {
+      lines ??= found.config ?? (await identifyServer(address, options)).config;
+      return matchEnsemble({ ...named, config: seed.config }, { ...found, config: lines });
+    }
+    // A member with a foreign disk differs from its own peers, and needs a diagnosis.
+    const mayBeForeignDisk = byIds === "other" && [named, found].some(isRejectedByPeers);
+    return mayBeForeignDisk ? "unproven" : byIds;
   };
   return async (found) => {
-    if (found.mode !== null && (found.id ?? id) !== id) return "other";
-    let best: EnsembleMatch = "other";
+    const servesWithOtherId = found.mode !== null && found.id !== null && found.id !== id;
+    if (servesWithOtherId) return "other";
+    let isInDoubt = false;
     for (const seed of seeds) {
       const match = await compare(seed, found);
-      if (match === "same") return match;
-      if (match === "unproven") best = match;
+      if (match === "same") return "same";
+      isInDoubt ||= match === "unproven";
     }
-    return best;
+    return isInDoubt ? "unproven" : "other";
   };
+}
+
+/** Asks a seed again if it did not serve: it may have joined its ensemble since. */
+async function reportOfSeed(seed: Seed, options: FindOptions): Promise<ServerReport | undefined> {
+  if (seed.report?.mode !== null) return seed.report;
+  const again = await askServer(seed.address, options);
+  return again.ok ? again.value : seed.report;
 }
 
 function isRejectedByPeers({ causes }: ServerReport): boolean {

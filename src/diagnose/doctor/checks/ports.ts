@@ -51,12 +51,13 @@ function evaluatePeer(subject: Subject, peer: PeerReport, { servers }: Facts): O
   const isUp = target?.kind === "answers";
   // A ZooKeeper server opens its quorum port only while it leads.
   const hasQuorumPort = isUp && (target.isEnsemble || target.mode === "leader");
-  const closed = peer.ports.filter(({ kind, state }) =>
-    state === "refused" ? (kind === "quorum" ? hasQuorumPort : isUp) : state === "unreachable",
-  );
-  const isRefused = peer.ports.some(({ kind, state }) => kind === "election" && state !== "open");
+  const closed = peer.ports.filter(({ kind, state }) => {
+    const shouldListen = kind === "quorum" ? hasQuorumPort : isUp;
+    return state === "unreachable" || (state === "refused" && shouldListen);
+  });
   if (closed.length === 0 || target?.kind === "silent") {
-    return isRefused ? [gap(subject, PEER_DOWN)] : [];
+    const mayBeDown = peer.ports.some(({ kind, state }) => kind === "election" && state !== "open");
+    return mayBeDown ? [gap(subject, PEER_DOWN)] : [];
   }
   const list = closed.map(({ kind, port }) => `${kind} port ${port}`).join(" and ");
   const problem = `Cannot connect to the ${list} of server ${peer.id} at ${peer.host}`;
