@@ -8,7 +8,7 @@ import * as v from "valibot";
 import type { DeepReadonly } from "../base/index.ts";
 import { codedWarnings, flag, number, text } from "./fields.ts";
 import { hostAnswer } from "./host-answer.ts";
-import { memberState } from "./member-state.ts";
+import { memberState } from "./member-facts.ts";
 
 /** An answer whose names are data, or of which no tool reads a field. */
 const anyFields = v.looseObject({});
@@ -131,7 +131,6 @@ export const ADMIN_COMMANDS = {
         next_value: v.nullish(text, null),
       }),
     ),
-    warnings: texts,
     coded_warnings: codedWarnings,
   }),
   // ZooKeeper has it only after 3.9.

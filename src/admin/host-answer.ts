@@ -1,6 +1,6 @@
 /** The answer to `host`. In JSON, its names are in snake case like those of other commands. */
 import * as v from "valibot";
-import { codedWarnings, number, text } from "./fields.ts";
+import { codedWarnings, fromSnakeCase, number, text } from "./fields.ts";
 
 const folder = v.object({
   key: v.picklist(["dataDir", "dataLogDir"]),
@@ -82,20 +82,9 @@ const answer = v.object({
   busyParents: v.exactOptional(v.array(v.object({ path: text, counter: number }))),
 });
 
-export const hostAnswer = v.pipe(v.unknown(), v.transform(camelCased), answer);
+export const hostAnswer = fromSnakeCase(answer);
 
 export type HostAnswer = v.InferOutput<typeof answer>;
 export type HostReport = v.InferOutput<typeof host>;
 export type FolderReport = v.InferOutput<typeof folder>;
 export type PeerReport = v.InferOutput<typeof peer>;
-
-function camelCased(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(camelCased);
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [
-      name.replaceAll(/_([a-z])/gu, (_, letter: string) => letter.toUpperCase()),
-      camelCased(part),
-    ]),
-  );
-}

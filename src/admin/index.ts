@@ -7,10 +7,12 @@ export { MUTATION_OPTIONS, askOwnAdmin } from "./ask-own-admin.ts";
 export { askServer, askWord } from "./ask-word.ts";
 export type { AdminAnswer, AdminFields, AdminName } from "./commands.ts";
 export { canOpenSession, connectOnce } from "./connect-once.ts";
+export { toSnakeCase } from "./fields.ts";
 export { findMembers, withConfig } from "./find-members.ts";
 export type { FolderReport, HostAnswer, HostReport, PeerReport } from "./host-answer.ts";
 export { identifyServer, type FindOptions } from "./identify-server.ts";
-export type { StagedRestore } from "./member-state.ts";
+export { DETAIL_LINES, TENANT_LINES } from "./member-facts.ts";
+export type { Cause, PeerFailure, StagedRestore } from "./member-facts.ts";
 export { RESPONSE_TIMEOUT_MS, failure, memberOptions } from "./member.ts";
 export type {
   AdminAddress,
@@ -30,14 +32,8 @@ export {
   parseMntr,
   acceptsClients,
 } from "./parse-words.ts";
+export { formatLines } from "./report-lines.ts";
 export { RootLogin, type AdminLogins } from "./root-login.ts";
 export type { TenantReport } from "./tenant-report.ts";
 export { describeOldRelease, nameVersion, stepForOldRelease } from "./versions.ts";
-export type {
-  Cause,
-  Connection,
-  DataRoom,
-  Mode,
-  PeerFailure,
-  ServerReport,
-} from "./parse-words.ts";
+export type { Connection, Mode, ServerReport } from "./parse-words.ts";

@@ -32,9 +32,3 @@ export const tenantReport = v.object({
 });
 
 export type TenantReport = DeepReadonly<v.InferOutput<typeof tenantReport>>;
-
-/** Returns nothing unless `line` is a report in JSON. */
-export function parseTenantReport(line: string): TenantReport[] {
-  const result = v.safeParse(v.pipe(text, v.parseJson(), tenantReport), line);
-  return result.success ? [result.output] : [];
-}

@@ -1,6 +1,7 @@
 /** Public API of `health/`: the one evaluation that alerts, commands and conditions share. */
 export { evaluateHealth, type ActiveAlert, type VitalsHistory } from "./evaluate-health.ts";
 export { ALERT_CATALOG, describeFix, findAlertEntry, type AlertName } from "./alert-catalog.ts";
+export type { DataRoom } from "./data-room.ts";
 export { findIdle, planShedding, totalClients } from "./balance.ts";
 export { LIMITS } from "./limits.ts";
 export { REJECTIONS, type RejectionReason, type Vitals } from "./vitals.ts";

@@ -232,6 +232,6 @@ export {
 export { WireError } from "./wire-error.ts";
 export { formatHex, makeZxid, zxidCounter, zxidEpoch } from "./zxid.ts";
 export { StatAt, type EncodedNodes } from "./encoded-nodes.ts";
-export { matchEnsemble, parseEvidence, sharesMember } from "./same-ensemble.ts";
+export { matchEnsemble, parseEvidence, readStanding, sharesMember } from "./same-ensemble.ts";
 export type { EnsembleMatch, Evidence } from "./same-ensemble.ts";
 export { RECORDED_HEADER, VERDICT_PATH } from "./restore-offer.ts";

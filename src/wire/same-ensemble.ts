@@ -57,13 +57,15 @@ export function sharesMember(left: QuorumConfig, right: QuorumConfig): boolean {
 /** Reads the ids in a response to `srvr more`. */
 export function parseEvidence(text: string): Required<Omit<Evidence, "config">> {
   const one = (name: string) => new RegExp(`^${name}: (.*)$`, "mu").exec(text)?.[1] ?? null;
-  const standing = standingOf(one("Branch"));
+  const branch = one("Branch");
+  const standing = branch === null ? null : readStanding(branch);
   return { ensembleId: one("Ensemble id"), historyId: one("History id"), standing };
 }
 
-function standingOf(text: string | null): Standing | null {
+/** Returns null unless the text is a standing. */
+export function readStanding(text: string): Standing | null {
   try {
-    return text === null ? null : parseStanding(text);
+    return parseStanding(text);
   } catch (error) {
     if (error instanceof WireError) return null;
     throw error;

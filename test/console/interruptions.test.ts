@@ -90,7 +90,7 @@ test("a safety report that fails is not shown as one without findings", async ()
     const isSafety = url.includes("safety");
     const answer = isSafety
       ? { command: "safety", error: "Still loading" }
-      : { command: "settings", error: null, server_id: 0, settings: [], warnings: [] };
+      : { command: "settings", error: null, server_id: 0, settings: [], coded_warnings: [] };
     response.writeHead(isSafety ? 503 : 200).end(JSON.stringify(answer));
   });
   await once(server.listen(0, host), "listening");

@@ -3,7 +3,8 @@
  * is an `UnavailableFact`, which has the reason and the way to get it. A check can thus never
  * mistake the lack of a fact for good news.
  */
-import type { Cause, DataRoom, Mode, HostReport } from "../../admin/index.ts";
+import type { Cause, Mode, HostReport } from "../../admin/index.ts";
+import type { DataRoom } from "../../health/index.ts";
 import type { ConfigWarning } from "../../config/index.ts";
 import type { BusyParent } from "../../tree/index.ts";
 import type { QuorumConfig } from "../../wire/index.ts";

@@ -1,6 +1,6 @@
 /** Messages for an ensemble whose data is approaching a voter's memory limit. No I/O. */
-import type { DataRoom } from "../../admin/index.ts";
 import { formatBytes, formatCount } from "../../base/index.ts";
+import type { DataRoom } from "../../health/index.ts";
 
 /** Returns how much of the room is used, and by what. */
 export function describeCapacity(room: DataRoom): string {

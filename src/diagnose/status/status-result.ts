@@ -1,6 +1,6 @@
 /** The result of `status`, as `--json` prints it. Null stands for unknown. */
-import type { DataRoom, Mode, ServerReport, TenantReport } from "../../admin/index.ts";
-import type { ActiveAlert } from "../../health/index.ts";
+import type { Mode, ServerReport, TenantReport } from "../../admin/index.ts";
+import type { ActiveAlert, DataRoom } from "../../health/index.ts";
 import type { Problem } from "./problems.ts";
 
 export interface Status {

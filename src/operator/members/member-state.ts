@@ -114,6 +114,6 @@ function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedMemory {
   const largest = room.largest.slice(0, SUBTREES_MAX).map(({ path }) => {
     return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;
   });
-  const { state, server_id: sid, used_bytes: usedBytes, memory_bytes: memoryBytes } = room;
-  return { state, sid, usedBytes, maxBytes: room.max_bytes, memoryBytes, largest };
+  const { state, serverId: sid, usedBytes, maxBytes, memoryBytes } = room;
+  return { state, sid, usedBytes, maxBytes, memoryBytes, largest };
 }

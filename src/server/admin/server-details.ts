@@ -3,6 +3,7 @@
  * With them, the client port alone tells why a server is not ready. The answer to plain `srvr`
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
+import { DETAIL_LINES, TENANT_LINES, formatLines } from "../../admin/index.ts";
 import { describeStreak, hashText, isLoopback } from "../../base/index.ts";
 import { describeIgnored } from "../../config/index.ts";
 import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
@@ -17,7 +18,7 @@ import {
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { reportTenants } from "../tenants/index.ts";
 import type { ReadinessCause } from "./readiness.ts";
-import type { ServerFacts, ServerParts } from "./server-facts.ts";
+import type { ServerFacts } from "./server-facts.ts";
 
 /** Whether the bytes after `srvr` or `cons` ask for the details. */
 export function asksForDetails(rest: Buffer): boolean {
@@ -29,46 +30,56 @@ export function formatDetails(
   causes: readonly ReadinessCause[],
   caller: ClientConnection,
 ): string {
-  const { adminPort, config, parts } = facts;
-  const ensembleId = parts?.replica.peer.ensembleId ?? null;
-  const historyId = parts?.replica.peer.historyId ?? null;
-  const scheme = facts.tls.admin === null ? "http" : "https";
-  const learners = [...(parts?.replica.peer.leader?.learners() ?? [])];
+  const { adminPort, config, parts, settings } = facts;
+  const peer = parts?.replica.peer;
+  const { room, clientBytes = 0 } = parts?.memory ?? {};
   const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, caller);
-  const members = showsMembers ? formatQuorumConfig(facts.membersAt(caller)).split("\n") : [];
-  const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
-  const timing = { tickTime, initLimit, syncLimit };
   const usesMajority = config.replicated && parts !== undefined && facts.members.groups.size === 0;
-  const keys = facts.settings.sessionKeys.ids;
-  const lines = [
-    `Server id: ${config.replicated ? facts.sid : "none"}`,
-    `Feeds: ${parts?.clients.feeds.count ?? 0}`,
-    ...(ensembleId === null ? [] : [`Ensemble id: ${ensembleId}`]),
-    ...(historyId === null ? [] : [`History id: ${historyId}`]),
-    ...(parts === undefined ? [] : formatData(parts)),
-    ...(adminPort === null ? [] : [`Admin port: ${adminPort} ${scheme}`]),
-    ...(config.admin.commandUrl === "/commands" ? [] : [`Admin path: ${config.admin.commandUrl}`]),
-    ...(isLoopback(config.admin.address) ? [`Admin address: ${config.admin.address}`] : []),
-    ...(facts.tls.admin?.settings.takesPlain === false ? ["Admin HTTPS: required"] : []),
-    ...causes.map(({ code, message }) => `Cause: ${code}: ${message.replaceAll("\n", " ")}`),
-    ...(showsMembers ? Object.entries(timing).map((pair) => `Setting: ${pair.join("=")}`) : []),
-    `Loaded: ${process.pid} ${Math.floor(performance.now() - facts.settings.loadedMs)}`,
-    ...facts.settings.awaitingRestart.map((key) => `Awaiting restart: ${key}`),
-    ...formatFailures(facts),
-    ...learners
+  const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
+  const timing = Object.entries(showsMembers ? { tickTime, initLimit, syncLimit } : {});
+  const alerts = facts.health?.activeAlerts((path) =>
+    mayFind(facts, path, caller) ? path : "a znode",
+  );
+  const scheme = facts.tls.admin === null ? "http" : "https";
+  return formatLines(DETAIL_LINES, {
+    serverId: config.replicated ? facts.sid : "none",
+    feeds: parts?.clients.feeds.count ?? 0,
+    ensembleId: peer?.ensembleId,
+    historyId: peer?.historyId,
+    standing: peer && formatStanding(peer.standing),
+    storedNodes: parts?.replica.tree.nodeCount,
+    volumeState: peer?.volumeState,
+    restraint: peer?.restraint,
+    unprovenCount: parts?.storage.unprovenCount === 0 ? null : parts?.storage.unprovenCount,
+    shortLog: peer?.shortLog,
+    admin: adminPort === null ? null : { port: adminPort, scheme },
+    adminPath: config.admin.commandUrl === "/commands" ? null : config.admin.commandUrl,
+    adminAddress: isLoopback(config.admin.address) ? config.admin.address : null,
+    adminHttps: facts.tls.admin?.settings.takesPlain === false ? "required" : null,
+    causes,
+    timing: timing.map(([key, value]) => ({ key, value })),
+    loaded: { pid: process.pid, ageMs: Math.floor(performance.now() - settings.loadedMs) },
+    awaitingRestart: settings.awaitingRestart,
+    openMs: facts.openMs,
+    peerFailures: parts?.reach.failures,
+    failedReloads: describeReloads(facts),
+    ignoredSettings: describeIgnored(settings.newest.warnings),
+    learners: [...(peer?.leader?.learners() ?? [])]
       .filter(({ stage }) => stage === "synced")
-      .map(({ sid, reachedZxid }) => `Learner: ${sid} ${formatHex(reachedZxid)}`),
-    ...[...(parts?.replica.peer.learners() ?? [])].flatMap(({ link, sid }) => {
+      .map(({ sid, reachedZxid }) => ({ id: sid, zxid: formatHex(reachedZxid) })),
+    slowLearners: [...(peer?.learners() ?? [])].flatMap(({ link, sid }) => {
       const catchUp = parts?.replica.logSync.catchUps.get(link);
-      return catchUp?.isFallingBehind === true ? `Too slow: ${sid} ${catchUp.describeRates()}` : [];
+      return catchUp?.isFallingBehind === true ? { id: sid, rates: catchUp.describeRates() } : [];
     }),
-    ...formatRoom(facts, caller),
-    ...formatAlerts(facts, caller),
-    ...(keys ? [`Session keys: ${keys.accepted.join()} used ${keys.used.join()}`] : []),
-    ...(usesMajority ? [`Voters: ${participantsOf(facts.members).length}`] : []),
-    ...members.map((line) => `Member: ${line}`),
-  ];
-  return `${lines.join("\n")}\n`;
+    roomUse: room,
+    clientBytes: room !== undefined && clientBytes > 0 ? clientBytes : null,
+    largest: room?.largest.filter(({ path }) => mayFind(facts, path, caller)),
+    alertCount: alerts?.length,
+    alerts: alerts?.map((one) => ({ ...one, weight: one.isFault ? "fault" : "warning" })),
+    sessionKeys: settings.sessionKeys.ids,
+    voterCount: usesMajority ? participantsOf(facts.members).length : null,
+    members: showsMembers ? formatQuorumConfig(facts.membersAt(caller)).split("\n") : [],
+  });
 }
 
 /** Only for `srvr more tenants`: clients send `srvr more`, and this visits every connection. */
@@ -81,65 +92,20 @@ export function formatTenants(facts: ServerFacts, rest: Buffer, caller: ClientCo
     JSON.stringify({ ...one, password: !one.password, previousPassword: !one.previousPassword }),
   );
   const digest = hashText(`${tenancy.closeRoot}${grants.sort().join()}`);
-  const lines = reportTenants(config, facts.tree, facts.clients).map((tenant, at) => {
+  const tenants = reportTenants(config, facts.tree, facts.clients).map((tenant, at) => {
     const maySee = config.live.fourLetterWords.has("conf") || mayRead(facts, "/", caller);
     const hidden = !maySee && { name: `#${at + 1}`, path: "hidden", revision: null };
-    return `Tenant: ${JSON.stringify({ ...tenant, ...hidden })}\n`;
+    return JSON.stringify({ ...tenant, ...hidden });
   });
-  return `Tenancy: ${digest} ${tenancy.closeRoot ? "closed" : "open"}\n${lines.join("")}`;
+  const root = tenancy.closeRoot ? "closed" : "open";
+  return formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants });
 }
 
-function formatData({ replica: { peer, tree }, storage }: ServerParts): string[] {
-  const { restraint, shortLog } = peer;
-  return [
-    `Branch: ${formatStanding(peer.standing)}`,
-    `Stored nodes: ${tree.nodeCount}`,
-    `Volume: ${peer.volumeState}`,
-    ...(restraint ? [`Restraint: ${restraint.rule}: ${restraint.reason}`] : []),
-    ...(storage.unprovenCount ? [`Unproven: ${storage.unprovenCount}`] : []),
-    ...(shortLog ? [`Short log: ${shortLog}`] : []),
-  ];
-}
-
-/** Returns failures and ignored settings. A reload error may quote values, so it needs `conf`. */
-function formatFailures({ parts, settings, config, openMs }: ServerFacts): string[] {
-  const { failedReloads: reloads } = settings;
+/** The error of a reload may quote values, so it needs `conf`. */
+function describeReloads({ settings: { failedReloads }, config }: ServerFacts): string | null {
+  if (!failedReloads) return null;
   const error = config.live.fourLetterWords.has("conf") ? {} : { error: "see its log" };
-  return [
-    `Ports open: ${openMs}`,
-    ...(parts?.reach.failures ?? []).map(
-      ({ id, kind, stage, address, text }) => `Failing: ${id} ${kind} ${stage} ${address} ${text}`,
-    ),
-    ...(reloads ? [`Reloads: ${describeStreak({ ...reloads, ...error }, performance.now())}`] : []),
-    ...describeIgnored(settings.newest.warnings).map((text) => `Ignored setting: ${text}`),
-  ].map((line) => line.replaceAll(/\s/gu, " "));
-}
-
-/** Returns a leader's room for data, and the largest subtrees that the caller could find anyway. */
-function formatRoom(facts: ServerFacts, caller: ClientConnection): string[] {
-  const { room, clientBytes = 0 } = facts.parts?.memory ?? {};
-  if (room === undefined) return [];
-  const { state, usedBytes, maxBytes, serverId, memoryBytes, largest } = room;
-  return [
-    `Data room: ${state} ${usedBytes} ${maxBytes} ${serverId} ${memoryBytes}`,
-    ...(clientBytes > 0 ? [`Client memory: ${clientBytes}`] : []),
-    ...largest
-      .filter(({ path }) => mayFind(facts, path, caller))
-      .map(({ path, bytes, nodes }) => `Subtree: ${bytes} ${nodes} ${path}`),
-  ];
-}
-
-function formatAlerts(facts: ServerFacts, caller: ClientConnection): string[] {
-  const concerns = facts.health?.activeAlerts((path) =>
-    mayFind(facts, path, caller) ? path.replaceAll(/\s/gu, " ") : "a znode",
-  );
-  if (concerns === undefined) return [];
-  return [
-    `Alerts: ${concerns.length}`,
-    ...concerns.map(({ alert, isFault, message }) => {
-      return `Alert: ${alert} ${isFault ? "fault" : "warning"}: ${message.replaceAll("\n", " ")}`;
-    }),
-  ];
+  return describeStreak({ ...failedReloads, ...error }, performance.now());
 }
 
 /** Whether the caller may list all nodes above a path. */

@@ -2,4 +2,4 @@
 export { ClientMemory } from "./client-memory.ts";
 export { watchGarbage } from "./garbage-watch.ts";
 export { footprintBytesMax, readMemoryBudget, type MemoryBudget } from "./memory-budget.ts";
-export { MemoryGuard, type DataCapacity } from "./memory-guard.ts";
+export { MemoryGuard } from "./memory-guard.ts";

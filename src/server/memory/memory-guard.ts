@@ -5,7 +5,7 @@
  */
 import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
-import { LIMITS } from "../../health/index.ts";
+import { LIMITS, type DataRoom } from "../../health/index.ts";
 import { findLargestSubtrees } from "../../tree/index.ts";
 import type { DataTree, FootprintLimitOptions, Subtree } from "../../tree/index.ts";
 import type { MemoryLimit } from "../../wire/index.ts";
@@ -15,18 +15,6 @@ import { collectIfWorth } from "./garbage-watch.ts";
 import { MIB, footprintBytesMax } from "./memory-budget.ts";
 
 /** Data memory usage against its limit, as the leader sees it. */
-export interface DataCapacity {
-  /** `full` while a write like the last refused one would fail again. */
-  readonly state: "ample" | "low" | "full";
-  readonly usedBytes: number;
-  readonly maxBytes: number;
-  /** The voter with the least memory, and its limit. */
-  readonly serverId: number;
-  readonly memoryBytes: number;
-  /** Empty while the room is ample, and until the first search has ended. */
-  readonly largest: Subtree[];
-}
-
 export interface MemoryGuardOptions {
   /** Returns the smallest limit among the voters; undefined unless this server leads and guards. */
   readonly limit: () => MemoryLimit | undefined;
@@ -73,7 +61,7 @@ export class MemoryGuard implements FootprintLimitOptions {
   }
 
   /** Undefined unless this server leads and guards. */
-  get room(): DataCapacity | undefined {
+  get room(): DataRoom | undefined {
     const limit = this.#options.limit();
     if (limit === undefined) return undefined;
     const { usedBytes } = this;

@@ -6,7 +6,7 @@ import type { TenantReport } from "../../admin/index.ts";
 import type { Summary } from "../../base/index.ts";
 import type { BusyParent } from "../../tree/index.ts";
 import type { Usage } from "../accounts/index.ts";
-import type { DataCapacity } from "../memory/index.ts";
+import type { DataRoom } from "../../health/index.ts";
 import type { FileDescriptors } from "./file-descriptors.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
@@ -64,7 +64,7 @@ export interface ServerGauges {
   readonly memory: {
     readonly usedBytes: number;
     /** Only a leader knows it. */
-    readonly room: DataCapacity | undefined;
+    readonly room: DataRoom | undefined;
     readonly refusedCount: number;
   };
   readonly quotas: readonly QuotaGauge[];

@@ -3,7 +3,7 @@
  * settings, also while it does not serve. ZooKeeper has no such command.
  */
 import { getHeapStatistics } from "node:v8";
-import type { HostReport, HostAnswer } from "../../../admin/index.ts";
+import { toSnakeCase, type HostReport, type HostAnswer } from "../../../admin/index.ts";
 import { generalWarning, mayProtect, quorumConfigOf, showEntry } from "../../../config/index.ts";
 import { formatQuorumConfig } from "../../../wire/index.ts";
 import { PauseMonitor, readHost, residentBytes } from "../../host/index.ts";
@@ -43,7 +43,7 @@ export function createHostCommands(facts: ServerFacts): AdminCommand[] {
       codedWarnings: warnings,
       ...(facts.mode !== null && { busyParents: facts.tree.busyParents }),
     };
-    return { data: snakeCased(answer) };
+    return { data: toSnakeCase(answer) };
   };
   return [{ names: ["host"], needsServer: false, run }];
 }
@@ -58,17 +58,4 @@ function describeProcess({ parts }: ServerFacts, watch: PauseMonitor): HostAnswe
     clockJumpMs: watch.clockJumpMs,
     syncP99Ms: syncs === undefined || syncs.count === 0 ? null : syncs.quantile(0.99),
   };
-}
-
-function snakeCased(fields: object): Record<string, unknown> {
-  const convert = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(convert);
-    return typeof value === "object" && value !== null ? snakeCased(value) : value;
-  };
-  return Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [
-      name.replaceAll(/[A-Z]/gu, (letter) => `_${letter.toLowerCase()}`),
-      convert(value),
-    ]),
-  );
 }

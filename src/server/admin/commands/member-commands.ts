@@ -4,6 +4,7 @@
  * such command. A leader also reports the progress of each learner, measured at the same moment as
  * its own.
  */
+import { toSnakeCase } from "../../../admin/index.ts";
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
 import { reportTenants } from "../../tenants/index.ts";
@@ -26,6 +27,7 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
     return { data: { server_id: facts.sid, role: "recovering", settings, ...logins } };
   }
   const { peer } = parts.replica;
+  const { room } = parts.memory;
   return {
     data: {
       server_id: facts.sid,
@@ -47,7 +49,7 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       ...logins,
       disk_keys: parts.storage.keysInUse,
       learners: learnersOf(parts),
-      data_room: roomOf(parts),
+      data_room: room === undefined ? null : toSnakeCase(room),
       alerts: alertsOf(facts),
       load: loadOf(facts),
       ...(facts.config.auth.tenancy && {
@@ -82,19 +84,6 @@ function learnersOf({ replica: { peer } }: ServerParts) {
       zxid: formatHex(learner.reachedZxid),
       lag: lagBehind(peer.newestZxid, learner),
     }));
-}
-
-/** Returns data capacity usage; null unless this is the leader and the memory guard is on. */
-function roomOf({ memory: { room } }: ServerParts) {
-  if (room === undefined) return null;
-  return {
-    state: room.state,
-    used_bytes: room.usedBytes,
-    max_bytes: room.maxBytes,
-    server_id: room.serverId,
-    memory_bytes: room.memoryBytes,
-    largest: room.largest,
-  };
 }
 
 /** Counts the clients that could move to another server. */

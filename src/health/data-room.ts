@@ -1,0 +1,14 @@
+/** How much of the memory for data is used. */
+export interface DataRoom {
+  /** `full` while a write like the last refused one would fail again. */
+  readonly state: "ample" | "low" | "full";
+  readonly usedBytes: number;
+  readonly maxBytes: number;
+  /** The voter with the least memory, and its limit. */
+  readonly serverId: number;
+  readonly memoryBytes: number;
+  /** Empty while the room is ample, and until the first search has ended. */
+  readonly largest: readonly { path: string; bytes: number; nodes: number }[];
+  /** The part of `usedBytes` that sessions and watches take. Only `srvr more` reports it. */
+  readonly clientBytes?: number;
+}
