@@ -2,7 +2,7 @@
  * Public API of `config/keys/`: the table of configuration keys and the syntax of their lines. It
  * needs neither files nor Node's types, so the operator's pure parts can use it.
  */
-export { parseOwnFlag, type ConfigKey, type ConfigKind } from "./config-key.ts";
+export { parseOwnFlag, type ConfigKey } from "./config-key.ts";
 export {
   CONFIG_KEYS,
   CONFIG_SECTIONS,
