@@ -30,13 +30,7 @@ export {
 } from "./clickhouse-client.ts";
 export { KeeperOpCode, ListType, readKeeperOp } from "./keeper-ops.ts";
 export type { KeeperOp } from "./keeper-ops.ts";
-export {
-  isCreateOp,
-  readMultiRequest,
-  readMultiResponse,
-  writeMultiRequest,
-  writeMultiResponse,
-} from "./multi.ts";
+export { isCreateOp, readMultiRequest, readMultiResponse, writeMultiRequest } from "./multi.ts";
 export type { CreateOp, MultiOp, MultiResult } from "./multi.ts";
 export {
   NOTIFICATION_BYTES_MAX,
@@ -145,7 +139,6 @@ export {
   readCreateRequest,
   readPathRequest,
   readPathVersionRequest,
-  readReadRequest,
   readReconfigRequest,
   readSetAclRequest,
   readSetDataRequest,
@@ -216,7 +209,6 @@ export type { Ancestry, Branch, BranchOrigin, Standing } from "./branch.ts";
 export {
   FENCED_MAX,
   FOREIGN_VOLUME_EXIT_CODE,
-  changeVolume,
   formatVolumeRecord,
   hasNotServed,
   parseVolumeRecord,
@@ -224,7 +216,6 @@ export {
   VOLUME_STATES,
   volumeStateOf,
   withState,
-  type VolumeChanges,
   type VolumeFacts,
   type VolumeRecord,
   type VolumeState,

@@ -8,7 +8,7 @@ import type { JuteWriter } from "./jute-writer.ts";
 import { readKeeperOp, type KeeperOp } from "./keeper-ops.ts";
 import { isKeeperWrite } from "./op-table.ts";
 import { OpCode } from "./protocol.ts";
-import { readStat, writeStat, type Stat } from "./records.ts";
+import { readStat, type Stat } from "./records.ts";
 import {
   readCreateRequest,
   readPathVersionRequest,
@@ -107,22 +107,6 @@ export function writeMultiRequest(writer: JuteWriter, ops: readonly MultiOp[]): 
     else if (op.type === OpCode.delete || op.type === OpCode.check) {
       writePathVersionRequest(writer, op.request);
     } else writeCreateRequest(writer, op.request);
-  }
-  writeMultiHeader(writer, -1, true, -1);
-}
-
-/** Writes the reply body of a multi, successful or failed. */
-export function writeMultiResponse(writer: JuteWriter, results: readonly MultiResult[]): void {
-  for (const result of results) {
-    const err = result.type === OpCode.error ? result.err : 0;
-    writeMultiHeader(writer, result.type, false, err);
-    if (result.type === OpCode.create || result.type === OpCode.create2) {
-      writer.writeString(result.path);
-    }
-    if (result.type === OpCode.create2 || result.type === OpCode.setData) {
-      writeStat(writer, result.stat);
-    }
-    if (result.type === OpCode.error) writer.writeInt(result.err);
   }
   writeMultiHeader(writer, -1, true, -1);
 }

@@ -73,10 +73,6 @@ export function writeCreateRequest(writer: JuteWriter, request: CreateRequest): 
   if (request.ttlMs !== undefined) writer.writeLongNumber(request.ttlMs);
 }
 
-export function readReadRequest(reader: JuteReader): ReadRequest {
-  return { path: reader.readString() ?? "", watch: reader.readBool() };
-}
-
 export function writeReadRequest(writer: JuteWriter, request: ReadRequest): void {
   writer.writeString(request.path);
   writer.writeBool(request.watch);

@@ -41,7 +41,7 @@ interface StateFields {
 export type VolumeChanges = Partial<VolumeFacts> &
   (StateFields | { readonly isIncomplete?: never });
 
-export function changeVolume(record: VolumeRecord, changes: VolumeChanges): VolumeRecord {
+function changeVolume(record: VolumeRecord, changes: VolumeChanges): VolumeRecord {
   const cleared =
     changes.isIncomplete === undefined ? {} : { isShort: undefined, cause: undefined };
   return { ...record, ...cleared, ...changes };

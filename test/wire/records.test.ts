@@ -22,7 +22,6 @@ import {
   readPathRequest,
   readPathVersionRequest,
   readQuorumPacket,
-  readReadRequest,
   readReconfigRequest,
   readReplyHeader,
   readSetAclRequest,
@@ -38,7 +37,6 @@ import {
   writeCreateRequest,
   writeForwardedRequest,
   writeMultiRequest,
-  writeMultiResponse,
   writePathVersionRequest,
   writeQuorumPacket,
   writeReadRequest,
@@ -58,6 +56,7 @@ import {
   type SingleTxn,
   type Txn,
 } from "../../src/wire/index.ts";
+import { readReadRequest, writeMultiResponse } from "../support/reference-codecs.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
 const long = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });

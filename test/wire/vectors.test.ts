@@ -17,12 +17,12 @@ import {
   sessionPassword,
   writeConnectRequest,
   writeLearnerInfo,
-  writeMultiResponse,
   writeQuorumPacket,
   writeTxn,
   zxidCounter,
   zxidEpoch,
 } from "../../src/wire/index.ts";
+import { writeMultiResponse } from "../support/reference-codecs.ts";
 
 function bytes(text: string): Buffer {
   return Buffer.from(text.replaceAll(" ", ""), "hex");

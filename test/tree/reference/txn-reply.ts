@@ -9,11 +9,11 @@ import {
   ErrorCode,
   KeeperOpCode,
   OpCode,
-  writeMultiResponse,
   writeStat,
   type JuteWriter,
   type MultiResult,
 } from "../../../src/wire/index.ts";
+import { writeMultiResponse } from "../../support/reference-codecs.ts";
 import type { TxnResult } from "./txn-result.ts";
 
 /** Returns the `err` field of the reply header. */

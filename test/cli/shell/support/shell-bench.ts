@@ -3,13 +3,8 @@ import { Writable } from "node:stream";
 import { runCommand, type Shell } from "../../../../src/cli/shell/run-command.ts";
 import { ShellSession } from "../../../../src/cli/shell/shell-session.ts";
 import { EnsembleClient, fixedSession } from "../../../../src/client/index.ts";
-import {
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  readMultiRequest,
-  writeMultiResponse,
-} from "../../../../src/wire/index.ts";
+import { JuteReader, JuteWriter, OpCode, readMultiRequest } from "../../../../src/wire/index.ts";
+import { writeMultiResponse } from "../../../support/reference-codecs.ts";
 import { FakeTimers } from "../../../support/fake-timers.ts";
 import { FakeTransport } from "../../../client/support/fake-transport.ts";
 import { commandDeps } from "../../support/command-deps.ts";
