@@ -58,23 +58,39 @@ export function planPruning(
   return { names: [...oldSegments.toReversed(), ...parts], needed };
 }
 
+/** The time now, by this machine's clock and by the leader's. Either may be wrong. */
+interface Clocks {
+  readonly earlierMs: number;
+  /** Infinity if the leader's time is unknown. */
+  readonly laterMs: number;
+}
+
 /** Whether a former history has ended before all the times that the retention keeps. */
-export function isExpired(archive: Archive, retention: Retention, clocksMs: number[]): boolean {
+export function isExpired(archive: Archive, retention: Retention, clocks: Clocks): boolean {
   const { keepMs } = retention;
   if (keepMs === null || !isFormer(archive, retention)) return false;
-  const { bases, notes, damage } = archive;
-  const nowMs = Math.min(...clocksMs);
-  const isPlausible = (timeMs: number): boolean => !isFuture(timeMs, Math.max(...clocksMs));
-  // Leaders and archivers must agree, except an archiver that was ahead of all current clocks.
-  const endMs = [
-    latestTimeUpTo(archive, findKnownEnd(archive)),
-    ...bases.map(beginOf).filter(isPlausible),
-    ...notes.map(({ untilMs }) => untilMs),
-    ...[...damage.keys()].map((name) => parseBaseName(name)?.beginMs ?? 0).filter(isPlausible),
-  ].reduce((left, right) => Math.max(left, right));
-  const isPast = ({ count, numberOf }: Periods): boolean =>
-    numberOf(endMs) <= numberOf(nowMs) - count;
-  return endMs < nowMs - keepMs && periodsOf(retention).every(isPast);
+  // A wrong clock must not expire anything early: take the latest end, and the earliest now.
+  const endMs = latestSignOfLife(archive, clocks);
+  const nowMs = clocks.earlierMs;
+  const isBeforeWindow = endMs < nowMs - keepMs;
+  const isBeforePeriods = periodsOf(retention).every(
+    ({ count, numberOf }) => numberOf(endMs) <= numberOf(nowMs) - count,
+  );
+  return isBeforeWindow && isBeforePeriods;
+}
+
+/** Returns the latest time in a history, by the clock of any of its leaders or archivers. */
+function latestSignOfLife(archive: Archive, { laterMs }: Clocks): number {
+  const lastTxnMs = latestTimeUpTo(archive, findKnownEnd(archive));
+  const notedMs = archive.notes.map(({ untilMs }) => untilMs);
+  const corruptBeginsMs = [...archive.damage.keys()].map(
+    (name) => parseBaseName(name)?.beginMs ?? 0,
+  );
+  // An archiver's clock names each base backup. One that is ahead of both clocks was wrong.
+  const beginsMs = [...archive.bases.map(beginOf), ...corruptBeginsMs].filter(
+    (beginMs) => !isFuture(beginMs, laterMs),
+  );
+  return [...notedMs, ...beginsMs].reduce((left, right) => Math.max(left, right), lastTxnMs);
 }
 
 function isFormer({ ensemble }: Archive, { former = [] }: Retention): boolean {

@@ -65,9 +65,10 @@ export async function prune(
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
-  const clocksMs = [nowMs, options.leaderMs ?? Infinity];
-  const ages = { ...options, nowMs: Math.min(...clocksMs) };
-  const isAllExpired = isExpired(archive, ages.retention, clocksMs) && findFork(archive) === null;
+  const { leaderMs = Infinity } = options;
+  const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
+  const ages = { ...options, nowMs: clocks.earlierMs };
+  const isAllExpired = isExpired(archive, ages.retention, clocks) && findFork(archive) === null;
   const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
