@@ -5,8 +5,10 @@
  * `kind` and `counter` out of them.
  */
 import { isUtf8 } from "node:buffer";
+import * as v from "valibot";
 import { escapeJson, findJsonExcess, formatCount } from "../base/index.ts";
 import { formatHex, pathProblem, permLetters, type Acl } from "../wire/index.ts";
+import { TIME, ZXID } from "./json-fields.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { SubtreeTable, parentSubpath, type NodeList, type SubtreeNode } from "./subtree-table.ts";
 
@@ -22,6 +24,27 @@ const QUOTE_LENGTH_MAX = 200;
 const BLOCK_CHARACTERS = 256 * 1024;
 
 const NODE_FIELDS = ["path", "data", "base64", "acl", "kind", "ttlMs", "counter"];
+
+// The message of each schema is the end of "expected …".
+const integer = (min: number, max: number) =>
+  v.message(
+    v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)),
+    `an integer from ${min} to ${max}`,
+  );
+const NODE_COUNT = integer(1, Number.MAX_SAFE_INTEGER);
+const COUNTER = integer(0, COUNTER_MAX);
+const TTL = integer(1, TTL_MS_MAX);
+const KNOWN_FORMAT = v.literal(FORMAT, `${FORMAT}`);
+const PATH_TEXT = v.string("a znode path");
+const PATH = v.pipe(
+  PATH_TEXT,
+  v.check((path) => pathProblem(path) === undefined, "a znode path"),
+);
+const KIND = v.picklist(["persistent", "container", "ttl"], "'persistent', 'container' or 'ttl'");
+const ENTRIES = v.message(
+  v.optional(v.pipe(v.array(v.unknown()), v.nonEmpty())),
+  "a list of strings like 'world:anyone:cdrwa'",
+);
 
 export interface SubtreeHeader {
   readonly path: string;
@@ -175,43 +198,30 @@ export class SubtreeParser {
   }
 
   #readHeader(fields: Record<string, unknown>): SubtreeHeader {
-    const { type, format, path, nodes, zxid, time, source, ephemeralsLeftOut, last } = fields;
-    if (type !== TYPE) throw this.#invalid("expected a subtree from 'ensemble export'");
-    if (format !== FORMAT) throw this.#invalidField("format", format, `${FORMAT}`);
-    if (typeof path !== "string" || pathProblem(path) !== undefined) {
-      throw this.#invalidField("path", path, "a znode path");
-    }
-    this.#expected = this.#readCount("nodes", nodes, Number.MAX_SAFE_INTEGER);
-    if (this.#expected === 0) throw this.#invalidField("nodes", nodes, "at least 1");
-    if (last !== undefined && typeof last !== "string") {
-      throw this.#invalidField("last", last, "a znode path");
-    }
-    this.#last = last;
-    const isZxid = typeof zxid === "string" && /^0x[0-9a-f]{1,16}$/u.test(zxid);
-    if (!isZxid) throw this.#invalidField("zxid", zxid, "a zxid such as 0x100000001");
-    const timeMs = typeof time === "string" ? Date.parse(time) : Number.NaN;
-    if (Number.isNaN(timeMs)) throw this.#invalidField("time", time, "a time");
+    if (fields["type"] !== TYPE) throw this.#invalid("expected a subtree from 'ensemble export'");
+    const read = <Value>(field: string, schema: v.GenericSchema<unknown, Value>): Value =>
+      this.#read(field, fields[field], schema);
+    read("format", KNOWN_FORMAT);
+    const path = read("path", PATH);
+    this.#expected = read("nodes", NODE_COUNT);
+    this.#last = read("last", v.optional(PATH_TEXT));
     return {
       path,
-      zxid: BigInt(zxid),
-      timeMs,
-      source: String(source),
+      zxid: read("zxid", ZXID),
+      timeMs: read("time", TIME),
+      source: String(fields["source"]),
       isConsistent: fields["consistent"] === true,
       hasKinds: fields["kinds"] === true,
-      ephemeralCount: this.#readCount("ephemeralsLeftOut", ephemeralsLeftOut, COUNTER_MAX),
+      ephemeralCount: read("ephemeralsLeftOut", COUNTER),
     };
   }
 
   #readNode(fields: Record<string, unknown>, root: string): SubtreeNode {
-    const { acl, kind = "persistent", ttlMs, counter = 0 } = fields;
+    const { kind: givenKind = "persistent", ttlMs, counter = 0 } = fields;
     if (["acl", "kind", "counter"].some((field) => !(field in fields))) this.#checkShort(fields);
     const subpath = this.#readSubpath(fields["path"], root);
-    if (acl !== undefined && (!Array.isArray(acl) || acl.length === 0)) {
-      throw this.#invalidField("acl", acl, "a list of strings like 'world:anyone:cdrwa'");
-    }
-    if (kind !== "persistent" && kind !== "container" && kind !== "ttl") {
-      throw this.#invalidField("kind", kind, "'persistent', 'container' or 'ttl'");
-    }
+    const acl = this.#read("acl", fields["acl"], ENTRIES);
+    const kind = this.#read("kind", givenKind, KIND);
     const hasTtl = kind === "ttl";
     if (hasTtl !== (ttlMs !== undefined) || ttlMs === 0) {
       throw this.#invalidField("ttlMs", ttlMs, "at least 1 ms, and only for znodes of kind 'ttl'");
@@ -221,8 +231,8 @@ export class SubtreeParser {
       data: this.#readData(fields),
       acl: acl?.map((entry) => this.#readEntry(entry)) ?? [],
       kind,
-      ttlMs: hasTtl ? this.#readCount("ttlMs", ttlMs, TTL_MS_MAX) : null,
-      counter: this.#readCount("counter", counter, COUNTER_MAX),
+      ttlMs: hasTtl ? this.#read("ttlMs", ttlMs, TTL) : null,
+      counter: this.#read("counter", counter, COUNTER),
     };
   }
 
@@ -263,10 +273,10 @@ export class SubtreeParser {
     throw this.#invalidField("acl", entry, "'scheme:id:perms' with perms out of 'cdrwa'");
   }
 
-  #readCount(field: string, value: unknown, max: number): number {
-    const isCount = typeof value === "number" && Number.isInteger(value);
-    if (isCount && value >= 0 && value <= max) return value;
-    throw this.#invalidField(field, value, `an integer from 0 to ${max}`);
+  #read<Value>(field: string, value: unknown, schema: v.GenericSchema<unknown, Value>): Value {
+    const result = v.safeParse(schema, value);
+    if (result.success) return result.output;
+    throw this.#invalidField(field, value, result.issues[0].message);
   }
 
   #invalidField(field: string, value: unknown, expected: string): SubtreeError {

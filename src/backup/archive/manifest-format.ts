@@ -1,17 +1,21 @@
 /** The base backup manifest: its contents, their checksums, and the history it belongs to. */
 import { createHash } from "node:crypto";
+import * as v from "valibot";
+import { TIME, ZXID } from "../../subtree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { parseBaseName } from "../names/object-names-format.ts";
-import { readOrigin, type Origin } from "./origin.ts";
+import { ORIGIN, type Origin } from "./origin.ts";
 import type { Stamps } from "./stamps.ts";
 
-/** A part of a base backup: an object beside the manifest. */
-export interface BasePart {
-  readonly name: string;
-  readonly bytes: number;
+const PART = v.object({
+  name: v.string(),
+  bytes: v.number(),
   /** Null for an encrypted object, whose authentication tags detect any change. */
-  readonly sha256: string | null;
-}
+  sha256: v.nullable(v.string()),
+});
+
+/** A part of a base backup: an object beside the manifest. */
+export type BasePart = Readonly<v.InferOutput<typeof PART>>;
 
 /** What ties a base backup to its history. */
 export interface Lineage {
@@ -46,6 +50,39 @@ export interface Manifest {
 
 const FORMAT = 2;
 const OTHER_BASE = "it belongs to another base backup";
+
+/** The fields that all formats have. */
+const BASE = v.object({
+  zxid: ZXID,
+  exactFrom: ZXID,
+  time: TIME,
+  isLeaderTime: v.optional(v.boolean(), false),
+  nodeCount: v.number(),
+  dataBytes: v.exactOptional(v.number()),
+  snapshot: PART,
+  log: v.nullable(PART),
+});
+
+const STAMPS = v.pipe(
+  v.optional(v.string(), ""),
+  v.transform((text) => (text.match(/\d+/gu) ?? []).map(Number)),
+);
+
+/** The fields that format 2 adds. */
+const HISTORY = v.pipe(
+  v.object({
+    origin: ORIGIN,
+    follows: ZXID,
+    latestTime: TIME,
+    restoredAt: ZXID,
+    sampleStamps: STAMPS,
+    oldestStamps: STAMPS,
+  }),
+  v.transform(({ origin, follows, latestTime, restoredAt, sampleStamps, oldestStamps }) => ({
+    lineage: { origin, follows, latestMs: latestTime },
+    stamps: { restoredAt, sample: sampleStamps, oldest: oldestStamps },
+  })),
+);
 
 /** Returns when a base backup was begun, by the clock of its writer. */
 export function beginOf({ snapshot, timeMs }: Manifest): number {
@@ -93,23 +130,26 @@ export function parseManifest(text: string, name: string): Manifest {
   }
   const isOld = format === 1 && sha256 === undefined;
   if (!isOld && sha256 !== checksumOf(content)) throw new TypeError("wrong checksum");
-  const zxid = readZxid(content["zxid"]);
-  if (zxid !== parseBaseName(name)?.zxid) throw new TypeError(OTHER_BASE);
-  const log = content["log"] === null ? null : readPart(content["log"], name);
-  const exactFrom = readZxid(content["exactFrom"]);
-  if (log === null && exactFrom !== zxid) throw new TypeError("its two zxids differ without a log");
+  const { time, isLeaderTime, snapshot, log, ...base } = readFields(BASE, content);
+  if (base.zxid !== parseBaseName(name)?.zxid) throw new TypeError(OTHER_BASE);
+  if (log === null && base.exactFrom !== base.zxid) {
+    throw new TypeError("its two zxids differ without a log");
+  }
   return {
-    zxid,
-    exactFrom,
-    timeMs: readTime(content["time"]),
-    isLeaderTime: isOld ? log !== null : content["isLeaderTime"] === true,
-    nodeCount: Number(content["nodeCount"]),
-    ...("dataBytes" in content && { dataBytes: Number(content["dataBytes"]) }),
-    snapshot: readPart(content["snapshot"], name),
-    log,
-    lineage: isOld ? null : readLineage(content),
-    stamps: isOld ? null : readStamps(content),
+    ...base,
+    timeMs: time,
+    isLeaderTime: isOld ? log !== null : isLeaderTime,
+    snapshot: resolvePart(snapshot, name),
+    log: log && resolvePart(log, name),
+    ...(isOld ? { lineage: null, stamps: null } : readFields(HISTORY, content)),
   };
+}
+
+function readFields<Fields>(schema: v.GenericSchema<unknown, Fields>, content: object): Fields {
+  const result = v.safeParse(schema, content);
+  if (result.success) return result.output;
+  const [issue] = result.issues;
+  throw new TypeError(`its field '${v.getDotPath(issue) ?? ""}' is invalid: ${issue.received}`);
 }
 
 function checksumOf(content: object): string {
@@ -120,38 +160,9 @@ function folderOf(name: string): string {
   return name.slice(0, name.lastIndexOf("/") + 1);
 }
 
-function readLineage({ origin, follows, latestTime }: Record<string, unknown>): Lineage {
-  return { origin: readOrigin(origin), follows: readZxid(follows), latestMs: readTime(latestTime) };
-}
-
-function readStamps({ restoredAt, sampleStamps, oldestStamps }: Record<string, unknown>): Stamps {
-  const read = (value: unknown): number[] => (String(value).match(/\d+/gu) ?? []).map(Number);
-  return {
-    restoredAt: readZxid(restoredAt),
-    sample: read(sampleStamps),
-    oldest: read(oldestStamps),
-  };
-}
-
-function readZxid(value: unknown): bigint {
-  if (typeof value === "string" && /^0x[0-9a-f]{1,16}$/u.test(value)) return BigInt(value);
-  throw new TypeError(`expected a zxid, found ${JSON.stringify(value)}`);
-}
-
-function readTime(value: unknown): number {
-  const timeMs = typeof value === "string" ? Date.parse(value) : Number.NaN;
-  if (Number.isNaN(timeMs)) throw new TypeError(`expected a time, found ${JSON.stringify(value)}`);
-  return timeMs;
-}
-
 /** Resolves a part relative to its manifest, because the history may have been renamed. */
-function readPart(value: unknown, manifest: string): BasePart {
-  const { name, bytes, sha256 } = (value ?? {}) as Partial<BasePart>;
-  const isSum = sha256 === null || typeof sha256 === "string";
-  if (typeof name === "string" && typeof bytes === "number" && isSum) {
-    const beside = manifest.slice(0, manifest.indexOf("/")) + name.slice(name.indexOf("/"));
-    if (folderOf(beside) !== folderOf(manifest)) throw new TypeError(OTHER_BASE);
-    return { name: beside, bytes, sha256 };
-  }
-  throw new TypeError(`expected a base backup object, found ${JSON.stringify(value)}`);
+function resolvePart(part: BasePart, manifest: string): BasePart {
+  const name = manifest.slice(0, manifest.indexOf("/")) + part.name.slice(part.name.indexOf("/"));
+  if (folderOf(name) !== folderOf(manifest)) throw new TypeError(OTHER_BASE);
+  return { ...part, name };
 }

@@ -1,13 +1,17 @@
 /** The servers that a history came from. A copy of their disks differs only in its addresses. */
+import * as v from "valibot";
+import type { DeepReadonly } from "../../base/index.ts";
 import { readWhole, type ArchiveStore } from "../stores/store.ts";
 import { isUnavailable } from "./store-failures.ts";
 
-export interface Origin {
+export const ORIGIN = v.object({
   /** The identity of the history. Null for ZooKeeper servers. */
-  readonly historyId: string | null;
+  historyId: v.nullable(v.string()),
   /** `host:port` of each voter's quorum port, or the port and directory of a standalone server. */
-  readonly members: readonly string[];
-}
+  members: v.array(v.string()),
+});
+
+export type Origin = DeepReadonly<v.InferOutput<typeof ORIGIN>>;
 
 export const UNKNOWN_ORIGIN: Origin = { historyId: null, members: [] };
 
@@ -33,18 +37,9 @@ export function formatOrigin(origin: Origin): Buffer {
 /** Returns null if the note is missing or corrupt. No recovery point depends on it. */
 export async function readOriginNote(store: ArchiveStore, name: string): Promise<Origin | null> {
   try {
-    return readOrigin(JSON.parse((await readWhole(store, name)).toString("utf8")));
+    return v.parse(ORIGIN, JSON.parse((await readWhole(store, name)).toString("utf8")));
   } catch (error) {
     if (isUnavailable(error)) throw error;
     return null;
   }
-}
-
-/** @throws TypeError */
-export function readOrigin(value: unknown): Origin {
-  const { historyId, members } = (value ?? {}) as Record<string, unknown>;
-  if ((historyId === null || typeof historyId === "string") && Array.isArray(members)) {
-    return { historyId, members: members.map(String) };
-  }
-  throw new TypeError(`expected the origin of a history, found ${JSON.stringify(value)}`);
 }

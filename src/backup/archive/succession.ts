@@ -1,20 +1,26 @@
 /** The record of the earlier histories that a history continues. It is never encrypted. */
+import * as v from "valibot";
+import type { DeepReadonly } from "../../base/index.ts";
+import { ZXID_TEXT } from "../../subtree/index.ts";
 import { successionName } from "../names/object-names-format.ts";
 import { readWhole, type ArchiveStore } from "../stores/store.ts";
 import { isTransient, isUnavailable } from "./store-failures.ts";
 
-/** An earlier history that went on after its time or its end has diverged. */
-export interface Succession {
+const FORMAT = 1;
+
+const RECORD = v.object({
+  format: v.literal(FORMAT),
   /**
    * When each earlier history was taken over, in ms, by its directory. The key `*` stands for all
    * histories of the same ensemble.
    */
-  readonly continues: Readonly<Record<string, number>>;
+  continues: v.record(v.string(), v.pipe(v.number(), v.finite())),
   /** The last transaction of each when it was restored, in hexadecimal. None up to 0.5.0. */
-  readonly ends: Readonly<Record<string, string>>;
-}
+  ends: v.optional(v.record(v.string(), ZXID_TEXT), {}),
+});
 
-const FORMAT = 1;
+/** An earlier history that went on after its time or its end has diverged. */
+export type Succession = DeepReadonly<Omit<v.InferOutput<typeof RECORD>, "format">>;
 
 /** Returns null if the record is missing, corrupt or of another format. */
 export async function readSuccession(
@@ -23,12 +29,9 @@ export async function readSuccession(
 ): Promise<Succession | null> {
   try {
     const text = (await readWhole(store, successionName(folder))).toString("utf8");
-    const stored = JSON.parse(text) as Omit<Succession, "ends"> & Partial<Succession>;
-    const { continues, ends = {} } = stored;
-    const isValid =
-      Object.values(continues).every(Number.isFinite) &&
-      Object.values(ends).every((zxid) => /^0x[0-9a-f]{1,16}$/u.test(zxid));
-    return Reflect.get(stored, "format") === FORMAT && isValid ? { continues, ends } : null;
+    const stored: unknown = JSON.parse(text);
+    // The output of `parse` would lack a history that is named `prototype` or `constructor`.
+    return v.is(RECORD, stored) ? { continues: stored.continues, ends: stored.ends ?? {} } : null;
   } catch (error) {
     if (isUnavailable(error)) throw error;
     return null;

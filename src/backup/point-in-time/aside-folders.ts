@@ -3,10 +3,17 @@
  * server's `dataDir`, and in its `dataLogDir`. A note in the first one says where the logs are.
  */
 import path from "node:path";
+import * as v from "valibot";
 import { ASIDE_NOTE_NAME } from "../../storage/index.ts";
 import { pathExists, readTextIfExists } from "../../system/files/index.ts";
 
 const PREFIX = "before-restore-";
+
+const NOTE = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ logDir: v.string(), lastLog: v.nullable(v.pipe(v.string(), v.toBigint())) }),
+);
 
 export interface AsideNote {
   /** The directory of the same name in the `dataLogDir`. */
@@ -31,14 +38,7 @@ export function freeAsideName(folders: readonly string[], nowMs: number): string
 /** Returns the note in a directory; null if it has none that can be decoded. @throws FileError */
 export function readAsideNote(folder: string): AsideNote | null {
   const text = readTextIfExists(path.join(folder, ASIDE_NOTE_NAME));
-  try {
-    const { logDir, lastLog } = (JSON.parse(text ?? "") ?? {}) as Record<string, unknown>;
-    if (typeof logDir !== "string" || (typeof lastLog !== "string" && lastLog !== null))
-      return null;
-    const lastLogZxid = lastLog === null ? null : BigInt(lastLog);
-    return { logDir: path.resolve(folder, logDir), lastLogZxid };
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+  const note = v.safeParse(NOTE, text);
+  if (!note.success) return null;
+  return { logDir: path.resolve(folder, note.output.logDir), lastLogZxid: note.output.lastLog };
 }

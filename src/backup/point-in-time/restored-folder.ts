@@ -1,5 +1,6 @@
 /** Recognises the data directory that a restore wrote, as long as no server has served from it. */
 import path from "node:path";
+import * as v from "valibot";
 import { isCorruption, readEpochs, type Folder } from "../../storage/index.ts";
 import { MARK_PATH, formatHex, zxidEpoch } from "../../wire/index.ts";
 import type { BoundedRecovery } from "./bounded-recovery.ts";
@@ -13,19 +14,23 @@ const NOTE_BYTES_MAX = 16 * 1024;
 /** Restores of 0.1.0 left no mark, and skipped at least this many epochs. */
 const UNMARKED_EPOCH_MIN = 1000;
 
-export interface RestoredNote {
+const EPOCH = v.pipe(v.number(), v.integer());
+
+const NOTE = v.object({
   /** The epoch of the restored data. A server that serves enters a higher one. */
-  readonly epoch: number;
+  epoch: EPOCH,
   /** The epochs that were known before the restore. */
-  readonly servedEpoch: number;
-  readonly acceptedEpoch: number;
+  servedEpoch: EPOCH,
+  acceptedEpoch: EPOCH,
   /** What the user asked for. */
-  readonly request: string;
+  request: v.string(),
   /** The recovery point, as `pointKey` gives it. */
-  readonly moment: string;
+  moment: v.string(),
   /** Name of the directory with the former data; null if there was none. */
-  readonly aside: string | null;
-}
+  aside: v.nullable(v.string()),
+});
+
+export type RestoredNote = Readonly<v.InferOutput<typeof NOTE>>;
 
 export function pointKey({ zxid, timeMs }: { zxid: bigint; timeMs: number }): string {
   return `${formatHex(zxid)} ${timeMs}`;
@@ -34,13 +39,12 @@ export function pointKey({ zxid, timeMs }: { zxid: bigint; timeMs: number }): st
 /** Returns the restore record in `version-2`; null if it has none, or a server has served since. */
 export async function readRestoredNote(home: Folder): Promise<RestoredNote | null> {
   const text = await home.readText(RESTORED_NOTE_NAME, NOTE_BYTES_MAX);
-  if (text === null) return null;
+  const note = v.safeParse(v.pipe(v.string(), v.parseJson(), NOTE), text);
+  if (!note.success) return null;
   try {
-    const note = JSON.parse(text) as RestoredNote | null;
-    const isWhole = [note?.servedEpoch, note?.acceptedEpoch].every(Number.isInteger);
-    return isWhole && note?.epoch === (await readEpochs(home)).currentEpoch ? note : null;
+    return note.output.epoch === (await readEpochs(home)).currentEpoch ? note.output : null;
   } catch (error) {
-    if (error instanceof SyntaxError || isCorruption(error)) return null;
+    if (isCorruption(error)) return null;
     throw error;
   }
 }

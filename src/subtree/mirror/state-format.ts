@@ -1,5 +1,6 @@
 /** What a mirror stores at its target: JSON objects with a format number. */
-import { parseRecord } from "../../base/index.ts";
+import * as v from "valibot";
+import { parseRecord, type DeepReadonly } from "../../base/index.ts";
 import { isZooKeeperPath } from "../../wire/index.ts";
 import { subpathIn } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
@@ -14,73 +15,55 @@ export function isReserved(path: string): boolean {
   return isZooKeeperPath(path) || subpathIn(STATES_PATH, path) !== null;
 }
 
+const INTEGER = v.pipe(v.number(), v.integer());
+
 /** A node by which a source is recognised. */
-export interface Landmark {
-  readonly path: string;
+const LANDMARK = v.object({
+  path: v.string(),
   /** The zxid and the time of its creation. */
-  readonly birth: string;
-}
-
-/** The source that the target is a copy of. */
-export interface Origin {
-  readonly root: string;
-  readonly landmarks: readonly Landmark[];
-}
-
-/** The proof that the mirror has written a node. */
-export interface Receipt {
-  /** The node's `mzxid`; null if one transaction has written the node and the receipt. */
-  readonly mzxid: string | null;
-  /** The highest version of the ACL that the mirror has caused. */
-  readonly aversion: number;
-}
+  birth: v.string(),
+});
 
 /** A node that is not copied as it should be. */
-export interface Problem {
-  readonly kind: "conflict" | "unreadable" | "refused";
+const PROBLEM = v.object({
+  /** Any text is accepted, so that a later release may add kinds. */
+  kind: v.custom<"conflict" | "unreadable" | "refused">((kind) => typeof kind === "string"),
   /** The path at the target. */
-  readonly path: string;
-  readonly reason: string;
-}
-
-/** What the active process publishes. */
-export interface Progress {
-  readonly process: string;
-  /** All changes of the source up to this time are dealt with; null before the first full copy. */
-  readonly caughtUpMs: number | null;
-  readonly problemCount: number;
-  /** The first of the problems. */
-  readonly problems: readonly Problem[];
-}
+  path: v.string(),
+  reason: v.string(),
+});
 
 /** The stored objects by their names. */
-export interface Stored {
-  readonly switch: { readonly isStopped: boolean };
-  readonly origin: Origin;
-  readonly progress: Progress;
-  readonly receipt: Receipt;
-}
-
-type Check = (value: unknown) => boolean;
-type Shape = Readonly<Record<string, Check>>;
-
-const isText: Check = (value) => typeof value === "string";
-
-function listOf(shape: Shape): Check {
-  return (value) => Array.isArray(value) && value.every((item) => fits(item, shape));
-}
-
-const shapes: { readonly [Name in keyof Stored]: Record<keyof Stored[Name], Check> } = {
-  switch: { isStopped: (value) => typeof value === "boolean" },
-  origin: { root: isText, landmarks: listOf({ path: isText, birth: isText }) },
-  progress: {
-    process: isText,
-    caughtUpMs: (value) => value === null || Number.isFinite(value),
-    problemCount: Number.isInteger,
-    problems: listOf({ kind: isText, path: isText, reason: isText }),
-  },
-  receipt: { mzxid: (value) => value === null || isText(value), aversion: Number.isInteger },
+const SCHEMAS = {
+  switch: v.object({ isStopped: v.boolean() }),
+  /** The source that the target is a copy of. */
+  origin: v.object({ root: v.string(), landmarks: v.array(LANDMARK) }),
+  /** What the active process publishes. */
+  progress: v.object({
+    process: v.string(),
+    /** All changes of the source up to this time are dealt with; null before the first full copy. */
+    caughtUpMs: v.nullable(v.pipe(v.number(), v.finite())),
+    problemCount: INTEGER,
+    /** The first of the problems. */
+    problems: v.array(PROBLEM),
+  }),
+  /** The proof that the mirror has written a node. */
+  receipt: v.object({
+    /** The node's `mzxid`; null if one transaction has written the node and the receipt. */
+    mzxid: v.nullable(v.string()),
+    /** The highest version of the ACL that the mirror has caused. */
+    aversion: INTEGER,
+  }),
 };
+
+export type Stored = {
+  readonly [Name in keyof typeof SCHEMAS]: DeepReadonly<v.InferOutput<(typeof SCHEMAS)[Name]>>;
+};
+export type Origin = Stored["origin"];
+export type Landmark = Origin["landmarks"][number];
+export type Progress = Stored["progress"];
+export type Problem = Progress["problems"][number];
+export type Receipt = Stored["receipt"];
 
 export function encodeStored(value: Stored[keyof Stored]): string {
   return JSON.stringify({ format: FORMAT, ...value });
@@ -93,13 +76,8 @@ export function decodeStored<Name extends keyof Stored>(
   data: Buffer | null,
 ): Stored[Name] {
   const { format, ...value } = parseRecord(String(data));
-  if (format === FORMAT && fits(value, shapes[name])) return value as unknown as Stored[Name];
+  if (format === FORMAT && v.is(SCHEMAS[name], value)) return value as Stored[Name];
   const found = typeof format === "number" && format !== FORMAT ? `format ${format}` : "other data";
   const expected = `expected a mirror's ${name} in format ${FORMAT}, found ${found}`;
   throw new MirrorError("state", `Cannot use '${path}' at the target: ${expected}`);
-}
-
-function fits(value: unknown, shape: Shape): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  return Object.entries(shape).every(([key, check]) => check(Reflect.get(value, key)));
 }

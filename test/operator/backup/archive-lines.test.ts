@@ -290,6 +290,14 @@ test("the source of a clone asks when it is left over", async () => {
   await expect(find({ archive: "far" })).rejects.toThrow("may continue far");
 });
 
+test("a record keeps a history of any name, and may have unknown fields", async () => {
+  const store = new MemoryStore();
+  const record = { continues: { prototype: 5 }, ends: { prototype: "0x7" } };
+  const text = JSON.stringify({ format: 1, ...record, later: true });
+  await store.create("b/continues.json", [Buffer.from(text)]);
+  expect(await readSuccession(store, "b")).toEqual(record);
+});
+
 test.each(["{", "null", '{"format":2,"continues":{}}', '{"format":1,"continues":{"a":"x"}}'])(
   "the record %s counts as none",
   async (text) => {
