@@ -1,8 +1,8 @@
 /**
- * Buffer for the pure ring, and nothing else of Node.
+ * Buffer and TextDecoder for the pure ring, and nothing else of Node.
  *
  * `tsconfig.pure.json` compiles the pure folders with `types: []`, so that the compiler itself
- * refuses timers, `process`, `console` and `node:*` there. Buffer is the one exception: it is the
+ * refuses timers, `process`, `console` and `node:*` there. Buffer is an exception: it is the
  * byte type of the whole program. This file declares the part of it that codecs need; only
  * `tsconfig.pure.json` includes it, because everywhere else `@types/node` declares the same names.
  * Signatures follow `@types/node`, so that what compiles here compiles there. A method that is
@@ -84,3 +84,9 @@ interface BufferConstructor {
 }
 
 declare var Buffer: BufferConstructor;
+
+/** A function of its input, which browsers have too. */
+declare class TextDecoder {
+  constructor(encoding?: string, options?: { fatal?: boolean });
+  decode(input: Uint8Array, options?: { stream?: boolean }): string;
+}

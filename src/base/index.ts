@@ -10,7 +10,8 @@ export {
 export { assert, assertDefined } from "./assert.ts";
 export { capitalise } from "./capitalise.ts";
 export { isFuture, type Clock } from "./clock.ts";
-export { TextError, decodeText, decodeTextOrLatin1, isUtf16, toUtf8 } from "./decode-text.ts";
+export { LINE_END, TextError, decodeLossy, decodeText, markedEncoding } from "./decode-text.ts";
+export { refuseNull, textDecoderFor, toUtf8 } from "./decode-text.ts";
 export {
   derBounds,
   encodeDer,

@@ -31,5 +31,5 @@ export interface ConfigSource {
    */
   readonly isOwnFile?: boolean;
   /** Whether a directory holds the data of a server. @default false for every directory */
-  readonly holdsData?: (folder: string) => boolean;
+  readonly holdsData?: (folder: string, nameEncoding?: "latin1") => boolean;
 }

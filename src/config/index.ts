@@ -61,6 +61,7 @@ export {
 } from "./security/tenants.ts";
 export type { KeySource, KeysUrl, TokenSettings } from "./security/token-settings.ts";
 export { isSecretSetting, showEntry } from "./shown-entries.ts";
+export { decodeProperties } from "./syntax/decode-properties.ts";
 export { editProperties } from "./syntax/edit-properties.ts";
 export { readJvmFlags } from "./syntax/jvm-flags.ts";
 export { parseProperties } from "./syntax/properties.ts";

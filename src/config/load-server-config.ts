@@ -1,9 +1,10 @@
 /** Reads a server's configuration from disk. No other file of this directory opens files. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { TextError, decodeText, decodeTextOrLatin1 } from "../base/index.ts";
+import { TextError, decodeText } from "../base/index.ts";
 import { pathExists } from "../system/files/index.ts";
 import { readUserBytes, readFailureReason } from "../system/files/user-files.ts";
+import { decodeProperties } from "./syntax/decode-properties.ts";
 import { ConfigError } from "./config-error.ts";
 import type { ConfigSource } from "./config-source.ts";
 import { parseServerConfig, type ServerConfig } from "./parse-server-config.ts";
@@ -27,8 +28,8 @@ export function loadServerConfig(
   return parseServerConfig(text, file, readFile, { holdsData, ...source });
 }
 
-function holdsData(folder: string): boolean {
-  const versioned = join(folder, "version-2");
+function holdsData(folder: string, nameEncoding?: "latin1"): boolean {
+  const versioned = Buffer.from(join(folder, "version-2"), nameEncoding);
   return pathExists(versioned) && readdirSync(versioned).length > 0;
 }
 
@@ -49,8 +50,7 @@ export function readTextFile(path: string, kind?: TextFileKind): string | null {
     throw new ConfigError({ file: path, expected }, { cause: error });
   }
   try {
-    // Java reads properties as Latin-1.
-    return kind === "properties" ? decodeTextOrLatin1(bytes, path) : decodeText(bytes, path);
+    return kind === "properties" ? decodeProperties(bytes, path) : decodeText(bytes, path);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     const { line, expected } = error;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { readTextLines } from "../../src/cli/shared/read-text-lines.ts";
+import { NOT_TEXT } from "../support/not-text.ts";
 
 const script = "create /straße grün\r\nget /straße\n\nls /";
 const lines = ["create /straße grün", "get /straße", "", "ls /"];
@@ -26,13 +27,19 @@ describe("readTextLines()", () => {
     expect((await chunks.next()).value).toEqual(bytes.subarray(5, 10));
   });
 
+  test.each(NOT_TEXT)("refuses %s, as in a whole file", async (_, bytes, message) => {
+    for (const size of [1, 2, 3, bytes.length]) {
+      await expect(Array.fromAsync(readTextLines(cut(bytes, size), "f"))).rejects.toThrow(message);
+    }
+  });
+
   test.each([
-    ["fffe610062", "UTF-16 with an incomplete character"],
-    ["fffe000061000000", "UTF-32"],
-    ["ff", "another encoding"],
-  ])("refuses %s", async (hex, found) => {
-    const read = readTextLines(cut(Buffer.from(hex, "hex"), 1), "input");
-    await expect(read.next()).rejects.toThrow(`input:1: expected text in UTF-8, not ${found}`);
+    ["", []],
+    ["a", ["a"]],
+    ["a\rb\r", ["a", "b"]],
+    ["😀\uFFFD\n", ["😀\uFFFD"]],
+  ])("reads %j", async (text, expected) => {
+    expect(await Array.fromAsync(readTextLines(cut(Buffer.from(text), 1), "f"))).toEqual(expected);
   });
 
   test("returns no line of a chunk that contains another encoding", async () => {

@@ -1,7 +1,7 @@
 /**
  * Tests of reading configuration files from the disk, in the encodings in which people save them.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { loadServerConfig } from "../../src/config/index.ts";
@@ -35,6 +35,7 @@ describe("loadServerConfig()", () => {
     ["ZooKeeper made of a line in UTF-8", "UTF-8", "donnÃ©es"],
     ["ZooKeeper made of it without a UTF-8 locale", "UTF-8", "donn??es"],
     ["ZooKeeper made of a line in Latin-1", "Latin-1", "données"],
+    ["ZooKeeper made of that without a UTF-8 locale", "Latin-1", "donn?es"],
     ["Ensemble once made of a line in Latin-1", "Latin-1", "donn\uFFFDes"],
   ])("finds the data in the folder that %s", (_, encoding, name) => {
     const parent = temporaryFolder();
@@ -44,6 +45,18 @@ describe("loadServerConfig()", () => {
     mkdirSync(join(parent, name, "version-2"), { recursive: true });
     writeFileSync(join(parent, name, "version-2", "log.1"), "");
     expect(load(zooCfg).dataDir).toBe(join(parent, name));
+  });
+
+  test.runIf(process.platform === "linux")("refuses data in a directory named in Latin-1", () => {
+    const dataDir = join(temporaryFolder(), "données");
+    const inLatin1 = (path: string): Buffer => Buffer.from(path, "latin1");
+    const read = () => load(inLatin1(`dataDir=${dataDir}\nclientPort=2181\n`));
+    mkdirSync(inLatin1(`${dataDir}/version-2`), { recursive: true });
+    expect(read().dataDir).toBe(dataDir);
+    writeFileSync(inLatin1(`${dataDir}/version-2/log.1`), "");
+    expect(read).toThrow("the data is in one named in Latin-1: rename it");
+    renameSync(inLatin1(dataDir), dataDir);
+    expect(read().dataDir).toBe(dataDir);
   });
 
   test("refuses data in several folders, and names them", () => {

@@ -7,13 +7,13 @@ import { parseKeytab } from "../../src/auth/kerberos/keytab.ts";
 import { Krb5Conf } from "../../src/auth/kerberos/krb5-conf.ts";
 import { parsePrincipal } from "../../src/auth/kerberos/principal.ts";
 import { parseDirectives } from "../../src/auth/sasl/sasl-directives.ts";
-import { decodeTextOrLatin1, findJsonExcess, isAddressRange } from "../../src/base/index.ts";
+import { findJsonExcess, isAddressRange } from "../../src/base/index.ts";
 import { readAccess } from "../../src/cli/shared/access/read-access.ts";
 import { parseAcl } from "../../src/cli/shell/acl-text.ts";
 import { readLine } from "../../src/cli/shell/read-line.ts";
 import { splitUnfinished } from "../../src/cli/shell/typed-path.ts";
 import { parseConnectString } from "../../src/client/servers/connect-string.ts";
-import { editProperties, parseServerConfig } from "../../src/config/index.ts";
+import { decodeProperties, editProperties, parseServerConfig } from "../../src/config/index.ts";
 import { parsePrincipalRules } from "../../src/config/security/principal-rules.ts";
 import { parseJaasFile } from "../../src/config/syntax/jaas-file.ts";
 import { parseEnsemble } from "../../src/operator/api/parse-ensemble.ts";
@@ -113,7 +113,7 @@ const edit = { file: "f", removed: new Set(["clientPort"]), added: { a: "b" } };
 test.for<[name: string, sample: string, parse: (text: string) => unknown]>([
   ["zoo.cfg", ZOO_CFG, (text) => parseServerConfig(text, "f", () => null)],
   ["an edit of zoo.cfg", ZOO_CFG, (text) => editProperties(Buffer.from(text), edit)],
-  ["Latin-1", "a=ü\r\nb\n", (text) => decodeTextOrLatin1(Buffer.from(text, "latin1"), "f")],
+  ["Latin-1", "a=ü\r\nb\n", (text) => decodeProperties(Buffer.from(text, "latin1"), "f")],
   ["members", MEMBERS, parseQuorumConfig],
   ["JAAS", JAAS, (text) => parseJaasFile(text, "f")],
   ["krb5.conf", KRB5_CONF, (text) => new Krb5Conf(fileWith(text))],

@@ -27,13 +27,11 @@ const REFUSAL = v.object({
 
 type Client = Awaited<ReturnType<GoogleAuth["_getApplicationCredentialsFromFilePath"]>>;
 
-/** Rereads a rejected key like any user's file. The public ways to pass a key are deprecated. */
+/** Reads the key like any user's file. The public ways to pass a key are deprecated. */
 class DefaultCredentials extends GoogleAuth {
   override _getApplicationCredentialsFromFilePath(file: string, options?: object): Promise<Client> {
     const parse = Reflect.get(this, "fromStreamAsync") as (...args: unknown[]) => Promise<Client>;
-    return super
-      ._getApplicationCredentialsFromFilePath(file, options)
-      .catch(() => parse.call(this, Readable.from(readUserText(file)), options, true, false));
+    return parse.call(this, Readable.from(readUserText(file)), options, true, false);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   EnsembleError,
   parsePort,
 } from "../../base/index.ts";
+import { decodeProperties } from "../../config/index.ts";
 import {
   findRefusals,
   planAdoption,
@@ -24,7 +25,7 @@ import {
   type OldEnsemble,
   type Settings,
 } from "../../operator/adopt/index.ts";
-import { readForeignText } from "../../system/files/index.ts";
+import { readUserBytes } from "../../system/files/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import { ExitCode } from "../exit-code.ts";
 import { readAccess } from "../shared/access/read-access.ts";
@@ -118,7 +119,8 @@ async function readOldServers(
 }
 
 function readZooCfg(file: string | undefined): Settings {
-  return file === undefined ? new Map() : parseSettings(readForeignText(file), file);
+  if (file === undefined) return new Map();
+  return parseSettings(decodeProperties(readUserBytes(file), file), file);
 }
 
 function readPorts(text: string | undefined): number[] {

@@ -7,23 +7,30 @@
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
+const IN_LATIN1 = "a directory named in UTF-8 (the data is in one named in Latin-1: rename it)";
+
 /**
  * Replaces a `dataDir` or `dataLogDir` without data by the directory that holds the data.
  *
  * @param holdsData - whether a directory holds the data of a server.
- * @throws ConfigError when several possible directories hold data.
+ * @throws ConfigError when several possible directories hold data, or one that cannot be opened.
  */
 export function findDataFolders(
   values: ConfigValues,
-  holdsData: (folder: string) => boolean,
+  holdsData: (folder: string, nameEncoding?: "latin1") => boolean,
   warnings: ConfigWarning[],
 ): void {
   for (const name of ["dataDir", "dataLogDir"] as const) {
     const stated = values.text(name);
     if (stated === null) continue;
-    const others = otherNames(stated).filter(holdsData);
+    const others = otherNames(stated).filter((folder) => holdsData(folder));
     const [found] = others;
-    if (found === undefined) continue;
+    if (found === undefined) {
+      // Java writes such a name under a Latin-1 locale. No string names that directory here.
+      const isOutOfReach = !holdsData(stated) && holdsData(stated, "latin1");
+      if (isOutOfReach) throw values.error(name, IN_LATIN1);
+      continue;
+    }
     const list = others.map((folder) => `'${folder}'`).join(" and ");
     if (holdsData(stated)) {
       warnings.push(

@@ -2,7 +2,7 @@
  * Edits a properties file that a user wrote: removes some entries and adds others at the end. All
  * other lines keep their bytes, including comments and line endings, whatever the encoding.
  */
-import { isUtf16 } from "../../base/index.ts";
+import { markedEncoding } from "../../base/index.ts";
 import { findConfigKey } from "../keys/index.ts";
 import { parseProperties } from "./properties.ts";
 
@@ -17,11 +17,12 @@ export interface PropertiesEdit {
 
 /** Returns the edited file. @throws ConfigError for bytes that are not a properties file. */
 export function editProperties(bytes: Buffer, edit: PropertiesEdit): Buffer {
-  if (!isUtf16(bytes)) {
+  const encoding = markedEncoding(bytes) ?? "utf-8";
+  if (encoding === "utf-8") {
     // Latin-1 has one character per byte: keys are ASCII, and all other bytes stay unchanged.
     return Buffer.from(editText(bytes.toString("latin1"), edit), "latin1");
   }
-  const isBigEndian = bytes[0] === 0xfe;
+  const isBigEndian = encoding === "utf-16be";
   const text = (isBigEndian ? Buffer.from(bytes).swap16() : bytes).toString("utf16le");
   const edited = Buffer.from(editText(text, edit), "utf16le");
   return isBigEndian ? edited.swap16() : edited;

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { KubeConfig } from "@kubernetes/client-node";
 import { load } from "js-yaml";
 import { EnsembleError, findYamlExcess, messageOf } from "../../base/index.ts";
-import { readForeignText } from "../../system/files/user-files.ts";
+import { readUserText } from "../../system/files/user-files.ts";
 import type { Environment } from "../../system/index.ts";
 import { kubeconfigFiles, type ClusterFlags } from "../kubeconfig-files.ts";
 
@@ -46,7 +46,7 @@ export function loadKubeconfig(flags: ClusterFlags, env: Environment): KubeConfi
 function readFile(file: string): KubeConfig {
   const config = new KubeConfig();
   try {
-    const text = readForeignText(file);
+    const text = readUserText(file);
     if (text.trim() === "") return config;
     const excess = findYamlExcess(load(text), text);
     if (excess !== null) throw new RangeError(excess);

@@ -2,7 +2,7 @@
  * Reads the Secrets behind an ensemble's TLS: its own CA, the user's certificates, and the
  * Secret that members mount. They are read by name, because the operator may not watch Secrets.
  */
-import { toUtf8 } from "../../base/index.ts";
+import { decodeLossy } from "../../base/index.ts";
 import { KubeError, SECRET, type KubeObject } from "../../kube/index.ts";
 import type { Owner } from "../desired/index.ts";
 import { homeOf } from "../desired/member-names.ts";
@@ -152,7 +152,5 @@ function parseOwn(secret: KubeObject | undefined, entries: StoreEntries): Stores
 
 function textsOf(secret: KubeObject): Map<string, string> {
   const entries = Object.entries((secret["data"] ?? {}) as Readonly<Record<string, string>>);
-  return new Map(
-    entries.map(([name, data]) => [name, toUtf8(Buffer.from(data, "base64")).toString()]),
-  );
+  return new Map(entries.map(([name, data]) => [name, decodeLossy(Buffer.from(data, "base64"))]));
 }

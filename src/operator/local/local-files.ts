@@ -1,6 +1,6 @@
 /** The files on this machine that the settings of members name. */
 import { isAbsolute } from "node:path";
-import { toUtf8 } from "../../base/index.ts";
+import { decodeLossy } from "../../base/index.ts";
 import { readUserBytes, readFailureReason } from "../../system/files/index.ts";
 import type { Ensemble } from "../api/index.ts";
 import { findFileProblems, needsOf, type MemberFile } from "../member-file-problems.ts";
@@ -11,7 +11,7 @@ export function findLocalFile(path: string): MemberFile {
   }
   try {
     // A keytab is binary, but only has to exist.
-    return { kind: "found", text: toUtf8(readUserBytes(path)).toString() };
+    return { kind: "found", text: decodeLossy(readUserBytes(path)) };
   } catch (error) {
     return { kind: "missing", why: `${path} cannot be read (${readFailureReason(error)})` };
   }

@@ -1,5 +1,5 @@
 /** Reads the Secrets and ConfigMaps that `spec.podTemplate` names, as a kubelet would. */
-import { toUtf8 } from "../../base/index.ts";
+import { decodeLossy } from "../../base/index.ts";
 import { CONFIG_MAP, SECRET, type KubeObject, type ResourceType } from "../../kube/index.ts";
 import { SECRETS_FOLDER, addedContainers, type PodAdditions } from "../api/pod-additions.ts";
 import type { AddedContainer, AddedVariable, AddedVolume } from "../api/pod-additions.ts";
@@ -167,7 +167,7 @@ function titleOf({ type, name }: Reference): string {
 function entriesIn(object: KubeObject, type: ResourceType): Entries {
   const read = (field: string, encoding: "base64" | "utf8") =>
     Object.entries(fieldsOf(object[field])).map(
-      ([key, value]) => [key, toUtf8(Buffer.from(String(value), encoding)).toString()] as const,
+      ([key, value]) => [key, decodeLossy(Buffer.from(String(value), encoding))] as const,
     );
   return new Map([
     ...read("data", type === SECRET ? "base64" : "utf8"),

@@ -16,8 +16,8 @@
 import { realpathSync } from "node:fs";
 import { chmod, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { decodeTextOrLatin1, messageOf, type Logger } from "../../base/index.ts";
-import { parseProperties, editProperties } from "../../config/index.ts";
+import { messageOf, type Logger } from "../../base/index.ts";
+import { decodeProperties, parseProperties, editProperties } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
 import { Folder, nodeFiles } from "../../storage/index.ts";
 import { readUserBytes } from "../../system/files/index.ts";
@@ -134,7 +134,7 @@ export class ConfigFiles {
 async function backUp(folder: Folder, name: string): Promise<void> {
   const bytes = readUserBytes(folder.fileOf(name));
   const file = folder.fileOf(name);
-  const keys = parseProperties(decodeTextOrLatin1(bytes, file), file).map(({ key }) => key);
+  const keys = parseProperties(decodeProperties(bytes, file), file).map(({ key }) => key);
   if (keys.some((key) => findConfigKey(key)?.name === "dynamicConfigFile")) return;
   const { mode } = await stat(file);
   await replaceSecret(folder, `${name}.bak`, { bytes, mode });

@@ -4,7 +4,7 @@
  * text. The text between the BEGIN and END lines can be read anyway.
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
-import { decodeText, isUtf16, toUtf8 } from "../../base/index.ts";
+import { decodeLossy, toUtf8 } from "../../base/index.ts";
 import { NoStoreError, type StoreContent } from "./store-content.ts";
 
 /** A header before the base64 of a key that is encrypted in OpenSSL's older form. */
@@ -20,7 +20,7 @@ const section = /-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----BEGIN )[^])*?)-----END 
  */
 export function readPemStore(bytes: Buffer, passphrase: string): StoreContent {
   // The text around the sections may have any encoding; the sections are ASCII.
-  const text = isUtf16(bytes) ? decodeText(bytes, "it") : bytes.toString("latin1");
+  const text = decodeLossy(bytes);
   const sections = [...text.matchAll(section)].map(([, label = "", body = ""]) => {
     return { label, pem: `-----BEGIN ${label}-----\n${tidy(body)}\n-----END ${label}-----\n` };
   });

@@ -7,11 +7,11 @@ import { FileError } from "./file-error.ts";
 const UNREACHABLE = new Set<string | undefined>(["ENOTDIR", "EACCES", "ELOOP", "ENAMETOOLONG"]);
 
 /** Unlike `existsSync`, does not take an I/O error for absence. @throws FileError */
-export function pathExists(path: string): boolean {
+export function pathExists(path: string | Buffer): boolean {
   try {
     return statSync(path, { throwIfNoEntry: false }) !== undefined;
   } catch (error) {
     if (UNREACHABLE.has(errnoOf(error))) return false;
-    throw FileError.from(error, "read", path);
+    throw FileError.from(error, "read", path.toString());
   }
 }

@@ -4,11 +4,12 @@
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import {
+  decodeLossy,
   decodeText,
-  decodeTextOrLatin1,
   errnoOf,
   formatLimit,
   messageOf,
+  refuseNull,
   toUtf8,
 } from "../../base/index.ts";
 import { FileError } from "./file-error.ts";
@@ -23,9 +24,9 @@ export function readUserText(file: string): string {
   return decodeText(readUserBytes(file), file);
 }
 
-/** Like `readUserText`, for files of other programs, which take Latin-1 too. */
+/** Like `readUserText`, for files of other programs that allow any encoding in comments. */
 export function readForeignText(file: string): string {
-  return decodeTextOrLatin1(readUserBytes(file), file);
+  return refuseNull(decodeLossy(readUserBytes(file)), file);
 }
 
 /** Returns a password without the spaces and line ends that editors and `echo` put behind it. */

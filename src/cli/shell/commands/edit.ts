@@ -5,7 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { EnsembleError, toUtf8 } from "../../../base/index.ts";
+import { EnsembleError, decodeText, markedEncoding } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { FileError, PRIVATE_FILE_MODE, readUserBytes } from "../../../system/files/index.ts";
 import { TXN_BYTES_MAX, baseName, type Stat } from "../../../wire/index.ts";
@@ -40,7 +40,9 @@ export const edit: ShellCommand = {
     try {
       await writeFile(file, old, { mode: PRIVATE_FILE_MODE });
       const problem = await runEditor(context, file);
-      const edited = withoutAdditions(readUserBytes(file, TXN_BYTES_MAX), old);
+      const saved = readUserBytes(file, TXN_BYTES_MAX);
+      isKept = !saved.equals(old);
+      const edited = withoutAdditions(saved, old, file);
       const changed = !edited.equals(old);
       isKept = changed;
       if (problem !== null) throw refusal(path, problem);
@@ -69,9 +71,10 @@ async function runEditor(
   return end && `the editor '${editor}' ${end}; set $VISUAL or $EDITOR to use another`;
 }
 
-/** Strips a trailing newline or byte order mark that the editor added. */
-function withoutAdditions(saved: Buffer, old: Buffer): Buffer {
-  const edited = toUtf8(old).equals(old) ? toUtf8(saved) : saved;
+/** Strips a trailing newline or byte order mark that the editor added. @throws TextError */
+function withoutAdditions(saved: Buffer, old: Buffer, file: string): Buffer {
+  const isMarkAdded = markedEncoding(old) === undefined && markedEncoding(saved) !== undefined;
+  const edited = isMarkAdded ? Buffer.from(decodeText(saved, file)) : saved;
   const lineFeed = 0x0a;
   return edited.at(-1) === lineFeed && old.at(-1) !== lineFeed ? edited.subarray(0, -1) : edited;
 }

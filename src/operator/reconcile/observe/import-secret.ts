@@ -2,7 +2,7 @@
  * Reads the operator's login for the servers of an imported ensemble. The user and password are in
  * a Secret that the spec names.
  */
-import { toUtf8 } from "../../../base/index.ts";
+import { TextError, decodeText } from "../../../base/index.ts";
 import { KubeError, SECRET, type KubeClient } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
 
@@ -32,6 +32,9 @@ export async function readImportLogin(
       return { kind: "login", credentials: `${user}:${password}` };
     }
   } catch (error) {
+    if (error instanceof TextError) {
+      return { kind: "problem", message: `Secret ${namespace}/${name}: ${error.message}` };
+    }
     if (!(error instanceof KubeError) || error.code !== "NOT_FOUND") throw error;
     return { kind: "problem", message: `Secret ${namespace}/${name} not found` };
   }
@@ -41,5 +44,5 @@ export async function readImportLogin(
 function textOf(data: unknown, key: string): string | null {
   const value = (data as Readonly<Record<string, unknown>> | undefined)?.[key];
   if (typeof value !== "string" || value === "") return null;
-  return toUtf8(Buffer.from(value, "base64")).toString();
+  return decodeText(Buffer.from(value, "base64"), key);
 }
