@@ -99,7 +99,8 @@ async function compareByDns(
   await Promise.race([Promise.allSettled(lookups), delay(timeoutMs, null, { ref: false })]);
   return (left, right) => {
     if (formatAddress(left) === formatAddress(right)) return true;
-    const [these = [], those = []] = [known.get(left.host), known.get(right.host)];
+    const these = known.get(left.host) ?? [];
+    const those = known.get(right.host) ?? [];
     // A name that resolves to several servers identifies no member.
     const isOne = (ips: string[]): boolean => ips.filter((ip) => !ip.includes(":")).length <= 1;
     const isShared = these.some((ip) => those.includes(ip));

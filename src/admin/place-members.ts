@@ -54,7 +54,8 @@ export function listMembers(
   const arePortsUsable =
     !isSecure || lines.some(({ clientAddress }) => clientAddress?.port === reporter?.address.port);
   return lines.map((line) => {
-    const [id, host] = [Number(line.sid), hostOf(line)];
+    const id = Number(line.sid);
+    const host = hostOf(line);
     const secure = isSecure ? line.secureClientAddress?.port : undefined;
     const reported = secure ?? (arePortsUsable ? line.clientAddress?.port : undefined);
     const isAlone = lines.every((other) => other === line || hostOf(other) !== host);
@@ -76,7 +77,8 @@ export function placeSeeds(
   const members = [...listed];
   const rest: Member[] = [];
   for (const seed of seeds) {
-    const [{ address, config: own }, id] = [seed, trustedId(seed, seeds)];
+    const { address, config: own } = seed;
+    const id = trustedId(seed, seeds);
     // A retired machine or a copy must not take the place of the server that has its id.
     const isStaleMember =
       seed.report?.restraint?.rule === "unproven-members" &&

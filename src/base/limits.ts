@@ -23,7 +23,8 @@ const TOO_DEEP = `at most ${DEPTH_MAX} levels of lists and objects`;
 
 /** Returns the limit that a JSON text exceeds, to follow "expected"; null if it may be parsed. */
 export function findJsonExcess(text: string): string | null {
-  let [depth, values] = [0, 1];
+  let depth = 0;
+  let values = 1;
   for (let at = 0; at < text.length; at++) {
     const sign = text[at];
     if (sign === '"') at = closingQuoteOf(text, at);
@@ -55,7 +56,8 @@ function closingQuoteOf(text: string, opening: number): number {
 export function findYamlExcess(document: unknown, text: string): string | null {
   const above: object[] = [];
   const keys: string[] = [];
-  let [valuesLeft, textLeft] = [YAML_VALUES_MAX, text.length + ALIAS_TEXT_BYTES_MAX];
+  let valuesLeft = YAML_VALUES_MAX;
+  let textLeft = text.length + ALIAS_TEXT_BYTES_MAX;
   const visit = (value: unknown): string | null => {
     if (typeof value === "string") textLeft -= value.length;
     if (textLeft < 0) return `aliases for at most ${formatLimit(ALIAS_TEXT_BYTES_MAX)} of text`;

@@ -18,7 +18,8 @@ export async function readChildren(
       throw error;
     }
   };
-  const [sorted, found] = [children.toSorted(), new Map<string, DataAndStat>()];
+  const sorted = children.toSorted();
+  const found = new Map<string, DataAndStat>();
   for (let at = 0; at < sorted.length; at += batchMax) {
     const batch = await Promise.all(sorted.slice(at, at + batchMax).map(read));
     for (const [name, child] of batch.flat()) found.set(name, child);

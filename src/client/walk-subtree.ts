@@ -21,7 +21,9 @@ export async function* walkSubtree<Node>(
 ): AsyncGenerator<{ found: Node[]; done: number; known: number }, void, undefined> {
   // The lists from `head` on have the unvisited children of one parent each, last first.
   const lists = [roots.toReversed()];
-  let [head, done, known] = [0, 0, roots.length];
+  let head = 0;
+  let done = 0;
+  let known = roots.length;
   while (done < Math.min(known, nodesMax)) {
     const batch: Node[] = [];
     for (; batch.length < batchMax && done < Math.min(known, nodesMax); done++) {

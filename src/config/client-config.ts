@@ -112,7 +112,8 @@ function readLogin(values: ClientProperties): ClientLogin | null {
   const kerberos = kerberosModuleOf(modules, file, name);
   if (kerberos !== undefined) return readKerberos(values, kerberos);
   const options = modules.find((module) => module.options.has("username"))?.options;
-  const [user = "", password] = [options?.get("username"), options?.get("password")];
+  const user = options?.get("username") ?? "";
+  const password = options?.get("password");
   if (user !== "" && password !== undefined) return { mechanism: "digest-md5", user, password };
   throw new ConfigError({ file, expected: `a username and a password in '${name}'` });
 }

@@ -6,7 +6,8 @@ import { wrongVariable, type Draft, type Login } from "./draft.ts";
 /** @param folder - where the JAAS file belongs. */
 export function addLogins(draft: Draft, folder: string): void {
   const file = join(folder, "zoo_jaas.conf");
-  const [forClients, forServers] = ["ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH"];
+  const forClients = "ZOO_ENABLE_AUTH";
+  const forServers = "ZOO_ENABLE_QUORUM_AUTH";
   const hasLogins = draft.takeSwitch(forClients) === true;
   if (hasLogins) {
     const provider = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
@@ -43,7 +44,8 @@ export function addLogins(draft: Draft, folder: string): void {
 
 function takeUsers(draft: Draft, start: string): Login[] {
   const listOf = (name: string): string[] => draft.take(name)?.match(/[^\s;,]+/gu) ?? [];
-  const [users, passwords] = [listOf(`${start}_USERS`), listOf(`${start}_PASSWORDS`)];
+  const users = listOf(`${start}_USERS`);
+  const passwords = listOf(`${start}_PASSWORDS`);
   if (users.length !== passwords.length) {
     const expected = `${users.length} passwords, one for each of ${start}_USERS`;
     throw wrongVariable(`${start}_PASSWORDS`, expected, `${passwords.length} of them`);

@@ -25,7 +25,8 @@ export async function findRecovered(config: ServerConfig, text: string): Promise
   if (isAlone !== true || origin?.cause !== "recovery") return null;
   if (sid === null || servers.get(sid)?.role !== "participant") return null;
   const isOpen = origin.replaces.length > 0 || (await readEpochsOf(config)).current < origin.epoch;
-  const [note, key] = [join(dataDir, "recovery-in-variables"), `${origin.key}\n`];
+  const note = join(dataDir, "recovery-in-variables");
+  const key = `${origin.key}\n`;
   const overrules = hasVoterBesides(config, sid);
   if (!isOpen || (overrules && readTextIfExists(note) === key)) return null;
   const dynamicFile = `${file}.dynamic.${makeZxid(origin.epoch, 0).toString(16)}`;

@@ -85,6 +85,7 @@ export function findAlertEntry(alert: string): AlertEntry | undefined {
 
 /** Returns what to do about an alert, with the way to its runbook. */
 export function describeFix(alert: string): string {
-  const [fix, runbook] = [findAlertEntry(alert)?.fix, `see 'ensemble runbook ${alert}'`];
+  const fix = findAlertEntry(alert)?.fix;
+  const runbook = `see 'ensemble runbook ${alert}'`;
   return fix === undefined ? runbook : `${fix} (${runbook})`;
 }

@@ -221,7 +221,8 @@ function isSlow(subject: Subject, slow: keyof Counts, all: keyof Counts): boolea
 /** Returns by how much a count has grown in the last minutes, or since the start. */
 function growth({ now, past }: Subject, name: keyof Counts, minutes: number): number {
   const then = past.hour.findLast(({ atMs }) => atMs <= now.atMs - minutes * MINUTE_MS);
-  const [count, before] = [now.counts?.[name] ?? 0, then?.counts?.[name] ?? 0];
+  const count = now.counts?.[name] ?? 0;
+  const before = then?.counts?.[name] ?? 0;
   // `srst` resets some counts.
   return count < before ? count : count - before;
 }
@@ -245,13 +246,15 @@ function predict(
   days: number,
 ): number {
   const points = [...past.day, now].flatMap((then) => {
-    const [x, y] = [then.atMs - now.atMs, read(then)];
+    const x = then.atMs - now.atMs;
+    const y = read(then);
     return y === undefined || -x > LIMITS.trendHours * HOUR_MS ? [] : { x, y };
   });
   if (-(points[0]?.x ?? 0) < TREND_MS_MIN) return Number.NaN;
   const mean = (of: (point: { x: number; y: number }) => number): number =>
     points.reduce((sum, point) => sum + of(point), 0) / points.length;
-  const [meanX, meanY] = [mean(({ x }) => x), mean(({ y }) => y)];
+  const meanX = mean(({ x }) => x);
+  const meanY = mean(({ y }) => y);
   const slope = mean(({ x, y }) => (x - meanX) * (y - meanY)) / mean(({ x }) => (x - meanX) ** 2);
   return meanY + slope * (days * DAY_MS - meanX);
 }

@@ -38,7 +38,8 @@ export function buildRunbook(alert: Alert, context: RunbookContext = {}): Runboo
       text: step.text,
       ...Object.fromEntries(PLATFORMS.map(([one]) => [one, fill(step, one)])),
     }));
-  const [diagnosis, mitigation] = [adapt(alert.diagnosis), adapt(alert.mitigation)];
+  const diagnosis = adapt(alert.diagnosis);
+  const mitigation = adapt(alert.mitigation);
   const variables = findVariables([...diagnosis, ...mitigation].flatMap(commandsOf));
   const facts = { name, severity, condition, minutes, meaning, impact };
   return { ...facts, variables, diagnosis, mitigation, pages };

@@ -111,7 +111,8 @@ export class Counter {
   }
 
   async #read(signal: AbortSignal | undefined): Promise<{ value: bigint; version: number } | null> {
-    const [client, path] = [this.#client, this.path];
+    const client = this.#client;
+    const path = this.path;
     const read = () => orNull(client.getData(path, requestOptions(signal)), "noNode");
     const found = await withErrorContext(READ, path, signal, () =>
       inAnySession(client, signal, read),

@@ -142,7 +142,8 @@ export class Hold implements AsyncDisposable {
 
   /** Ends the hold when somebody else deletes its node. */
   async #watchNode(): Promise<void> {
-    const [client, path] = [this.#client, this.path];
+    const client = this.#client;
+    const path = this.path;
     try {
       await watchLoop(client, path, this.#watching.signal, async (watch) => {
         if (!this.#isReleased) await client.getData(path, { watch });

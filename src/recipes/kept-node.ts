@@ -168,7 +168,8 @@ export class KeptNode implements AsyncDisposable {
 
   /** Resolves with false when another attempt is needed. */
   async #write(wanted: Update): Promise<boolean> {
-    const [client, path] = [this.#client, this.path];
+    const client = this.#client;
+    const path = this.path;
     const stat = await client.exists(path, { watch: this.#wake });
     const { sessionId } = client;
     if (wanted === this.#written && this.#shared.activeKeeper !== this.#keeper) {

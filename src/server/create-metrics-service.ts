@@ -58,7 +58,8 @@ function readGauges(parts: ServerParts): ServerGauges {
   for (const connection of connections) outstandingRequests += connection.pendingCount;
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
-  const [{ tenancy }, { room }] = [config.auth, memory];
+  const { tenancy } = config.auth;
+  const { room } = memory;
   const tenants = reportTenants(config, tree, processor);
   return {
     latencyMinMs: statistics.latency.minMs,

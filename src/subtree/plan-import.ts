@@ -143,7 +143,8 @@ export class ImportPlanner {
   async protect(
     decide: (changes: AclChange[], decided: AclsByPath) => ReturnType<typeof protectAcls>,
   ): Promise<void> {
-    const [{ acls }, after] = [this.#table, new Column()];
+    const { acls } = this.#table;
+    const after = new Column();
     const aclOf = (index: number) => (index === 0 ? undefined : acls.get(index));
     const decided: AclsByPath = {
       get: (path) => aclOf(after.get(this.#rowOf(path))),

@@ -49,7 +49,8 @@ export async function readSubtree(
 ): Promise<LiveSubtree> {
   const table = new SubtreeTable();
   const reader = new LiveReader(client, root, table);
-  const [exists, cversions] = [new Column(), new Column()];
+  const exists = new Column();
+  const cversions = new Column();
   const read = async (row: number): Promise<number[]> => {
     const found = await reader.readData(row);
     exists.set(row, Number(found !== null));
@@ -64,7 +65,8 @@ export async function readSubtree(
   };
   const changed = [table.intern("")];
   const check = async (row: number): Promise<void> => {
-    const [node, found] = [table.at(row), await reader.readAcl(row)];
+    const node = table.at(row);
+    const found = await reader.readAcl(row);
     if (found?.stat.cversion !== cversions.get(row) || !isSame(found.stat, node)) changed.push(row);
     if (found === null) exists.set(row, 0);
     else node.aclIndex = table.acls.acquire(found.acl);

@@ -135,7 +135,9 @@ async function sortDescending(
   const left = await sortDescending(items.slice(0, items.length >> 1), keyOf);
   const right = await sortDescending(items.subarray(left.length), keyOf);
   await pause();
-  let [at, taken, rightKey] = [0, 0, keyOf(right[0]!)];
+  let at = 0;
+  let taken = 0;
+  let rightKey = keyOf(right[0]!);
   for (const item of left) {
     const key = keyOf(item);
     while (rightKey > key) {

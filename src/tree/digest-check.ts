@@ -109,7 +109,8 @@ export class DigestCheck {
 
   /** Whether phantoms can be the reason why the tree does not have the digest `expected`. */
   #explains({ header: { zxid }, txn }: DecodedTxn, expected: bigint): boolean {
-    const [carried, isFirst] = [this.#error, this.#isFirst];
+    const carried = this.#error;
+    const isFirst = this.#isFirst;
     const error = Number(BigInt.asIntN(64, expected - this.#tree.digest));
     this.#hadPhantoms ||= this.#phantoms.size > 0;
     const changes = this.#follow(txn, zxid);
@@ -146,11 +147,9 @@ export class DigestCheck {
       created.set(parentPath(part.path), { counter: part.parentCVersion, zxid });
     }
     return [...new Set([...this.#phantoms.keys(), ...created.keys()])].flatMap((path) => {
-      const [old, node, fresh] = [
-        this.#phantoms.get(path),
-        this.#saturatedNode(path),
-        created.get(path),
-      ];
+      const old = this.#phantoms.get(path);
+      const node = this.#saturatedNode(path);
+      const fresh = created.get(path);
       if (node === undefined) {
         if (old === undefined) return [];
         this.#phantoms.delete(path);

@@ -103,7 +103,8 @@ export function writeChangesRequest(writer: JuteWriter, request: ChangesRequest)
 
 /** @throws WireError */
 export function readChangesRequest(reader: JuteReader): ChangesRequest {
-  const [id, path] = [reader.readInt(), reader.readString()];
+  const id = reader.readInt();
+  const path = reader.readString();
   return { id, path, after: reader.readLong(), history: reader.readString() };
 }
 
@@ -132,8 +133,10 @@ export function readChangesReply(reader: JuteReader): ChangeBatch | ChangesRefus
     const code = REFUSALS.find((known) => known === refusal) ?? "unimplemented";
     return { code, reason: reader.readRequiredString("reason") };
   }
-  const [history, position] = [reader.readString(), reader.readLong()];
-  const [isDrained, hasHidden] = [reader.readBool(), reader.readBool()];
+  const history = reader.readString();
+  const position = reader.readLong();
+  const isDrained = reader.readBool();
+  const hasHidden = reader.readBool();
   const readTxn = (): ChangedTxn => ({
     zxid: reader.readLong(),
     timeMs: reader.readLongNumber(),
@@ -161,7 +164,8 @@ function writeChange(writer: JuteWriter, change: Change): void {
 }
 
 function readChange(reader: JuteReader): Change {
-  const [type, path] = [reader.readInt(), reader.readRequiredString("path")];
+  const type = reader.readInt();
+  const path = reader.readRequiredString("path");
   if (type === TYPES.delete) return { type: "delete", path };
   if (type === TYPES.setAcl) return { type: "setAcl", path, acl: readAcl(reader) ?? openAcl };
   const view = reader.readBuffer();

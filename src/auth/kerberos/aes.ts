@@ -35,7 +35,8 @@ export function decryptCts(key: KeyObject, cipher: Buffer): Buffer {
  * rotated right by 13 more bits each time, and adds up the pieces with an end-around carry.
  */
 export function fold(input: Buffer, size: number): Buffer {
-  const [inputBits, outputBits] = [BigInt(input.length * 8), BigInt(size * 8)];
+  const inputBits = BigInt(input.length * 8);
+  const outputBits = BigInt(size * 8);
   const turn = 13n % inputBits;
   let copy = BigInt(`0x${input.toString("hex")}`);
   let sum = copy;

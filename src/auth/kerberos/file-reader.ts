@@ -88,7 +88,8 @@ export class FileReader {
 
   /** Reads a key with its type. Returns null when the type is not supported. */
   key(lengthSize: 2 | 4): Key | null {
-    const [type, bytes] = [this.number(2), this.counted(lengthSize)];
+    const type = this.number(2);
+    const bytes = this.counted(lengthSize);
     try {
       return KEY_TYPES.includes(type) ? new Key(type, bytes) : null;
     } catch {

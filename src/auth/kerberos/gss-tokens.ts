@@ -29,7 +29,8 @@ export function frame(kind: keyof typeof PREFIXES, message: Buffer): Buffer {
 }
 
 export function unframe(kind: keyof typeof PREFIXES, token: Buffer): DerValue {
-  const [prefix, tag] = [PREFIXES[kind], der.Tag.application];
+  const prefix = PREFIXES[kind];
+  const tag = der.Tag.application;
   const body = token[0] === tag ? new DerValue(token).body(tag) : null;
   if (body?.subarray(0, prefix.length).equals(prefix) !== true) {
     throw new KerberosError(`expected a Kerberos ${kind} (GSSAPI), found another message`);

@@ -162,7 +162,8 @@ function readAnswer(answer: DerValue, { kind, client, service, nonce, keys }: Kd
   }
   const granted = readPrincipal(part, 9);
   if (!isSameService(granted, service)) {
-    const [expected, found] = [formatPrincipal(service), formatPrincipal(granted)];
+    const expected = formatPrincipal(service);
+    const found = formatPrincipal(granted);
     throw new KerberosError(`expected the KDC's ticket to be for ${expected}, found ${found}`);
   }
   return {

@@ -144,7 +144,8 @@ export class Krb5Conf {
   #types(key: string): AllowedTypes {
     const line = this.#line(`libdefaults ${key}`) ?? this.#line("libdefaults permitted_enctypes");
     if (line === undefined) return ALL_TYPES;
-    const [types, source] = [parseKeyTypes(line.value), describe(line)];
+    const types = parseKeyTypes(line.value);
+    const source = describe(line);
     if (types.length > 0) return { types, source };
     throw new KerberosError(`${source} lists no AES encryption type; only AES is supported`);
   }

@@ -140,7 +140,8 @@ const KDC_PORT = 88;
 /** Parses `host[:port]`; returns null for anything else, such as the URL of a proxy. */
 export function parseKdc(text: string): KdcAddress | null {
   const match = /^(?:tcp\/)?(?:\[([^\]]+)\]|([^\s:/]+))(?::(\d+))?$/u.exec(text);
-  const [host, port] = [match?.[1] ?? match?.[2], Number(match?.[3] ?? KDC_PORT)];
+  const host = match?.[1] ?? match?.[2];
+  const port = Number(match?.[3] ?? KDC_PORT);
   return host === undefined || port < 1 || port > 65_535 ? null : { text, host, port };
 }
 

@@ -92,7 +92,8 @@ export function unseal(
   usage: number,
   failure: string,
 ): DerValue {
-  const [type, cipher] = [record.field(0).integer(), record.field(2).bytes()];
+  const type = record.field(0).integer();
+  const cipher = record.field(2).bytes();
   for (const key of keys) {
     const plain = key.type === type ? key.decrypt(usage, cipher) : null;
     if (plain !== null) return new DerValue(plain);

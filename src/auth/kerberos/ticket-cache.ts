@@ -42,7 +42,8 @@ export function findGrantingTicket(bytes: Buffer, file: string, nowMs: number): 
 
 /** Returns null for an entry without an AES key, such as a note of MIT's library. */
 function readTicket(reader: FileReader, format: number): Ticket | null {
-  const [client, service] = [readName(reader), readName(reader)];
+  const client = readName(reader);
+  const service = readName(reader);
   if (format === OLD_FORMAT) reader.take(2);
   const sessionKey = reader.key(4);
   // The times of the login and of the start.

@@ -53,7 +53,9 @@ export class DigestMd5Initiator implements SaslInitiator {
     if (!qualities.split(/[\s,]+/u).includes("auth")) {
       throw new SaslError(`expected the server to offer qop 'auth', found '${qualities}'`);
     }
-    const [user, password, cnonce] = [this.#user, this.#password, this.#cnonce];
+    const user = this.#user;
+    const password = this.#password;
+    const cnonce = this.#cnonce;
     const { realm, uri } = this.#service;
     const proofs = proofsOf({ user, password, realm, nonce, cnonce, uri });
     this.#serverProof = proofs.server;

@@ -55,6 +55,7 @@ function legacyBytes(text: string): Buffer {
 
 /** Compares two proofs in constant time. */
 export function isEqual(left: string, right: string): boolean {
-  const [a, b] = [Buffer.from(left), Buffer.from(right)];
+  const a = Buffer.from(left);
+  const b = Buffer.from(right);
   return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -6,7 +6,8 @@ import { UNKNOWN_ORIGIN, readOriginNote, type Origin } from "./origin.ts";
 
 /** Returns the servers that last wrote to a history, as far as known. */
 export async function findOrigin(store: ArchiveStore, archive: Archive): Promise<Origin> {
-  const [note, base] = [archive.notes.at(-1), archive.bases.findLast((each) => each.lineage)];
+  const note = archive.notes.at(-1);
+  const base = archive.bases.findLast((each) => each.lineage);
   const isNewer = note !== undefined && note.zxid >= (base?.exactFrom ?? 0n);
   const noted = isNewer ? await readOriginNote(store, note.name) : null;
   const known = noted ?? base?.lineage?.origin;

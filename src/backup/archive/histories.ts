@@ -105,7 +105,8 @@ function numberOf(folder: string): number {
 
 function sortHistories(folders: readonly string[]): string[] {
   return folders.toSorted((left, right) => {
-    const [one, other] = [familyOf(left), familyOf(right)];
+    const one = familyOf(left);
+    const other = familyOf(right);
     return one === other ? numberOf(left) - numberOf(right) : one < other ? -1 : 1;
   });
 }

@@ -26,8 +26,10 @@ export async function listObjects(
   after?: string,
   known?: Iterable<string>,
 ): Promise<Listed> {
-  const [packed, loose]: [Segment[], Segment[]] = [[], []];
-  const [damage, others]: [BadObject[], StoredObject[]] = [[], []];
+  const packed: Segment[] = [];
+  const loose: Segment[] = [];
+  const damage: BadObject[] = [];
+  const others: StoredObject[] = [];
   for await (const page of pagesOf(store, folder, after, known)) {
     for (const object of page) {
       const segment = parseSegmentName(object.name);

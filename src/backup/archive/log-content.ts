@@ -83,7 +83,9 @@ export async function* streamLog(store: ArchiveStore, name: string): AsyncGenera
   const unpacked = createZstdDecompress({ chunkSize: 256 * 1024 });
   const feeding = pipeline(store.read(name), unpacked);
   feeding.catch(() => undefined);
-  let [rest, offset, missing] = [[] as Buffer[], 0, LOG_HEADER_BYTES];
+  let rest: Buffer[] = [];
+  let offset = 0;
+  let missing = LOG_HEADER_BYTES;
   try {
     for await (const chunk of unpacked.iterator({ destroyOnReturn: false })) {
       rest.push(chunk as Buffer);

@@ -57,7 +57,8 @@ export class SegmentRun {
   ): Promise<Segment & { isNew: boolean }> {
     const { payloads, previous } = this;
     const content = await encodeLog(payloads);
-    const [first, last] = [pointOfTxn(payloads[0]!), lastPointOf(payloads)];
+    const first = pointOfTxn(payloads[0]!);
+    const last = lastPointOf(payloads);
     const segment = { first, last, previous, bytes: content.length };
     const name = segmentName(ensemble, segment);
     const create = (): Promise<boolean> => store.create(name, [content], last);

@@ -37,7 +37,9 @@ export interface StampCounts {
   misdated: number;
 }
 
-const [CREATION, CHANGE, CHILDREN] = [1, 2, 3];
+const CREATION = 1;
+const CHANGE = 2;
+const CHILDREN = 3;
 
 const SAMPLE_MAX = 512;
 const OLDEST_MAX = 16;
@@ -64,7 +66,8 @@ export class StampReader {
   }
 
   get stamps(): Stamps {
-    const [sample, oldest] = [this.#sample.hashes, this.#oldest.hashes];
+    const sample = this.#sample.hashes;
+    const oldest = this.#oldest.hashes;
     return { sample, oldest, restoredAt: this.#restoredAt };
   }
 

@@ -37,7 +37,8 @@ export async function summariseHistories(
   store: ArchiveStore,
 ): Promise<{ histories: HistorySummary[]; unread: string[]; warnings: string[] }> {
   const { names, ...listed } = await listHistories(store);
-  const [unread, warnings] = [[...listed.unread], [...listed.warnings]];
+  const unread = [...listed.unread];
+  const warnings = [...listed.warnings];
   const histories: HistorySummary[] = [];
   for (const folder of names) {
     try {
@@ -45,7 +46,8 @@ export async function summariseHistories(
       const name = membersOfFamily(names, folder).length > 1 ? `${folder}~1` : folder;
       const { members } = await findOrigin(store, archive);
       const endMs = findKnownPoints(archive).at(-1)?.timeMs;
-      const [first, last] = [archive.bases[0], archive.bases.at(-1)];
+      const first = archive.bases[0];
+      const last = archive.bases.at(-1);
       const needed = last ? [...partsOf(last), ...chainFrom(archive, last.exactFrom)] : [];
       const record = await readSuccession(store, folder);
       histories.push({

@@ -55,7 +55,8 @@ export async function readMarks(
   for (const mark of await listNames(store, `${unneeded.ensemble}/unneeded`)) {
     const timeMs = parseMarkName(mark);
     if (timeMs === null) continue;
-    const [isDue, isWrong] = [timeMs <= nowMs - graceMs, isFuture(timeMs, nowMs)];
+    const isDue = timeMs <= nowMs - graceMs;
+    const isWrong = isFuture(timeMs, nowMs);
     if (isDue || isWrong) marks.dueMarks.add(mark);
     if (isWrong) continue;
     try {

@@ -85,7 +85,8 @@ export function segmentsFrom(ensemble: string, zxid: bigint): string {
 /** Returns the segment that a name of format 2 stands for; null for any other object. */
 export function parseSegmentName(name: string): Segment | null {
   const [from = "", to = "", previous = "", bytes = "", ...rest] = fieldsOf(name, "log", ".zst");
-  const [first, last] = [parseStem(from), parseStem(to)];
+  const first = parseStem(from);
+  const last = parseStem(to);
   if (first === null || last === null || rest.length > 0) return null;
   if (!ZXID.test(previous) || !/^\d{1,15}$/u.test(bytes)) return null;
   const segment = { name, first, last, previous: BigInt(`0x${previous}`), bytes: Number(bytes) };
@@ -129,7 +130,8 @@ export function seenName(ensemble: string, note: Omit<ProgressRecord, "name">): 
 
 export function parseSeenName(name: string): ProgressRecord | null {
   const [seen = "", until = "", ...rest] = fieldsOf(name, "seen", ".json");
-  const [point, untilMs] = [parseStem(seen), parseTimeText(until)];
+  const point = parseStem(seen);
+  const untilMs = parseTimeText(until);
   if (point === null || untilMs === null || rest.length > 0) return null;
   return { name, ...point, untilMs };
 }

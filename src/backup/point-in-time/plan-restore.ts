@@ -63,7 +63,8 @@ function planTime(archive: Archive, ranges: readonly RecoveryRange[], timeMs: nu
   const known = findKnownPoints(archive);
   rejectAmbiguousTime(known, timeMs);
   const at = known.findLastIndex((point) => point.timeMs <= timeMs);
-  const [last, next] = [known[at], known[at + 1]];
+  const last = known[at];
+  const next = known[at + 1];
   if (last === undefined) throw unrestorableError(archive, ranges, 0n);
   if (next !== undefined) {
     // An archiver's clock has dated some bases. Only a segment tells when their transaction was.
@@ -121,7 +122,8 @@ function rejectAmbiguousTime(known: readonly RecoveryPoint[], timeMs: number): v
   const at = known.findIndex((point, index) => {
     return point.timeMs <= timeMs && timeMs < (known[index - 1]?.timeMs ?? -Infinity);
   });
-  const [from, to] = [known[at - 1], known[at]];
+  const from = known[at - 1];
+  const to = known[at];
   if (from === undefined || to === undefined) return;
   // The last known recovery point of each stretch of history that has not passed the time.
   const choices = known.filter((point, index) => {

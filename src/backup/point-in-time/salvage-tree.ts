@@ -33,7 +33,8 @@ export async function salvageTree(
   // A segment that led to a digest mismatch can still be read.
   await reader.clearBadObjects();
   for await (const { payload, previous } of readTransactions(reader, recovery.point.zxid)) {
-    const [point, found] = [recovery.point, pointOfTxn(payload)];
+    const point = recovery.point;
+    const found = pointOfTxn(payload);
     if (previous > point.zxid || (previous < point.zxid && zxidCounter(point.zxid) !== 0)) {
       const hole = `${formatPoint(point)} and ${formatPoint(found)}`;
       warnings.push(`All changes between ${hole} are missing`);

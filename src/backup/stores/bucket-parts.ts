@@ -15,7 +15,8 @@ export type Parts = AsyncGenerator<Part>;
 /** Only the last part can be short, and it is empty only if the source is. */
 export async function* partsOf(source: Readable, onEnd: (size: number) => void): Parts {
   let chunks: Buffer[] = [];
-  let [offset, end] = [0, 0];
+  let offset = 0;
+  let end = 0;
   // A destroyed source would have an error that hides that of the upload.
   for await (const chunk of source.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk);

@@ -84,7 +84,8 @@ export async function runEndSession(id: string, flags: EndFlags, deps: CommandDe
   if (!/^0x[\da-f]{1,16}$/iu.test(id)) {
     throw wrongValue("The session", id, "an id in hexadecimal, such as 0x100000a2c4e0001");
   }
-  const [session, dryRun] = [formatHex(BigInt(id)), flags.dryRun === true];
+  const session = formatHex(BigInt(id));
+  const dryRun = flags.dryRun === true;
   const result = await withEnsemble(flags, deps, async (scope) => {
     const found = await findSession(scope.ensemble, session);
     const { ephemerals } = dryRun

@@ -48,7 +48,8 @@ async function choose(
     return { archive, ends: { [archive]: formatHex(end) } };
   }
   const { describeBootstrap, findNewestOf } = await import("../../operator/index.ts");
-  const [home, found] = [`${namespace}/${newestOf}`, await summariseHistories(store)];
+  const home = `${namespace}/${newestOf}`;
+  const found = await summariseHistories(store);
   const named = { archive: ensemble, supersedes: supersedes?.split(",") };
   const newest = findNewestOf(home, found, target, named);
   if (typeof newest === "string" || ownOnly !== true) {

@@ -47,7 +47,8 @@ export async function runList(
     const { verifiedMs } = reader.archive;
     const lastVerifiedTime = verifiedMs === null ? null : timeText(verifiedMs);
     const ranges = findRanges(reader.archive).map((range) => {
-      const [from, to] = [toShownPoint(range.from), toShownPoint(range.to)];
+      const from = toShownPoint(range.from);
+      const to = toShownPoint(range.to);
       return { ensemble, from, to, bytes: bytesOfRange(reader.archive, range), lastVerifiedTime };
     });
     if (isTerminal && !output.isJson) {

@@ -93,7 +93,8 @@ function narrowToPath({ decoded, path }: Deletion["proof"]): FilteredTxn {
 }
 
 function showNodes({ root, isRootDeleted, count, ephemeralCount, first, last }: Tally): ShownNodes {
-  const [from, to] = [toShownPoint(first), toShownPoint(last)];
+  const from = toShownPoint(first);
+  const to = toShownPoint(last);
   return { root, isRootDeleted, nodeCount: count, ephemeralCount, from, to };
 }
 

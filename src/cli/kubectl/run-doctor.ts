@@ -31,7 +31,8 @@ export async function runDoctor(
 ): Promise<void> {
   const scope = { checks: chosenChecks(flags), nodesMax: readCount("--max-nodes", flags.maxNodes) };
   const target = await findEnsemble(name, flags, deps.env);
-  const [output, unavailable] = [new Output(flags, deps), new UnavailableList()];
+  const output = new Output(flags, deps);
+  const unavailable = new UnavailableList();
   const facts = await gatherFacts(target, flags, scope, { ...deps, output, unavailable });
   for (const reason of unavailable.reasons)
     output.remark(`Zones are not checked. ${escapeLine(reason)}`);

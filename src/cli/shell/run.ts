@@ -45,7 +45,8 @@ export interface ShellCall {
 export async function runShell(call: ShellCall, deps: CommandDeps): Promise<void> {
   const { words, flags, version } = call;
   const session = new ShellSession(connectWith(call, deps));
-  const [isSingle, isZkCli] = [words.length > 0, flags.zkcli === true];
+  const isSingle = words.length > 0;
+  const isZkCli = flags.zkcli === true;
   const isScript = !isSingle && (deps.stdin.isTTY !== true || deps.stdout.isTTY !== true);
   const shell = { session, deps, flags, version, isSingle, isScript, isZkCli, user: undefined };
   // The reader of the output, such as `head`, may have closed the pipe.

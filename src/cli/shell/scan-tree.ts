@@ -41,6 +41,7 @@ export function scanTree(
 
 /** Orders paths so that each node is followed by everything below it. */
 export function comparePaths(left: string, right: string): number {
-  const [one, other] = [left.replaceAll("/", "\0"), right.replaceAll("/", "\0")];
+  const one = left.replaceAll("/", "\0");
+  const other = right.replaceAll("/", "\0");
   return Number(one > other) - Number(one < other);
 }

@@ -17,7 +17,8 @@ export function readTrailingServer(
   const at = own.findIndex(
     (word, index) => ["-s", "--server"].includes(word) && HOSTS.test(own[index + 1] ?? ""),
   );
-  const [name = "", named = ""] = [own[0], own[at + 1]];
+  const name = own[0] ?? "";
+  const named = own[at + 1] ?? "";
   if (at < 0 || !(isDefault || PORT.test(named))) return { words, server };
   // These only read, and ignore the value of a surplus word. Elsewhere it may be data.
   const isServer = isDefault && PORT.test(named) && ["get", "ls"].includes(name);

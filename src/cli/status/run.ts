@@ -59,7 +59,8 @@ function readArchivers(text: string | undefined): ServerAddress[] {
   return (text?.split(",") ?? []).map((one) => {
     const [, inBrackets, plain, digits = ""] =
       /^(?:\[([^\]]+)\]|([\w.-]+)):(\d+)$/u.exec(one) ?? [];
-    const [host, port] = [inBrackets ?? plain, parsePort(digits)];
+    const host = inBrackets ?? plain;
+    const port = parsePort(digits);
     if (host !== undefined && port !== null) return { host, port };
     throw wrongValue("--archiver", one, "host:port, with the archiver's --health-port");
   });

@@ -72,7 +72,7 @@ async function* changeSets(
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options, sink);
-    for (let [reportedAtMs, hasHidden] = [-Infinity, false]; ;) {
+    for (let reportedAtMs = -Infinity, hasHidden = false; ;) {
       const batch = await source.pull();
       const sets = [...batch.txns];
       if (performance.now() - reportedAtMs >= (progressMs ?? NaN)) {

@@ -36,11 +36,9 @@ export class ReadIndex {
 }
 
 export function findOvertakenReads(sent: readonly SessionRequest[]): Set<SessionRequest> {
-  const [found, changed, prefixLengths] = [
-    new Set<SessionRequest>(),
-    new Set<string>(),
-    new Set<number>(),
-  ];
+  const found = new Set<SessionRequest>();
+  const changed = new Set<string>();
+  const prefixLengths = new Set<number>();
   const all = sent.map((request) => ({ request, keys: keysOfRead(request, prefixLengths) }));
   for (const { request, keys } of all.toReversed()) {
     if (keys.some((key) => changed.has(key))) found.add(request);

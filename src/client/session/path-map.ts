@@ -105,7 +105,9 @@ export class PathMap<Value extends object> {
 
   /** Drops the deleted entries, and makes room for at least half as many again as are left. */
   #rebuild(): void {
-    const [values, starts, text] = [this.#values, this.#starts, this.#text];
+    const values = this.#values;
+    const starts = this.#starts;
+    const text = this.#text;
     const capacity = 2 ** Math.ceil(Math.log2(Math.max(ENTRIES_MIN, 1.5 * this.#size)));
     this.#values = [];
     this.#starts = new Uint32Array(capacity + 1);
@@ -113,7 +115,8 @@ export class PathMap<Value extends object> {
     let end = 0;
     values.forEach((value, entry) => {
       if (value === undefined) return;
-      const [from, to] = [starts[entry]!, starts[entry + 1]!];
+      const from = starts[entry]!;
+      const to = starts[entry + 1]!;
       const start = end;
       if (start !== from) text.copyWithin(start, from, to);
       end += to - from;

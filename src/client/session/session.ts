@@ -160,7 +160,8 @@ export class Session {
    */
   closed(cause: Error | null): void {
     if (this.#phase === "idle" || this.#phase === "ended") return;
-    const [phase, isByClient] = [this.#phase, this.#drop !== null];
+    const phase = this.#phase;
+    const isByClient = this.#drop !== null;
     this.#phase = "idle";
     this.#isLeaving = false;
     this.#drop = null;
@@ -257,7 +258,8 @@ export class Session {
     if (nowMs >= this.#steps.giveUpMs) {
       this.#closeUnconfirmed();
     } else if (nowMs >= this.#steps.dueMs) {
-      const [what, limitMs] = [this.#phase === "active" ? "close" : "open", this.#steps.limitMs];
+      const what = this.#phase === "active" ? "close" : "open";
+      const limitMs = this.#steps.limitMs;
       this.#disconnect(`the server did not ${what} the session within ${Math.round(limitMs)} ms`);
       const share = this.#requestedMs === -Infinity ? 0 : (this.#options.handshakeShare ?? 0);
       this.#steps.timedOut(this.timeoutMs * share);
@@ -277,7 +279,8 @@ export class Session {
   /** Returns when `tick` next has something to do; Infinity when never. */
   deadlineMs(): number {
     if (this.hasEnded) return Infinity;
-    const [queue, stepMs] = [this.#queue, Math.min(this.#steps.dueMs, this.#steps.giveUpMs)];
+    const queue = this.#queue;
+    const stepMs = Math.min(this.#steps.dueMs, this.#steps.giveUpMs);
     if (this.#phase !== "active") return Math.min(stepMs, queue.oldestWaitingMs() + this.timeoutMs);
     const beatMs = this.#heartbeat.deadlineMs(this.#writer.lastWriteMs);
     return this.#closeXid === 0 ? Math.min(stepMs, beatMs) : stepMs;
@@ -292,7 +295,9 @@ export class Session {
     if (this.#isLeaving && !this.#queue.awaitsReply) this.#disconnect("switching servers");
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
-    const [drop, isSilent, finalClose] = [this.#drop, this.#isSilent, this.#finalClose];
+    const drop = this.#drop;
+    const isSilent = this.#isSilent;
+    const finalClose = this.#finalClose;
     this.#finalClose = null;
     return { bytes: this.#writer.take(), drop, isSilent, finalClose, effects };
   }

@@ -76,7 +76,8 @@ function kerberosMechanism(options: KerberosLogin, clock: Clock, signal: AbortSi
     const ticket = await tickets.ticketFor(service);
     const isOld = used.has(ticket);
     used.add(ticket);
-    const [owner, target] = [formatPrincipal(ticket.client), formatPrincipal(ticket.service)];
+    const owner = formatPrincipal(ticket.client);
+    const target = formatPrincipal(ticket.service);
     return {
       initiator: new GssapiInitiator(ticket, clock.wallMs()),
       description: `the ticket of ${owner} for ${target}`,

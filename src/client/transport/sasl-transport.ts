@@ -95,7 +95,8 @@ export class SaslTransport implements Transport {
   #fail(link: Link, cause: unknown, code: "authFailed" | "connectionLoss"): void {
     if (link.isClosed) return;
     close(link);
-    const [server, reason] = [formatAddress(link.server), ZkError.from(cause).message];
+    const server = formatAddress(link.server);
+    const reason = ZkError.from(cause).message;
     this.#parts.logger.warn("Client authentication failed", { server, reason });
     link.handlers.closed(ZkError.because(code, `log in to ${server}`, { reason, cause }));
   }

@@ -15,7 +15,8 @@ const FIX = "set it in SERVER_JVMFLAGS or with -D";
  * @throws ConfigError if a setting that protects the server is meant for it, and would be lost.
  */
 export function accountForFlags(source: ConfigSource, values: ConfigValues): ConfigWarning[] {
-  const [texts, sources] = [values.texts(), values.sources()];
+  const texts = values.texts();
+  const sources = values.sources();
   const warnings = [...(source.warnings ?? [])];
   const taken = new Map<string, string[]>();
   const found: readonly UnappliedProperty[] = [

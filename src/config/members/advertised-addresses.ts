@@ -29,7 +29,8 @@ export function advertisedAddressOf(
 function expand(pattern: string, sid: bigint, name: string): ClientAddress | undefined {
   const text = pattern.replaceAll("{id}", String(sid)).replaceAll("{name}", name);
   const parts = ADDRESS.exec(text)?.groups ?? {};
-  const [host, port] = [parts["v6"] ?? parts["name"], parsePort(parts["port"] ?? "")];
+  const host = parts["v6"] ?? parts["name"];
+  const port = parsePort(parts["port"] ?? "");
   return host === undefined || port === null || isWildcard(host) ? undefined : { host, port };
 }
 

@@ -27,7 +27,8 @@ export function readKerberosSettings(
   const place = { file, line } as const;
   const missing = (expected: string): ConfigError =>
     new ConfigError({ ...place, key: "Krb5LoginModule", expected });
-  const [keytab = "", principal = ""] = [options.get("keyTab"), options.get("principal")];
+  const keytab = options.get("keyTab") ?? "";
+  const principal = options.get("principal") ?? "";
   if (options.get("useKeyTab")?.toLowerCase() !== "true" || keytab === "") {
     throw missing(`useKeyTab=true and keyTab="<file with the server's keys>"`);
   }

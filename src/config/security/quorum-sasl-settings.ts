@@ -142,7 +142,8 @@ function readMechanism(
 
 function readDigest(learner: Section, server: Section | null, file: string): QuorumDigest {
   const options = learner.modules.find((module) => module.options.has("username"))?.options;
-  const [user = "", password = ""] = [options?.get("username"), options?.get("password")];
+  const user = options?.get("username") ?? "";
+  const password = options?.get("password") ?? "";
   if (user === "" || password === "") {
     throw new ConfigError({ file, expected: `a username and a password in '${learner.name}'` });
   }

@@ -25,7 +25,8 @@ export function* compareProbes(
   now: Status,
   selfReporting: ReadonlySet<string>,
 ): Generator<EventText> {
-  const [was, is] = [describeMembership(before), describeMembership(now)];
+  const was = describeMembership(before);
+  const is = describeMembership(now);
   if (selfReporting.size === 0 && was !== null && is !== null && was[1] !== is[1]) yield is;
   for (const member of now.members) {
     // Members without a client port may have the same name.

@@ -43,9 +43,11 @@ export class MemberHistory {
 
   /** Returns whether the member reported its own history. */
   async update(probe: Probe, options: AskOptions): Promise<boolean> {
-    const [report, atMs] = [reportOf(probe), this.#clock.wallMs()];
+    const report = reportOf(probe);
+    const atMs = this.#clock.wallMs();
     this.samples.evictBefore(atMs / 1000 - HISTORY_SECONDS - 10);
-    const [before, { monitor }] = [this.#reading, probe];
+    const before = this.#reading;
+    const { monitor } = probe;
     this.#reading = report && monitor ? { atMs, report, monitor } : undefined;
     if (report === undefined) {
       // Do not blame the admin port when the whole server is down.

@@ -75,7 +75,8 @@ export class StatusPoller {
     const options = isSlow === true ? { ...target.options, timeoutMs } : target.options;
     const observation = await gatherStatus(await this.#find(), options);
     const { probes } = observation;
-    const [status, atMs] = [evaluateStatus(observation, target.doctor), clock.wallMs()];
+    const status = evaluateStatus(observation, target.doctor);
+    const atMs = clock.wallMs();
     const historyOf = (name: string) =>
       this.#histories.get(name) ?? new MemberHistory(clock, this.events);
     this.#histories = new Map(probes.map(({ member: { name } }) => [name, historyOf(name)]));

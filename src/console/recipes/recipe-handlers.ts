@@ -22,7 +22,8 @@ function followRecipes(
   { path, filter, from: wanted }: InputOf<typeof recipeCalls.followRecipes>,
   context: Context,
 ): AsyncIterable<RecipeList | null> {
-  const [scans, listings] = [context.ensemble.part(Scans), context.ensemble.part(Listings)];
+  const scans = context.ensemble.part(Scans);
+  const listings = context.ensemble.part(Listings);
   const text = filter.toLowerCase();
   return NodeWatcher.follow(context, async (watcher, client) => {
     if ((await watcher.stat(path, Infinity)) === null) return null;

@@ -51,7 +51,8 @@ async function planDeletion(
     throw new ConsoleError("badInput", `Cannot delete '${root}': it is a reserved path`);
   }
   const paths: string[] = [];
-  let [ephemerals, sum] = [0, 0n];
+  let ephemerals = 0;
+  let sum = 0n;
   const visit = ({ path, stat }: ScannedNode): void => {
     paths.push(path);
     if (stat.ephemeralOwner !== 0n) ephemerals += 1;

@@ -40,7 +40,8 @@ export class ExpandedTree {
 
   /** Returns the row of a node, or null if it has none. */
   indexOf(path: string): number | null {
-    let [branch, row]: [Branch | undefined, number] = [this.#root, 0];
+    let branch: Branch | undefined = this.#root;
+    let row = 0;
     for (const name of path.split("/").filter((each) => each !== "")) {
       const index: number = branch === undefined ? -1 : search(branch.names, name);
       if (branch === undefined || index < 0) return null;
@@ -82,7 +83,8 @@ export class ExpandedTree {
 
 /** Returns the index of a name in a sorted list, or -1. */
 function search(names: readonly string[], name: string): number {
-  let [low, high] = [0, names.length];
+  let low = 0;
+  let high = names.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (names[middle]! < name) low = middle + 1;

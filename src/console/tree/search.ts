@@ -19,7 +19,10 @@ export async function* search(
   const { clock } = ensemble.options;
   const wanted = text.toLowerCase();
   const matches: SearchStep["matches"][number][] = [];
-  let [visited, denied, sent, nextMs] = [0, 0, 0, 0];
+  let visited = 0;
+  let denied = 0;
+  let sent = 0;
+  let nextMs = 0;
   const visit = async ({ path, stat }: ScannedNode): Promise<void> => {
     const name = text.includes("/") || path === "/" ? path : baseName(path);
     if (name.toLowerCase().includes(wanted)) {

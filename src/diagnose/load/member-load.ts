@@ -48,7 +48,8 @@ export function requestRatesOf(interval: Readings): Rates {
     const growth = growthOf(interval, name);
     return growth === null ? null : growth.count / secondsOf(interval);
   };
-  const [reads, writes] = [perSecond("readlatency"), perSecond("updatelatency")];
+  const reads = perSecond("readlatency");
+  const writes = perSecond("updatelatency");
   const received = (after.report.received ?? 0) - (before.report.received ?? Infinity);
   const packets = Math.max(0, received) / secondsOf(interval);
   const requests = reads === null || writes === null ? packets : reads + writes;
@@ -61,7 +62,8 @@ export function growthOf(
   name: string,
 ): { count: number; sum: number } | null {
   if (!before.monitor.ok || !after.monitor.ok) return null;
-  const [from, to] = [totalsOf(before.monitor.value, name), totalsOf(after.monitor.value, name)];
+  const from = totalsOf(before.monitor.value, name);
+  const to = totalsOf(after.monitor.value, name);
   if (from === null || to === null) return null;
   return { count: Math.max(0, to.count - from.count), sum: Math.max(0, to.sum - from.sum) };
 }

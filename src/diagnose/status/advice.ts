@@ -214,7 +214,8 @@ export function listUnknown(observation: Observation, members: readonly MemberSt
     gaps.set(gap, [...(gaps.get(gap) ?? []), id === null ? name : `server ${id}`]);
   };
   for (const [index, probe] of probes.entries()) {
-    const [member, report] = [members[index]!, reportOf(probe)];
+    const member = members[index]!;
+    const report = reportOf(probe);
     if (probe.isUnconfirmed === true)
       note("the ensemble of %: unconfirmed, unless listed with -s", member);
     if (probe.monitor?.ok === false) note(`latencies of %: ${probe.monitor.message}`, member);

@@ -69,7 +69,8 @@ export function adviseOnBranches(
     const who = side.who.join(" and ");
     const hasOtherLines = served?.branch?.isAlone === true || isRecoveredAlone(side.standing);
     const lines = hasOtherLines ? `give it ${LEADERS_LINES}, ` : "";
-    const [ours, theirs] = [lossOf(side, live), lossOf(live, side)];
+    const ours = lossOf(side, live);
+    const theirs = lossOf(live, side);
     const isVoter = config?.servers.get(BigInt(side.id ?? -1))?.role !== "observer";
     const isAutomatic =
       isVoter && !hasOtherLines && side.standing && served && outranks(side.standing, served);
@@ -155,7 +156,9 @@ function stepToKeep({ who: [first = ""], standing }: Side): string {
 
 /** What `side` has beyond `kept`. Its size is in transactions or, without a fork point, znodes. */
 function lossOf(side: Side, kept: Side): { text: string; size: number; isLossless?: true } {
-  const [own, other, owner] = [side.standing, kept.standing, side.who.join(" and ")];
+  const own = side.standing;
+  const other = kept.standing;
+  const owner = side.who.join(" and ");
   if (own && newOrigin(own)) return { text: "a restore that has never served", size: -1 };
   const fork = own?.ancestry && other?.ancestry ? forkPoint(own, other) : 0n;
   const lastZxid = own?.ancestry?.writeZxid ?? own?.lastZxid ?? 0n;
@@ -171,7 +174,8 @@ function lossOf(side: Side, kept: Side): { text: string; size: number; isLossles
 }
 
 function describeLoss(own: Standing | null, other: Standing | null, owner: string): string {
-  const [ours, theirs] = [own?.branch?.origin, other?.branch?.origin];
+  const ours = own?.branch?.origin;
+  const theirs = other?.branch?.origin;
   const isFrom = (child: typeof ours, parent: Standing | null): boolean =>
     child !== undefined && child.history === (parent?.historyId ?? null);
   const fork = isFrom(ours, other) ? ours : isFrom(theirs, own) ? theirs : undefined;

@@ -164,7 +164,8 @@ function evaluateReport(probe: Probe, report: ServerReport, observation: Observa
 function isForeign(probe: Probe, { probes, config }: Observation): boolean {
   if (probe.member.isForeign === true || lacksOthers(probe, probes)) return true;
   const serving = probes.filter((each) => (reportOf(each)?.mode ?? null) !== null);
-  const [own, main] = [reportOf(probe), reportOf(leaderOf(probes) ?? serving[0])];
+  const own = reportOf(probe);
+  const main = reportOf(leaderOf(probes) ?? serving[0]);
   if (own === undefined || main === undefined) return false;
   if (own.mode === "standalone") return config !== null || own !== main;
   if (own.mode === "leader" && own !== main && isAlone(probe)) {
@@ -229,7 +230,8 @@ function isRejectedAsForeign({ ensembleId }: ServerReport, probes: readonly Prob
 function askLeaderAbout(probe: Probe, observation: Observation): boolean | null {
   const { probes, config } = observation;
   const leader = leaderOf(probes);
-  const [report, id] = [reportOf(leader), probe.member.id];
+  const report = reportOf(leader);
+  const id = probe.member.id;
   if (report === undefined || id === null || probe.member.isIdGuessed === true) return null;
   const votes = isVoter(probe, observation);
   // An observer may learn from a follower.

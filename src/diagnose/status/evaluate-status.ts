@@ -110,7 +110,8 @@ function withRestraint(detail: string | null, restraint: MemberStatus["restraint
 
 function lagOf(probe: Probe, { probes }: Observation): number | null {
   const leader = leaderOf(probes);
-  const [goal, position] = [reportOf(leader)?.zxid ?? null, positionOf(probe, probes)];
+  const goal = reportOf(leader)?.zxid ?? null;
+  const position = positionOf(probe, probes);
   if (probe === leader) return 0;
   return goal === null || position === null ? null : Math.max(0, Number(goal - position));
 }

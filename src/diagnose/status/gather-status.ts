@@ -157,7 +157,8 @@ export function isAlone(probe: Probe): boolean {
  * epoch, even if it reports an earlier zxid.
  */
 export function positionOf(probe: Probe, probes: readonly Probe[]): bigint | null {
-  const [own, leader] = [reportOf(probe), reportOf(leaderOf(probes))];
+  const own = reportOf(probe);
+  const leader = reportOf(leaderOf(probes));
   const isLearner = own?.mode === "follower" || own?.mode === "observer";
   if (!isLearner || own.zxid === null || probe.member.isForeign === true) return null;
   const epochStart = ((leader?.zxid ?? 0n) >> 32n) << 32n;

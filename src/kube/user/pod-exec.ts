@@ -19,7 +19,8 @@ export async function execInPod(
   { pod, container }: { readonly pod: string; readonly container: string },
   command: readonly string[],
 ): Promise<PodProgram> {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const result = { isSuccess: false };
   const opening = new Exec(cluster.config).exec(
     cluster.namespace,

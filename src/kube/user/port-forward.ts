@@ -52,7 +52,8 @@ async function openTunnel(
 
 /** The library has no timeout, and cannot cancel. A tunnel that opens too late is closed. */
 export async function awaitTunnel(pod: string, opening: Promise<unknown>): Promise<Tunnel> {
-  const [limit, opened] = [AbortSignal.timeout(OPEN_MS_MAX), opening as Promise<Tunnel>];
+  const limit = AbortSignal.timeout(OPEN_MS_MAX);
+  const opened = opening as Promise<Tunnel>;
   return unlessAborted(limit, opened).catch((event: unknown) => {
     opened.then((tunnel) => tunnel.close()).catch(() => undefined);
     return rethrow(limit.aborted ? { message: `the node of ${pod} is not responding` } : event);

@@ -86,10 +86,8 @@ function settingsOfConf(reported: Settings): [string, string][] {
 }
 
 function diskBytesOf(reported: Settings): number | null {
-  const [data, log] = [
-    numberOf(reported.get("dataDirSize")),
-    numberOf(reported.get("dataLogSize")),
-  ];
+  const data = numberOf(reported.get("dataDirSize"));
+  const log = numberOf(reported.get("dataLogSize"));
   if (data === null || log === null) return null;
   return reported.get("dataDir") === reported.get("dataLogDir") ? data : data + log;
 }

@@ -62,7 +62,8 @@ export function resultOf(pod: KubeObject | undefined): string | null {
  */
 export function lostNodeOf(pod: KubeObject | undefined): string | null {
   const find = (type: string) => conditionOf(statusOf(pod), type);
-  const [ready, containers] = [find("Ready"), find("ContainersReady")];
+  const ready = find("Ready");
+  const containers = find("ContainersReady");
   const isOverruled =
     ready?.status === "False" && containers?.status === "True" && ready.reason !== GATES_REASON;
   const isEvicted = find("DisruptionTarget")?.reason === "DeletionByTaintManager";

@@ -136,7 +136,8 @@ function parseMounted(secret: KubeObject | undefined): TlsSecrets["mounted"] {
       stores && { ...stores, source: annotationOf(secret, TLS_ANNOTATIONS.source(use)), changedMs }
     );
   };
-  const [quorum, client] = [parse("quorum"), parse("client")];
+  const quorum = parse("quorum");
+  const client = parse("client");
   return quorum && client && { quorum, client };
 }
 

@@ -55,7 +55,8 @@ function judge(
   { metadata }: KubeObject,
 ): Pick<FleetRow, "health" | "problem"> {
   const { conditions = [], observedGeneration } = status ?? {};
-  const [ready, fault] = [conditions.find(({ type }) => type === "Ready"), findFault(conditions)];
+  const ready = conditions.find(({ type }) => type === "Ready");
+  const fault = findFault(conditions);
   if (ready === undefined || observedGeneration !== metadata["generation"]) {
     const problem = fault?.message ?? "The operator has not reconciled the latest spec";
     return { health: "unknown", problem };

@@ -50,7 +50,8 @@ export class LocalTenants {
   /** Returns a note for the user. An unusable file must not affect the other tenants. */
   #readPasswords(name: string): string {
     const base = join(this.#folder, name);
-    const [file, previous] = [`${base}.password`, `${base}.previous`];
+    const file = `${base}.password`;
+    const previous = `${base}.previous`;
     try {
       if (!pathExists(file)) {
         writeAtomically(file, `${randomSecret()}\n`, PRIVATE);

@@ -15,7 +15,8 @@ export interface Claim extends FullName {
 
 export function readClaim(object: KubeObject): Claim {
   const { namespace = "", name } = object.metadata;
-  const [spec, status] = [object["spec"] as TenantSpec, (object["status"] ?? {}) as TenantStatus];
+  const spec = object["spec"] as TenantSpec;
+  const status = (object["status"] ?? {}) as TenantStatus;
   return { object, namespace, name, user: userOf({ namespace, name }), spec, status };
 }
 

@@ -29,7 +29,8 @@ export async function askMembers(
   signal: AbortSignal,
 ): Promise<Member[]> {
   const pods = (await new FreshReader(tools.client).list(POD, ensemble.metadata)).flatMap((pod) => {
-    const [sid, podIp] = [memberIdOf(pod.metadata.name), podIpOf(pod)];
+    const sid = memberIdOf(pod.metadata.name);
+    const podIp = podIpOf(pod);
     return sid === null || podIp === null ? [] : { sid, podIp, pod };
   });
   // Members report their state without a login.

@@ -72,7 +72,8 @@ export class Assignment {
   }
 
   async #read(member: string, turn: AbortSignal, endTurn: () => void): Promise<Set<string> | null> {
-    const [client, path] = [this.#client, this.#listOf(member)];
+    const client = this.#client;
+    const path = this.#listOf(member);
     const watch = (): void => endTurn();
     const fetchOnce = async () => {
       const stat = await client.exists(path, { watch });

@@ -79,7 +79,8 @@ export class ServiceRegistration implements AsyncDisposable {
 
   /** An operator may have disabled the instance, or enabled it again. */
   async #readEnabled(): Promise<boolean> {
-    const [client, { signal }] = [this.#client, this.#removed];
+    const client = this.#client;
+    const { signal } = this.#removed;
     const read = () => client.getData(this.#node.path, { signal });
     const found = await withRetry(signal, read).catch(() => null);
     const isOwn = found?.stat.ephemeralOwner === client.sessionId;

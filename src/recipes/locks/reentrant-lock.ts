@@ -43,7 +43,8 @@ export class ReentrantLock {
   async run<T>(work: HeldWork<T>, options: AcquireOptions = {}): Promise<T> {
     checkArgument("run with a hold", "work", work, is.function);
     signalOf("run with a hold", options)?.throwIfAborted();
-    const [client, path] = [this.#client, this.#path];
+    const client = this.#client;
+    const path = this.#path;
     const open = (owners.getStore() ?? []).filter(({ isOpen }) => isOpen);
     const outer = open.find((owner) => owner.client === client && owner.path === path);
     if (outer !== undefined) return runWithin(outer, work);

@@ -175,7 +175,8 @@ export class Consumer {
     const [all, { children: side }] = await withFolders(() =>
       Promise.all([client.getChildren(items, options), client.getChildren(claims, options)]),
     );
-    const [nowMs, taken] = [Date.now(), new Set(side)];
+    const nowMs = Date.now();
+    const taken = new Set(side);
     const dueMs = new Map(reader.itemsAmong(all.children).map((name) => [name, 0]));
     const postponements = new Map<string, string[]>();
     for (const { name, item, dueMs: ownMs } of postponementsAmong(side)) {

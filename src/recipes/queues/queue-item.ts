@@ -242,7 +242,9 @@ class Claim {
 
   /** Ends the hold if the item is deleted: the claim would block a new item of that name. */
   async #followItem(hold: Hold): Promise<void> {
-    const [{ client }, path, { signal }] = [this.#place, this.#item, this.#removal];
+    const { client } = this.#place;
+    const path = this.#item;
+    const { signal } = this.#removal;
     try {
       await watchLoop(client, path, signal, async (watch) => {
         // A change by the item's own `done` needs no new read.

@@ -72,7 +72,8 @@ async function asSemaphore({ reader, path, names }: Listing): Promise<Shape | nu
   if (await reader.has(kazoo.turns(path))) {
     return { ...found, library: "kazoo", folder: path, sideFolder: kazoo.turns(path) };
   }
-  const [folder, sideFolder] = [curator.permits(path), curator.turns(path)];
+  const folder = curator.permits(path);
+  const sideFolder = curator.turns(path);
   if (!consistsOf(names, folder, sideFolder)) return null;
   const [permit = ""] = await reader.children(folder);
   return PERMIT_NAME.test(permit) ? { ...found, library: "Curator", folder, sideFolder } : null;
@@ -87,7 +88,8 @@ async function asLockingQueue({ reader, path, names }: Listing): Promise<Shape |
 }
 
 async function asRunOnce({ reader, path, names }: Listing): Promise<Shape | null> {
-  const [record, folder] = [joinPath(path, RUN_NODES.record), joinPath(path, RUN_NODES.lock)];
+  const record = joinPath(path, RUN_NODES.record);
+  const folder = joinPath(path, RUN_NODES.lock);
   if (!consistsOf(names, record, folder)) return null;
   if (parseRun((await reader.data(record))?.toString() ?? "") === null) return null;
   return { kind: "runOnce", path, library: null, doubt: null, folder };

@@ -29,7 +29,8 @@ const SCHEMES =
 export async function logIn(facts: ServerFacts, caller: Caller): Promise<Login> {
   const { authorization = "", remoteAddress, certificate } = caller;
   const [scheme = "", ...words] = textOf(authorization).split(" ");
-  const [credentials, { auth }] = [words.join(" "), facts.config];
+  const credentials = words.join(" ");
+  const { auth } = facts.config;
   if (scheme === "ip" && words.length <= 1) return [addressId(remoteAddress)];
   if (scheme === "x509" && words.length <= 1) return byCertificate(facts, certificate);
   if (scheme === "digest" && (words.length === 1 || credentials.includes(":"))) {

@@ -125,7 +125,8 @@ export class FourLetterWordService {
 async function sendInChunks(socket: ClientSocket, text: Iterable<string>): Promise<void> {
   const timeout = setTimeout(() => socket.destroy(), ANSWER_TIME_MAX_MS);
   try {
-    let [piece, length] = ["", 0];
+    let piece = "";
+    let length = 0;
     for (const part of text) {
       piece += part;
       if (piece.length < CHUNK_LENGTH) continue;

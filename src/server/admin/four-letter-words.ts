@@ -152,7 +152,8 @@ async function formatConfiguration(facts: ServerFacts, port: PortKind): Promise<
 }
 
 async function formatFolders({ folders }: ServerFacts): Promise<string> {
-  const [data, log] = [await folderBytes(folders.data), await folderBytes(folders.log)];
+  const data = await folderBytes(folders.data);
+  const log = await folderBytes(folders.log);
   return `datadir_size: ${data}\nlogdir_size: ${log}\n`;
 }
 

@@ -52,7 +52,9 @@ export class VitalsReader implements VitalsSource {
 
   read(): Vitals {
     const { clock, sources } = this.#options;
-    const [gauges, machine, heap] = [sources.gauges(), this.#machine.last, getHeapStatistics()];
+    const gauges = sources.gauges();
+    const machine = this.#machine.last;
+    const heap = getHeapStatistics();
     const files = gauges.fileDescriptors;
     // After startup, only divergence causes a quarantine.
     this.#repairs += Math.max(0, gauges.quarantineCount - this.#quarantines);
@@ -112,6 +114,7 @@ function shareOf(used: number, limit: number): number {
 /** Estimates as Prometheus does: values are spread evenly between two powers of two. */
 function countAbove(summary: Summary, limit: number): number {
   const octave = Math.floor(Math.log2(limit));
-  const [lower, upper] = [summary.countBelow(octave), summary.countBelow(octave + 1)];
+  const lower = summary.countBelow(octave);
+  const upper = summary.countBelow(octave + 1);
   return summary.count - lower - (upper - lower) * (limit / 2 ** octave - 1);
 }

@@ -71,7 +71,9 @@ export class HistoryRecorder {
 
   record(): void {
     const { clock, samples, events, read } = this.#options;
-    const [before, now, nowMs] = [this.#last, read(), clock.monotonicMs()];
+    const before = this.#last;
+    const now = read();
+    const nowMs = clock.monotonicMs();
     const passedMs = nowMs - this.#lastMs;
     [this.#last, this.#lastMs] = [now, nowMs];
     events.heartbeat();
@@ -105,7 +107,8 @@ function* changesOf(before: HistoryReading, now: HistoryReading): Generator<Serv
     if (!now.problems.includes(code)) yield { kind: "problem_over", code };
   }
   if (now.members === before.members) return;
-  const [was, is] = [rolesOf(before.members), rolesOf(now.members)];
+  const was = rolesOf(before.members);
+  const is = rolesOf(now.members);
   const isSame = String(was.voters) === String(is.voters);
   if (!isSame || String(was.observers) !== String(is.observers)) yield { kind: "members", ...is };
 }

@@ -77,7 +77,8 @@ function summarise(files: readonly HistoryFile[], nowMs: number): History {
   const sinceMs = Math.max(nowMs - WEEK_MS, sorted[0]?.atMs ?? nowMs);
   const written = sorted.reduce((sum, { bytes, atMs }) => sum + (atMs > sinceMs ? bytes : 0), 0);
   const snapshots = sorted.filter(({ isSnapshot }) => isSnapshot);
-  const [first, last] = [snapshots.find(({ atMs }) => atMs >= sinceMs), snapshots.at(-1)];
+  const first = snapshots.find(({ atMs }) => atMs >= sinceMs);
+  const last = snapshots.at(-1);
   return {
     snapshotBytes: last?.bytes ?? 0,
     writtenBytesPerDay: perDay(written, nowMs - sinceMs),

@@ -5,7 +5,8 @@ import { readProc } from "./read-proc.ts";
 
 export async function readMemory(): Promise<HostReport["memory"]> {
   const [machine, own] = await Promise.all([readProc("meminfo"), readProc("self/status")]);
-  const [total, free] = [bytesOf(machine, "SwapTotal"), bytesOf(machine, "SwapFree")];
+  const total = bytesOf(machine, "SwapTotal");
+  const free = bytesOf(machine, "SwapFree");
   return {
     limitBytes: await readMemoryLimit(),
     machineSwapBytes: total === null || free === null ? null : total - free,

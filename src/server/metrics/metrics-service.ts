@@ -114,7 +114,8 @@ export class MetricsService {
   }
 
   #read(): Reading {
-    const [machine, carried] = [this.#machine?.last, this.#carried];
+    const machine = this.#machine?.last;
+    const carried = this.#carried;
     return { ...this.#sources, gauges: this.#sources.gauges(), machine, carried };
   }
 

@@ -46,7 +46,8 @@ export function fullestQuotas(
 ): { path: string; share: number }[] {
   const shares = kinds.flatMap((kind) =>
     quotas.flatMap((quota) => {
-      const [used, limit] = [quota[`${kind}Usage`], quota[`${kind}Limit`]];
+      const used = quota[`${kind}Usage`];
+      const limit = quota[`${kind}Limit`];
       return limit < 0 ? [] : { path: quota.path, share: used / Math.max(1, limit) };
     }),
   );

@@ -70,7 +70,8 @@ const sharedChunks = new Chunks(READ_BYTES);
 export function makeDirect(socket: Socket, chunks = sharedChunks): boolean {
   const inner = socket as unknown as Inner;
   const handle = inner._handle;
-  const [buffer, callback] = [unsetField(inner, "kBuffer"), unsetField(inner, "kBufferCb")];
+  const buffer = unsetField(inner, "kBuffer");
+  const callback = unsetField(inner, "kBufferCb");
   if (buffer === undefined || callback === undefined) return false;
   if (!isTcp(handle) || socket.connecting) return false;
   inner[buffer] = chunks.inbox;

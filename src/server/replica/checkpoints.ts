@@ -95,7 +95,8 @@ export class Checkpoints {
    */
   #write(): Promise<boolean> | undefined {
     const { peer, disk, state, storage } = this.#parts;
-    const [{ durableZxid }, { mismatchSince }] = [disk, state];
+    const { durableZxid } = disk;
+    const { mismatchSince } = state;
     if (durableZxid === undefined) return undefined;
     const record = peer.checkpoint({ durableZxid, wrongDigestZxid: mismatchSince });
     if (record === undefined) return undefined;

@@ -60,7 +60,8 @@ export class FileChecks {
     try {
       await storage.checkFiles({ isThorough, canSnapshot: decidedTree() !== undefined });
       if (storage.kept.lostUpTo !== null) await snapshots.drain();
-      const [tree, upTo] = [decidedTree(), storage.kept.lostUpTo];
+      const tree = decidedTree();
+      const upTo = storage.kept.lostUpTo;
       if (upTo !== null && tree !== undefined && (isLast || tree.lastProcessedZxid >= upTo)) {
         await snapshots.take(tree);
       }

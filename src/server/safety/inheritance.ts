@@ -66,7 +66,8 @@ export class Inheritance {
   /** The other voters that are not known to have this server's paths; none if it has no paths. */
   get votersWithout(): bigint[] {
     const { peer } = this.#replica;
-    const [own, told] = [this.#checksum, new Map(peer.advertised.inheritance)];
+    const own = this.#checksum;
+    const told = new Map(peer.advertised.inheritance);
     if (own === 0 || !peer.isServing) return [];
     return peer.membership.voters.filter((sid) => sid !== this.#sid && told.get(sid) !== own);
   }
@@ -98,7 +99,8 @@ export class Inheritance {
   }
 
   async #walk(): Promise<OpenInheritingNodes> {
-    const [{ tree }, roots] = [this.#replica, this.#live.inheritingPaths];
+    const { tree } = this.#replica;
+    const roots = this.#live.inheritingPaths;
     const found = new OpenInheritingNodes(roots);
     let visited = 0;
     for (const top of roots) {

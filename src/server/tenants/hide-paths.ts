@@ -23,7 +23,8 @@ export function hideTenantPaths<Report>(report: Report, tenancy: Tenancy | undef
     if (!isRecord(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
     const hidden = new Map<string, unknown>();
     for (const [key, one] of Object.entries(value)) {
-      const [name, shown] = [hidePath(key), hide(one)];
+      const name = hidePath(key);
+      const shown = hide(one);
       const earlier = hidden.get(name);
       if (Array.isArray(earlier) && Array.isArray(shown))
         for (const item of shown) earlier.push(item);

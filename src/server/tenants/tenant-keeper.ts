@@ -136,7 +136,8 @@ export class TenantKeeper {
 
   /** Proposes the request in `#writer` with session 0, which belongs to no client. */
   #propose(type: number): "proposed" {
-    const [zxid, body] = [this.#replica.peer.leader?.nextZxid, this.#writer.takeCopy()];
+    const zxid = this.#replica.peer.leader?.nextZxid;
+    const body = this.#writer.takeCopy();
     if (zxid === undefined) return "proposed";
     this.#awaitedZxid = zxid;
     const request = { sessionId: 0n, cxid: 0, authInfo: SUPER, type, body, zxid };

@@ -24,7 +24,8 @@ export function reportTenants(
   return auth.tenancy.tenants.map((tenant) => {
     const { name, path, acl } = tenant;
     const root = tree.getNode(path);
-    const [limits, usage] = [rules.get(ruleOfTenant(name)), usageByRule.get(ruleOfTenant(name))];
+    const limits = rules.get(ruleOfTenant(name));
+    const usage = usageByRule.get(ruleOfTenant(name));
     const { count, bytes } = tree.quotas.sizeOf(path);
     return {
       ...{ name, path, acl, revision: tenant.revision ?? null },

@@ -83,7 +83,8 @@ class Period {
         .filter(({ length }) => length > 1)
         .flat();
     });
-    const [paths, sessions] = [this.paths.top(REPORTED_MAX), this.sessions.top(REPORTED_MAX)];
+    const paths = this.paths.top(REPORTED_MAX);
+    const sessions = this.sessions.top(REPORTED_MAX);
     const { isExact, total } = this;
     return { durationMs: nowMs - this.startMs, isExact, total, paths, sessions };
   }

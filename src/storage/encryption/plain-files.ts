@@ -25,7 +25,9 @@ export interface PlainFiles {
 
 /** Reads only names and headers. Never rejects. */
 export async function findPlainFiles(roots: readonly string[]): Promise<PlainFiles> {
-  const [history, auditLogs, seen] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const history = new Set<string>();
+  const auditLogs = new Set<string>();
+  const seen = new Set<string>();
   const queue = roots.map((root) => path.resolve(root));
   let problem: string | null = null;
   for (const folder of queue) {

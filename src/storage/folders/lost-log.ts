@@ -41,7 +41,8 @@ async function findDeletedLog(options: Folders): Promise<string | null> {
   const { snapshots, logs } = foldersOf(options);
   const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
   if (note === null) return null;
-  const [first, last] = [BigInt(note[1]!), BigInt(note[2]!)];
+  const first = BigInt(note[1]!);
+  const last = BigInt(note[2]!);
   let names = await snapshots.names();
   if (await logs.files.exists(logs.path)) names = names.concat(await logs.names());
   const isThere =

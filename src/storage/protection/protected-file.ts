@@ -93,7 +93,8 @@ export class ProtectedFile {
   async recreate(): Promise<boolean> {
     const { folder, name } = this;
     await unlessMissing(folder.rename(name, `damaged-${name}`), undefined);
-    const [held, size] = [this.#held, this.#end?.().offset];
+    const held = this.#held;
+    const size = this.#end?.().offset;
     if (held === null || size === undefined || !(await this.#matches(held))) return false;
     const draft = `unfinished-copy-of-${name}`;
     const how = { file: folder.fileOf(draft), mode: "replace", doing: "write" } as const;

@@ -212,7 +212,8 @@ export class Quarantine {
   }
 
   #move(name: string, isMoved: (file: string) => boolean): Promise<void> {
-    const [snapshots, logs] = [this.#home, this.#folders.at(-1) ?? this.#home];
+    const snapshots = this.#home;
+    const logs = this.#folders.at(-1) ?? this.#home;
     const to = { snapshots: snapshots.within(name), logs: logs.within(name) };
     return moveAside({ from: { snapshots, logs }, to, isMoved });
   }

@@ -42,7 +42,8 @@ export interface Move {
 /** @throws StorageError */
 export async function moveAside({ from, to, isVersioned = false, isMoved }: Move): Promise<void> {
   const homeIn = (folder: Folder): Folder => (isVersioned ? folder.within(VERSION_FOLDER) : folder);
-  const [home, logHome] = [homeIn(to.snapshots), homeIn(to.logs)];
+  const home = homeIn(to.snapshots);
+  const logHome = homeIn(to.logs);
   for (const folder of [from.snapshots, to.snapshots, to.logs]) await folder.create();
   // The guard of a restore has the name of a log, and stays.
   const names = [...(await namesIn(from.logs)).filter(isMoved), ...(await logHome.names())];

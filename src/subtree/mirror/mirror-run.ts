@@ -53,7 +53,9 @@ export class MirrorRun {
 
   async #work(): Promise<void> {
     const { source, target } = this.#sides;
-    const [options, status, ending] = [this.#options, this.#status, this.#ending];
+    const options = this.#options;
+    const status = this.#status;
+    const ending = this.#ending;
     const state = await prepareTarget(this.#sides, await readOrigin(source));
     await this.#checkSource(state);
     const switchVersion = await this.#checkStopSwitch(state);

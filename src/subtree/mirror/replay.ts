@@ -101,7 +101,8 @@ export class Replay {
 
   #takeGroup(): { outcomes: Map<string, Outcome>; zxid: bigint } {
     const outcomes = new Map<string, Outcome>();
-    let [zxid, bytes] = [this.#doneZxid, 0];
+    let zxid = this.#doneZxid;
+    let bytes = 0;
     for (let set = this.#waiting[0]; set !== undefined; set = this.#waiting[0]) {
       const ownBytes = set.changes.reduce((sum, change) => sum + bytesOf(change), 0);
       if (bytes > 0 && (outcomes.size >= GROUP_PATHS || bytes + ownBytes > GROUP_BYTES)) break;

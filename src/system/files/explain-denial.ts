@@ -9,7 +9,8 @@ export function explainDenial(error: unknown): string[] {
   const isDenial = errnoOf(error) === "EACCES" || errnoOf(error) === "EPERM";
   if (!isDenial || !("path" in error)) return explainDenial(error.cause);
   const path = findObstacle(resolve(String(error.path)));
-  const [user, group] = [process.geteuid?.(), process.getegid?.()];
+  const user = process.geteuid?.();
+  const group = process.getegid?.();
   if (path === null || user === undefined) return [];
   const { uid, gid, mode } = statSync(path);
   const facts =

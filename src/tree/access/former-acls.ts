@@ -128,7 +128,8 @@ function topOf(path: string): number {
 
 /** Binary search for the first entry that satisfies a monotonic predicate. */
 function firstWith(entries: readonly FormerAcl[], passes: (entry: FormerAcl) => boolean): number {
-  let [low, high] = [0, entries.length];
+  let low = 0;
+  let high = entries.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (passes(entries[middle]!)) high = middle;

@@ -145,10 +145,8 @@ export class Limits {
     const tenant = this.#tenants?.ownerOf(path);
     if (tenant === undefined) return true;
     const more = { count, bytes: count * path.length + bytes };
-    const [size, pending] = [
-      this.#tree.quotas.sizeOf(tenant.path),
-      this.#ofTenants.of(tenant.path),
-    ];
+    const size = this.#tree.quotas.sizeOf(tenant.path);
+    const pending = this.#ofTenants.of(tenant.path);
     for (const unit of ["count", "bytes"] as const) {
       const used = size[unit] + pending[unit] + more[unit];
       const limit = (unit === "count" ? tenant.znodes : tenant.bytes) ?? Infinity;

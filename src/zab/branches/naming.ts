@@ -27,7 +27,8 @@ export function standingOf(context: PeerContext): Standing {
 
 /** Adds a leader's new epoch to its ancestry. A process leads each epoch only once. */
 export function tagEpoch(context: PeerContext, epoch: number): void {
-  const [tag, after] = [context.newHistoryId?.slice(0, 8), context.history.last];
+  const tag = context.newHistoryId?.slice(0, 8);
+  const after = context.history.last;
   if (tag === undefined) return;
   const { volume } = context;
   volume.epochs = [...epochsUpTo(volume, after), { epoch, tag, after }].slice(-EPOCHS_MAX);

@@ -56,7 +56,8 @@ function readIdentity(place: string, text: string): Credentials {
 }
 
 function readTls(values: AccessValues): TlsOptions {
-  const [ca, servername] = [values.file("tls-ca"), values.text("tls-server-name")];
+  const ca = values.file("tls-ca");
+  const servername = values.text("tls-server-name");
   // It is read only once, because it may come from a pipe.
   const password = values.password("tls-password-file") ?? "";
   const trusted = ca && trustedIn({ ...placeOf(values, "tls-ca"), bytes: ca, password });
@@ -73,7 +74,8 @@ function readCertificate(
   password: string,
   trusted: readonly X509Certificate[],
 ): TlsOptions {
-  const [cert, key] = [values.file("tls-cert"), values.file("tls-key")];
+  const cert = values.file("tls-cert");
+  const key = values.file("tls-key");
   if (cert === undefined) {
     if (key === undefined) return {};
     throw new EnsembleError("usage", `${values.flag("tls-key")} needs ${values.flag("tls-cert")}`);
@@ -103,7 +105,8 @@ function placeOf(
 }
 
 function readDigest(values: AccessValues): SaslOptions {
-  const [user, password] = [values.text("sasl-user"), values.password("sasl-password-file")];
+  const user = values.text("sasl-user");
+  const password = values.password("sasl-password-file");
   const flag = values.flag("sasl-user");
   if (user === undefined) {
     throw new EnsembleError("usage", `${values.flag("sasl-password-file")} needs ${flag}`);
@@ -118,7 +121,8 @@ function readDigest(values: AccessValues): SaslOptions {
 }
 
 function readKerberos(values: AccessValues): SaslOptions {
-  const [keytab, cache] = [values.text("kerberos-keytab"), values.text("kerberos-cache")];
+  const keytab = values.text("kerberos-keytab");
+  const cache = values.text("kerberos-cache");
   if (keytab !== undefined && cache !== undefined) {
     throw eitherOr(values.flag("kerberos-keytab"), values.flag("kerberos-cache"));
   }

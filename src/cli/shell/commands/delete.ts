@@ -9,7 +9,8 @@ export const deleteNode: ShellCommand = {
   olderWord: "version",
   run: async ({ client, session, show }, args) => {
     const path = session.resolve(wordAt(args, 0));
-    const [version, dryRun] = [versionOf(deleteNode, args), args.flags.has("--dry-run")];
+    const version = versionOf(deleteNode, args);
+    const dryRun = args.flags.has("--dry-run");
     if (dryRun) await checkDelete(client, path, version);
     else await client.delete(path, version);
     show({ path, count: 1, dryRun }, () => (dryRun ? [`Would delete ${path}`] : []));

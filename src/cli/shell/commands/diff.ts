@@ -113,7 +113,8 @@ function linesOf(data: Buffer | null): string[] {
 /** Drops the lines with which both begin or end, unless nothing else is left. */
 function withoutCommonEnds(left: string[], right: string[]): [string[], string[]] {
   const countMax = Math.min(left.length, right.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < countMax && left[head] === right[head]) head += 1;
   if (head === left.length && head === right.length) return [left, right];
   while (head + tail < countMax && left.at(-1 - tail) === right.at(-1 - tail)) tail += 1;

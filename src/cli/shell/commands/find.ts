@@ -35,7 +35,8 @@ export const find: ShellCommand = {
     const path = context.session.resolve(word, "/");
     const timeMs = context.deps.clock.wallMs();
     const fits = readFilter(flags, timeMs);
-    const [order = "path", limit] = [flags.get("--sort"), flags.get("--limit")];
+    const order = flags.get("--sort") ?? "path";
+    const limit = flags.get("--limit");
     const sortKeyOf = orders.get(order);
     if (sortKeyOf === undefined) throw wrongValue("--sort", order, "path, bytes, children or age");
     const countMax = limit === undefined ? Infinity : readCount("--limit", limit);

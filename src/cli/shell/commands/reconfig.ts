@@ -33,8 +33,10 @@ export const reconfig: ShellCommand = {
 };
 
 function changeOf({ flags }: ShellArguments): MembershipChange {
-  const [add, remove] = [flags.get("-add"), flags.get("-remove")];
-  const [members, file] = [flags.get("-members"), flags.get("-file")];
+  const add = flags.get("-add");
+  const remove = flags.get("-remove");
+  const members = flags.get("-members");
+  const file = flags.get("-file");
   const isPartial = add !== undefined || remove !== undefined;
   const isWhole = members !== undefined || file !== undefined;
   if (isPartial === isWhole || (members !== undefined && file !== undefined)) {

@@ -28,7 +28,8 @@ export const set: ShellCommand = {
 };
 
 async function dataOf(context: ShellContext, args: ShellArguments): Promise<Buffer | string> {
-  const [text, file] = [args.words[1], args.flags.get("--file")];
+  const text = args.words[1];
+  const file = args.flags.get("--file");
   if (file === undefined) {
     if (text === undefined) throw usageError(set, "data is missing");
     return args.flags.has("-b") ? parseBase64(text) : text;

@@ -25,7 +25,8 @@ export interface Import {
 
 /** @param request null while it is incomplete. It must stay the same object until it changes. */
 export function useImport(request: ImportRequest | null): Import {
-  const [comparing, writing] = [useAction("compareImport"), useAction("importNodes")];
+  const comparing = useAction("compareImport");
+  const writing = useAction("importNodes");
   const [shown, setShown] = useState<Partial<Pick<Import, "comparison" | "outcome">>>({});
   const [step, setStep] = useState<Step<unknown>>();
   const [typed, onTyped] = useState("");

@@ -77,7 +77,8 @@ export function jsonError(text: string): string | null {
  */
 export function layOutJson(json: string): { pieces: JsonPiece[]; isCut: boolean } {
   const pieces: JsonPiece[] = [];
-  let [room, depth] = [SHOWN_LENGTH_MAX, 0];
+  let room = SHOWN_LENGTH_MAX;
+  let depth = 0;
   const lineAt = (level: number): string => `\n${"  ".repeat((depth = level))}`;
   const tokens = tokensOf(json);
   for (let next = tokens.next(); next.done !== true;) {

@@ -31,7 +31,8 @@ function compare(server: ServerFacts, own: ClockOffset, all: readonly ServerFact
   const known = all
     .flatMap(({ name, clock }) => (clock instanceof UnavailableFact ? [] : { name, ...clock }))
     .sort((left, right) => left.minMs + left.maxMs - right.minMs - right.maxMs);
-  const [middle, earliest] = [known[Math.floor((known.length - 1) / 2)]!, known[0]!];
+  const middle = known[Math.floor((known.length - 1) / 2)]!;
+  const earliest = known[0]!;
   const isApart = (one: ClockOffset, other: ClockOffset): boolean =>
     Math.abs(distance(one, other)) > LIMITS.clockMs;
   // Two clocks may be apart though both are close to the middle.

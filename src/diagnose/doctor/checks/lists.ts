@@ -95,7 +95,8 @@ function report(
 function differences(own: QuorumConfig | null, other: QuorumConfig | null) {
   const sids = new Set([...(own?.servers.keys() ?? []), ...(other?.servers.keys() ?? [])]);
   const found = [...sids].flatMap((sid) => {
-    const [here, there] = [own?.servers.get(sid), other?.servers.get(sid)];
+    const here = own?.servers.get(sid);
+    const there = other?.servers.get(sid);
     if (here !== undefined && there !== undefined && isSameLine(here, there)) return [];
     const isGrave = (here?.role === "participant") !== (there?.role === "participant");
     return { text: `server.${sid} is ${describe(here)} here, ${describe(there)} there`, isGrave };

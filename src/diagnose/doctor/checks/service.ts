@@ -69,7 +69,8 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
   const { state } = server;
   if (state.kind === "unaddressed") return [gap(server, UNADDRESSED)];
   const member = status?.members.find(({ name }) => name === server.name);
-  const [seen, id] = [member?.problem ?? null, member?.id ?? null];
+  const seen = member?.problem ?? null;
+  const id = member?.id ?? null;
   // Only a comparison of all disks shows which of them to keep, if any.
   const fixFor = (problem: Problem): string =>
     problem === "tooFewWholeDisks"

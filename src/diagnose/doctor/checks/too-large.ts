@@ -28,7 +28,8 @@ type Limits = ReadonlyMap<number, readonly { readonly name: string }[]>;
 
 function limitsOf(facts: Facts): Limits {
   const known = subjectsOf(facts).flatMap((subject) => {
-    const [{ name }, settings] = [subject, optional(propertiesOf(subject))];
+    const { name } = subject;
+    const settings = optional(propertiesOf(subject));
     return settings ? { name, limit: Number(textOf(settings, "jute.maxbuffer")) } : [];
   });
   return Map.groupBy(known, ({ limit }) => limit);

@@ -131,7 +131,8 @@ async function askLimits(
   }
   const read = (key: string): string | undefined =>
     conf.get(key) ?? conf.get(key.replaceAll(/[A-Z]/gu, (letter) => `_${letter.toLowerCase()}`));
-  const [data, log] = [read("dataDir") ?? "", read("dataLogDir") ?? ""];
+  const data = read("dataDir") ?? "";
+  const log = read("dataLogDir") ?? "";
   const folders = Object.entries(
     data === log ? { dataDir: data } : { dataDir: data, dataLogDir: log },
   );

@@ -31,7 +31,8 @@ export async function walkTree(
   const show = progress.of("Reading the tree");
   const walk = new Walk(client);
   const options = { order: "roundRobin", batchMax: REQUESTS_MAX, nodesMax: nodesMax || 1 } as const;
-  let [done, known] = [0, 1];
+  let done = 0;
+  let known = 1;
   for await ({ done, known } of walkSubtree(["/"], (path) => walk.visit(path), options)) {
     show(done);
     if (clock.monotonicMs() >= endMs) break;
@@ -71,7 +72,8 @@ class Walk {
     try {
       const stat = await this.#client.exists(path);
       if (stat === null) return [];
-      const [children, counter] = [stat.numChildren, counterOf(stat)];
+      const children = stat.numChildren;
+      const counter = counterOf(stat);
       if (isBusyCounter(counter)) this.busyParents.push({ path, counter });
       if (stat.ephemeralOwner !== 0n) this.systems.noteEphemeral(path, stat.ephemeralOwner);
       this.#note({ path, kind: "data", bytes: stat.dataLength, children });

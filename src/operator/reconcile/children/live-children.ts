@@ -91,11 +91,9 @@ export async function readChildren(
     const child = await reader.get(type, { ...name, name: `${name.name}${suffix}` });
     return isChild(child) ? child : undefined;
   };
-  const [members, observers, configMap] = [
-    await get(STATEFUL_SET, ""),
-    await get(STATEFUL_SET, "-observers"),
-    await get(CONFIG_MAP, "-config"),
-  ];
+  const members = await get(STATEFUL_SET, "");
+  const observers = await get(STATEFUL_SET, "-observers");
+  const configMap = await get(CONFIG_MAP, "-config");
   const lists = await Promise.all(OPTIONAL_CHILDREN.map((type) => cached.list(type, name)));
   const maps = [bundleName, dashboardName, connectionName].map((nameFor) =>
     cached.get(CONFIG_MAP, { ...name, name: nameFor(owner.ensemble) }),

@@ -32,10 +32,8 @@ export function buildTenancyConditions(
   if (ensemble.spec.tenancy === undefined) return [];
   const before = (type: Condition["type"]): Condition | undefined =>
     ensemble.status?.conditions?.find((one) => one.type === type);
-  const [claims, stale] = [
-    describeClaims(ensemble, known),
-    describeRevocations(observation, known),
-  ];
+  const claims = describeClaims(ensemble, known);
+  const stale = describeRevocations(observation, known);
   // An alert depends on this reason, and a revocation can be pending for long.
   const { reason, message } =
     stale && claims.reason === "PasswordExpiring"

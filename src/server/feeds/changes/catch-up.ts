@@ -208,7 +208,7 @@ export class CatchUp {
 
   /** Offers payloads for one step. Returns false if it has stopped before their end. */
   #offer(audience: ReaderGroup, payloadAt: (index: number) => Buffer | undefined): boolean {
-    for (let [at, bytes] = [0, 0]; bytes < STEP_BYTES && audience.readers.size > 0; at++) {
+    for (let at = 0, bytes = 0; bytes < STEP_BYTES && audience.readers.size > 0; at++) {
       const payload = payloadAt(at);
       if (payload === undefined) return true;
       bytes += audience.offer(this.#view.read(payload, 0, payload.length));
