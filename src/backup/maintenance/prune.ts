@@ -59,13 +59,12 @@ export async function prune(
   ensemble: string,
   options: PruneOptions,
 ): Promise<Pruned> {
-  const { nowMs, graceMs } = options;
+  const { nowMs, graceMs, leaderMs = Infinity } = options;
   const warnings: string[] = [];
   const warn = (error: unknown): void => void warnings.push(toError(error).message);
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
-  const { leaderMs = Infinity } = options;
   const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
   const ages = { ...options, nowMs: clocks.earlierMs };
   const isAllExpired = isExpired(archive, ages.retention, clocks) && findFork(archive) === null;
