@@ -10,7 +10,7 @@ export { KubeError } from "./kube-error.ts";
 export { keyOf, nameOf } from "./kube-object.ts";
 export type { KubeObject, Manifest, ObjectName, ResourceType } from "./kube-object.ts";
 export type { ClusterFlags } from "./kubeconfig-files.ts";
-export { LeaderElection, type LeaderElectionOptions } from "./leader-election.ts";
+export { LeaderElection } from "./leader-election.ts";
 export { LEASE, parseLease } from "./lease-record.ts";
 export { ObjectCache, type CachedType } from "./object-cache.ts";
 export { ObservedLease } from "./observed-lease.ts";

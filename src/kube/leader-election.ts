@@ -35,14 +35,6 @@ export interface LeaderElectionOptions {
   readonly lease: Required<ObjectName>;
   /** Annotations of the lease while this process holds it. @default none */
   readonly annotations?: () => Readonly<Record<string, string>>;
-  /**
-   * The lease that the first 0.1.0 build used for the same objects. If its holder matches
-   * `isHeldBy`, it must expire first.
-   */
-  readonly predecessor?: {
-    readonly lease: Required<ObjectName>;
-    readonly isHeldBy: (holder: string) => boolean;
-  };
   /** Different for every process, even for a restarted process of the same pod. */
   readonly identity: string;
   /** Called when this process begins to lead. */
@@ -58,7 +50,6 @@ export class LeaderElection {
   readonly #abort = new AbortController();
   #loop: Promise<void> | undefined;
   readonly #lease: ObservedLease;
-  readonly #formerLease: ObservedLease | undefined;
   /** The last holder that was logged. */
   #awaited = "";
   /**
@@ -71,11 +62,7 @@ export class LeaderElection {
     this.#dependencies = dependencies;
     this.#options = options;
     const { client, timers } = dependencies;
-    const { lease, predecessor } = options;
-    this.#lease = new ObservedLease(client, timers, lease);
-    if (predecessor !== undefined) {
-      this.#formerLease = new ObservedLease(client, timers, predecessor.lease);
-    }
+    this.#lease = new ObservedLease(client, timers, options.lease);
   }
 
   /** Whether this process leads right now. Check it before anything that only a leader may do. */
@@ -125,23 +112,13 @@ export class LeaderElection {
     if (known !== undefined && this.#isOurs(known) && (await this.#renew(known))) return true;
     const seen = await this.#lease.read();
     if (seen === undefined || !this.#isOurs(seen)) {
-      // Observe both leases from the start, so that nobody waits for one after the other.
-      const predecessor = await this.#findPredecessor();
-      const holder = holderOf(this.#lease, seen) || predecessor;
+      const holder = seen === undefined || this.#lease.hasExpired(seen) ? "" : seen.record.holder;
       this.#logLeader(holder);
       if (holder !== "") return false;
     }
     if (this.#abort.signal.aborted) return false;
     await this.#write(seen);
     return true;
-  }
-
-  /** Returns who still leads by the lease of the first build of 0.1.0; empty if nobody does. */
-  async #findPredecessor(): Promise<string> {
-    const { predecessor } = this.#options;
-    if (predecessor === undefined || this.#formerLease === undefined) return "";
-    const holder = holderOf(this.#formerLease, await this.#formerLease.read());
-    return predecessor.isHeldBy(holder) ? holder : "";
   }
 
   #logLeader(holder: string): void {
@@ -235,10 +212,6 @@ export class LeaderElection {
 }
 
 /** Returns the lease's holder; empty if it is missing, released or expired. */
-function holderOf(lease: ObservedLease, seen: LeaseObservation | undefined): string {
-  return seen === undefined || lease.hasExpired(seen) ? "" : seen.record.holder;
-}
-
 function withAnnotations(
   lease: KubeObject,
   annotations: Readonly<Record<string, string>>,

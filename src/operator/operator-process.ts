@@ -16,7 +16,7 @@ import {
   findReadinessProblems,
 } from "../kube/index.ts";
 import type { ControllerBase, KubeAccess, KubeObject } from "../kube/index.ts";
-import type { LeaderElectionOptions, ResourceType } from "../kube/index.ts";
+import type { ResourceType } from "../kube/index.ts";
 import { TextServer, probePage, type TextPages } from "../system/http/index.ts";
 import { systemTimers } from "../system/index.ts";
 import { KINDS } from "./api/kinds.ts";
@@ -58,8 +58,6 @@ export interface OperatorProcessOptions {
   readonly logger: Logger;
 }
 
-/** The lease name that all operators had in the first build of 0.1.0. */
-const FORMER_LEASE_NAME = "ensemble-operator";
 const CONTROLLER = "ensemble.dev/operator";
 
 /** One lost request must not cost the lease, which is given up after 10 s without a renewal. */
@@ -137,9 +135,6 @@ export class OperatorProcess {
             {
               lease: { namespace: leaseNamespace, name: leaseName },
               annotations: () => ({ [NAMESPACES]: namespaces.join(","), ...this.#fieldsInUse() }),
-              ...(leaseName === FORMER_LEASE_NAME
-                ? {}
-                : { predecessor: predecessorOf(leaseNamespace, leaseName) }),
               identity,
               onElected: () => this.#startWork(),
               onLost: () => lost.reject(new OperatorError("LEAD_LOST", LEAD_LOST)),
@@ -237,17 +232,3 @@ export class OperatorProcess {
 }
 
 const LEAD_LOST = "Lost the lease: another operator holds it, or its renewal timed out";
-
-/**
- * Returns the lease of an operator of the first build of 0.1.0 that this operator replaces. The
- * lease of a release has the name of its Deployment, and the names of its pods start with it.
- */
-function predecessorOf(
-  namespace: string,
-  leaseName: string,
-): LeaderElectionOptions["predecessor"] & object {
-  return {
-    lease: { namespace, name: FORMER_LEASE_NAME },
-    isHeldBy: (holder) => holder.startsWith(`${leaseName}-`),
-  };
-}

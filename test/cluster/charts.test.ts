@@ -222,7 +222,6 @@ describe("The charts", () => {
         });
         return name;
       };
-      // The only lease name of the first build of 0.1.0: an upgrade keeps using it.
       expect(await leaseOf("ensemble-operator")).toBe("ensemble-operator");
       expect(await leaseOf("blue")).toBe("blue-ensemble-operator");
     });

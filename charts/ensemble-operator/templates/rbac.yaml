@@ -215,9 +215,7 @@ subjects:
 - {{ toYaml $subject | nindent 2 | trim }}
 ---
 {{- end }}
-# The leader election lease, in the release's namespace. No other lease can be written. In an
-# upgrade from the first build of 0.1.0, where every release used the lease "ensemble-operator",
-# this ends the old pods' leadership. The new pods read that lease to wait for them.
+# The leader election lease, in the release's namespace. No other lease can be written.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -232,12 +230,6 @@ rules:
   resources: [leases]
   resourceNames: [{{ $name }}]
   verbs: [get, update]
-{{- if ne $name "ensemble-operator" }}
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  resourceNames: [ensemble-operator]
-  verbs: [get]
-{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
