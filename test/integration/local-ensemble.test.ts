@@ -193,28 +193,6 @@ describe("LocalEnsemble", () => {
     await run.stop();
   });
 
-  test("opens a folder of the first version, and scales the ensemble up", async () => {
-    const folder = join(temporaryFolder(), "e");
-    const first = await Run.open(folder, ensembleOf(1));
-    const [member] = (await first.next("serving")).members;
-    const client = await connect(member!.clientAddress);
-    await client.create("/kept", "x");
-    await client.close();
-    await first.stop();
-    const file = join(folder, "ensemble.json");
-    const state = JSON.parse(readFileSync(file, "utf8")) as Record<string, unknown>;
-    const { namespace, name, ensembleUid: ensembleId, members } = state;
-    const version1 = { version: 1, namespace, name, ensembleId, bootstrappedReplicas: 1, members };
-    writeFileSync(file, JSON.stringify(version1));
-    rmSync(join(folder, "member-1", "members"));
-    const grown = await Run.open(folder, ensembleOf(2));
-    const { members: two } = await grown.next("membersChanged");
-    const late = await connect(two[1]!.clientAddress);
-    expect((await late.getData("/kept")).data?.toString()).toBe("x");
-    await late.close();
-    await grown.stop();
-  });
-
   test("fails with a member's last error when the member never starts", async () => {
     const folder = join(temporaryFolder(), "e");
     mkdirSync(join(folder, "member-1", "data"), { recursive: true });

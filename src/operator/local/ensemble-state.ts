@@ -1,10 +1,9 @@
 /**
  * The recorded state of a local ensemble, kept in `ensemble.json` in its directory. It has what the
  * operator on Kubernetes keeps in the status of the object, and also the last known membership and
- * the ports of each member. Files of version 1 (before 0.1.0), which has only the number of
- * members, are converted when they are read.
+ * the ports of each member.
  */
-import { isRecord } from "../../base/index.ts";
+import * as v from "valibot";
 import { FileError, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
 import type { RecordedPorts } from "../../system/ports/index.ts";
 import type { Membership } from "../plan/ensemble-observed.ts";
@@ -22,28 +21,40 @@ export interface EnsembleState extends Omit<Recorded, "firstSid" | "imported" | 
   readonly members: readonly RecordedPorts[];
 }
 
-/** Version 1 of the content, from builds before 0.1.0. */
-interface StateV1 {
-  readonly version: 1;
-  readonly namespace: string;
-  readonly name: string;
-  readonly ensembleId?: string;
-  /** Number of members that may have data; null before the first start. */
-  readonly bootstrappedReplicas: number | null;
-  readonly members: readonly RecordedPorts[];
-}
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const ids = v.array(count);
+
+const PORTS = v.object({
+  id: count,
+  clientPort: count,
+  quorumPort: count,
+  electionPort: count,
+  adminPort: v.exactOptional(count),
+  metricsPort: v.exactOptional(count),
+});
+
+const STATE = v.object({
+  version: v.literal(2),
+  namespace: v.string(),
+  name: v.string(),
+  phase: v.nullable(v.picklist(["Forming", "Running"])),
+  founders: ids,
+  ensembleUid: v.nullable(v.string()),
+  sizes: v.object({ members: count, observers: count }),
+  saslStep: v.exactOptional(count),
+  membership: v.nullable(v.object({ voters: ids, observers: ids })),
+  members: v.pipe(
+    v.array(PORTS),
+    v.check((all) => new Set(all.map(({ id }) => id)).size === all.length, "Duplicate id"),
+  ),
+});
 
 /**
  * Reads the state; returns null if there is none.
  *
- * @param mayFound - whether a member still has an unused permission to form the ensemble. Version 1
- *     does not record this.
  * @throws FileError when the file cannot be read, or is not from `ensemble up`.
  */
-export function readEnsembleState(
-  file: string,
-  mayFound: (sid: number) => boolean,
-): EnsembleState | null {
+export function readEnsembleState(file: string): EnsembleState | null {
   const text = readTextIfExists(file);
   if (text === null) return null;
   let value: unknown;
@@ -52,9 +63,11 @@ export function readEnsembleState(
   } catch (error) {
     throw new FileError(`${file}: expected valid JSON`, { cause: error });
   }
-  if (isStateV1(value)) return upgrade(value, mayFound);
-  if (isEnsembleState(value)) return value;
-  throw new FileError(`${file}: expected the content that 'ensemble up' wrote`);
+  const parsed = v.safeParse(STATE, value);
+  if (parsed.success) return parsed.output;
+  const [issue] = parsed.issues;
+  const detail = `${v.getDotPath(issue) ?? "the file"}: ${issue.message}`;
+  throw new FileError(`${file}: expected the content that 'ensemble up' wrote (${detail})`);
 }
 
 /** Writes the state atomically: a crash leaves the old or the new one. @throws FileError */
@@ -75,78 +88,4 @@ export function newEnsembleState(namespace: string, name: string): EnsembleState
     membership: null,
     members: [],
   };
-}
-
-/**
- * Converts version 1, from before 0.1.0. The ensemble is still forming if a permission to form it
- * is left, because servers use up the permission at their first start.
- */
-function upgrade(first: StateV1, mayFound: (sid: number) => boolean): EnsembleState {
-  const { namespace, name, members, ensembleId, bootstrappedReplicas } = first;
-  const state = { ...newEnsembleState(namespace, name), ensembleUid: ensembleId ?? null };
-  if (bootstrappedReplicas === null) return { ...state, members };
-  const founders = members.map(({ id }) => id).filter(mayFound);
-  const phase = founders.length > 0 ? "Forming" : "Running";
-  const sizes = { members: bootstrappedReplicas, observers: 0 };
-  return { ...state, members, founders, phase, sizes };
-}
-
-type Fields<T> = Partial<Record<keyof T, unknown>>;
-
-function isStateV1(value: unknown): value is StateV1 {
-  if (!isRecord(value)) return false;
-  const { version, name, namespace, ...rest } = value as Fields<StateV1>;
-  return (
-    version === 1 &&
-    typeof name === "string" &&
-    typeof namespace === "string" &&
-    (rest.ensembleId === undefined || typeof rest.ensembleId === "string") &&
-    (rest.bootstrappedReplicas === null || isCount(rest.bootstrappedReplicas)) &&
-    isPortsList(rest.members)
-  );
-}
-
-function isEnsembleState(value: unknown): value is EnsembleState {
-  if (!isRecord(value)) return false;
-  const { version, name, namespace, phase, ...rest } = value as Fields<EnsembleState>;
-  return (
-    version === 2 &&
-    typeof name === "string" &&
-    typeof namespace === "string" &&
-    (phase === null || phase === "Forming" || phase === "Running") &&
-    (rest.ensembleUid === null || typeof rest.ensembleUid === "string") &&
-    isIds(rest.founders) &&
-    isSizes(rest.sizes) &&
-    (rest.saslStep === undefined || isCount(rest.saslStep)) &&
-    (rest.membership === null || isMembership(rest.membership)) &&
-    isPortsList(rest.members)
-  );
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
-}
-
-function isIds(value: unknown): boolean {
-  return Array.isArray(value) && value.every(isCount);
-}
-
-function isSizes(value: unknown): boolean {
-  return isRecord(value) && isCount(value["members"]) && isCount(value["observers"]);
-}
-
-function isMembership(value: unknown): boolean {
-  return isRecord(value) && isIds(value["voters"]) && isIds(value["observers"]);
-}
-
-function isPortsList(value: unknown): value is RecordedPorts[] {
-  if (!Array.isArray(value)) return false;
-  const ids = value.map((ports) => (isRecord(ports) ? ports["id"] : null));
-  return value.every(isPorts) && new Set(ids).size === ids.length;
-}
-
-function isPorts(value: unknown): value is RecordedPorts {
-  if (!isRecord(value)) return false;
-  const { id, clientPort, quorumPort, electionPort, adminPort = 0, metricsPort = 0 } = value;
-  return [id, clientPort, quorumPort, electionPort, adminPort, metricsPort].every(isCount);
 }

@@ -8,13 +8,7 @@ import { readdirSync, rmSync, rmdirSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assertDefined, errnoOf } from "../../base/index.ts";
-import {
-  FileError,
-  FolderInUseError,
-  createFolder,
-  lockFolder,
-  pathExists,
-} from "../../system/files/index.ts";
+import { FileError, FolderInUseError, createFolder, lockFolder } from "../../system/files/index.ts";
 import type { FolderLock } from "../../system/files/index.ts";
 import { LOCAL_HOST, PortClaims, choosePorts, renewPorts } from "../../system/ports/index.ts";
 import type { MemberPorts, PortBases, RecordedPorts } from "../../system/ports/index.ts";
@@ -65,7 +59,7 @@ export class LocalFolder {
     this.#options = options;
     this.#lock = lock;
     this.#claims = claims;
-    // A state from before 0.1.0 may lack the identity.
+    // A new state has no identity yet.
     this.#state = { ...state, ensembleUid: state.ensembleUid ?? randomUUID() };
     this.#keepPorts(ports);
   }
@@ -81,9 +75,7 @@ export class LocalFolder {
     try {
       await claims.checkHost();
       lock = lockEnsembleFolder(folder);
-      const found = readEnsembleState(join(folder, STATE_FILE), (sid) => {
-        return pathExists(memberPaths(folder, sid).initializeFile);
-      });
+      const found = readEnsembleState(join(folder, STATE_FILE));
       if (found !== null) checkSame(options, found);
       const state = found ?? newEnsembleState(namespace, name);
       const sizes = state.phase === null ? firstSizes(ensemble) : state.sizes;
