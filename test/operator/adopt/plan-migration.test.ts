@@ -37,72 +37,92 @@ interface Case {
   readonly revision?: string;
 }
 
-function plan(given: Case = {}) {
-  const { replicas = 3, namesakes = [], missingPermissions = [], version = "3.9.3" } = given;
-  const { modes = replicas === 1 ? ["standalone"] : ["leader", "follower", "follower"] } = given;
-  const ordinals = Array.from({ length: replicas }, (_, n) => n);
-  const lines = ordinals.map((n) => [`server.${n + 1}`, `zk-${n}.zk-hs:2888:3888;2181`] as const);
-  const container = {
-    name: "zk",
-    ports: [{ name: "client", containerPort: 2181 }],
-    volumeMounts: [{ name: "data", mountPath: "/data" }],
-  };
-  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data-zk-0" } }];
-  const spec = { containers: [container], volumes };
-  const pods = ordinals.map((n) => {
-    const labels = { ...LABELS, "controller-revision-hash": given.revision ?? "a" };
-    const conditions = [{ type: "Ready", status: "True" }];
-    const settings = new Map([
-      ["dataDir", "/data"],
-      ...lines,
-      ...Object.entries(given.settings ?? {}),
-    ]);
-    const srvr = parseSrvr(
-      `Zookeeper version: ${version}\nMode: ${modes[n] ?? "follower"}\nNode count: 5\n`,
-    );
-    const sizes = { dataBytes: 100, watches: 0, diskBytes: null };
-    const report = assertDefined(srvr, "The answer is valid");
-    return {
-      pod: { ...object("Pod", `zk-${n}`, spec, { labels }), status: { conditions } },
-      process: {
-        ...{ container: "zk", configFile: "/conf/zoo.cfg", settings, flagFiles: [], id: n + 1 },
-        ...{
-          clusterDomain: "cluster.local",
-          takesAnyKey: true,
-          variables: { ZOO_CONF_DIR: "/conf" },
-        },
-        ...given.process,
-      },
-      server:
-        n < modes.length
-          ? { name: `zk-${n}`, report, settings, hasAllSettings: true, ...sizes }
-          : null,
-    };
-  });
-  const wanted = {
+const POD_SPEC = {
+  containers: [
+    {
+      name: "zk",
+      ports: [{ name: "client", containerPort: 2181 }],
+      volumeMounts: [{ name: "data", mountPath: "/data" }],
+    },
+  ],
+  volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data-zk-0" } }],
+};
+
+const SERVICES_AND_CLAIM = [
+  service("zk", { clusterIP: "10.0.0.7" }),
+  service("zk-hs", { clusterIP: "None" }),
+  object("PersistentVolumeClaim", "data-zk-0", { storageClassName: "fast" }),
+];
+
+const ordinalsOf = ({ replicas = 3 }: Case) => Array.from({ length: replicas }, (_, n) => n);
+
+function statefulSet({ replicas = 3, set }: Case): KubeObject {
+  const spec = {
     replicas,
     serviceName: "zk-hs",
     selector: { matchLabels: LABELS },
-    template: { spec },
+    template: { spec: POD_SPEC },
+    updateStrategy: {},
+    ...set,
   };
-  const set = {
-    ...object("StatefulSet", "zk", { ...wanted, updateStrategy: {}, ...given.set }),
-    status: { updateRevision: "a" },
+  return { ...object("StatefulSet", "zk", spec), status: { updateRevision: "a" } };
+}
+
+function readyPod(ordinal: number, { revision = "a" }: Case): KubeObject {
+  const labels = { ...LABELS, "controller-revision-hash": revision };
+  const status = { conditions: [{ type: "Ready", status: "True" }] };
+  return { ...object("Pod", `zk-${ordinal}`, POD_SPEC, { labels }), status };
+}
+
+function settingsOf(given: Case): Map<string, string> {
+  const settings = new Map([["dataDir", "/data"]]);
+  for (const n of ordinalsOf(given))
+    settings.set(`server.${n + 1}`, `zk-${n}.zk-hs:2888:3888;2181`);
+  return new Map([...settings, ...Object.entries(given.settings ?? {})]);
+}
+
+function processOf(ordinal: number, given: Case): OldProcess {
+  return {
+    container: "zk",
+    configFile: "/conf/zoo.cfg",
+    settings: settingsOf(given),
+    flagFiles: [],
+    id: ordinal + 1,
+    clusterDomain: "cluster.local",
+    takesAnyKey: true,
+    variables: { ZOO_CONF_DIR: "/conf" },
+    ...given.process,
   };
-  const objects = [
-    ...pods.map(({ pod }) => pod),
-    service("zk", { clusterIP: "10.0.0.7" }),
-    service("zk-hs", { clusterIP: "None" }),
-    object("PersistentVolumeClaim", "data-zk-0", { storageClassName: "fast" }),
-    ...(given.objects ?? []),
-  ];
+}
+
+/** Returns what a server answers; null for one that has no mode, and so does not answer. */
+function answersOf(ordinal: number, given: Case) {
+  const usual = given.replicas === 1 ? ["standalone"] : ["leader", "follower", "follower"];
+  const { modes = usual, version = "3.9.3" } = given;
+  if (ordinal >= modes.length) return null;
+  const srvr = parseSrvr(`Zookeeper version: ${version}\nMode: ${modes[ordinal]}\nNode count: 5\n`);
+  return {
+    name: `zk-${ordinal}`,
+    report: assertDefined(srvr, "The answer is valid"),
+    settings: settingsOf(given),
+    hasAllSettings: true,
+    dataBytes: 100,
+    watches: 0,
+    diskBytes: null,
+  };
+}
+
+function plan(given: Case = {}) {
+  const pods = ordinalsOf(given).map((n) => {
+    return { pod: readyPod(n, given), process: processOf(n, given), server: answersOf(n, given) };
+  });
   const { move, findings } = planMigration({
-    set,
+    set: statefulSet(given),
     name: "new",
     pods,
-    objects,
-    nameConflicts: namesakes,
-    missingPermissions,
+    objects: [...pods.map(({ pod }) => pod), ...SERVICES_AND_CLAIM, ...(given.objects ?? [])],
+    nameConflicts: given.namesakes ?? [],
+    missingPermissions: given.missingPermissions ?? [],
   });
   const blockers = findings.filter(({ kind }) => kind === "blocks").map(({ about }) => about);
   return {

@@ -11,7 +11,7 @@ import { Team, grantOf } from "./support/team.ts";
 
 interface State {
   /** The spec with which a new Ensemble gets into the state. Others start ready and archiving. */
-  readonly begins?: object;
+  readonly begins?: { readonly paused?: boolean; readonly bootstrap: object };
   readonly enter?: (rig: BackupWorld) => unknown;
   /** The reason of the condition Progressing, and whether the Ensemble is ready. */
   readonly ensemble: readonly [string, boolean];
@@ -154,7 +154,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     world.hasTenants = true;
     const team = new Team(world, "shop");
     // An import excludes tenancy.
-    const isImport = JSON.stringify(begins ?? {}).includes("import");
+    const isImport = begins?.bootstrap === IMPORT;
     rig.want({ ...(!isImport && { tenancy: { tenants: [grantOf("shop")] } }), ...begins });
     create("EnsembleBackupSchedule");
     if (begins) await enter?.(rig);

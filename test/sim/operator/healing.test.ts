@@ -3,7 +3,13 @@ import { describe, expect, test } from "vitest";
 import { planEnsemble, type ObservedEnsembleMember } from "../../../src/operator/plan/index.ts";
 import { IS_FULL_SCALE, SLOW, scaled } from "../../support/scale.ts";
 import { Violation } from "../violation.ts";
-import { NO_CROWD, NO_WORSE, compareWithWaiting } from "./healing.ts";
+import {
+  NO_CROWD,
+  NO_WORSE,
+  compareWithWaiting,
+  isExcusedMember,
+  type Whereabouts,
+} from "./healing.ts";
 import { OLD_VOLUME_LAST } from "./node-rules.ts";
 import type { Planner } from "./planner.ts";
 
@@ -26,16 +32,40 @@ describe("healing keeps each quorum of waiting", () => {
     }
     expect(sums["excused"] ?? 0).toBeLessThan(sums["equal"]! / 5);
   });
+});
 
-  test.each([
-    [626, "a probe ran in the place of another member"],
-    [955, "excused: a member was replaced twice in a row"],
-    [718036415, "a replacement took the zone of a member between two of its pods"],
-    [718036156, "excused: the twin followed its volume to a node that stayed"],
-    [548355167, "excused: a member's second node was away during its next replacement"],
-    [548355190, "excused: a member's second node failed while it was moved off that node"],
-  ])("with seed %i (%s)", SLOW, (seed) => {
-    expect(() => compareWithWaiting({ seed })).not.toThrow();
+describe("a lost quorum is excused", () => {
+  const node = (name: string, failure: "dead" | null, isFull = false) => ({
+    name,
+    failure,
+    isFull,
+  });
+  const [first, dead, well] = [node("a", "dead"), node("b", "dead"), node("c", null)];
+  const keptOn = (on: typeof first, isWhole = true) => ({ node: on, disk: { isWhole } });
+
+  test.each<[string, Partial<Whereabouts>]>([
+    ["its second node has failed too", { home: dead }],
+    ["its second node has no room for its next pod", { home: node("c", null, true) }],
+    ["it is replaced again before a new volume had the data", { kept: keptOn(dead, false) }],
+    ["its second node has failed while it moves on", { hasData: false, kept: keptOn(dead) }],
+    ["its twin has followed its volume to a node that stayed", { home: first, twin: well }],
+  ])("by a member if %s", (_, change) => {
+    const member = { first, home: well, twin: first, hasData: true, kept: undefined, ...change };
+    expect(isExcusedMember(member)).toBe(true);
+  });
+
+  test.each<[string, Partial<Whereabouts>]>([
+    ["its new node is well", {}],
+    ["it shares the failed node of its twin", { home: first }],
+    ["its data is on the failed node of its twin", { hasData: false, kept: keptOn(first) }],
+    ["it has its data, and has left a failed node", { kept: keptOn(dead) }],
+    [
+      "it was sent back to its failed first node",
+      { home: first, twin: well, kept: { ...keptOn(first), isRolledBack: true } },
+    ],
+  ])("by no member if %s", (_, change) => {
+    const member = { first, home: well, twin: first, hasData: true, kept: undefined, ...change };
+    expect(isExcusedMember(member)).toBe(false);
   });
 });
 

@@ -77,20 +77,15 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
     // A move that begins now gets no faults either.
     for (let left = PAUSE_TICKS; left > 0 || last !== undefined; left -= 1) last = step([]);
     const [serves, would] = [healed, waiting].map(({ ensemble }) => ensemble.leaderSid !== null);
-    const isExcused = voters.some((sid, index) => {
-      if (nodes.kept.get(sid)?.disk.isWhole === false) return true;
-      const home = nodes.homeOf(sid);
-      if (home === homes[index] && nodes.kept.get(sid)?.isRolledBack === true) return false;
-      // A volume that is not local also lets the twin leave its first node.
-      const isApart = (node: Node | undefined): node is Node =>
-        node !== undefined && node.name !== waiting.kube.nodes.homeOf(sid)?.name;
-      // Until a new volume has the data, it is on the kept one.
-      const kept = healed.kube.claims.get(sid)?.disk.isWhole
-        ? undefined
-        : nodes.kept.get(sid)?.node;
-      if (isApart(kept) && kept.failure !== null) return true;
-      return isApart(home) && (home.failure !== null || home.isFull);
-    });
+    const isExcused = voters.some((sid, index) =>
+      isExcusedMember({
+        first: homes[index],
+        home: nodes.homeOf(sid),
+        twin: waiting.kube.nodes.homeOf(sid),
+        hasData: healed.kube.claims.get(sid)?.disk.isWhole === true,
+        kept: nodes.kept.get(sid),
+      }),
+    );
     if (would && !serves && !isExcused) throw new Violation(NO_WORSE, `in round ${round}`);
     count(serves === would ? "equal" : serves ? "better" : "excused");
   }
@@ -99,6 +94,39 @@ export function compareWithWaiting(request: RunRequest): Record<string, number> 
   nodes.apart = apart;
   healed.settle(() => voters.every((sid) => !isCrowded(healed, nodes.homeOf(sid), voters)));
   return counts;
+}
+
+type Place = Pick<Node, "name" | "failure" | "isFull">;
+
+/** Where a member of the healed ensemble is. */
+export interface Whereabouts {
+  /** Its node before the first fault, its node now, and the node of its twin. */
+  readonly first: Place | undefined;
+  readonly home: Place | undefined;
+  readonly twin: Place | undefined;
+  /** Whether its present volume has the data. */
+  readonly hasData: boolean;
+  /** The volume that is kept while it is replaced. */
+  readonly kept:
+    | {
+        readonly node: Place | undefined;
+        readonly disk: { readonly isWhole: boolean };
+        readonly isRolledBack?: boolean;
+      }
+    | undefined;
+}
+
+/** Whether a member has met a failure that its twin could not meet. */
+export function isExcusedMember({ first, home, twin, hasData, kept }: Whereabouts): boolean {
+  if (kept?.disk.isWhole === false) return true;
+  if (home === first && kept?.isRolledBack === true) return false;
+  // A volume that is not local also lets the twin leave its first node.
+  const isApart = (node: Place | undefined): node is Place =>
+    node !== undefined && node.name !== twin?.name;
+  // Until a new volume has the data, it is on the kept one.
+  const dataNode = hasData ? undefined : kept?.node;
+  if (isApart(dataNode) && dataNode.failure !== null) return true;
+  return isApart(home) && (home.failure !== null || home.isFull);
 }
 
 function open(request: RunRequest, replaceAfterTicks: number | null): Stage {
