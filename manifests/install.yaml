@@ -2162,8 +2162,7 @@ spec:
                   maxLength: 65536
                   description: >-
                     The connection string for clients outside the cluster, from
-                    spec.service.external.advertisedHost. Absent until all members can serve them,
-                    as members can since 0.6.0.
+                    spec.service.external.advertisedHost. Absent until all members can serve them.
                 replicas:
                   type: integer
                   description: Voting members that exist.
@@ -2283,10 +2282,6 @@ spec:
                       maxLength: 32
                       description: Size of the largest log volume.
                   description: The largest volumes of the members. The spec cannot ask for less.
-                restoreMemoryMiB:
-                  type: integer
-                  description: Deprecated, and no longer set.
-                  format: int32
                 target:
                   type: object
                   properties:
@@ -3049,10 +3044,6 @@ spec:
                         type: string
                         maxLength: 1024
                         description: The name of that Ensemble.
-                      restoreMemoryMiB:
-                        type: integer
-                        description: Deprecated, and no longer set.
-                        format: int64
                       sizeBytes:
                         type: integer
                         description: The stored size of its newest base backup and the log after it.
@@ -3923,8 +3914,8 @@ spec:
                   type: string
                   maxLength: 64
                   description: >-
-                    Ready, NotGranted, EnsembleUnavailable, Unsupported, ReloadPending, Pending,
-                    Adopting, PathTaken, AwaitsOverlap or Refused.
+                    Ready, NotGranted, EnsembleUnavailable, ReloadPending, Pending, Adopting,
+                    PathTaken, AwaitsOverlap or Refused.
                 observedGeneration:
                   type: integer
                   description: The observed metadata.generation.

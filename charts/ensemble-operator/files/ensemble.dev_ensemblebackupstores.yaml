@@ -552,10 +552,6 @@ spec:
                         type: string
                         maxLength: 1024
                         description: The name of that Ensemble.
-                      restoreMemoryMiB:
-                        type: integer
-                        description: Deprecated, and no longer set.
-                        format: int64
                       sizeBytes:
                         type: integer
                         description: The stored size of its newest base backup and the log after it.

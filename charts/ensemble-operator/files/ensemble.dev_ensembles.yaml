@@ -2152,8 +2152,7 @@ spec:
                   maxLength: 65536
                   description: >-
                     The connection string for clients outside the cluster, from
-                    spec.service.external.advertisedHost. Absent until all members can serve them,
-                    as members can since 0.6.0.
+                    spec.service.external.advertisedHost. Absent until all members can serve them.
                 replicas:
                   type: integer
                   description: Voting members that exist.
@@ -2273,10 +2272,6 @@ spec:
                       maxLength: 32
                       description: Size of the largest log volume.
                   description: The largest volumes of the members. The spec cannot ask for less.
-                restoreMemoryMiB:
-                  type: integer
-                  description: Deprecated, and no longer set.
-                  format: int32
                 target:
                   type: object
                   properties:

@@ -114,8 +114,8 @@ spec:
                   type: string
                   maxLength: 64
                   description: >-
-                    Ready, NotGranted, EnsembleUnavailable, Unsupported, ReloadPending, Pending,
-                    Adopting, PathTaken, AwaitsOverlap or Refused.
+                    Ready, NotGranted, EnsembleUnavailable, ReloadPending, Pending, Adopting,
+                    PathTaken, AwaitsOverlap or Refused.
                 observedGeneration:
                   type: integer
                   description: The observed metadata.generation.

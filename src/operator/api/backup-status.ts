@@ -45,7 +45,6 @@ export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
     archive: longLine("Its name, for spec.archive of a restore."),
     namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
     ensemble: longLine("The name of that Ensemble."),
-    restoreMemoryMiB: int64("Deprecated, and no longer set."),
     sizeBytes: int64("The stored size of its newest base backup and the log after it."),
     latest: flag("False if a later archive of that Ensemble continues or supersedes it."),
     ranges: listOf("The restorable time ranges; the last ten, if there are gaps.", {

@@ -246,9 +246,7 @@ const TABLE = {
       RestartPending: { status: "False", meaning: "A member must restart for a setting." },
       ReloadPending: {
         status: "False",
-        meaning:
-          "A member has not applied a live setting yet, or runs an earlier version that does " +
-          "not report it.",
+        meaning: "A member has not applied a live setting yet.",
       },
       Forming: { status: "False", meaning: FORMING },
       Hibernated: { status: "False", meaning: HIBERNATED },

@@ -153,8 +153,7 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   ),
   externalConnectString: line(
     "The connection string for clients outside the cluster, from " +
-      "spec.service.external.advertisedHost. Absent until all members can serve them, as " +
-      "members can since 0.6.0.",
+      "spec.service.external.advertisedHost. Absent until all members can serve them.",
     2 ** 16,
   ),
   replicas: int32("Voting members that exist."),
@@ -179,7 +178,6 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
     data: line("Size of the largest data volume.", QUANTITY_LENGTH_MAX),
     log: line("Size of the largest log volume.", QUANTITY_LENGTH_MAX),
   }),
-  restoreMemoryMiB: int32("Deprecated, and no longer set."),
   target: TARGET,
   progress: PROGRESS,
   members: keyedList("The members, by ascending id.", MEMBER, MEMBERS_MAX, "id"),

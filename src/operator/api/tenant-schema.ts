@@ -33,7 +33,7 @@ const sizes = (description: string) =>
   open(description, { znodes: int64("Znodes."), bytes: int64("Bytes of their paths and data.") });
 
 const STATUS = phaseStatus(
-  "Ready, NotGranted, EnsembleUnavailable, Unsupported, ReloadPending, Pending, Adopting, " +
+  "Ready, NotGranted, EnsembleUnavailable, ReloadPending, Pending, Adopting, " +
     "PathTaken, AwaitsOverlap or Refused.",
   {
     secretName: line("The Secret for clients, once it exists."),

@@ -30,10 +30,10 @@ export interface StoreListing {
 }
 
 /** The name, the Ensemble as `namespace/name` or "", ranges in ms, 1 if latest, bytes, start. */
-type Entry = readonly [string, string, HistorySummary["spans"], number?, number?, string?];
+type Entry = readonly [string, string, HistorySummary["spans"], number, number, string?];
 
-/** The first line. Up to 0.5.0 it was the only one, and had the entries and the texts too. */
-type Head = Omit<StoreListing, "archives"> & { readonly entries: readonly Entry[] };
+/** The first line. The operator of 0.6.0 requires `entries`, which is always empty. */
+type Head = Pick<StoreListing, "omitted" | "refusal"> & { readonly entries: readonly [] };
 
 const MESSAGE_BYTES_MAX = 4096;
 /** Even if each character takes three bytes, a refusal and a warning fit. */
@@ -71,12 +71,14 @@ export function formatListing(found: Found, namespace: string, refusal?: PodRefu
 export function parseListing(text: string): StoreListing | null {
   const [head, message, warning, ...rest] = text.split("\n").map(parseLine);
   try {
-    const { entries, omitted, refusal, ...old } = head as Head;
-    const more = rest.filter((entry) => entry !== undefined) as Entry[];
+    const { omitted, refusal } = head as Head;
+    if (!Number.isInteger(omitted)) return null;
+    const entries = rest.filter((entry) => entry !== undefined) as Entry[];
     const words = typeof message === "string" ? message : CUT_OFF;
     return {
-      ...{ ...old, omitted: omitted - more.length, archives: [...entries, ...more].map(toStatus) },
-      ...(refusal && { refusal: { ...refusal, message: refusal.message || words } }),
+      omitted: omitted - entries.length,
+      archives: entries.map(toStatus),
+      ...(refusal && { refusal: { ...refusal, message: words } }),
       ...(typeof warning === "string" && warning !== "" && { warning }),
     };
   } catch {
@@ -103,7 +105,7 @@ function toStatus([archive, owner, spans, latest, sizeBytes, start]: Entry): Lis
   const ranges = spans.map(([fromMs, toMs]) => {
     return { from: new Date(fromMs).toISOString(), to: new Date(toMs).toISOString() };
   });
-  const size = sizeBytes !== undefined && { sizeBytes, latest: latest === 1 };
+  const size = { sizeBytes, latest: latest === 1 };
   const home = ensemble !== undefined && { namespace, ensemble };
   return { archive, ...size, ...home, ...(start !== undefined && { start }), ranges };
 }

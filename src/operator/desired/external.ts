@@ -43,7 +43,7 @@ export function externalAddress(
   return `${withPod(external.advertisedHost, podName(ensemble, id))}:${port}`;
 }
 
-/** Returns the members' settings. Servers up to 0.5.0 ignore them with a warning. */
+/** Returns the members' settings. */
 export function externalSettings(ensemble: Ensemble, state: ExternalState): Settings {
   const { external, client } = ensemble.spec.service;
   if (external?.advertisedHost === undefined) return {};

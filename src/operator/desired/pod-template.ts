@@ -26,12 +26,6 @@ export interface PodOptions {
   readonly configMapName: string;
   /** The hash of the settings that take effect only after a restart. */
   readonly configHash: string;
-  /** Whether to declare that /tmp does not prevent the removal of a node. @default true */
-  readonly releasesNodes?: boolean;
-  /** Whether the member gets the uid of its pod, so that it can be fenced. @default true */
-  readonly exposesPodUid?: boolean;
-  /** @default `STARTED_OR_LOADING` */
-  readonly startupPath?: string | undefined;
   /** The port at which members listen for clients. @default `CLIENT_PORT` */
   readonly clientPort?: number;
   /** The value of `RESTARTED_AT`. @default none */
@@ -78,7 +72,7 @@ export function buildPodTemplate(ensemble: Ensemble, options: PodOptions): objec
   return buildPod(ensemble, {
     labels: componentLabels(ensemble, options.component),
     annotations: {
-      ...(options.releasesNodes === false ? {} : { [LOCAL_VOLUMES]: "tmp" }),
+      [LOCAL_VOLUMES]: "tmp",
       ...(options.restartedAt !== undefined && { [RESTARTED_AT]: options.restartedAt }),
       ...podTemplate.annotations,
       "ensemble.dev/config-hash": options.configHash,
@@ -127,7 +121,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
     args,
     env: [
       { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } },
-      ...(options.exposesPodUid === false ? [] : [POD_UID_VARIABLE]),
+      POD_UID_VARIABLE,
     ],
     ports: Object.entries(ports).map(([name, containerPort]) => ({
       name,
@@ -138,7 +132,7 @@ function buildContainer(ensemble: Ensemble, options: PodOptions): PodParts["cont
     ...(hasAdditions(spec.podTemplate)
       ? { terminationMessagePolicy: "FallbackToLogsOnError" }
       : {}),
-    startupProbe: probe(options.startupPath ?? STARTED_OR_LOADING, probes.startup),
+    startupProbe: probe(STARTED_OR_LOADING, probes.startup),
     livenessProbe: probe("/livez", probes.liveness),
     readinessProbe: probe(
       isLeaderServing(spec.config) ? "/readyz" : READY_OR_LEADING,
@@ -169,7 +163,6 @@ function hasAdditions({ env = [], secrets = [], volumes = [] }: PodAdditions): b
  */
 const READY_OR_LEADING = "/readyz?exclude=not-accepting-clients";
 
-/** Servers up to 0.3.0 ignore the parameter. */
 export const STARTED_OR_LOADING = "/startupz?allow=loading";
 
 /**

@@ -24,7 +24,7 @@ export interface MemberState {
   readonly ensembleUid: string | null;
   readonly diskProblem: DiskProblem | null;
   readonly volumeState?: string | undefined;
-  /** Undefined if it does not report them, like servers of the first build of 0.1.0. */
+  /** Undefined while it starts, and for an imported server. */
   readonly settings?: ReportedSettings | undefined;
   readonly hasExternalPort?: boolean | undefined;
   readonly tls?: ReportedTls | undefined;

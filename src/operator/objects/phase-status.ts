@@ -1,7 +1,6 @@
 /** Reads and writes the status of the kinds in `api/kinds.ts`. */
-import { KubeError } from "../../kube/index.ts";
 import type { EventNote, KubeClient, KubeObject, ResourceType } from "../../kube/index.ts";
-import type { PhaseStatus, RecoveryPointStatus, StoreStatus } from "../api/backup-status.ts";
+import type { PhaseStatus, RecoveryPointStatus } from "../api/backup-status.ts";
 import type { ConditionStatus } from "../api/conditions.ts";
 import { KINDS } from "../api/kinds.ts";
 import { canonicalJson } from "./canonical-json.ts";
@@ -30,7 +29,7 @@ export interface ReportedCondition {
 
 /** For GitOps tools: the phases that count as ready, and those that need manual intervention. */
 const READY = ["Listed", "Archiving", "Suspended", "Complete", "Ready"];
-const STALLED = ["Refused", "Failed", "NotListed", "PathTaken", "Unsupported"];
+const STALLED = ["Refused", "Failed", "NotListed", "PathTaken"];
 
 /** Returns the status; empty before the first report. */
 export function readStatus(object: KubeObject): PhaseStatus & RecoveryPointStatus {
@@ -89,23 +88,9 @@ export async function report(
   if (canonicalJson(object["status"]) === canonicalJson(next)) return;
   const { apiVersion, kind, metadata } = object;
   const { name, namespace = "", uid, resourceVersion } = metadata;
-  const apply = (status: unknown) =>
-    client.apply(
-      type,
-      { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion }, status },
-      { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
-    );
-  await apply(next).catch((error: unknown) => {
-    // The CRD may be older than the operator.
-    if (!(error instanceof KubeError) || !error.isSchemaViolation) throw error;
-    const archives = (next as StoreStatus).archives?.map((one) => {
-      return { ...one, sizeBytes: undefined, latest: undefined };
-    });
-    const added = ["memberResources", "archiveEnds", "firstId", "refusedTime"];
-    return apply({
-      ...next,
-      archives,
-      ...Object.fromEntries(added.map((name) => [name, undefined])),
-    });
-  });
+  await client.apply(
+    type,
+    { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion }, status: next },
+    { fieldManager: FIELD_MANAGER, force: true, subresource: "status" },
+  );
 }

@@ -284,7 +284,7 @@ function describeConfiguration(view: EnsembleView): ConditionFact<"Configuration
   const reloading = membersToReload(view);
   if (reloading.length > 0) {
     const names = nameMembers(view, reloading);
-    const message = `${names} must reload the settings, or cannot report having done so`;
+    const message = `${names} must reload the settings`;
     return { reason: "ReloadPending", message };
   }
   return { reason: "InSync", message: "Every member runs with the settings of the spec" };

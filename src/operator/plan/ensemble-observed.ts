@@ -165,7 +165,7 @@ export interface ReportedLoad {
   readonly shedAgoMs: number | null;
 }
 
-/** A member's report about itself. */
+/** A member's report about itself. Imported servers and starting members lack optional fields. */
 export interface ObservedReport {
   /** `none` while it serves nobody; `learner` until it has become a follower or an observer. */
   readonly role: "leader" | "follower" | "observer" | "learner" | "none";
@@ -184,30 +184,27 @@ export interface ObservedReport {
   /** The ensemble that its volume belongs to; null if it does not report one. */
   readonly ensembleUid: string | null;
   readonly diskProblem: DiskProblem | null;
-  /** One of `VOLUME_STATES`; absent up to 0.5.0. */
+  /** One of `VOLUME_STATES`. */
   readonly volumeState?: string | undefined;
-  /** Absent if it does not report them. */
   readonly settings?: ReportedSettings | undefined;
-  /** Absent while it starts, and for a version without TLS between members. */
   readonly tls?: ReportedTls | undefined;
-  /** Whether it listens for clients outside the cluster. Absent while it starts. */
+  /** Whether it listens for clients outside the cluster. */
   readonly hasExternalPort?: boolean | undefined;
   /** Its step of SASL between the members. @default 0 */
   readonly saslStep?: number | undefined;
   /** The ids of the keys that its disk needs. @default none */
   readonly diskKeys?: readonly string[] | undefined;
   readonly sessionKeys?: SessionKeyIds | undefined;
-  /** Absent for a version that cannot shed clients. */
   readonly load?: ReportedLoad | undefined;
-  /** The uids of the pods that it has fenced; absent for a version without fencing. */
+  /** The uids of the pods that it has fenced. */
   readonly fenced?: readonly string[] | undefined;
-  /** Null if it stages nothing; absent while it starts, and for a version that cannot. */
+  /** Null if it stages nothing. */
   readonly staged?: ReportedStaging | null | undefined;
   /** Only a leader reports it. */
   readonly dataRoom?: ReportedMemory | undefined;
-  /** No step depends on them. Absent without tenancy, and up to 0.5.0. */
+  /** No step depends on them. Absent without tenancy. */
   readonly tenants?: readonly ReportedTenant[] | undefined;
-  /** Only for the status; no step depends on it. Absent for 0.1.0. */
+  /** Only for the status; no step depends on it. */
   readonly alerts?: readonly ReportedAlert[] | undefined;
 }
 

@@ -49,8 +49,8 @@ export function isOffered(
 export interface WantedTls {
   /** Null if the spec asks neither for TLS nor against it. */
   readonly asked: boolean | null;
-  /** The choice for a new ensemble then. Members of an unknown image must first report support. */
-  readonly preset: "on" | "ifSupported" | "off";
+  /** The choice for a new ensemble then. */
+  readonly preset: "on" | "off";
   readonly clients: ClientTlsRules;
   readonly caGeneration: number;
   /** The time that clients get for each step from one CA to the next. */

@@ -108,8 +108,7 @@ function recall(member: ObservedMember): EnsembleAction | null {
   if (pod === null || pod.state === "terminating") return null;
   const { uid } = pod;
   if (pod.unplacedForMs === undefined) {
-    // A version that reports no load cannot fence itself.
-    if (report?.diskProblem !== "incomplete" || report.load === undefined) return null;
+    if (report?.diskProblem !== "incomplete") return null;
     if (report.fenced?.includes(uid) !== true)
       return hasLostData(member) ? null : { kind: "fencePod", by: sid, uid };
   }

@@ -4,18 +4,14 @@
  * happens to the members. When all members have all data, one reconfiguration gives them the votes
  * of the old servers. It takes a majority of both. The result is an ensemble like any other, and
  * the servers that have left may be stopped.
- *
- * The first build of 0.1.0 gave members their votes one by one. An import that it started is
- * completed or abandoned, whatever its state.
  */
 import { planAdoption, planMarking } from "./adopt.ts";
 import { planChildren, planSizes } from "./children.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
-import type { Membership, ObservedMember } from "./ensemble-observed.ts";
+import type { ObservedMember } from "./ensemble-observed.ts";
 import type { ImportedServer } from "./ensemble-recorded.ts";
 import {
   awaitedVoters,
-  canLeave,
   hasQuorum,
   isCommitted,
   isImported,
@@ -25,7 +21,7 @@ import {
   sidsOf,
   type EnsembleView,
 } from "./ensemble-view.ts";
-import { outdatedMembers, planReplacement } from "./roll.ts";
+import { planReplacement } from "./roll.ts";
 import {
   COMPONENTS,
   grow,
@@ -98,25 +94,6 @@ export function planImported(view: EnsembleView): EnsembleStep | null {
   return { action: { kind: "recordRunning" }, reason, progress: "Importing" };
 }
 
-/**
- * Removes a server that does not serve, so that the ensemble can tolerate the loss of another one.
- * The server may be down for a good reason and come back. So it is removed only if something waits
- * for that.
- */
-export function planDeadServerRemoval(view: EnsembleView): EnsembleStep | null {
-  const { committed, recorded } = view.observed;
-  if (committed === null || view.wanted.import?.takesOver !== true || !hasQuorum(view)) return null;
-  if (!committed.voters.some((sid) => sid >= recorded.firstSid)) return null;
-  const hasJoined = wantedSids(view).every((sid) => isCommitted(committed, sid));
-  const isHeldUp = outdatedMembers(view).length > 0 || isOversized(view);
-  if (!hasJoined && !isHeldUp) return null;
-  const sid = importedMembers(view).find(
-    (one) => memberOf(view.observed, one).report?.isSynced !== true && canLeave(view, one),
-  );
-  if (sid === undefined) return null;
-  return dismiss(sid, committed, `Old server ${sid} is not serving, so it is removed first`);
-}
-
 /** Lets members join the old servers, one more whenever the others have all data. */
 export function planFollowing(view: EnsembleView): EnsembleStep | null {
   const { observed, wanted } = view;
@@ -168,36 +145,25 @@ export function planTakeOver(view: EnsembleView): EnsembleStep | null {
 }
 
 /**
- * Abandons an import when its object is deleted. Members leave the membership before they end,
- * because the old servers count on their votes. Null if none is a member any more.
+ * Holds back the deletion of an import while the old servers may count on the members' votes, as
+ * during the take-over. Null if the members may end.
  */
 export function planWithdrawal(view: EnsembleView): EnsembleStep | null {
-  const { observed } = view;
-  const { committed, recorded } = observed;
+  const { committed, members, recorded } = view.observed;
   if (recorded.phase !== "Importing") return null;
-  if (committed === null) {
-    if (observed.members.every((member) => hasNoVote(member, recorded.firstSid))) return null;
-    // A quorum may serve again once missing pods are back.
-    const step = planChildren(view) ?? planSizes(view) ?? planReplacement(view);
-    return step ?? wait("Members must leave the old ensemble first, but no quorum is reachable");
-  }
-  // No old server is left that counts on the members.
-  if (importedMembers(view).length === 0) return null;
-  const joined = [...committed.voters, ...committed.observers].filter(
-    (sid) => sid >= recorded.firstSid,
-  );
-  if (joined.length === 0) return null;
-  // A member that serves may have to stay until a member that does not serve has left.
-  const [sid] = joined
-    .filter((one) => !committed.voters.includes(one) || canLeave(view, one))
-    .sort((a, b) => rank(view, committed, a) - rank(view, committed, b) || b - a);
-  if (sid === undefined) {
+  if (committed !== null) {
+    const joined = [...committed.voters, ...committed.observers].filter(
+      (sid) => sid >= recorded.firstSid,
+    );
+    if (joined.length === 0 || importedMembers(view).length === 0) return null;
     return wait(
-      `${nameMembers(view, joined)} cannot leave yet, because the others would not be a quorum`,
+      `${nameMembers(view, joined)} must leave the old ensemble first: use 'reconfig -remove'`,
     );
   }
-  const step = dismiss(sid, committed, `The import was cancelled, so member ${sid} leaves`);
-  return { ...step, progress: "Deleting" };
+  if (members.every((member) => hasNoVote(member, recorded.firstSid))) return null;
+  // A quorum may serve again once missing pods are back.
+  const step = planChildren(view) ?? planSizes(view) ?? planReplacement(view);
+  return step ?? wait("Members must leave the old ensemble first, but no quorum is reachable");
 }
 
 /** Whether no quorum needs a member: its pod is gone, or it knows that only old servers vote. */
@@ -227,17 +193,6 @@ function wantedSids({ wanted, observed }: EnsembleView): number[] {
 /** Returns the wanted members that clients cannot use, or that lack data. */
 export function missingMembers(view: EnsembleView): number[] {
   return wantedSids(view).filter((sid) => !isAvailable(view, memberOf(view.observed, sid)));
-}
-
-/** Ranks members for removal: those without a vote first, then voters, the leader last. */
-function rank({ leader }: EnsembleView, { voters }: Membership, sid: number): number {
-  if (sid === leader?.sid) return 2;
-  return voters.includes(sid) ? 1 : 0;
-}
-
-function dismiss(sid: number, { version }: Membership, reason: string): EnsembleStep {
-  const action = { kind: "removeMember", sid, fromVersion: version } as const;
-  return { action, reason, progress: "Importing" };
 }
 
 function wait(reason: string): EnsembleStep {

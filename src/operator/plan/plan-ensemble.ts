@@ -45,13 +45,7 @@ import { planVolumes } from "./grow-volumes.ts";
 import { planHealing } from "./heal.ts";
 import { planHibernation } from "./hibernate.ts";
 import { describeHold, planHold } from "./hold.ts";
-import {
-  planDeadServerRemoval,
-  planFollowing,
-  planImportBootstrap,
-  planImported,
-  planTakeOver,
-} from "./import.ts";
+import { planFollowing, planImportBootstrap, planImported, planTakeOver } from "./import.ts";
 import { planOldMembers } from "./old-releases.ts";
 import { planRebalance } from "./rebalance.ts";
 import { planRecovered, planRecovery, planStop, planSurvivor } from "./recover.ts";
@@ -93,7 +87,6 @@ const IMPORTING: readonly Part[] = [
   planHealing,
   planShrinking,
   planRetirement,
-  planDeadServerRemoval,
   planRoll,
   planTemplateGrowth,
   planFollowing,

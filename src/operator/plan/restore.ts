@@ -3,8 +3,8 @@
  *
  * The voters first stage the data on their volumes, while they serve. Until a majority has it, the
  * restore can be cancelled. Then the ensemble gets a new identity, and each member switches by
- * itself. Where members cannot stage, the steps are those of a recovery: all members stop, and the
- * first one gets the data when it starts.
+ * itself. If too few members run for that, the steps are those of a recovery: all members stop,
+ * and the first one gets the data when it starts.
  */
 import { isMajority } from "../../base/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
@@ -12,7 +12,6 @@ import type { EnsembleStep } from "./ensemble-action.ts";
 import type { ObservedMember } from "./ensemble-observed.ts";
 import type { RecordedRecovery } from "./ensemble-recorded.ts";
 import {
-  isCaughtUp,
   isHealthy,
   isToHibernate,
   isVolumeTerminating,
@@ -62,7 +61,6 @@ export function describeStaging(view: EnsembleView): string | null {
     const { sid, report } = member;
     const name = nameMembers(view, [sid]);
     if (report === null) return [`${name} is unreachable`];
-    if (report.staged === undefined) return [`${name} must be upgraded first`];
     if (!hasTriedSettings(member)) return [`${name} must run with the newest settings first`];
     return report.staged?.problem ? [`${name}: ${report.staged.problem}`] : [];
   });
@@ -90,15 +88,11 @@ function votersOf({ observed }: EnsembleView): ObservedMember[] {
   return sids.map((sid) => memberOf(observed, sid));
 }
 
-/** False if the members' version cannot stage, or too few have run for a long time. */
-function canStage(view: EnsembleView, voters: readonly ObservedMember[]): boolean {
-  const { committed, isDownForLong = false } = view.observed;
-  const isAble = ({ report }: ObservedMember): boolean => report?.staged !== undefined;
-  if (committed === null && isDownForLong)
-    return isMajority(voters.filter(isAble).length, voters.length);
-  const isUnable = (member: ObservedMember): boolean =>
-    isCaughtUp(view, member) && !isAble(member) && member.pod?.isCurrent === true;
-  return !(view.observed.children.isCurrent && voters.some(isUnable));
+/** False if too few voters have run for a long time. One that still starts reports no staging. */
+function canStage({ observed }: EnsembleView, voters: readonly ObservedMember[]): boolean {
+  if (observed.committed !== null || observed.isDownForLong !== true) return true;
+  const able = voters.filter(({ report }) => report?.staged !== undefined);
+  return isMajority(able.length, voters.length);
 }
 
 /**

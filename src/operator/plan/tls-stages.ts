@@ -40,25 +40,20 @@ function firstStage(view: EnsembleView, wanted: WantedTls): Pick<TlsStatus, "ena
     const stage = count === 0 ? "Off" : isComplete ? "Dialling" : "Accepting";
     return { enabled: asked ?? count > 0, stage };
   }
-  const enabled = asked ?? preset !== "off";
-  if (!(asked ?? preset === "on")) return { enabled, stage: "Off" };
+  const enabled = asked ?? preset === "on";
+  if (!enabled) return { enabled, stage: "Off" };
   return { enabled, stage: view.wanted.import === null ? "Required" : "Accepting" };
 }
 
 /** Returns the next step of a running ensemble; null if it has the TLS that it should have. */
 export function planTlsStage(view: EnsembleView): EnsembleStep | null {
   const { tls: wanted } = view.wanted;
-  const { recorded, members } = view.observed;
+  const { recorded } = view.observed;
   if (wanted === undefined || recorded.phase !== "Running" || view.wanted.isHibernated) return null;
   const now: TlsStatus = recorded.tls ?? { ...wanted.clients, enabled: false, stage: "Off" };
   const enabled = wanted.asked ?? now.enabled;
   if (enabled !== now.enabled) return record({ ...now, enabled }, "spec.tls has changed");
   if (!enabled) return now.stage === "Off" ? null : move(view, now, -1);
-  if (now.stage === "Off") {
-    const old = members.filter(({ report }) => report?.isSynced && report.tls === undefined);
-    if (old.length > 0 && wanted.asked === null) return null;
-    if (old.length > 0) return waitFor(view, old, "run a version that supports TLS");
-  }
   const next = { ...now, ...wanted.clients };
   if (now.stage === "Required" && isSame(next, now)) return planPlainLinks(view);
   if (!hasWantedCertificates(view)) return waitForSecrets(view);

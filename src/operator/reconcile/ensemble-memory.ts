@@ -3,13 +3,11 @@
  * moment: it only saves calls and counts failures, and safety never depends on it.
  */
 import type { KubeObject } from "../../kube/index.ts";
-import type { EnsembleStatus } from "../api/status-schema.ts";
 import { SecretCache } from "../certificates/secret-cache.ts";
 import { FailedHandOvers, MembershipCache } from "../members/index.ts";
 import { AppliedChildren } from "../objects/applied-children.ts";
 import { hasQuorum, type EnsembleView } from "../plan/ensemble-view.ts";
 import type { DeferredChild } from "./children/child-error.ts";
-import type { Subject } from "./children/live-children.ts";
 import { GrowthRefusals } from "./children/growth-refusals.ts";
 import { KeptVolumes } from "./children/kept-volumes.ts";
 import { FailedActions } from "./failed-actions.ts";
@@ -56,10 +54,6 @@ export interface EnsembleMemory {
   readonly failedActions: FailedActions;
   /** The generation that was last reconciled. */
   generation: unknown;
-  /** How many releases the installed CRD is assumed to be behind, and until when. */
-  oldCrd: { readonly age: number; readonly untilMs: number };
-  /** The records that such a CRD has no fields for. */
-  unstored: EnsembleStatus;
 }
 
 /** The memories of all ensembles, by key. */
@@ -94,16 +88,9 @@ export class EnsembleMemories {
       gate: new SpecGate(),
       failedActions: new FailedActions(),
       generation: null,
-      unstored: {},
-      oldCrd: { age: 0, untilMs: -Infinity },
     };
     this.#byKey.set(key, memory);
     return memory;
-  }
-
-  unstoredOf(key: string, uid: string): EnsembleStatus {
-    const known = this.#byKey.get(key);
-    return known?.uid === uid ? known.unstored : {};
   }
 
   forget(key: string): void {
@@ -123,22 +110,6 @@ export function newestOf(cached: KubeObject, memory: EnsembleMemory): KubeObject
   if (written.older.has(cached.metadata.resourceVersion)) return written.object;
   memory.written = null;
   return cached;
-}
-
-/** Returns the subject as if its status had the records that the CRD could not store. */
-export function withUnstored<T extends Pick<Subject, "ensemble">>(
-  subject: T,
-  { unstored }: Pick<EnsembleMemory, "unstored">,
-): T {
-  const { status } = subject.ensemble;
-  const { archiveEnds } = unstored.recovery ?? {};
-  const recovery = archiveEnds &&
-    status?.recovery && { recovery: { archiveEnds, ...status.recovery } };
-  const ensemble = {
-    ...subject.ensemble,
-    status: status && { ...unstored, ...status, ...recovery },
-  };
-  return { ...subject, ensemble };
 }
 
 /** Remembers that a write of this operator turned `before` into `after`. */

@@ -33,7 +33,6 @@ import {
   isInFailoverGrace,
   newestOf,
   rememberWrite,
-  withUnstored,
   type EnsembleMemory,
 } from "./ensemble-memory.ts";
 import { readImportLogin } from "./observe/import-secret.ts";
@@ -98,7 +97,7 @@ export class Reconciler {
     this.#logger = options.logger;
     this.#statuses = new StatusWriter(options);
     this.#nodes = new NodeCache(options);
-    this.#upgrades = new UpgradeGate(options, this.#memories);
+    this.#upgrades = new UpgradeGate(options);
   }
 
   /** Reconciles the ensemble of a key once, as the work of a queue. */
@@ -299,7 +298,7 @@ export class Reconciler {
       },
       wallMs: timers.wallMs(),
     };
-    const observation = await observe(withUnstored(subject, memory), options, signal);
+    const observation = await observe(subject, options, signal);
     memory.membership.note(observation.observed);
     return observation;
   }

@@ -19,7 +19,6 @@ import type { FleetEntry, FleetPolicy } from "../plan/fleet.ts";
 import { hasOldMembers } from "../plan/old-releases.ts";
 import { defaultImageOf, recordedImageOf } from "../plan/upgrade.ts";
 import { resolveImage } from "./children/desired-children.ts";
-import { withUnstored, type EnsembleMemories } from "./ensemble-memory.ts";
 import type { Observation } from "./observe/observe.ts";
 import { SpecGate } from "./spec-gate.ts";
 
@@ -42,7 +41,6 @@ export interface UpgradeGateOptions {
 
 export class UpgradeGate {
   readonly #options: UpgradeGateOptions;
-  readonly #memories: EnsembleMemories;
   readonly #policy: FleetPolicy;
   /** Each waiting ensemble reads all others. Null if an object has no valid spec. */
   readonly #parsed = new WeakMap<KubeObject, Ensemble | null>();
@@ -50,9 +48,8 @@ export class UpgradeGate {
   #openings = { minute: 0, times: new Map<string, string | null>() };
   #lastStart: Promise<unknown> = Promise.resolve();
 
-  constructor(options: UpgradeGateOptions, memories: EnsembleMemories) {
+  constructor(options: UpgradeGateOptions) {
     this.#options = options;
-    this.#memories = memories;
     this.#policy = { image: options.defaultImage, maxConcurrent: options.maxConcurrentUpgrades };
   }
 
@@ -128,9 +125,7 @@ export class UpgradeGate {
     for (const object of objects) {
       if (isBeingDeleted(object) || (await this.#options.others.find(object)) !== null) continue;
       const ensemble = this.#parse(object);
-      if (ensemble === null) continue;
-      const unstored = this.#memories.unstoredOf(keyOf(object.metadata), object.metadata.uid);
-      fleet.push(this.#entryOf(withUnstored({ ensemble }, { unstored }).ensemble, object));
+      if (ensemble !== null) fleet.push(this.#entryOf(ensemble, object));
     }
     return fleet;
   }

@@ -11,11 +11,10 @@ import { isLeaderServing } from "../member-settings.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { isOffered, type EnsembleWanted, type WantedTls } from "../plan/ensemble-wanted.ts";
 import { isBootstrapping } from "../plan/record.ts";
-import { imageOf } from "./children/desired-children.ts";
 import type { Subject } from "./children/live-children.ts";
 
 /** Returns the spec in the planner's form. */
-export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): EnsembleWanted {
+export function wantedOf({ object, ensemble, restore }: Subject): EnsembleWanted {
   const { spec } = ensemble;
   const replaceAfterSeconds = replaceAfterSecondsOf(ensemble);
   return {
@@ -36,7 +35,7 @@ export function wantedOf({ object, ensemble, restore, defaultImage }: Subject): 
     progressDeadlineMs: spec.progressDeadlineSeconds * 1000,
     ignoresZones: spec.placement?.spreadOverZones === false,
     requiresZoneSpread: requiresZoneSpread(spec.podTemplate),
-    tls: wantedTls(ensemble, imageOf(ensemble, defaultImage) === defaultImage),
+    tls: wantedTls(ensemble),
     saslStep: saslStepOf(spec.config),
     retention: spec.storage.retention,
   };
@@ -66,16 +65,15 @@ function consentOf({ recovery }: EnsembleSpec): EnsembleWanted["recovery"] {
   return { survivor, ensembleUid, zxid: BigInt(zxid), acceptsLoss: acceptDataLoss };
 }
 
-function wantedTls(ensemble: Ensemble, hasOwnImage: boolean): WantedTls {
+function wantedTls(ensemble: Ensemble): WantedTls {
   const { client, caGeneration, overlapSeconds } = { ...TLS_DEFAULTS, ...ensemble.spec.tls };
   const { clientAuthentication = "Want", plaintext = true } = client ?? {};
-  const byImage = hasOwnImage ? "on" : "ifSupported";
   // Imported servers may serve clients until the user stops them, and TLS would cut them off.
   const staysPlain =
     ensemble.spec.bootstrap.import !== undefined || findTlsKeys(ensemble).length > 0;
   return {
     asked: askedTls(ensemble),
-    preset: staysPlain ? "off" : byImage,
+    preset: staysPlain ? "off" : "on",
     clients: { clientAuthentication, plaintext },
     caGeneration,
     overlapMs: overlapSeconds * 1000,

@@ -1,7 +1,6 @@
 /** Publishes the Secret of one granted claim when its password works, and reports on the claim. */
 import type { Tenant } from "../../config/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import type { Ensemble } from "../api/index.ts";
 import type { TenantStatus } from "../api/tenant-schema.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
 import type { Report } from "../objects/phase-status.ts";
@@ -36,11 +35,13 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
   }
   const isPublished = reading.published?.password === login.password;
   const needed = isPublished ? answering : members.filter(mayServe);
-  const late = needed.filter((member) => loadedBy(member, tenant) === undefined);
+  const isLate = needed.some((member) => loadedBy(member, tenant) === undefined);
   const leader = answering.find(({ report }) => report?.role === "leader") ?? answering[0];
   const seen = leader && loadedBy(leader, tenant);
-  if (seen === undefined || late.length > 0)
-    return { ...describeLate(late, ensemble), facts: { previousPassword } };
+  if (seen === undefined || isLate) {
+    const message = "Waiting for all members to load the tenant";
+    return { phase: "ReloadPending", message, facts: { previousPassword } };
+  }
   const { path, znodes, bytes } = tenant;
   const usage = usageOf(claim, seen, context.nowMs);
   const facts = { path, previousPassword, quota: { znodes, bytes }, ...usage };
@@ -57,16 +58,6 @@ export async function reconcileClaim(claim: Claim, context: ClaimContext): Promi
     return { phase: "Ready", message: `Secret ${secretName} has the credentials`, facts: all };
   const message = "The next rotation waits for the end of the overlap. Lower spec.overlapSeconds";
   return { phase: "AwaitsOverlap", message: `${message} to end it earlier`, facts: all };
-}
-
-function describeLate(late: readonly Member[], { status }: Ensemble): Report {
-  if (late.some(({ hasVolume, report }) => hasVolume && report && report.tenants === undefined)) {
-    const { reason = "Upgraded" } = status?.upgrade ?? {};
-    const next = reason === "Upgraded" ? "Upgrade them" : `Their upgrade has the reason ${reason}`;
-    const message = `The members are too old: tenants exist since 0.6.0. ${next}`;
-    return { phase: "Unsupported", message };
-  }
-  return { phase: "ReloadPending", message: "Waiting for all members to load the tenant" };
 }
 
 function describeState(state: Exclude<ReportedTenant["state"], "Ready">, { path }: Tenant): string {

@@ -247,8 +247,6 @@ test("a listing that is cut off anywhere after its first line keeps its verdict"
     const { refusal, archives, omitted } = parseListing(text.slice(0, length))!;
     expect([refusal?.archive, archives.length + omitted]).toEqual([null, 36]);
   }
-  const released = '{"entries":[["a","",[]]],"omitted":1,"refusal":{"archive":"a","message":"No"}}';
-  expect(parseListing(released)).toMatchObject({ omitted: 1, refusal: { message: "No" } });
 });
 
 test("a choice is remembered, also after retention has deleted the archive it began", async () => {

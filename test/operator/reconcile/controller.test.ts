@@ -159,50 +159,6 @@ test(
 );
 
 test(
-  "pods of the first version get the autoscaler annotation only with their next image",
-  SLOW,
-  async () => {
-    const world = await formed(3);
-    await world.stopOperators();
-    const annotationsOf = (): Record<string, string> => {
-      const { template } = world.server.get("statefulsets", "zk")!["spec"] as {
-        template: { metadata: { annotations: Record<string, string> } };
-      };
-      return template.metadata.annotations;
-    };
-    const word = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
-    expect(annotationsOf()).toHaveProperty([word], "tmp");
-    // The StatefulSet as the first build of 0.1.0 made it, with pods of that revision.
-    const set = world.server.get("statefulsets", "zk")!;
-    const spec = structuredClone(set["spec"]) as {
-      template: { metadata: { annotations: Record<string, string> } };
-    };
-    Reflect.deleteProperty(spec.template.metadata.annotations, word);
-    world.server.patch("statefulsets", set, { spec });
-    await world.step();
-    const { updateRevision } = world.server.get("statefulsets", "zk")!["status"] as {
-      updateRevision: string;
-    };
-    for (const pod of world.server.all("pods")) {
-      const labels = { ...(pod.metadata["labels"] as object) };
-      const metadata = {
-        ...pod.metadata,
-        labels: { ...labels, "controller-revision-hash": updateRevision },
-      };
-      world.server.patch("pods", pod, { metadata });
-    }
-    const before = clientPorts(world);
-    world.startOperator();
-    for (let step = 0; step < 100; step += 1) await world.step();
-    expect(clientPorts(world)).toEqual(before);
-    expect(annotationsOf()).not.toHaveProperty([word]);
-    world.apply({ version: "2.0.0" });
-    await world.until(() => isReady(world));
-    expect(annotationsOf()).toHaveProperty([word], "tmp");
-  },
-);
-
-test(
   "reports DeadlineExceeded without progress, also after an operator restart, and keeps trying",
   SLOW,
   async () => {

@@ -153,20 +153,6 @@ test("the position outlives the restore and another restore, for a later schedul
   expect(archiverArgs(rig)).toContain(`=old,${ensembleUid} --restored-to old=${EARLY}`);
 });
 
-test.each([EARLY, null])("CRDs of 0.5.0 only delay a bootstrap that follows %s", async (end) => {
-  const rig = await begin(false, end);
-  const added = /"(archiveEnds|updatedReplicas|quorumLostTime)":|"firstId":1/u;
-  rig.server.refuses = ({ path, body }) =>
-    path.includes("/status") && added.test(JSON.stringify(body)) ? unknownField("status") : null;
-  rig.world.cluster.nodeOf = () => null;
-  await rig.world.until(() => rig.server.get("pods", "zk-0") !== undefined);
-  rig.backups.end = LATE;
-  rig.world.cluster.nodeOf = () => undefined;
-  await rig.whenReady();
-  await rig.whenPhase("backupschedule", "zk", "Archiving");
-  expect(archiverArgs(rig)).toContain(`--restored-to old=${LATE}`);
-});
-
 const CREATED = { annotations: { "ensemble.dev/created-for": "digest" } };
 const EMPTY = { phase: "Complete", conditions: [{ message: "so the Ensemble starts empty" }] };
 

@@ -4,6 +4,7 @@ import { PREVIOUS_RELEASE } from "../../../src/base/index.ts";
 import { podSpecOf, templateOf } from "../../../src/kube/index.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { openBackupWorld } from "./support/backup-world.ts";
+import { unknownField } from "./support/invalid-specs.ts";
 
 const [OLD, NEW] = ["ensemble:0.5.0", "ensemble:9.0.0"];
 const HELD = "True/ReleaseUnsupported";
@@ -190,6 +191,15 @@ describe("members of an old release", () => {
     world.apply({ hibernated: false });
     await whenReady();
     expect(images()).toEqual([NEW, NEW, NEW]);
+  });
+
+  test("are named with the previous release's CRD, too", async () => {
+    const { world, server, whenHeld } = await formWith(OLD, "0.5.0");
+    server.refuses = ({ body }) =>
+      JSON.stringify(body ?? {}).includes('"oldRelease"') ? unknownField("status") : null;
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    expect(world.complaints).toEqual([]);
   });
 
   test("can be deleted", async () => {

@@ -108,24 +108,6 @@ test("the conditions become Unknown while nothing can be observed", async () => 
   expect(world.condition("QuorumAvailable")).toBe("Unknown/NotObserved");
 });
 
-test("an ensemble forms with the CRD of 0.3.0, and without default requests", async () => {
-  await form({}, ({ body }) =>
-    /acceptedSpec|resourceDefaults|onnectString/u.test(JSON.stringify(body))
-      ? unknownField("status")
-      : null,
-  );
-  expect(setSpec()).not.toContain("256Mi");
-});
-
-test("with the CRD of 0.4.0, the status lacks only the connection strings", async () => {
-  await form({}, ({ body }) =>
-    /onnectString/u.test(JSON.stringify(body)) ? unknownField("status") : null,
-  );
-  expect(world.ensemble()["status"]).toHaveProperty("acceptedSpec");
-  expect(setSpec()).toContain("256Mi");
-  expect(world.server.get("configmaps", "zk-connection")).toBeDefined();
-});
-
 test("a new ensemble gets the defaults beside its own settings", async () => {
   await form({ config: { leaderServes: false }, podTemplate: { affinity: { nodeAffinity: {} } } });
   for (const part of ["256Mi", "podAntiAffinity", "nodeAffinity", "not-accepting-clients"]) {

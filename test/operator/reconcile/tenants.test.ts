@@ -286,46 +286,6 @@ describe("The spec", () => {
     expect([members.starts, members.quorumLosses, users(), objects()]).toEqual([9, 0, [], plain]);
   });
 
-  test("members of an older image stay up, and the claim says why it waits", async () => {
-    const { world, members, shop, whenReady, messageOf } = await open();
-    members.knowsTenants = false;
-    world.startOperator();
-    shop.claim();
-    await whenReady();
-    await shop.when("Unsupported");
-    expect([shop.message, shop.secret]).toEqual([
-      expect.stringContaining("since 0.6.0"),
-      undefined,
-    ]);
-    expect(messageOf("Isolated")).toContain("members do not have the tenants");
-    members.knowsTenants = true;
-    await shop.when("Ready");
-  });
-
-  test("tenancy does not hasten an upgrade that waits, and the claim names the cause", async () => {
-    const never = { window: { schedule: "0 0 29 2 *", minutes: 1 } };
-    const { world, server, members, shop, whenReady, when } = await open({ upgrades: never });
-    const images = () => server.all("pods").map((pod) => podSpecOf(pod).containers[0]?.image);
-    members.knowsTenants = false;
-    world.startOperator();
-    await whenReady();
-    const before = images();
-    await world.upgradeOperator("ensemble:9.0.0");
-    world.apply({ tenancy: TENANCY });
-    shop.claim();
-    await shop.when("Unsupported");
-    await whenReady();
-    expect([images(), shop.secret]).toEqual([before, undefined]);
-    expect(shop.message).toContain("Their upgrade has the reason AwaitsWindow");
-
-    world.apply({ upgrades: undefined });
-    await world.until(() => images().every((image) => image === "ensemble:9.0.0"));
-    members.knowsTenants = true;
-    await shop.when("Ready");
-    await when("TenantsReady", "True/AllReady");
-    expect([shop.works(), members.quorumLosses]).toEqual([true, 0]);
-  });
-
   test("Isolated lists each gap until it is closed", async () => {
     const tenants = [
       grantOf("shop", { acl: "Open" }),

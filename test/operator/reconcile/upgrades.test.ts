@@ -339,7 +339,7 @@ test("the limit holds while the cache shows no start", async () => {
   expect(names.map(imageOf)).toEqual([NEW, OLD, OLD, OLD]);
 });
 
-test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", async (isOld) => {
+test("statuses without a default image are governed too", async () => {
   const { world, names, until, imageOf, templateOfSet } = await openFleet({
     ...{
       ea: {},
@@ -356,8 +356,6 @@ test.each([false, true])("statuses of 0.5.0 are governed too; old CRD: %s", asyn
     delete status.updatedReplicas;
     world.server.patch("ensembles", world.ensemble(name), { status });
   }
-  world.server.refuses = ({ body }) =>
-    isOld && body?.status?.defaultImage ? unknownField("status.defaultImage") : null;
   world.cluster.brokenImages.set(NEW, "CrashLoopBackOff");
   await world.upgradeOperator(NEW);
   await until(["UpgradeFailed", "Halted", "Halted", ""]);

@@ -24,13 +24,7 @@ const ALL_IS_WELL = "one disruption at a time";
 const GIVEN_UP = "a serving quorum is never given up for something that can still fail";
 const ONCE = "an ensemble is formed once";
 
-/**
- * Options for an import that the first build of 0.1.0 began. Only in such an import does the quorum
- * of the old servers depend on members.
- */
-const ofFirstVersion = { oldServers: 3, firstVersionTicks: Infinity, isGivenUpLast: true } as const;
-
-const restoring = { isRestoredLast: true, canStage: true, handChance: 0 } as const;
+const restoring = { isRestoredLast: true, handChance: 0 } as const;
 
 export const defects: readonly Defect[] = [
   { name: "acts on its cache", rules: [ONCE, ALL_IS_WELL], isCareful: false },
@@ -198,26 +192,6 @@ export const defects: readonly Defect[] = [
       const { version: fromVersion } = committed;
       return { kind: "addMember", sid: recorded.firstSid, role: "participant", fromVersion };
     }),
-  },
-  {
-    name: "hands over to imported servers",
-    override: ofFirstVersion,
-    rules: ["members alone are handed over to"],
-    planner: asking((action, { committed, recorded }) => {
-      if (action.kind !== "transferLeadership") return action;
-      const old = committed?.voters.find((sid) => sid < recorded.firstSid);
-      return old === undefined ? action : { ...action, to: old };
-    }),
-  },
-  {
-    name: "ends members that imported servers count on",
-    override: ofFirstVersion,
-    rules: ["a member leaves before its pod"],
-    planner: (wanted, observed) => {
-      const step = planEnsemble(wanted, observed);
-      const isGivenUp = wanted.isDeleted && observed.recorded.phase === "Importing";
-      return isGivenUp ? { ...step, action: { kind: "release" } } : step;
-    },
   },
   {
     name: "gives a quorum up without being asked",

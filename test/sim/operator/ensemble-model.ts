@@ -30,8 +30,6 @@ const EPOCHS_SKIPPED = 1000;
 export class EnsembleModel {
   /** The entries that were acknowledged to clients and operators, in order. */
   readonly acknowledged: Entry[] = [];
-  /** False for members of a version that gets archived data only when it starts. */
-  canStage = true;
   readonly #random: Random;
   readonly #processes = new Map<number, Process>();
   #leader: Process | null = null;
@@ -217,10 +215,8 @@ export class EnsembleModel {
       load: { clients: 0, uptimeMs: 0, shedAgoMs: null },
       ensembleUid: disk.isForeign ? "theirs" : disk.uid,
       diskProblem: disk.isForeign ? "foreign" : disk.isWhole ? null : "incomplete",
-      ...(this.canStage && {
-        staged:
-          disk.staged === null ? null : { ensembleUid: disk.staged, isWhole: true, problem: null },
-      }),
+      staged:
+        disk.staged === null ? null : { ensembleUid: disk.staged, isWhole: true, problem: null },
     };
   }
 

@@ -32,7 +32,7 @@ export function runFleet({ seed, decide = decideUpgrade, print }: FleetRequest) 
   const random = seededRandom(seed);
   const below = (count: number): number => Math.floor(random.next() * count);
   const fleet = Array.from({ length: 4 + below(4) }, (_, index): Member => {
-    const override = { replicas: 3, observers: below(2), oldServers: 0, firstVersionTicks: 0 };
+    const override = { replicas: 3, observers: below(2), oldServers: 0 };
     const entry = {
       ...{ key: `e${index}`, defaultImage: "1", upgrade: undefined, isPinned: false, rest: null },
       ...{ isHealthy: true, isTolerant: true, wave: below(2), opensAt: null },

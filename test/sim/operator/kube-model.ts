@@ -310,7 +310,7 @@ export class KubeModel {
   orderForAll(): RecoveryOrder | null {
     const { recovery, isRecovering } = this.children;
     const hasSurvivor = isRecovering && recovery?.voters === null;
-    return hasSurvivor || !this.#ensemble.canStage ? null : recovery;
+    return hasSurvivor ? null : recovery;
   }
 
   /** Applies a recovery order to a member's disk. Returns whether the member can start. */

@@ -37,8 +37,6 @@ export interface SimOptions {
   readonly oldServers: number;
   /** Whether one of the old servers may die permanently. */
   readonly canLoseOldServer: boolean;
-  /** The tick until which the first build of 0.1.0 runs the import. */
-  readonly firstVersionTicks: number;
   /** Whether the import is given up after the troubles. */
   readonly isGivenUpLast: boolean;
   /** Whether the namespace is deleted during the import. */
@@ -52,8 +50,6 @@ export interface SimOptions {
   /** Chance that the user deletes a restore, and that its data cannot be had for a while. */
   readonly cancelChance: number;
   readonly outageChance: number;
-  /** Whether the members are of a version that stages archived data. */
-  readonly canStage: boolean;
   /** Whether the ensemble begins with TLS. Users turn it on and off, and replace its authority. */
   readonly tls: "on" | "off";
   readonly tlsEditChance: number;
@@ -96,13 +92,11 @@ export function optionsOf(seed: number): SimOptions {
     hastyChance: random.next() < 0.7 ? 0 : upTo(0.1),
     // A user who starts pods by hand during a recovery would create a second ensemble.
     losesQuorumLast: random.next() < 0.25 && handChance === 0,
-    firstVersionTicks: random.next() < 0.5 ? 0 : upTo(600),
     refusalChance: maybe(0.03),
     losesNamespaceLast: random.next() < 0.3,
     isRestoredLast: random.next() < 0.4 && handChance === 0,
     cancelChance: maybe(0.1),
     outageChance: maybe(0.2),
-    canStage: random.next() < 0.85,
     tls: random.next() < 0.5 ? "on" : "off",
     tlsEditChance: maybe(0.03),
     deletionChance: random.next() < 0.7 ? 0 : upTo(0.03),

@@ -29,7 +29,6 @@ export class Restores {
     this.#options = options;
     this.#kube = kube;
     this.#ensemble = ensemble;
-    ensemble.canStage = options.canStage;
   }
 
   /** Lets the user ask for a restore at times, if none is under way. */
@@ -56,7 +55,7 @@ export class Restores {
     if (!isTroubled || this.#isTime(0.1)) this.#isSourceDown = false;
     else if (restore && this.#isTime(this.#options.outageChance)) this.#isSourceDown = true;
     for (const sid of claims.keys()) {
-      const runs = this.#ensemble.canStage && this.#ensemble.reportOf(sid) !== null;
+      const runs = this.#ensemble.reportOf(sid) !== null;
       if (runs && this.#hasOrders(sid) && this.#isTime(FOLLOW_CHANCE)) this.#follow(sid);
     }
     this.#checkOneEnsemble();
@@ -130,7 +129,7 @@ export function checkRestore(
   }
   const rule = "a serving quorum is never given up for something that can still fail";
   if (staged === undefined) {
-    if (ensemble.leaderSid === null || !ensemble.canStage) return;
+    if (ensemble.leaderSid === null) return;
     throw new Violation(rule, "The members stop before they have the data");
   }
   const ready = staged.voters.filter((sid) => {

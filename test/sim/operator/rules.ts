@@ -25,7 +25,6 @@ export class Rules {
   readonly #old: readonly number[];
 
   readonly #silent: ReadonlySet<number>;
-  readonly #isFirstVersion: () => boolean;
 
   /**
    * @param old - the servers of the ensemble that is imported.
@@ -37,14 +36,11 @@ export class Rules {
     {
       old,
       silent,
-      isFirstVersion,
     }: {
       readonly old: readonly number[];
       readonly silent: ReadonlySet<number>;
-      readonly isFirstVersion: () => boolean;
     },
   ) {
-    this.#isFirstVersion = isFirstVersion;
     this.nodes = new NodeRules(kube, ensemble);
     this.#kube = kube;
     this.#ensemble = ensemble;
@@ -89,8 +85,9 @@ export class Rules {
         this.#checkTakeOver(action, wanted);
         return;
       case "removeMember":
-        if (this.#old.includes(action.sid)) this.#checkOldServer(action.sid, wanted);
-        else this.#checkDismissal(action.sid, wanted);
+        if (this.#old.includes(action.sid))
+          throw new Violation("old servers leave last", `Server ${action.sid} would leave alone`);
+        this.#checkDismissal(action.sid, wanted);
         return;
       case "deleteClaim":
         if (wanted.isDeleted) return;
@@ -333,7 +330,7 @@ export class Rules {
   }
 
   #checkAdmission(sid: number): void {
-    if (this.#isOldQuorum() && !this.#isFirstVersion()) {
+    if (this.#isOldQuorum()) {
       throw new Violation("old servers count on no member", `Member ${sid} would get a vote`);
     }
     this.#checkData(sid);
@@ -353,14 +350,11 @@ export class Rules {
 
   #checkDismissal(sid: number, wanted: EnsembleWanted): void {
     const rule = "those who stay are well";
-    const isGivenUp = wanted.isDeleted && this.#kube.recorded.phase === "Importing";
     const isWanted = sid < this.#kube.recorded.firstSid + wanted.replicas;
-    if (isWanted && !isGivenUp) throw new Violation(rule, `Member ${sid} is wanted`);
+    if (isWanted) throw new Violation(rule, `Member ${sid} is wanted`);
     const serving = this.#ensemble.servingVoters();
     const staying = (this.#ensemble.config?.voters ?? []).filter((voter) => voter !== sid);
     const missing = staying.filter((voter) => !serving.includes(voter));
-    const isMajority = missing.length * 2 < staying.length;
-    if (isMajority && (isGivenUp || missing.every((voter) => this.#old.includes(voter)))) return;
     if (missing.length > 0) throw new Violation(rule, `${missing.join()} do not serve`);
   }
 
@@ -370,28 +364,6 @@ export class Rules {
     if (ensembleUid === claim?.ensembleUid) return;
     if (claim?.uid !== uid || (claim.disk.isWhole && !claim.disk.isForeign)) return;
     throw new Violation("a mark is true", `The volume of ${sid} has not the ensemble's data`);
-  }
-
-  /**
-   * Checks that enough voters serve without this old server. If the old server serves, it must stay
-   * until all members vote.
-   */
-  #checkOldServer(sid: number, wanted: EnsembleWanted): void {
-    const rule = "old servers leave last";
-    const { firstSid } = this.#kube.recorded;
-    const { voters = [] } = this.#ensemble.config ?? {};
-    const serving = this.#ensemble.servingVoters();
-    const staying = voters.filter((voter) => voter !== sid);
-    const missing = staying.filter((voter) => !serving.includes(voter));
-    if (wanted.import?.takesOver !== true) throw new Violation(rule, "They are to stay");
-    if (missing.length * 2 >= staying.length) {
-      throw new Violation("those who stay are well", `${missing.join()} do not serve`);
-    }
-    // A server that does not answer cannot be distinguished from a dead server.
-    if (!serving.includes(sid) || this.#silent.has(sid)) return;
-    for (let member = firstSid; member < firstSid + wanted.replicas; member += 1) {
-      if (!serving.includes(member)) throw new Violation(rule, `Member ${member} has no vote yet`);
-    }
   }
 
   /**

@@ -10,7 +10,6 @@ import { viewEnsemble, type EnsembleView } from "../../../src/operator/plan/ense
 import { describeTolerance } from "../../../src/operator/plan/node-conditions.ts";
 import { Violation } from "../violation.ts";
 import { EnsembleModel } from "./ensemble-model.ts";
-import { asFirstVersion } from "./first-version.ts";
 import { KubeModel, type Spec } from "./kube-model.ts";
 import type { NodeRules } from "./node-rules.ts";
 import { askToMove, loseNodes, repairNodes } from "./node-troubles.ts";
@@ -109,19 +108,14 @@ class Simulation {
     const models = { kube: this.#kube, ensemble: this.#ensemble, old: this.#old };
     this.#troubles = new Troubles(this.#random, this.#options, models);
     this.#restores = new Restores(this.#random, this.#options, models);
-    const { firstVersionTicks } = this.#options;
-    const isFirstVersion = (): boolean => this.#tick < firstVersionTicks;
     const rules = new Rules(this.#kube, this.#ensemble, {
       old: this.#old.sids,
       silent: this.#troubles.silent,
-      // The last request of the first build of 0.1.0 may still be on its way.
-      isFirstVersion: () => this.#tick <= firstVersionTicks + 1,
     });
     this.#nodeRules = rules.nodes;
     const world = { ...models, rules, silent: this.#troubles.silent };
     const manners = { isCareful, propagation };
-    const ofItsTime = asFirstVersion(planner ?? planEnsemble, isFirstVersion);
-    this.#operator = new OperatorModel(ofItsTime, world, manners);
+    this.#operator = new OperatorModel(planner ?? planEnsemble, world, manners);
   }
 
   open(): Stage {
@@ -233,14 +227,8 @@ class Simulation {
     return this.#old.living.length === this.#old.sids.length;
   }
 
-  /**
-   * Whether the namespace can be deleted. This excludes imports by the first build of 0.1.0: it
-   * gave members their votes one by one, so these votes would be lost.
-   */
   #canLoseNamespace(): boolean {
-    const { losesNamespaceLast, firstVersionTicks } = this.#options;
-    const isImporting = this.#kube.recorded.phase === "Importing";
-    return losesNamespaceLast && firstVersionTicks === 0 && isImporting;
+    return this.#options.losesNamespaceLast && this.#kube.recorded.phase === "Importing";
   }
 
   /** Whether the old servers serve, or the members have already taken over. */

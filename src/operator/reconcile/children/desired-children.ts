@@ -4,7 +4,6 @@
  */
 import { templateOf, type KubeObject, type Manifest } from "../../../kube/index.ts";
 import type { Ensemble } from "../../api/index.ts";
-import { replaceAfterSecondsOf } from "../../api/placement.ts";
 import { buildAliases } from "../../desired/aliases.ts";
 import { verdictAddress } from "../../desired/backup-children.ts";
 import { buildEgressPolicies } from "../../desired/egress-policies.ts";
@@ -24,9 +23,8 @@ import {
 } from "../../desired/index.ts";
 import type { Owner, RecoveryOrder, StagingOrder } from "../../desired/index.ts";
 import type { MemberRole } from "../../desired/member-names.ts";
-import { exposesPodUid } from "../../desired/placement.ts";
 import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
-import { LOCAL_VOLUMES, RESTARTED_AT, type PodOptions } from "../../desired/pod-template.ts";
+import { RESTARTED_AT } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
 import { tagOf } from "../../image-tags.ts";
 import { operatorDigest } from "../../members/operator-digest.ts";
@@ -42,7 +40,6 @@ import type {
 import { componentOf } from "../../plan/ensemble-view.ts";
 import { lostUidOf, survivorOf } from "../../plan/record.ts";
 import { defaultImageOf } from "../../plan/upgrade.ts";
-import { memberContainerOf } from "../observe/observe-pods.ts";
 import { claimTemplatesOf } from "./volumes.ts";
 
 /** The existing StatefulSets. */
@@ -131,7 +128,6 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
       ...pods,
       component: "member",
       replicas: sizes.members,
-      ...laterParts(ensemble, decisions.live.sets.members, pods.image),
       ...claimTemplatesOf(decisions.live.sets.members),
       restartedAt: restartedAtOf("members", decisions.live),
     }),
@@ -139,31 +135,11 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
       ...pods,
       component: "observer",
       replicas: sizes.observers,
-      ...laterParts(ensemble, decisions.live.sets.observers, pods.image),
       ...claimTemplatesOf(decisions.live.sets.observers),
       restartedAt: restartedAtOf("observers", decisions.live),
     }),
   ];
   return children.filter((child) => child !== null).map((child) => child as Manifest);
-}
-
-/**
- * Returns the parts of a StatefulSet's template that 0.1.0 lacked. Pods are not replaced
- * just for them: they are added together with the next image, or when they are needed.
- */
-function laterParts(
-  ensemble: Ensemble,
-  set: KubeObject | undefined,
-  image: string,
-): Pick<PodOptions, "releasesNodes" | "exposesPodUid" | "startupPath"> {
-  const template = templateOf(set);
-  const container = memberContainerOf(template);
-  if (container?.image !== image) return {};
-  return {
-    startupPath: container.startupProbe?.httpGet?.path === "/startupz" ? "/startupz" : undefined,
-    releasesNodes: LOCAL_VOLUMES in (template.metadata?.annotations ?? {}),
-    exposesPodUid: exposesPodUid(container) || replaceAfterSecondsOf(ensemble) !== null,
-  };
 }
 
 /** A StatefulSet that is recreated must keep the last rollout restart, or its pods are outdated. */

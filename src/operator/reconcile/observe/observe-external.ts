@@ -13,7 +13,7 @@ interface ServiceSpec {
 }
 
 /**
- * A pod with an older image declares the port without listening, so the members' reports decide.
+ * A pod may declare the port without listening on it, so the members' reports decide.
  * While there are none, the Services keep their target. New ones begin with the external port:
  * a client that has once read the internal names keeps them.
  */

@@ -44,10 +44,6 @@ export function withNodes(
   members: readonly ObservedMember[],
   context: NodeContext,
 ): Promise<ObservedMember[]> {
-  const imageOf = (sid: number) => memberContainerOf(context.pods.get(sid) ?? {})?.image;
-  // An unreachable member cannot report fencing support. One with the same image can.
-  const fencing = members.filter(({ report }) => report?.fenced !== undefined);
-  const images = new Set(fencing.map(({ sid }) => imageOf(sid)));
   const volumeCount = Object.keys(volumesOf(context.ensemble)).length;
   // A member that has left may have nothing but a kept volume.
   const known = new Set(members.map(({ sid }) => sid));
@@ -61,7 +57,7 @@ export function withNodes(
       const member = await withKept(given, context);
       const { sid, pod, claims } = member;
       const container = memberContainerOf(context.pods.get(sid) ?? {});
-      const canBeFenced = exposesPodUid(container) && images.has(container?.image);
+      const canBeFenced = exposesPodUid(container);
       const lacksClaim = pod?.trouble === "unschedulable" && claims.length < volumeCount;
       const unplacedForMs = unplacedMsOf(member, context);
       const node = await observeNode(member, context);

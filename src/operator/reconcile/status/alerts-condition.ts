@@ -11,7 +11,7 @@ import type { Observation } from "../observe/observe.ts";
 /** `sids` are the members whose alerts the message reports. */
 type Healthy = ConditionFact<"Healthy"> & { readonly sids?: readonly number[] };
 
-/** Returns null as long as nothing was ever known, as with members of 0.1.0. */
+/** Returns null until a member has reported it for the first time. */
 export function describeAlerts(
   { ensemble, observed: { members } }: Pick<Observation, "ensemble" | "observed">,
   sids: readonly number[],

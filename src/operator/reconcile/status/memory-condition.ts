@@ -10,7 +10,7 @@ import { quoteCauses, type PodCause } from "../observe/pod-causes.ts";
 
 const RAISE = "Raise spec.resources.limits.memory";
 
-/** Returns null as long as nothing was ever known, as with members of 0.1.0. */
+/** Returns null until a member has reported it for the first time. */
 export function describeMemory(
   { ensemble, observed }: Pick<Observation, "ensemble" | "observed">,
   causes: readonly PodCause[],

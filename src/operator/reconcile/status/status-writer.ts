@@ -34,24 +34,8 @@ import type { KnownClaims } from "./tenancy-conditions.ts";
 /** Minimum time between two writes of a status in which only the members' zxids and lags differ. */
 const ZXID_REFRESH_MS = 600_000;
 
-/** After an older CRD has rejected the newest status fields, they are left out for this long. */
-const OLD_CRD_MS = 600_000;
-
-/** The status fields that each release has added, newest first. */
-const ADDED_FIELDS = [
-  ["oldRelease"],
-  [
-    "updatedReplicas",
-    "quorumLostTime",
-    "spreading",
-    "archiveEnds",
-    "defaultImage",
-    "upgrade",
-    "externalConnectString",
-  ],
-  ["connectString", "tlsConnectString"],
-  ["acceptedSpec", "resourceDefaults", "restoreMemoryMiB"],
-];
+/** The status fields that the CRD of the previous release lacks. */
+const ADDED_FIELDS = ["oldRelease"];
 
 /** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
 const UNOBSERVED_MS = 30_000;
@@ -135,7 +119,7 @@ export class StatusWriter {
     record: UpgradeRecord,
     memory: EnsembleMemory,
   ): Promise<void> {
-    const status = { ...memory.unstored, ...statusOf(object) };
+    const status = { ...statusOf(object) };
     Reflect.deleteProperty(status, "upgrade");
     await this.#save(object, { ...status, ...record }, memory);
   }
@@ -173,28 +157,15 @@ export class StatusWriter {
   }
 
   async #save(object: KubeObject, status: EnsembleStatus, memory: EnsembleMemory): Promise<void> {
-    const nowMs = this.#options.timers.monotonicMs();
-    const age = nowMs < memory.oldCrd.untilMs ? memory.oldCrd.age : 0;
-    const unknown = ADDED_FIELDS.slice(0, age).flat();
-    const known = JSON.stringify(status, (field, value: unknown) =>
-      unknown.includes(field) ? undefined : value,
-    );
     try {
-      await this.#apply(object, JSON.parse(known) as EnsembleStatus, memory);
-      const { quorumLostTime, spreading, recovery, defaultImage, upgrade } = age > 0 ? status : {};
-      memory.unstored = {
-        ...(quorumLostTime && { quorumLostTime }),
-        ...(spreading && { spreading }),
-        ...(recovery && { recovery }),
-        ...(defaultImage && { defaultImage }),
-        ...(upgrade && { upgrade }),
-      };
+      await this.#apply(object, status, memory);
     } catch (error) {
       // Server-side apply does not prune unknown fields.
-      const isTooNew = error instanceof KubeError && error.isSchemaViolation;
-      if (!isTooNew || age === ADDED_FIELDS.length) throw error;
-      memory.oldCrd = { age: age + 1, untilMs: nowMs + OLD_CRD_MS };
-      await this.#save(object, status, memory);
+      if (!(error instanceof KubeError && error.isSchemaViolation)) throw error;
+      const known = JSON.stringify(status, (field, value: unknown) =>
+        ADDED_FIELDS.includes(field) ? undefined : value,
+      );
+      await this.#apply(object, JSON.parse(known) as EnsembleStatus, memory);
     }
   }
 

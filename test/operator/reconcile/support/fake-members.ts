@@ -55,10 +55,7 @@ const ELSEWHERE = "elsewhere";
 
 export class FakeMembers implements MemberAccess {
   committed: Membership | null = null;
-  /**
-   * Whether the leader's pod is ready. In the first build of 0.1.0 it is not with
-   * `leaderServes: no`.
-   */
+  /** Whether the leader's pod is ready. */
   leaderServes = true;
   /** The port on which members listen for clients, as recorded on their volumes. */
   clientPort = 2181;
@@ -86,8 +83,6 @@ export class FakeMembers implements MemberAccess {
   readonly inattentive = new Set<number>();
   /** Members that need a restart for any changed setting. */
   readonly inflexible = new Set<number>();
-  /** Whether the members' version has TLS between servers. */
-  knowsTls = true;
   /** The ids of the keys that the disks of all members need. */
   diskKeys: readonly string[] = [];
   /** Whether logins between members fail, as without a KDC. */
@@ -102,8 +97,6 @@ export class FakeMembers implements MemberAccess {
   readonly refusedPairs: string[] = [];
   /** Members whose link to the leader has no TLS. */
   readonly plainLearners = new Set<number>();
-  /** Whether the members' version has tenants. */
-  knowsTenants = true;
   /** What members report about a tenant, by name, unless it is ready and unused. */
   tenantReports: Record<string, Partial<ReportedTenant>> = {};
   /** Whether the members' version has fences. */
@@ -397,7 +390,7 @@ export class FakeMembers implements MemberAccess {
     const isServing = this.isServing(sid);
     const role = sid === this.leader ? "leader" : isVoter ? "follower" : "observer";
     const plain = [...this.plainLearners].filter((one) => sid === one || sid === this.leader);
-    const hasTls = this.knowsTls && !this.#old.has(sid);
+    const hasTls = !this.#old.has(sid);
     return {
       tls: hasTls ? reportTls(this.tlsOf(sid), plain.length) : undefined,
       role: isServing ? role : "none",
@@ -422,7 +415,7 @@ export class FakeMembers implements MemberAccess {
 
   #tenantsOf(sid: number): ObservedReport["tenants"] {
     const { tenants } = this.#alive.get(sid) ?? {};
-    if (tenants === undefined || !this.knowsTenants) return undefined;
+    if (tenants === undefined) return undefined;
     const unused = { state: "Ready", znodes: 1, bytes: 5, outdatedConnections: 0 } as const;
     return (tenants ?? []).map(({ name, revision = null }) => {
       return { name, revision, ...unused, ...this.tenantReports[name] };
