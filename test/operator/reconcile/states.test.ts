@@ -72,12 +72,7 @@ const STATES: Record<string, State> = {
       backups.isCutOff = true;
       create("EnsembleRestore", "undo", { ensembleUid: statusOf("").ensembleUid });
     },
-    ...{
-      ensemble: ["Restoring", false],
-      ...STOPPED,
-      archiver: "running",
-      schedule: "NotArchiving",
-    },
+    ...{ ensemble: ["Restoring", true], ...SERVING },
   },
   rolling: {
     enter: ({ want }) => want({ podTemplate: { priorityClassName: MISSPELT } }),

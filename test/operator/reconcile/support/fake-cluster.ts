@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { hashText } from "../../../../src/base/index.ts";
 import { podSpecOf } from "../../../../src/kube/index.ts";
 import { parseTenancy } from "../../../../src/config/index.ts";
+import { parseStagingOrder } from "../../../../src/operator/desired/member-orders.ts";
 import { canonicalJson } from "../../../../src/operator/objects/canonical-json.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
 import { MISSPELT, isForBackups } from "./fake-backups.ts";
@@ -332,6 +333,7 @@ export class FakeCluster {
       members.start(sid, { ...settings, image: podSpecOf(pod).containers[0]?.image });
       return;
     }
+    this.#followRestore(ensemble, sid, pod);
     // Simulates a kubelet that updates volumes only when the pod has changed.
     const annotations = pod.metadata["annotations"] as Json | undefined;
     const mark = ["settings", "tenants"].map((key) => annotations?.[`ensemble.dev/${key}`]).join();
@@ -340,6 +342,18 @@ export class FakeCluster {
     this.#marks.set(pod.metadata.uid, mark);
     const running = this.containers.runningStatusOf(pod, members.isReady(sid), this.#now());
     this.#server.patch("pods", pod, { status: { ...status, ...running } });
+  }
+
+  #followRestore(ensemble: string, sid: number, pod: Stored): void {
+    const data = this.#server.get("configmaps", `${ensemble}-config`)?.["data"] as
+      { staging?: string; switch?: string } | undefined;
+    const members = this.#members(ensemble);
+    if (data?.switch !== undefined) {
+      members.switchOver(sid, this.#settingsOf(ensemble, pod));
+      return;
+    }
+    const order = parseStagingOrder(data?.staging ?? "");
+    members.stage(sid, order?.ensembleUid, () => order !== null && this.admits(order.source, true));
   }
 
   #settingsOf(ensemble: string, pod: Stored) {

@@ -11,6 +11,7 @@ import type {
   ImportReading,
   Membership,
   ObservedReport,
+  ReportedStaging,
   ReportedTenant,
 } from "../../../../src/operator/plan/ensemble-observed.ts";
 import type {
@@ -102,6 +103,7 @@ export class FakeMembers implements MemberAccess {
   /** Whether the members' version has fences. */
   knowsFences = true;
   readonly #fenced = new Map<number, string[]>();
+  readonly #staged = new Map<number, ReportedStaging>();
   readonly #volumes = new Map<number, Volume>();
   readonly #old = new Set<number>();
   /** Why the old servers cannot be joined. `importLogin` has the login of the last attempt. */
@@ -160,6 +162,24 @@ export class FakeMembers implements MemberAccess {
       mayFound: false,
     });
     this.committed = { version: 1n, voters: [sid], observers: [] };
+  }
+
+  /** Lets a member stage the data of a restore, or drop it if no identity is ordered. */
+  stage(sid: number, ensembleUid: string | undefined, download: () => boolean): void {
+    const staged = this.#staged.get(sid);
+    if (ensembleUid === undefined) this.#staged.delete(sid);
+    else if (staged?.ensembleUid !== ensembleUid || !staged.isWhole)
+      this.#staged.set(sid, { ensembleUid, isWhole: download(), problem: null });
+  }
+
+  /** Lets a member serve its staged data, if that is for the identity in these settings. */
+  switchOver(sid: number, settings: MemberSettings): void {
+    const { ensembleUid } = settings;
+    const staged = this.#staged.get(sid);
+    if (staged?.ensembleUid !== ensembleUid || !staged.isWhole) return;
+    this.#staged.delete(sid);
+    this.#volumes.set(sid, { ensembleUid, isComplete: true, mayFound: false });
+    this.#load(sid, { ...this.#alive.get(sid), ...settings });
   }
 
   hasData(sid: number, ensembleUid: string): boolean {
@@ -405,6 +425,7 @@ export class FakeMembers implements MemberAccess {
       dataRoom: sid === this.leader ? this.dataRoom : undefined,
       diskProblem: null,
       fenced: this.knowsFences && !this.#old.has(sid) ? (this.#fenced.get(sid) ?? []) : undefined,
+      staged: this.#old.has(sid) ? undefined : (this.#staged.get(sid) ?? null),
       diskKeys: this.diskKeys,
       hasExternalPort: this.hasExternalPort(sid),
       tenants: this.#tenantsOf(sid),
