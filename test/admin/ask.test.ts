@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { adminOf, askAdmin } from "../../src/admin/ask-admin.ts";
+import { adminOf, askAdmin, readAnswer } from "../../src/admin/ask-admin.ts";
 import { askServer, askWord } from "../../src/admin/ask-word.ts";
 import { parseSrvr } from "../../src/admin/parse-words.ts";
 
@@ -57,4 +57,17 @@ test("commands go to the reported admin.commandURL, and a 404 names that key", a
   expect(await askAdmin(admin, "monitor", patient)).toMatchObject({ ok: true });
   const message = expect.stringContaining("expected admin.commandURL=/commands");
   expect(await askAdmin(address, "monitor", patient)).toMatchObject({ message });
+});
+
+test("an answer that cannot be read names an unsupported release as the cause", () => {
+  const messageOf = (suffix: string) => {
+    const report = parseSrvr(`Zookeeper version: 3.9.5${suffix}, built on\nMode: leader`)!;
+    const answer = readAnswer("traffic", {}, report);
+    return answer.ok ? null : answer.message;
+  };
+  expect(messageOf("-ensemble-0.5.0")).toMatch(
+    /runs Ensemble 0\.5\.0, which is older.*upgrade it/u,
+  );
+  expect(messageOf("-ensemble-10.0.0")).toBe("unexpected response format");
+  expect(messageOf("-293c895a")).toBe("unexpected response format");
 });

@@ -48,8 +48,3 @@ export function findUnsafeSettings(texts: ReadonlyMap<string, string>): UnsafeSe
     return text !== undefined && isOn(text) === isOn(value);
   });
 }
-
-/** Whether these schemes really authenticate a client. Any client passes `ip` or `digest`. */
-export function provesIdentity(requiredSchemes: Iterable<string>): boolean {
-  return [...requiredSchemes].every((scheme) => scheme !== "ip" && scheme !== "digest");
-}

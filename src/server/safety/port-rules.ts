@@ -1,6 +1,10 @@
 /** The safety rules about ports. A port on loopback does not count as open. */
 import { isLoopback } from "../../base/index.ts";
-import { provesIdentity } from "../../config/index.ts";
+import {
+  admitsAnonymous,
+  admitsWithoutCertificate,
+  type ClientAccess,
+} from "../../config/index.ts";
 import type { SafetyFacts, SafetyRule } from "./safety-rule.ts";
 
 /** Four-letter words that list sessions, and paths whatever their ACLs. */
@@ -28,16 +32,14 @@ export const PORT_RULES: readonly SafetyRule[] = [
   {
     code: "anonymous_clients",
     find: (facts) =>
-      admitsWithoutCertificate(facts) &&
-      !requiresAuthentication(facts) &&
-      "Clients can connect without authentication",
+      admitsAnonymous(accessOf(facts)) && "Clients can connect without authentication",
     advice: "Require certificates, or set enforce.auth.schemes without ip and digest",
   },
   {
     code: "revealing_words",
     find: (facts) => {
       const words = REVEALING_WORDS.filter((word) => facts.config.live.fourLetterWords.has(word));
-      const isOpen = words.length > 0 && admitsWithoutCertificate(facts);
+      const isOpen = words.length > 0 && admitsWithoutCertificate(accessOf(facts));
       return isOpen && `Anyone can list sessions with ${words.join(", ")}`;
     },
     advice: "Remove these words from 4lw.commands.whitelist to hide clients and paths",
@@ -46,7 +48,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
     code: "open_sessions",
     find: (facts) =>
       facts.hasGuessableSessions &&
-      admitsWithoutCertificate(facts) &&
+      admitsWithoutCertificate(accessOf(facts)) &&
       "Anyone can compute a session's password, and hijack the session",
     advice: "Set ensemble.session.keyFile without the entry zookeeper, or require certificates",
   },
@@ -112,17 +114,15 @@ function hasOpenClientPort({ config, own }: SafetyFacts): boolean {
   return isReachable(own.clientAddress.host) || (wasOpen && config.externalPort !== null);
 }
 
-/** True if another machine can connect to a client port without a certificate. */
-function admitsWithoutCertificate(facts: SafetyFacts): boolean {
-  const { secureClientPort, secureClientPortAddress, tls } = facts.config;
+function accessOf(facts: SafetyFacts): ClientAccess {
+  const { secureClientPort, secureClientPortAddress, tls, auth } = facts.config;
   const isSecureOpen = secureClientPort !== null && isReachable(secureClientPortAddress);
-  const isAnyOpen = isSecureOpen || hasOpenClientPort(facts);
-  return hasPlainClients(facts) || (isAnyOpen && tls?.clientAuth !== "need");
-}
-
-function requiresAuthentication({ config }: SafetyFacts): boolean {
-  const required = config.auth.requiredSchemes;
-  return required !== null && provesIdentity(required);
+  return {
+    isOpen: isSecureOpen || hasOpenClientPort(facts),
+    takesPlain: hasPlainClients(facts),
+    needsCertificate: tls?.clientAuth === "need",
+    requiredSchemes: auth.requiredSchemes,
+  };
 }
 
 function hasOpenQuorumPorts({ config, own }: SafetyFacts): boolean {

@@ -1,6 +1,11 @@
 /** Finds a world-writable root on a public address, and exposed passwords. */
 import { isLoopback } from "../../../base/index.ts";
-import { SESSION_KEY_FILE_KEY, provesIdentity } from "../../../config/index.ts";
+import {
+  SESSION_KEY_FILE_KEY,
+  admitsAnonymous,
+  admitsWithoutCertificate,
+} from "../../../config/index.ts";
+import type { ClientAccess } from "../../../config/index.ts";
 import { isPublic } from "../addresses.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
 import type { Check, Outcome } from "../check.ts";
@@ -49,7 +54,7 @@ function evaluateRoot(
   const [address, client] = [addresses.find(isPublic), clients.find(isPublic)];
   const settings = optional(propertiesOf(subject));
   if ((address ?? client) === undefined) return [];
-  if (settings !== undefined && requiresAuthentication(subject, settings)) return [];
+  if (settings !== undefined && !admitsAnonymous(accessOf(subject, settings))) return [];
   const where =
     address === undefined
       ? `a client connected from the public address ${client ?? ""}`
@@ -74,12 +79,21 @@ function listeningAt(subject: Subject): Known<string[]> {
   return hosts.flatMap((one) => (one === null ? host.addresses : resolve(one)));
 }
 
-function requiresAuthentication(subject: Subject, settings: Settings): boolean {
-  if (isOn(settings, "sessionRequireClientSASLAuth")) return true;
-  const schemes = textOf(settings, "enforce.auth.schemes").match(/\w+/gu) ?? [];
-  if (isOn(settings, "enforce.auth.enabled") && provesIdentity(schemes)) return true;
+/** What is unknown counts as open. */
+function accessOf(subject: Subject, settings: Settings): ClientAccess {
   const whole = optional(subject.settings);
-  return needsCertificate(settings) && whole !== undefined && !hasPlaintextListener(subject, whole);
+  return {
+    isOpen: true,
+    takesPlain: whole === undefined || hasPlaintextListener(subject, whole),
+    needsCertificate: (settings.texts.get("ssl.clientAuth") ?? "need").toLowerCase() === "need",
+    requiredSchemes: requiredSchemesOf(settings),
+  };
+}
+
+function requiredSchemesOf(settings: Settings): string[] | null {
+  if (isOn(settings, "sessionRequireClientSASLAuth")) return ["sasl"];
+  if (!isOn(settings, "enforce.auth.enabled")) return null;
+  return textOf(settings, "enforce.auth.schemes").match(/\w+/gu) ?? [];
 }
 
 function hasPlaintextListener(subject: Subject, settings: Settings): boolean {
@@ -88,21 +102,15 @@ function hasPlaintextListener(subject: Subject, settings: Settings): boolean {
   );
 }
 
-/** A session is resumed before any login, so only a required certificate protects it. */
 function evaluateSessions(subject: Subject, settings: Settings): Outcome[] {
-  const needsLogin =
-    isOn(settings, "sessionRequireClientSASLAuth") || isOn(settings, "enforce.auth.enabled");
   const whole = optional(subject.settings);
-  if (!needsLogin || whole === undefined || whole.texts.has(SESSION_KEY_FILE_KEY)) return [];
-  if (needsCertificate(settings) && !hasPlaintextListener(subject, whole)) return [];
+  if (whole === undefined || whole.texts.has(SESSION_KEY_FILE_KEY)) return [];
+  const access = accessOf(subject, settings);
+  if (access.requiredSchemes === null || !admitsWithoutCertificate(access)) return [];
   const problem = "Clients must log in, but anyone can compute a session's password and resume it";
   const fix = `Require client certificates, or on Ensemble set ${SESSION_KEY_FILE_KEY}`;
   const found = warning(subject, problem, `${fix}: see 'ensemble docs security/session-keys'`);
   return [{ ...found, isAdvice: true }];
-}
-
-function needsCertificate({ texts }: Settings): boolean {
-  return (texts.get("ssl.clientAuth") ?? "need").toLowerCase() === "need";
 }
 
 function evaluateSuperUser(subject: Subject, settings: Settings): Outcome[] {
