@@ -67,6 +67,22 @@ export class MemberAddresses {
       config_version: hex(report.configVersion),
       ensemble_id: report.ensembleUid,
       disk_problem: report.diskProblem,
+      voters: report.voters ?? [...reports.keys()],
+      volume_state: report.volumeState ?? "complete",
+      fenced: report.fenced ?? [],
+      settings: null,
+      tls: {
+        ssl_quorum: false,
+        port_unification: false,
+        plain_links: 0,
+        quorum: null,
+        client: null,
+      },
+      quorum_sasl_step: 0,
+      disk_keys: [],
+      data_room: null,
+      alerts: null,
+      load: { clients: 0, uptime_ms: 0, shed_ago_ms: null },
       learners: others.map((one) => ({ server_id: one, is_synced: true, lag: 0 })),
     };
   }

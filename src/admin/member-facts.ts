@@ -107,13 +107,13 @@ export const TENANT_LINES = {
   tenants: each("Tenant: {}", v.pipe(text, v.parseJson(), tenantReport)),
 };
 
-const fingerprints = v.nullish(v.object({ certificate: word, trusted: v.array(text) }), null);
+const fingerprints = v.nullable(v.object({ certificate: word, trusted: v.array(text) }));
 
 const always = {
   server_id: whole,
   session_keys: v.optional(sessionKeys),
-  quorum_sasl_step: v.optional(whole),
-  settings: v.nullish(v.object({ digest: word, awaiting_restart: v.array(v.unknown()) })),
+  quorum_sasl_step: whole,
+  settings: v.nullable(v.object({ digest: word, awaiting_restart: v.array(v.unknown()) })),
 };
 
 const stagedRestore = v.object({ ensemble_id: word, is_whole: flag, problem: v.nullish(text) });
@@ -130,31 +130,25 @@ export const memberState = v.union([
     zxid: hex,
     epoch: whole,
     config_version: hex,
-    voters: v.optional(v.pipe(v.array(whole), v.maxLength(VOTERS_MAX))),
+    voters: v.pipe(v.array(whole), v.maxLength(VOTERS_MAX)),
     ensemble_id: v.nullable(word),
     disk_problem: v.nullable(v.picklist(["foreign", "incomplete", "quarantined"])),
-    volume_state: v.optional(word),
+    volume_state: word,
     external_port: v.optional(whole),
-    disk_keys: v.optional(v.array(v.pipe(text, v.regex(/^[0-9a-f]{16}$/u)))),
-    fenced: v.optional(
-      v.pipe(v.array(v.pipe(text, v.check(isEnsembleId))), v.maxLength(FENCED_MAX)),
-    ),
+    disk_keys: v.array(v.pipe(text, v.regex(/^[0-9a-f]{16}$/u))),
+    fenced: v.pipe(v.array(v.pipe(text, v.check(isEnsembleId))), v.maxLength(FENCED_MAX)),
     staged_restore: v.nullish(stagedRestore),
-    tls: v.nullish(
-      v.object({
-        ssl_quorum: flag,
-        port_unification: flag,
-        plain_links: whole,
-        quorum: fingerprints,
-        client: fingerprints,
-      }),
-    ),
-    data_room: v.nullish(fromSnakeCase(dataRoom)),
+    tls: v.object({
+      ssl_quorum: flag,
+      port_unification: flag,
+      plain_links: whole,
+      quorum: fingerprints,
+      client: fingerprints,
+    }),
+    data_room: v.nullable(fromSnakeCase(dataRoom)),
     tenants: v.optional(v.array(tenantReport)),
-    load: v.optional(
-      v.object({ clients: whole, uptime_ms: whole, shed_ago_ms: v.nullable(whole) }),
-    ),
-    alerts: v.nullish(
+    load: v.object({ clients: whole, uptime_ms: whole, shed_ago_ms: v.nullable(whole) }),
+    alerts: v.nullable(
       v.pipe(v.array(v.object({ alert: word, is_fault: flag })), v.maxLength(ALERTS_MAX)),
     ),
     // The id of a learner without one, such as an archiver, may be any 64-bit number.

@@ -5,7 +5,7 @@ import { parseSrvr } from "../../src/admin/parse-words.ts";
 import { formatLines, parseLines } from "../../src/admin/report-lines.ts";
 import { formatStanding, parseEvidence } from "../../src/wire/index.ts";
 
-const BRANCH = formatStanding({ currentEpoch: 1, lastZxid: 0x100000328n } as never);
+const BRANCH = formatStanding({ currentEpoch: 1, lastZxid: 0x100000328n });
 const TEXT = `Server id: 2
 Feeds: 1
 Ensemble id: 3f5477a6-00

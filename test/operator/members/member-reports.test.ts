@@ -21,7 +21,16 @@ const FOLLOWER = {
   voters: [1, 2, 3],
   ensemble_id: "e-1",
   disk_problem: null,
+  volume_state: "complete",
+  fenced: [],
+  settings: null,
+  tls: { ssl_quorum: false, port_unification: false, plain_links: 1, quorum: null, client: null },
+  quorum_sasl_step: 0,
+  disk_keys: [],
   learners: [],
+  data_room: null,
+  alerts: [],
+  load: { clients: 4, uptime_ms: 5000, shed_ago_ms: null },
 };
 const LEADER = {
   ...FOLLOWER,
@@ -57,6 +66,13 @@ describe("the answer to member_state", () => {
       voters: [1, 2, 3],
       ensembleUid: "e-1",
       diskProblem: null,
+      volumeState: "complete",
+      fenced: [],
+      tls: { stage: "Off", plainLinks: 1, loaded: { quorum: null, client: null } },
+      saslStep: 0,
+      diskKeys: [],
+      alerts: [],
+      load: { clients: 4, uptimeMs: 5000, shedAgoMs: null },
       learnerLags: new Map(),
     });
   });
@@ -90,7 +106,8 @@ describe("the answer to member_state", () => {
   });
 
   test("accepts a partial state from a member that is recovering", () => {
-    expect(parseMemberState({ server_id: 2, role: "recovering" })).toMatchObject({
+    const answer = { server_id: 2, role: "recovering", settings: null, quorum_sasl_step: 0 };
+    expect(parseMemberState(answer)).toMatchObject({
       role: "recovering",
       ensembleUid: null,
     });
