@@ -172,6 +172,13 @@ describe("a history that is given up", () => {
     return storage;
   }
 
+  test("is moved on from a mark with two names, which 0.6.0 wrote", async () => {
+    const { folder, storage } = await healthy();
+    await storage.close();
+    writeFileSync(path.join(folder, "version-2/quarantined"), "moving quarantine-1 given-up-1\n");
+    await expectGivenUp(folder);
+  });
+
   test("by a running server does not count as damaged", async () => {
     const { folder, storage } = await healthy();
     await storage.quarantine({ message: "Another branch", isGivenUp: true });
