@@ -54,6 +54,8 @@ export class Storage {
   #snapshotZxid = -1n;
   /** Incremented whenever history is replaced, which makes a snapshot begun earlier worthless. */
   #generation = 0;
+  /** Replacements of the history that have not ended. Invariant: no append overlaps them. */
+  #replacementCount = 0;
   /** Resolves when the last of the operations that run one after the other has ended. */
   #queue: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -191,8 +193,7 @@ export class Storage {
    * corrupt.
    */
   quarantine(damage: QuarantineReason): Promise<void> {
-    this.#generation += 1;
-    return this.#exclusive(async () => {
+    return this.#replaceHistory(async () => {
       await this.#log.finishFile();
       await this.#protector.prepare();
       await this.#protector.untrack();
@@ -282,6 +283,7 @@ export class Storage {
     assert(!this.#isClosed, "Nothing is appended to a closed storage");
     assert(this.#lastZxid !== null, "Recover the storage before appending to it");
     assert(this.#snapshotZxid >= 0n, "Write the initial snapshot before the first transaction");
+    assert(this.#replacementCount === 0, "Nothing is appended while the history is replaced");
     assert(run.first > this.#lastZxid, "Transactions are appended in order");
     this.#log.append(run);
     this.#lastZxid = run.last;
@@ -310,8 +312,7 @@ export class Storage {
    * changed then, and the server needs a new snapshot from its leader.
    */
   truncate(zxid: bigint): Promise<boolean> {
-    this.#generation += 1;
-    return this.#exclusive(async () => {
+    return this.#replaceHistory(async () => {
       await this.#log.finishFile();
       await this.#prepareToRead("missing-snapshot");
       const snapshots = await this.#snapshots.list();
@@ -386,7 +387,7 @@ export class Storage {
     const generation = this.#generation;
     const isCancelled = (): boolean => this.#generation !== generation || this.#isClosed;
     const zxid = info.lastProcessedZxid;
-    return this.#withUnfinishedSnapshot(async () => {
+    const write = async (): Promise<void> => {
       await this.#snapshots.writeTemporary(chunks, info, isCancelled);
       await this.#protector.addSnapshot(zxid, () => this.#snapshots.publish(zxid));
       this.#snapshotZxid = zxid;
@@ -400,7 +401,8 @@ export class Storage {
       const marks = info.aclMarks?.(this.#folders.snapshots.keys.writing !== null);
       const text = formatRetained(zxid, marks ?? [zxid, zxid], this.#retention);
       await this.#folders.snapshots.replaceText(RETAINED_NAME, text);
-    });
+    };
+    return this.#exclusive(() => write().finally(() => this.#snapshots.discardUnfinished()));
   }
 
   /**
@@ -413,9 +415,8 @@ export class Storage {
     chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
     info: SnapshotInfo & { readonly isUnproven?: boolean },
   ): Promise<void> {
-    this.#generation += 1;
     const zxid = info.lastProcessedZxid;
-    return this.#withUnfinishedSnapshot(async () => {
+    const install = async (): Promise<void> => {
       await this.#protector.prepare(true);
       await this.#snapshots.writeTemporary(chunks, info, () => this.#isClosed);
       await this.#log.finishFile();
@@ -430,7 +431,8 @@ export class Storage {
       // The rest of the log may be the end of the history that was replaced.
       this.#retention.floor = zxid;
       this.#retention.files = [];
-    });
+    };
+    return this.#replaceHistory(() => install().finally(() => this.#snapshots.discardUnfinished()));
   }
 
   /**
@@ -502,6 +504,13 @@ export class Storage {
     return result;
   }
 
+  /** Like `#exclusive`. Cancels the snapshots and readers of the present history at once. */
+  #replaceHistory<T>(operation: () => Promise<T>): Promise<T> {
+    this.#generation += 1;
+    this.#replacementCount += 1;
+    return this.#exclusive(operation).finally(() => (this.#replacementCount -= 1));
+  }
+
   /** Epochs and other small files must not wait for a snapshot. */
   #saveEpoch(save: () => Promise<void>): Promise<void> {
     return this.#isClosed ? Promise.reject(closed()) : this.#protector.texts.serialize(save);
@@ -514,11 +523,6 @@ export class Storage {
     if (installed === null) return;
     await truncateLogs(this.#folders.logs, installed.zxid, this.#options.logger);
     await this.#snapshots.publishInstalled(installed);
-  }
-
-  /** Like `#exclusive`. Removes what this operation, or an earlier one, has left of a snapshot. */
-  #withUnfinishedSnapshot(operation: () => Promise<void>): Promise<void> {
-    return this.#exclusive(() => operation().finally(() => this.#snapshots.discardUnfinished()));
   }
 }
 

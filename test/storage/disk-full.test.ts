@@ -49,6 +49,20 @@ describeWithSmallDisks("Storage on a full disk", () => {
     },
   );
 
+  test("writes a batch into its own file, although the next one begins a new file", async () => {
+    const disk = smallDisk(4 * MiB);
+    const storage = await freshStorage(disk.folder, { preAllocBytes: 0 });
+    await appendAll(storage, [1n]);
+    disk.fill();
+    storage.append(runOf(payloadOf(2n, 50_000)));
+    await expect(storage.sync()).rejects.toMatchObject(noSpace);
+    storage.rollLog();
+    storage.append(runOf(payloadOf(3n)));
+    disk.empty();
+    await storage.close();
+    expect((await recoverFrom(disk.folder)).target.zxids).toEqual(range(1n, 3n));
+  });
+
   test("is recoverable after every failed write", async () => {
     const disk = smallDisk(4 * MiB);
     const storage = await freshStorage(disk.folder, { preAllocBytes: 0 });

@@ -4,7 +4,7 @@
  * queue waits (`disk-space.ts`). Any other failure is final, because a server whose disk failed
  * must not continue.
  */
-import { Fifo, type Logger } from "../../base/index.ts";
+import { assert, Fifo, type Logger } from "../../base/index.ts";
 import { isOutOfSpace, type Storage } from "../../storage/index.ts";
 import type { DiskOp, Replacement } from "../../zab/index.ts";
 import { DiskSpace, type DiskCondition } from "./disk-space.ts";
@@ -41,7 +41,9 @@ export class DiskQueue {
   readonly #handlers: DiskQueueHandlers;
   readonly #space: DiskSpace;
   readonly #stallLimitMs: number;
+  /** Invariant: no `seq` is skipped, because the report of one stands for all before it. */
   readonly #ops = new Fifo<DiskOp>();
+  #lastSeq = 0;
   /** Bytes of the appends that are not durable yet. */
   #waitingBytes = 0;
   #isRunning = false;
@@ -102,6 +104,8 @@ export class DiskQueue {
 
   push(ops: readonly DiskOp[]): void {
     for (const op of ops) {
+      assert(op.seq === this.#lastSeq + 1, "disk operations arrive in order");
+      this.#lastSeq = op.seq;
       this.#ops.push(op);
       if (op.kind === "append") this.#waitingBytes += op.run.bytes.length;
     }
@@ -137,6 +141,7 @@ export class DiskQueue {
       if (!isOutOfSpace(error)) this.#handlers.failed(error);
       return;
     }
+    assert(this.#waitingBytes === 0, "an idle queue has no appends waiting");
     this.#isRunning = false;
   }
 
@@ -155,6 +160,7 @@ export class DiskQueue {
       this.#ops.shift();
     }
     await this.#sync(() => this.#storage.sync());
+    assert(this.#storage.pendingBytes === 0, "an append is written before it is reported");
     this.#waitingBytes -= bytes;
     this.durableZxid = last.run.last;
     this.#handlers.persisted(last.seq);

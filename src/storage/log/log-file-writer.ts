@@ -4,12 +4,14 @@
  * unused rest of the last step is cut off. `txn-log.ts` decides which records go into which file.
  * Format: `log-format.ts`.
  */
+import { assert } from "../../base/index.ts";
 import { logFileName } from "../folders/file-names.ts";
 import type { OpenedFile } from "../folders/file-ops.ts";
 import { writeFully, type Folder } from "../folders/folder.ts";
 import { END_BYTES, type FileEnd, type HeldFile } from "../protection/protected-file.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
 import { paddedSize } from "./log-format.ts";
+import { UNSYNCED_BYTES_MAX } from "./torn-tail-format.ts";
 
 export interface LogFileOptions {
   readonly folder: Folder;
@@ -97,6 +99,7 @@ export class LogFileWriter {
    * @throws StorageError `no-space`; any other error is final.
    */
   async write(bytes: Buffer): Promise<void> {
+    assert(bytes.length <= UNSYNCED_BYTES_MAX, "Recovery can tell a torn write from corruption");
     const end = this.#position + bytes.length;
     const size = paddedSize(this.#fileBytes, end, this.#options.preAllocBytes);
     try {

@@ -5,6 +5,7 @@
  * It also knows which files make up the log. A directory listing does not: after an external
  * purge, the first transaction of an epoch seems to follow any earlier one.
  */
+import { assert } from "../../base/index.ts";
 import type { NamedFile } from "../folders/file-names.ts";
 import type { Folder } from "../folders/folder.ts";
 import { indexOfFileWith, listLogs } from "./log-folder.ts";
@@ -43,6 +44,7 @@ export class LogRetention {
     const old = files.slice(0, indexOfFileWith(files, needed)).map((file) => file.name);
     const first = files[old.length];
     if (old.length === 0 || first === undefined) return 0;
+    assert(first.zxid <= needed, "A purge keeps all that a snapshot or a reader needs");
     if (first.zxid > this.floor) this.floor = first.zxid - 1n;
     this.files = this.files.filter(({ zxid }) => zxid >= first.zxid);
     await this.#folder.removeInOrder(old);

@@ -69,7 +69,7 @@ interface FileStart {
 /** Buffered bytes on their way to the disk. */
 interface Batch {
   readonly bytes: Buffer;
-  /** All bytes before this offset are durable. */
+  /** All bytes before this offset are durable. Invariant: it passes no entry of `fileStarts`. */
   from: number;
   readonly end: number;
   /** Files that must still be created, in order. */
@@ -100,7 +100,10 @@ export class TxnLog {
   #spare: Buffer | null = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   /** The file of the last appended record. */
   #lastFile = beginLog(null);
-  /** Size that the file of the last appended record will have. */
+  /**
+   * Size that the file of the last appended record will have. Invariant: it is the offset at which
+   * the next record is written. An encrypted record can be read only at that offset.
+   */
   #lastFileBytes = 0;
   #startsNewFile = true;
   /** The batch that is being written, or that the full disk did not take. */
@@ -187,22 +190,25 @@ export class TxnLog {
   }
 
   #takeBatch(): Batch {
+    assert(this.#unwritten === null, "A batch is written before the next one");
     const bytes = this.#buffer;
     const fileStarts = this.#fileStarts;
     const batch = { bytes, from: 0, end: this.#bufferedBytes, fileStarts };
     this.#buffer = this.#spare ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
     this.#spare = null;
     this.#bufferedBytes = 0;
-    if (fileStarts.length > 0) this.#fileStarts = [];
+    this.#fileStarts = [];
     return batch;
   }
 
   #write(batch: Batch): Promise<void> {
+    assert(this.#syncing === null, "One write is under way at a time");
     this.#unwritten = batch;
     this.#syncing = this.#writeFiles(batch).then(
       () => {
         this.#syncing = null;
         this.#unwritten = null;
+        this.#assertWritten(batch);
         if (batch.bytes.length <= KEPT_BUFFER_BYTES_MAX) this.#spare = batch.bytes;
       },
       (error: unknown) => {
@@ -212,6 +218,12 @@ export class TxnLog {
       },
     );
     return this.#syncing;
+  }
+
+  #assertWritten({ from, end, fileStarts }: Batch): void {
+    assert(from === end && fileStarts.length === 0, "A batch is written completely");
+    if (this.#bufferedBytes > 0 || this.#current === null) return;
+    assert(this.#current.endOffset === this.#lastFileBytes, "Records are written where planned");
   }
 
   /**
@@ -261,6 +273,7 @@ export class TxnLog {
   /** Writes and fsyncs `[batch.from, to)`, in parts if it is longer than recovery expects. */
   async #writeUpTo(batch: Batch, to: number): Promise<void> {
     const file = this.#current;
+    assert(batch.from <= to && to <= batch.end, "A file begins within the rest of its batch");
     while (batch.from < to) {
       assert(file !== null, "The first record of a file creates it");
       const partEnd = Math.min(to, batch.from + UNSYNCED_BYTES_MAX);
