@@ -19,7 +19,7 @@
  * The longest log may be that of a new voter, and a server that lacks the proposal must be able to
  * follow it. So votes tell of proposals. One that is only `heard` of counts for no quorum.
  */
-import type { Logger } from "../base/index.ts";
+import { assert, type Logger } from "../base/index.ts";
 import { QuorumConfigError, formatHex } from "../wire/index.ts";
 import { hasSameMembers, parseMembership, quorumAddresses, type Membership } from "./membership.ts";
 import { Voters, VOTERS_MAX, type QuorumRule } from "./quorum.ts";
@@ -38,7 +38,9 @@ export interface ConfigurationsOptions {
 export class Configurations {
   readonly isChangeable: boolean;
   readonly #options: ConfigurationsOptions;
+  /** Invariant: its version only grows. */
   #active: Membership;
+  /** Invariant: it is newer than `#active`, and the voters of both fit into a mask. */
   #lastSeen: Membership | undefined;
   #heard: Membership | undefined;
   #heardVoters: Voters | undefined;
@@ -121,9 +123,9 @@ export class Configurations {
     this.#setLastSeen(next);
   }
 
-  /** Whether the voters in force and those of `next` together fit into a mask. */
+  /** Whether `next` fits into a mask with the configuration that is in force by then. */
   canSee(next: Membership): boolean {
-    return new Set([...this.#active.voters, ...next.voters]).size <= VOTERS_MAX;
+    return fitTogether(this.newest, next);
   }
 
   /**
@@ -143,6 +145,11 @@ export class Configurations {
   activate(next: Membership): boolean {
     if (!this.isChangeable || next.version <= this.#active.version) return false;
     const { outbox, logger } = this.#options;
+    if (this.newest.version > next.version && !fitTogether(next, this.newest)) {
+      // A leader proposes only a configuration that fits with the one before it.
+      logger.warn("Ignoring a configuration with too many voters", { voters: next.voters });
+      return false;
+    }
     const isChange = !hasSameMembers(this.#active, next);
     this.#active = next;
     this.#electors = new Voters([next], this.#options.rule);
@@ -225,6 +232,11 @@ export class Configurations {
   #computeVoters(): Voters {
     const seen = this.#lastSeen;
     if (seen === undefined) return this.#electors;
+    assert(seen.version > this.#active.version, "a proposed configuration is the newer one");
     return new Voters([this.#active, seen], this.#options.rule);
   }
+}
+
+function fitTogether(one: Membership, other: Membership): boolean {
+  return new Set([...one.voters, ...other.voters]).size <= VOTERS_MAX;
 }

@@ -9,6 +9,7 @@ import { MasterRotation } from "./following/master-rotation.ts";
 import { FrameLimits } from "./frame-limits.ts";
 import { History } from "./history.ts";
 import { RenewalLimiter } from "./leading/renewal-limiter.ts";
+import { LogMarks } from "./log-marks.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { noMasters } from "./observer-options.ts";
 import type { PeerContext } from "./peer-context.ts";
@@ -65,6 +66,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     logger,
     outbox,
     history,
+    log: new LogMarks(disk.lastZxid),
     acceptedEpoch: disk.acceptedEpoch,
     currentEpoch: disk.currentEpoch,
     movesLoggedSince: disk.currentEpoch + 1,

@@ -2,8 +2,9 @@
  * The disk operations of a peer that are not durable yet, with the role that started each. The role
  * is kept so that a later role does not hear of operations that it did not start.
  */
-import { Fifo } from "../base/index.ts";
+import { assert, Fifo } from "../base/index.ts";
 import type { VolumeRecord } from "../wire/index.ts";
+import type { LogMarks } from "./log-marks.ts";
 import type { RoleMachine } from "./peer-context.ts";
 import type { DiskOp, Outbox } from "./ready.ts";
 
@@ -14,15 +15,17 @@ interface StartedOp {
 
 export class DiskOps {
   readonly #outbox: Outbox;
-  /** Oldest first. */
+  readonly #log: LogMarks;
+  /** Invariant: `seq` ascends, so the operations up to one of them are a prefix. */
   readonly #started = new Fifo<StartedOp>();
   /** How many operations of the pending `Ready` are already in `#started`. */
   #recorded = 0;
   #volumeOps = 0;
   #volume: VolumeRecord | undefined;
 
-  constructor(outbox: Outbox) {
+  constructor(outbox: Outbox, log: LogMarks) {
     this.#outbox = outbox;
+    this.#log = log;
   }
 
   /** The last record about the disk that has become durable; undefined if none was saved. */
@@ -46,6 +49,7 @@ export class DiskOps {
 
   /** Notes that the pending `Ready`, all of which is recorded, is handed out. */
   handedOut(): void {
+    assert(this.#recorded === this.#outbox.pending.disk.length, "each disk operation is awaited");
     this.#recorded = 0;
   }
 
@@ -64,6 +68,7 @@ export class DiskOps {
       const { op, role: starter } = next;
       if (op.seq > seq) break;
       this.#started.shift();
+      if (op.kind === "append") this.#log.persisted(op.run);
       if (op.kind === "volume") [this.#volume, this.#volumeOps] = [op.record, this.#volumeOps - 1];
       if (starter !== undefined && starter === role && role.endReason === undefined)
         role.durable(op);

@@ -3,7 +3,7 @@
  * The peer owns it; the current role (election, leader, learner) works on it.
  */
 import { assert, type Logger } from "../base/index.ts";
-import { decodeLeaderInfo, encodeLeaderInfo, hasClientWrite } from "../wire/index.ts";
+import { decodeLeaderInfo, encodeLeaderInfo, hasClientWrite, zxidEpoch } from "../wire/index.ts";
 import type { Ineligibility, LinkPacket, Run, ServerExtensions } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { ElectionTimeout } from "./election/election-timeout.ts";
@@ -14,6 +14,7 @@ import type { Features } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { History } from "./history.ts";
 import type { RenewalLimiter } from "./leading/renewal-limiter.ts";
+import type { LogMarks } from "./log-marks.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
 import type { ObserverOptions } from "./observer-options.ts";
 import type { LearnerLimits, PeerTiming } from "./peer-options.ts";
@@ -48,9 +49,16 @@ export interface PeerContext {
   readonly outbox: Outbox;
   /** Everything that has been delivered. */
   readonly history: History;
-  /** The highest epoch that this server promised to follow, even if that is not durable yet. */
+  readonly log: LogMarks;
+  /**
+   * The highest epoch that this server promised to follow, even if that is not durable yet.
+   * Invariant: it decreases only where a history is given up, and no logged zxid has a later epoch.
+   */
   acceptedEpoch: number;
-  /** The epoch whose initial history this server holds, even if that is not durable yet. */
+  /**
+   * The epoch whose initial history this server holds, even if that is not durable yet.
+   * Invariant: it is at most `acceptedEpoch`, and decreases only where a history is discarded.
+   */
   currentEpoch: number;
   /** Every leader that served from this epoch up to `currentEpoch` has logged session moves. */
   movesLoggedSince: number;
@@ -152,6 +160,8 @@ export interface RoleMachine {
 }
 
 export function appendToLog(context: PeerContext, run: Run): DiskOp {
+  assert(zxidEpoch(run.last) <= context.acceptedEpoch, "an epoch is accepted before it is logged");
+  context.log.appended(run);
   return startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "append", run });
 }
 
@@ -243,6 +253,7 @@ export function beginContact({ contact, timing, nowMs }: PeerContext, isConfirme
 
 /** Makes a run part of the state. */
 export function deliver(context: PeerContext, run: Run): void {
+  assert(run.last <= context.log.logged, "a run is logged before it is delivered");
   context.history.push(run);
   if (hasClientWrite(run)) context.volume.writeZxid = run.last;
   context.outbox.pending.deliver.push(run);
@@ -255,6 +266,9 @@ export function announceService(
   epoch: number,
   leader: bigint,
 ): void {
+  assert(!context.hasServed, "a role begins its service once");
+  assert(epoch === context.currentEpoch, "a server serves in the epoch that it has entered");
+  assert(epoch === context.acceptedEpoch, "a server that serves has promised no later epoch");
   context.rejection = undefined;
   context.volume.beginService();
   context.hasServed = true;

@@ -46,7 +46,7 @@ export class Peer {
   /** The vote that led to the current role; it is sent to servers that are looking. */
   #vote: Candidate | undefined;
   /** The disk operations that are not durable yet. */
-  readonly #diskOps = new DiskOps(this.#outbox);
+  readonly #diskOps: DiskOps;
   #nextLink: LinkId = FIRST_DIALLED_LINK;
   /** The fences at the start, and those that were enforced last. */
   readonly #firstFences: readonly string[] | undefined;
@@ -56,6 +56,7 @@ export class Peer {
 
   constructor(options: PeerOptions) {
     this.#context = createContext(options, this.#outbox);
+    this.#diskOps = new DiskOps(this.#outbox, this.#context.log);
     this.advertised = this.#context.advertised;
     this.contact = this.#context.contact;
     this.#search = new RoleSearch(this.#context);
@@ -299,6 +300,7 @@ export class Peer {
 
   /** Drops role and history to resynchronise. Call only if the tree diverged from the quorum's. */
   discardHistory(): void {
+    assert(this.isServing, "only a server in service compares its tree");
     this.#diskOps.record(this.#role);
     this.#leaveRole("The data has diverged from the quorum");
     discardHistory(this.#context);
@@ -422,10 +424,13 @@ export class Peer {
    *   configurations change.
    */
   replaced(seq: number, lastZxid: bigint, configText?: string): void {
-    const { history, configs, volume } = this.#context;
+    const { history, log, configs, volume } = this.#context;
     const op = this.#diskOps.find(seq);
-    const isInstalled = op?.kind === "install-snapshot" && lastZxid !== history.last;
-    if (op?.kind === "truncate") history.truncate(lastZxid);
+    assert(op !== undefined && "zxid" in op, "only a replacement that was asked for is reported");
+    assert(!this.isServing, "no state is replaced in service");
+    log.replaced(lastZxid);
+    const isInstalled = op.kind === "install-snapshot" && lastZxid !== history.last;
+    if (op.kind === "truncate") history.truncate(lastZxid);
     else history.reset(lastZxid);
     if (isInstalled || lastZxid < volume.writeZxid) volume.writeZxid = lastZxid;
     volume.finishAdoption();
@@ -440,6 +445,7 @@ export class Peer {
   ready(): Ready {
     this.leader?.closeRun();
     this.#settle();
+    this.#context.log.assertAcksDurable(this.#outbox.pending.sends);
     this.#diskOps.handedOut();
     return this.#outbox.take();
   }
@@ -510,6 +516,8 @@ export class Peer {
 
   /** Leads, or follows the leader of `vote`. */
   #enterRole(vote: Candidate): void {
+    const { log, history } = this.#context;
+    assert(log.holds(history), "a role begins with the whole log, all of it durable");
     this.#vote = vote;
     this.#role =
       vote.leader === this.#context.sid
@@ -537,6 +545,12 @@ export class Peer {
     this.#vote = undefined;
     this.#reportRole(successor !== undefined, reason);
     for (const run of undecided) deliver(this.#context, run);
+    const { log, history } = this.#context;
+    const isDiscarded = history.last === -1n;
+    assert(
+      isDiscarded || history.last === log.logged,
+      "no logged transaction is forgotten between two roles",
+    );
   }
 
   #reportRole(isHandOver = false, reason?: string): void {

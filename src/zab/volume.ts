@@ -3,7 +3,7 @@
  * its ancestry. `VOLUME_STATES` explains the states. A start chooses the first one; after that:
  *
  *     any      -- discard -------------------------> discarded
- *     complete -- joinLate ------------------------> late
+ *     any      -- joinLate ------------------------> late
  *     short    -- acceptShortLog, voteForHolder ---> complete
  *     any      -- complete ------------------------> complete
  */
@@ -34,6 +34,10 @@ export class Volume {
   readonly #hadGap: boolean;
   readonly #history: History;
   readonly #outbox: Outbox;
+  /**
+   * Invariant: its state changes only as shown above, a settled `ensembleId` is final, and
+   * `committedZxid` decreases only where a history is given up.
+   */
   #record: VolumeRecord;
   /** The newest commit, as of the end of the last service. The record may lag behind it. */
   #knownZxid: bigint | undefined;
@@ -116,6 +120,7 @@ export class Volume {
   }
 
   beginService(): void {
+    assert(this.isComplete, "an incomplete disk serves no clients");
     this.#isServing = true;
     this.#isLost = false;
   }
@@ -180,6 +185,7 @@ export class Volume {
   }
 
   #giveUp(record: VolumeRecord, committedZxid?: bigint): void {
+    assert(!this.#isServing, "no history is given up in service");
     [this.#knownZxid, this.#isLost] = [committedZxid, false];
     this.#save({ ...record, committedZxid }, true);
   }
@@ -191,6 +197,7 @@ export class Volume {
 
   #commit(next: VolumeRecord, givesUp = false): VolumeRecord {
     assertCommitKept(this.#record, next, givesUp);
+    assertTransition(this.#record, next);
     const { writeZxid } = this;
     const asOf = this.#history.last;
     // The disk gets only epochs that have had a quorum.
@@ -204,6 +211,17 @@ export class Volume {
 export function assertCommitKept(saved: VolumeRecord, next: VolumeRecord, givesUp: boolean): void {
   const isKept = (next.committedZxid ?? 0n) >= (saved.committedZxid ?? 0n);
   assert(isKept || givesUp, "the known commit decreases only where a history is given up");
+}
+
+/** The states that a running server can enter. Only a start finds a disk empty, short or lost. */
+const ENTERED_STATES: readonly VolumeState[] = ["complete", "discarded", "late"];
+
+function assertTransition(saved: VolumeRecord, next: VolumeRecord): void {
+  const state = volumeStateOf(next);
+  const isLegal = state === volumeStateOf(saved) || ENTERED_STATES.includes(state);
+  assert(isLegal, "only a start finds a disk empty, short or lost");
+  if (!saved.isIdSettled || saved.ensembleId === null) return;
+  assert(next.isIdSettled && next.ensembleId === saved.ensembleId, "a settled identity is final");
 }
 
 /** Returns the record of a disk that ends at `lastZxid`, with or without the awaited snapshot. */

@@ -183,7 +183,7 @@ describe("a follower during synchronisation", () => {
   });
 
   test("forgets a reconfiguration that was truncated from its log", () => {
-    const lastSeen = configText(z(1, 2), [1, 4]);
+    const lastSeen = configText(z(1, 2), [1, 2]);
     const log = [z(1, 1), z(1, 2)];
     const peer = followerAt(2, { config: first, lastSeen, log, currentEpoch: 1 }).persist();
     peer.receive(1, "trunc", z(1, 1)).replaced(z(1, 1), first);

@@ -7,6 +7,7 @@
  * The election only chooses a candidate. Discovery ensures that there is one leader per epoch,
  * because a leader must win a quorum for its epoch there.
  */
+import { assert } from "../../base/index.ts";
 import { PeerState, formatHex, NO_VOTE, type Notification } from "../../wire/index.ts";
 import { reportedStanding } from "../branches/naming.ts";
 import type { OtherVoters } from "../branches/other-voters.ts";
@@ -53,7 +54,7 @@ const nobody: Candidate = { leader: NO_VOTE, zxid: NO_VOTE, peerEpoch: NO_VOTE }
 export class Election {
   readonly #context: PeerContext;
   readonly #others: OtherVoters;
-  /** The round (ZooKeeper's logicalclock); it only grows. */
+  /** The round (ZooKeeper's logicalclock). */
   #round = 0n;
   #initial: Candidate = nobody;
   #proposal: Candidate = nobody;
@@ -269,8 +270,8 @@ export class Election {
    * True if the target of a leadership transfer reports that it leads. A voter that is late needs
    * no quorum to confirm this, because the former leader may have stopped and can no longer answer.
    */
-  #hasTakenOver(from: bigint, { state }: Vote): boolean {
-    return from === this.#wanted?.leader && state === PeerState.leading;
+  #hasTakenOver(from: bigint, { state, leader }: Vote): boolean {
+    return from === this.#wanted?.leader && leader === from && state === PeerState.leading;
   }
 
   /** Whether a quorum of `votes` names the leader of `vote`, and that server claims to lead. */
@@ -373,8 +374,12 @@ export class Election {
       peerEpoch: candidate.peerEpoch,
     };
     this.#decideAtMs = undefined;
-    const { sid } = this.#context;
-    if (this.#voters().has(sid)) this.#votes.set(sid, this.#ownVote());
+    const { sid, volume } = this.#context;
+    if (this.#voters().has(sid)) {
+      const counts = candidate.zxid !== UNINITIALISED_ZXID;
+      assert(volume.isComplete || !counts, "an incomplete disk casts no vote that counts");
+      this.#votes.set(sid, this.#ownVote());
+    }
     this.#broadcast();
   }
 

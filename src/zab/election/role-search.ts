@@ -2,7 +2,7 @@
  * Finds a server's next role: by an election, or without one if the last leader has handed over or
  * a reconfiguration has named the next leader.
  */
-import { extendStreak, type Streak } from "../../base/index.ts";
+import { assert, extendStreak, type Streak } from "../../base/index.ts";
 import { PeerState, capabilitiesOf, type Notification } from "../../wire/index.ts";
 import { OtherVoters } from "../branches/other-voters.ts";
 import { identityConflict } from "../ensemble-identity.ts";
@@ -270,6 +270,7 @@ export class RoleSearch {
     const counted = early.filter(([from, vote]) => this.#others.hear(from, vote));
     // An incomplete disk may hold part of a history, which is no reason to elect its server.
     const zxid = volume.isComplete ? history.last : UNINITIALISED_ZXID;
+    assert(this.#context.log.holds(history), "a vote claims exactly what is durable");
     const own = { leader: sid, zxid, peerEpoch: BigInt(currentEpoch) };
     const isOutranked = this.#others.isOutranked && volume.isComplete;
     this.#election.start(isOutranked ? { ...own, zxid: 0n, peerEpoch: 0n } : own, nowMs, successor);

@@ -15,7 +15,7 @@
  * the leader has sent UPTODATE, the disk is marked complete and the server joins again under its
  * own id.
  */
-import { Fifo } from "../../base/index.ts";
+import { assert, Fifo } from "../../base/index.ts";
 import { JuteReader, PacketType, QuorumConfigError, WireError } from "../../wire/index.ts";
 import { formatHex, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { LinkPacket, Run } from "../../wire/index.ts";
@@ -211,6 +211,7 @@ export class Follower implements RoleMachine {
     const { outbox, history } = this.#context;
     if (op.kind === "append") {
       if (!this.isObserver && op.seq > this.#enterEpochSeq) {
+        assert(this.#context.volume.isComplete, "an incomplete disk acknowledges nothing");
         outbox.sendRun([link], PacketType.ack, op.run);
       }
     } else if (op.kind === "accepted-epoch") {
@@ -350,6 +351,8 @@ export class Follower implements RoleMachine {
       this.#end("Unexpected proposal");
       return;
     }
+    this.#end(this.#handshake.refuseLaterEpoch(run.last));
+    if (this.#endReason !== undefined) return;
     if (this.#isInSnapshot(run.last) || this.#endsAtGap(run.last)) return;
     this.#pending.receive(run);
     // Only a leader in service proposes.

@@ -2,7 +2,7 @@
  * Truncates the history (TRUNC) or replaces it with a snapshot (SNAP), as its leader demands.
  * Packets that arrive before the disk is done are held until then.
  */
-import { Fifo } from "../../base/index.ts";
+import { assert, Fifo } from "../../base/index.ts";
 import { PacketType, formatHex, type LinkPacket } from "../../wire/index.ts";
 import { startDiskOp, type PeerContext } from "../peer-context.ts";
 import type { LinkId } from "../ready.ts";
@@ -20,11 +20,14 @@ export class HistoryReplacement {
 
   /** Begins to carry out TRUNC, or a SNAP that came on `link`. */
   begin(link: LinkId, { type, zxid }: LinkPacket, isUnproven: boolean): void {
-    const { outbox, logger } = this.#context;
+    const { outbox, logger, log, history, volume } = this.#context;
+    assert(!this.#isUnderWay, "one replacement is under way at a time");
+    assert(log.holds(history), "a history is replaced before anything is added to it");
     logger.info("Truncating or replacing history", { type, zxid: formatHex(zxid) });
     this.#isUnderWay = true;
     const seq = outbox.nextSeq();
     if (type === PacketType.trunc) {
+      assert(zxid >= (volume.committedZxid ?? zxid), "no known commit is truncated");
       startDiskOp(this.#context, { seq, kind: "truncate", zxid });
     } else {
       this.#snapshotZxid = zxid;

@@ -214,6 +214,8 @@ export class JoinHandshake {
     if (this.#wantsSnapshot && type !== PacketType.snap) {
       return "A snapshot is required, but the leader did not send one";
     }
+    const tooLate = type === PacketType.snap ? this.refuseLaterEpoch(zxid) : undefined;
+    if (tooLate !== undefined) return tooLate;
     if (type === PacketType.diff || this.#isAbsorbed) return undefined;
     const { history, volume } = this.#context;
     const { committedZxid, lostZxid } = volume;
@@ -221,6 +223,12 @@ export class JoinHandshake {
     const isLostToo =
       type === PacketType.snap || zxidEpoch(history.last) === zxidEpoch(lostZxid ?? -1n);
     return this.#refuseTruncation(zxid, committedZxid ?? (isLostToo ? lostZxid : undefined));
+  }
+
+  /** Returns the reason if `zxid` is beyond the leader's epoch. No start would accept such a log. */
+  refuseLaterEpoch(zxid: bigint): string | undefined {
+    if (zxidEpoch(zxid) <= this.#epoch) return undefined;
+    return `The leader of epoch ${this.#epoch} sent ${formatHex(zxid)}, which is of a later epoch`;
   }
 
   /**

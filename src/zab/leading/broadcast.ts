@@ -14,7 +14,7 @@
  * 5. No sync has its place in the middle of a run.
  */
 import { assert } from "../../base/index.ts";
-import { PacketType, RunWriter, cutRun } from "../../wire/index.ts";
+import { PacketType, RunWriter, cutRun, zxidEpoch } from "../../wire/index.ts";
 import type { JuteWriter, QuorumPacket, Run } from "../../wire/index.ts";
 import { reconfiguration, type Membership } from "../membership.ts";
 import { appendToLog, deliver } from "../peer-context.ts";
@@ -60,6 +60,7 @@ export class Broadcast {
 
   /** @param zxid stands for the start of the epoch. */
   beginEpoch(zxid: bigint): void {
+    assert(this.#lastProposed === 0n, "a leader has one epoch");
     this.#lastProposed = zxid;
   }
 
@@ -79,6 +80,7 @@ export class Broadcast {
   #send(run: Run): void {
     const { context, learners, proposals } = this.#parts;
     const { outbox, configs } = context;
+    assert(zxidEpoch(run.last) === context.currentEpoch, "a leader proposes in its own epoch");
     const next = configs.isChangeable ? reconfiguration(run) : undefined;
     if (next !== undefined) {
       const problem = findReconfigProblem(this.#parts, next);
@@ -127,6 +129,7 @@ export class Broadcast {
   }
 
   #reconfigure(committed: Proposal, next: Membership): void {
+    assert(this.#parts.context.configs.lastSeen === next, "one reconfiguration is pending");
     this.closeRun();
     const designated = activateEverywhere(this.#parts, committed, next);
     const { sid, leavesGracefully, outbox } = this.#parts.context;

@@ -3,6 +3,7 @@
  * they have accepted. The leader chooses a higher epoch and accepts it itself, then a quorum
  * acknowledges it. Only one leader can win a quorum for an epoch.
  */
+import { assert } from "../../base/index.ts";
 import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/index.ts";
 import type { Standing } from "../../wire/index.ts";
 import { nameHistory, reportedStanding, tagEpoch } from "../branches/naming.ts";
@@ -45,6 +46,7 @@ export class Discovery {
   readonly #context: PeerContext;
   /** currentEpoch and last zxid at the election: no follower in the quorum may be ahead of them. */
   readonly #initial: { readonly epoch: number; readonly zxid: bigint };
+  /** Invariant: it is chosen once, above each epoch that a voter of the quorum has accepted. */
   #epoch = 0;
   /** Whether this server has durably accepted the epoch, so that it may be sent to learners. */
   #isAccepted = false;
@@ -87,6 +89,7 @@ export class Discovery {
 
   /** Notes that this server has durably accepted the epoch. */
   confirmAccepted(): void {
+    assert(this.#epoch === this.#context.acceptedEpoch, "a leader accepts only its own epoch");
     this.#isAccepted = true;
   }
 
@@ -134,6 +137,7 @@ export class Discovery {
     if (this.#epoch !== 0 || !voters.isQuorum(this.#votes, "epoch")) return;
     if (this.isExhausted) return;
     this.#epoch = 1 + this.#acceptedEpochMax;
+    assert(this.#epoch > this.#context.acceptedEpoch, "a server leads each epoch at most once");
     tagEpoch(this.#context, this.#epoch);
     nameHistory(this.#context, this.#votes, this.#standings);
     this.#votes = voters.bit(sid);

@@ -10,6 +10,7 @@
  *
  * This file does not decide who wins the next election: the notice only says whom to vote for.
  */
+import { assert } from "../../base/index.ts";
 import { PacketType, decodeHoldAnswer, encodeHandOver } from "../../wire/index.ts";
 import type { Ineligibility, QuorumPacket } from "../../wire/index.ts";
 import type { Configurations } from "../configurations.ts";
@@ -213,7 +214,8 @@ export class HandOver {
 
   /** Announces `target` as the next leader to the learners that know leadership transfers. */
   #finish(target: Pick<Learner, "sid">): Successor {
-    const { sid, configs, outbox, history, currentEpoch, logger } = this.#context;
+    const { sid, configs, outbox, history, log, currentEpoch, logger } = this.#context;
+    assert(history.last === log.logged, "a leadership transfer leaves nothing undecided");
     for (const { sid: learner, hold } of this.#learners.all()) {
       if (hold === "asked") logger.warn("Learner timed out in leadership transfer", { learner });
     }

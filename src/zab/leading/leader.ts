@@ -64,6 +64,7 @@ export class Leader implements RoleMachine, LearnerHost {
   #endReason: string | undefined;
 
   constructor(context: PeerContext) {
+    assert(context.volume.isComplete, "an incomplete disk never leads");
     this.#context = context;
     const learners = new LearnerTable(context);
     this.#learners = learners;
@@ -414,7 +415,9 @@ export class Leader implements RoleMachine, LearnerHost {
    * the initial history.
    */
   #beginService(): void {
-    const { configs, sid } = this.#context;
+    const { configs, sid, log, history } = this.#context;
+    assert(log.holds(history), "the initial history is durable here before it is committed");
+    assert(zxidEpoch(history.last) < this.epoch, "nothing is proposed before the service begins");
     const remains = remainsLeader(this.#context, configs.newest);
     configs.activate(configs.newest);
     settleIdentity(this.#context);

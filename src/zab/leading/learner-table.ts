@@ -3,7 +3,7 @@
  * table knows who gets proposals and who is alive; its owner decides what to send to whom, and
  * when.
  */
-import { Fifo } from "../../base/index.ts";
+import { assert, Fifo } from "../../base/index.ts";
 import {
   JuteReader,
   PacketType,
@@ -180,6 +180,7 @@ export class LearnerTable {
 
   /** Sends UPTODATE, which puts a learner that has everything into service. */
   activate(learner: Learner): void {
+    assert(learner.stage === "acked-new-leader", "only a learner with the initial history serves");
     const { link, sid, supports, history } = learner;
     const { outbox } = this.#context;
     learner.stage = "synced";

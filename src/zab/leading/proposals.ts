@@ -10,7 +10,7 @@
  *    all of it. These are the voters at the time of the proposal. While a reconfiguration is not
  *    committed, they are the old and the new ones, and a quorum of each is needed.
  */
-import { Fifo } from "../../base/index.ts";
+import { assert, Fifo } from "../../base/index.ts";
 import type { Run } from "../../wire/index.ts";
 import type { Membership } from "../membership.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -61,6 +61,8 @@ export class Proposals {
 
   /** Notes that `sid` has everything up to `zxid` on disk; a zxid not yet proposed is ignored. */
   acknowledge(sid: bigint, zxid: bigint): void {
+    const { sid: own, log } = this.#context;
+    assert(sid !== own || zxid <= log.durable, "a leader counts its own copy once it is durable");
     if (zxid <= this.#newest && zxid > this.ackMarkOf(sid)) this.#ackMarks.set(sid, zxid);
   }
 
@@ -91,6 +93,9 @@ export class Proposals {
     let having = 0;
     for (const sid of voters.sids) if (this.ackMarkOf(sid) >= run.last) having |= voters.bit(sid);
     if (!voters.isQuorum(having, "commit")) return undefined;
+    const { configs } = this.#context;
+    const needed = proposal.next === undefined ? configs.electors : configs.voters;
+    assert(voters === needed, "a commit has a quorum of each configuration that it concerns");
     this.#txnCount -= run.count;
     return this.#outstanding.shift();
   }

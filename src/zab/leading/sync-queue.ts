@@ -15,8 +15,8 @@
  * of that transaction answers a packet sent after the sync. A sync is therefore answered before the
  * next such commit at the latest, and it shows exactly what was proposed before it.
  */
-import { Fifo } from "../../base/index.ts";
-import { PacketType } from "../../wire/index.ts";
+import { assert, Fifo } from "../../base/index.ts";
+import { PacketType, zxidCounter } from "../../wire/index.ts";
 import { pingBody, type PeerContext } from "../peer-context.ts";
 import type { LinkId, Outbox } from "../ready.ts";
 import type { Learner, LearnerTable } from "./learner-table.ts";
@@ -98,7 +98,9 @@ export class SyncQueue {
     if (this.#learners.get(learner.link) === learner) this.#learners.activate(learner);
   }
 
-  #answer({ asked }: WaitingSync): void {
+  #answer({ asked, zxid }: WaitingSync): void {
+    const isDelivered = zxid <= this.#context.history.last || zxidCounter(zxid) === 0;
+    assert(isDelivered, "a sync is answered after all that was proposed before it");
     this.#waiting.shift();
     if ("admitted" in asked) this.#admit(asked.admitted);
     else answerSync(this.#context.outbox, asked);

@@ -5,7 +5,9 @@
  * it may have to wait for the result of a log lookup, and for its turn. The driver streams a
  * snapshot or a long DIFF; that step then comes when the learner has caught up.
  */
+import { assert } from "../../base/index.ts";
 import { PacketType, formatHex, makeZxid, zxidCounter, type Run } from "../../wire/index.ts";
+import { follows } from "../history.ts";
 import type { Membership } from "../membership.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LearnerParts } from "./leader-parts.ts";
@@ -29,6 +31,7 @@ export function synchroniseLearner(
   parts: LearnerParts,
   state: InitialState,
 ): void {
+  assert(learner.stage === "acked-epoch", "a learner gets history once, after it took the epoch");
   const { context, pacing } = parts;
   const plan = planFor(learner, context);
   if (plan === undefined) return;
@@ -45,6 +48,7 @@ export function synchroniseLearner(
 /** Takes over from the driver, which has sent all runs that were handed out to it. */
 export function endCatchUp(learner: Learner, parts: LearnerParts, state: InitialState): void {
   const { outbox } = parts.context;
+  assert(learner.isCatchingUp, "only a stream that has begun ends");
   learner.isCatchingUp = false;
   for (const run of outbox.pending.deliver) outbox.sendRun([learner.link], PacketType.diffRun, run);
   sendNewLeader(learner, parts, state);
@@ -98,6 +102,12 @@ function planFor(learner: Learner, context: PeerContext): SyncPlan | undefined {
 function sendHistory(learner: Learner, plan: SyncPlan, context: PeerContext): void {
   const { outbox, logger, history } = context;
   const { kind, zxid, streamAfter } = plan;
+  const [first, last] = [plan.runs[0]?.first, plan.runs.at(-1)?.last];
+  if (first !== undefined) {
+    const start = kind === "diff" ? learner.lastZxid : zxid;
+    assert(follows(start, first), "a DIFF begins where the learner's log ends");
+    assert(last === history.last, "a DIFF reaches the end of the history");
+  }
   const isFromLog = streamAfter !== undefined && streamAfter < history.oldest;
   logger.info("Synchronising learner", {
     learner: learner.sid,

@@ -1,5 +1,6 @@
 /** Defects in the guards of decision 0032, each with the mistakes that need its guard. */
 import type { Edit } from "../machine/substitution.ts";
+import { withoutAssertions } from "../servers/mutations/mutation.ts";
 import type { MistakeName, MistakeOptions } from "./options.ts";
 
 export interface Defect {
@@ -203,7 +204,10 @@ export const defects: readonly Defect[] = [
     name: "commits-cut",
     defect: "a learner lets its leader cut what is committed",
     override: rolledBack,
-    edits: withoutAncestry("src/zab/following/join-handshake.ts", "zxid >= committedZxid", "true"),
+    edits: [
+      ...withoutAncestry("src/zab/following/join-handshake.ts", "zxid >= committedZxid", "true"),
+      withoutAssertions,
+    ],
   },
   {
     name: "commits-unsaved",

@@ -1,6 +1,6 @@
 /** Defects in changes of the members. */
 import { changingMembers, newVoterAhead } from "./circumstances.ts";
-import type { Mutation } from "./mutation.ts";
+import { withoutAssertions, type Mutation } from "./mutation.ts";
 
 const proposals = "src/zab/leading/proposals.ts";
 
@@ -11,6 +11,7 @@ export const memberMutations: readonly Mutation[] = [
     seenIn: "own rule: a change of members takes both quorums",
     override: changingMembers,
     edits: [
+      withoutAssertions,
       {
         file: proposals,
         find: "next, voters: this.#context.voters });",

@@ -1,4 +1,4 @@
-/** The type of planted defects. */
+/** The type of planted defects, and an edit that several share. */
 import type { Edit } from "../../machine/substitution.ts";
 import type { SimOptions } from "../options.ts";
 
@@ -13,3 +13,10 @@ export interface Mutation {
   /** Options that override those drawn from a seed, if the defect needs rare circumstances. */
   readonly override?: Partial<SimOptions>;
 }
+
+/** For a defect that tests the simulator's own checks, if an assertion would notice it first. */
+export const withoutAssertions: Edit = {
+  file: "src/base/assert.ts",
+  find: "if (!condition) throw",
+  replace: "if (false) throw",
+};

@@ -1,6 +1,6 @@
 /** Defects in replication: elections, epochs, synchronisation and commits. */
 import { alone, cutOffLeaders, powerCuts, restless } from "./circumstances.ts";
-import type { Mutation } from "./mutation.ts";
+import { withoutAssertions, type Mutation } from "./mutation.ts";
 
 const follower = "src/zab/following/follower.ts";
 const leader = "src/zab/leading/leader.ts";
@@ -62,6 +62,7 @@ export const replicationMutations: readonly Mutation[] = [
     seenIn: "ZOOKEEPER-4685, 3911",
     override: powerCuts,
     edits: [
+      withoutAssertions,
       {
         file: follower,
         find: "    this.#pending.receive(run);\n",
@@ -104,6 +105,7 @@ export const replicationMutations: readonly Mutation[] = [
     seenIn: "ZOOKEEPER-4925",
     override: restless,
     edits: [
+      withoutAssertions,
       {
         file: "src/zab/leading/sync-plan.ts",
         find:
@@ -121,11 +123,6 @@ export const replicationMutations: readonly Mutation[] = [
         find: "if (!follows(last, run.first)) {",
         replace: "if (follows === undefined) {",
       },
-      {
-        file: "src/zab/history.ts",
-        find: 'assert(follows(this.#last, run.first), "a history has no gaps");',
-        replace: "",
-      },
     ],
   },
   {
@@ -134,6 +131,7 @@ export const replicationMutations: readonly Mutation[] = [
     seenIn: "own rule: acknowledged means durable",
     override: alone,
     edits: [
+      withoutAssertions,
       {
         file: "src/zab/leading/proposals.ts",
         find: "    this.#newest = run.last;\n",

@@ -1,6 +1,6 @@
 /** Defects in runs, ack marks and dialects. */
 import { calmBursts, changingMembers, powerCuts, splitRuns } from "./circumstances.ts";
-import type { Mutation } from "./mutation.ts";
+import { withoutAssertions, type Mutation } from "./mutation.ts";
 
 const run = "src/wire/run.ts";
 const proposals = "src/zab/leading/proposals.ts";
@@ -21,6 +21,7 @@ export const runMutations: readonly Mutation[] = [
     seenIn,
     override: powerCuts,
     edits: [
+      withoutAssertions,
       {
         file: "src/zab/following/follower.ts",
         find: "outbox.sendRun([link], PacketType.ack, op.run);",
