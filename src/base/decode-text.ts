@@ -69,7 +69,7 @@ export function decodeLossy(bytes: Buffer): string {
   return new TextDecoder(markedEncoding(bytes)).decode(bytes);
 }
 
-/** Turns text with a byte-order mark into UTF-8 without one. Other bytes may be binary, and stay. */
+/** Turns text with a byte-order mark into UTF-8 without one. Other bytes may be binary and stay. */
 export function toUtf8(bytes: Buffer): Buffer {
   return markedEncoding(bytes) === undefined ? bytes : Buffer.from(decodeLossy(bytes));
 }

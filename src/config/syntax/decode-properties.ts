@@ -1,11 +1,14 @@
 /**
  * Decodes a properties file. Java defines the format as Latin-1, so ZooKeeper's files have it; but
- * editors save UTF-8, and people add lines to old files. This is the only format with two encodings.
+ * editors save UTF-8, and people add lines to old files. No other format has two encodings.
  */
 import { isUtf8 } from "node:buffer";
 import { decodeText, markedEncoding, refuseNull } from "../../base/index.ts";
 
-/** Without a byte-order mark, a line that is not UTF-8 means what it does to Java. @throws TextError */
+/**
+ * Without a byte-order mark, a line that is not UTF-8 means what it does to Java.
+ * @throws TextError
+ */
 export function decodeProperties(bytes: Buffer, file: string): string {
   if (markedEncoding(bytes) !== undefined) return decodeText(bytes, file);
   return refuseNull(bytes.toString("latin1"), file).replaceAll(/[^\r\n]+/gu, (asInJava) => {

@@ -41,7 +41,7 @@ const SCHEMAS = {
   /** What the active process publishes. */
   progress: v.object({
     process: v.string(),
-    /** All changes of the source up to this time are dealt with; null before the first full copy. */
+    /** All changes of the source up to this time are handled; null before the first full copy. */
     caughtUpMs: v.nullable(v.pipe(v.number(), v.finite())),
     problemCount: INTEGER,
     /** The first of the problems. */

@@ -225,7 +225,7 @@ export class JoinHandshake {
     return this.#refuseTruncation(zxid, committedZxid ?? (isLostToo ? lostZxid : undefined));
   }
 
-  /** Returns the reason if `zxid` is beyond the leader's epoch. No start would accept such a log. */
+  /** Returns the reason if `zxid` is beyond the leader's epoch. No start accepts such a log. */
   refuseLaterEpoch(zxid: bigint): string | undefined {
     if (zxidEpoch(zxid) <= this.#epoch) return undefined;
     return `The leader of epoch ${this.#epoch} sent ${formatHex(zxid)}, which is of a later epoch`;
