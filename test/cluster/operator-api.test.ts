@@ -89,10 +89,9 @@ test("an archiver of 0.2.0 without an owner is taken over, and loses its first f
 test("a definition is refused while it would drop a field", async () => {
   const definition = JSON.parse(
     await kubectl("create --dry-run=client -o json -f crds/ensemble.dev_ensembles.yaml"),
-  );
-  const { properties } = definition.spec.versions[0].schema.openAPIV3Schema.properties.spec;
-  delete properties.commonMetadata;
-  delete properties.podTemplate.properties.userFromCluster;
+    (key, value: unknown) =>
+      ["commonMetadata", "userFromCluster"].includes(key) ? undefined : value,
+  ) as object;
   const old = JSON.stringify(definition);
   const goBack = () => kubectl("apply --server-side --dry-run=server -f -", old).catch(String);
   expect(await goBack()).toContain("serverside-applied");

@@ -4,7 +4,6 @@
  */
 
 import { afterEach, expect, test } from "vitest";
-import { nullLogger } from "../../src/base/index.ts";
 import { LeaderElection } from "../../src/kube/index.ts";
 import { LEASE } from "../../src/kube/lease-record.ts";
 import { sendStatus, type Json } from "./support/fake-api-server.ts";

@@ -4,7 +4,6 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Workload } from "./support/fake-backups.ts";
-import { unknownField } from "./support/invalid-specs.ts";
 import { BOOTSTRAP, openBackupWorld, type BackupWorld } from "./support/backup-world.ts";
 
 const [EARLY, LATE] = ["0x100000010", "0x100000099"];

@@ -42,7 +42,7 @@ async function formWith(image: string, release: string | null, spec: Json = {}) 
         return { name, uid, labels, annotations, spec, data };
       }),
     /** Changes the spec, as an earlier operator has accepted it. */
-    accept(change: Json) {
+    accept: (change: Json) => {
       world.apply(change);
       const object = world.ensemble();
       const status = { ...(object["status"] as Json), acceptedSpec: JSON.stringify(object.spec) };

@@ -5,7 +5,7 @@
 import { afterEach, expect, test } from "vitest";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
-import { INVALID_SPECS, rejectInvalid, unknownField } from "./support/invalid-specs.ts";
+import { INVALID_SPECS, rejectInvalid } from "./support/invalid-specs.ts";
 import { World } from "./support/world.ts";
 
 const CLAIMS = "persistentvolumeclaims";

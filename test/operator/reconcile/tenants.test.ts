@@ -4,7 +4,6 @@
  */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parseTenancy } from "../../../src/config/index.ts";
-import { podSpecOf } from "../../../src/kube/index.ts";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json, Refusal } from "../../kube/support/fake-api-server.ts";
 import { BOOTSTRAP, openBackupWorld } from "./support/backup-world.ts";

@@ -8,7 +8,6 @@ import { podSpecOf, templateOf } from "../../../src/kube/index.ts";
 import type { EnsembleStatus } from "../../../src/operator/api/status-schema.ts";
 import type { Json } from "../../kube/support/fake-api-server.ts";
 import { openBackupWorld } from "./support/backup-world.ts";
-import { unknownField } from "./support/invalid-specs.ts";
 import { World } from "./support/world.ts";
 
 const [OLD, NEW, FIXED] = ["ensemble:1.0.0", "ensemble:2.0.0", "ensemble:2.0.1"];

@@ -24,28 +24,12 @@ export class Rules {
   #asked = { sid: 0, times: 0 };
   readonly #old: readonly number[];
 
-  readonly #silent: ReadonlySet<number>;
-
-  /**
-   * @param old - the servers of the ensemble that is imported.
-   * @param silent - the servers that do not answer the operator.
-   */
-  constructor(
-    kube: KubeModel,
-    ensemble: EnsembleModel,
-    {
-      old,
-      silent,
-    }: {
-      readonly old: readonly number[];
-      readonly silent: ReadonlySet<number>;
-    },
-  ) {
+  /** @param old - the servers of the ensemble that is imported. */
+  constructor(kube: KubeModel, ensemble: EnsembleModel, old: readonly number[]) {
     this.nodes = new NodeRules(kube, ensemble);
     this.#kube = kube;
     this.#ensemble = ensemble;
     this.#old = old;
-    this.#silent = silent;
   }
 
   /** @throws Violation if the action is not allowed at this moment. */

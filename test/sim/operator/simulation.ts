@@ -108,10 +108,7 @@ class Simulation {
     const models = { kube: this.#kube, ensemble: this.#ensemble, old: this.#old };
     this.#troubles = new Troubles(this.#random, this.#options, models);
     this.#restores = new Restores(this.#random, this.#options, models);
-    const rules = new Rules(this.#kube, this.#ensemble, {
-      old: this.#old.sids,
-      silent: this.#troubles.silent,
-    });
+    const rules = new Rules(this.#kube, this.#ensemble, this.#old.sids);
     this.#nodeRules = rules.nodes;
     const world = { ...models, rules, silent: this.#troubles.silent };
     const manners = { isCareful, propagation };

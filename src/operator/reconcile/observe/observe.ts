@@ -117,7 +117,6 @@ export async function observe(
   const committed = await findMembership(asked, reports, options, signal);
   const clientPort = clientPortOf(live.sets, committed, recorded.imported);
   const target: EnsembleTarget = { ...asked, clientPort };
-  const sets = { members: setOf(live.sets.members), observers: setOf(live.sets.observers) };
   const volumeClasses = await readVolumeClasses(ensemble, claims, options);
   const growth = { ensemble, refusals, wallMs, volumeClasses };
   const external = observeExternal(ensemble, live.optional, pods, reports);
@@ -127,7 +126,6 @@ export async function observe(
     reports,
     oldReleases,
     committed,
-    sets,
     liveSets: live.sets,
     growth,
     lastZxids: lastZxidsOf(ensemble),
@@ -145,18 +143,7 @@ export async function observe(
   const compared = compareAtRest(withPods, { live, committed });
   const placed: EnsembleObserved = {
     recorded,
-    children: {
-      isCurrent: areCurrent(compared, live, ensemble, applied),
-      hasCurrentOrders: hasCurrentOrders(compared, live),
-      isSettled: sets.members?.isSettled === true && sets.observers?.isSettled === true,
-      isFounding: isFoundingMap(live.configMap),
-      sizes: {
-        members: sets.members?.replicas ?? null,
-        observers: sets.observers?.replicas ?? null,
-      },
-      outgrown: COMPONENTS.filter((component) => isOutgrown(live.sets[component], ensemble)),
-      staleTemplates: COMPONENTS.filter((one) => hasStaleTemplates(live.sets[one], ensemble)),
-    },
+    children: observeChildren(ensemble, live, compared, applied),
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
@@ -169,6 +156,25 @@ export async function observe(
   };
   const observed = await withProbes(viewEnsemble(wantedOf(subject), placed), context);
   return { ...withPods, observed, target, claims, kept: kept ?? [], live, compared };
+}
+
+function observeChildren(
+  ensemble: Ensemble,
+  live: LiveChildren,
+  compared: ComparedChildren,
+  applied: AppliedChildren,
+): EnsembleObserved["children"] {
+  const members = setOf(live.sets.members);
+  const observers = setOf(live.sets.observers);
+  return {
+    isCurrent: areCurrent(compared, live, ensemble, applied),
+    hasCurrentOrders: hasCurrentOrders(compared, live),
+    isSettled: members?.isSettled === true && observers?.isSettled === true,
+    isFounding: isFoundingMap(live.configMap),
+    sizes: { members: members?.replicas ?? null, observers: observers?.replicas ?? null },
+    outgrown: COMPONENTS.filter((component) => isOutgrown(live.sets[component], ensemble)),
+    staleTemplates: COMPONENTS.filter((one) => hasStaleTemplates(live.sets[one], ensemble)),
+  };
 }
 
 async function readVolumeClasses(
@@ -315,7 +321,6 @@ function joinMembers({
   reports,
   oldReleases,
   committed,
-  sets,
   liveSets,
   growth,
   lastZxids,
@@ -326,7 +331,6 @@ function joinMembers({
   readonly reports: ReadonlyMap<number, ObservedReport>;
   readonly oldReleases: ReadonlyMap<number, string>;
   readonly committed: Membership | null;
-  readonly sets: { readonly members: ObservedSet | null; readonly observers: ObservedSet | null };
   readonly liveSets: LiveChildren["sets"];
   readonly growth: Omit<GrowthContext, "pod">;
   readonly lastZxids: ReadonlyMap<number, bigint>;
@@ -347,7 +351,7 @@ function joinMembers({
     .map((sid) => {
       const pod = pods.get(sid);
       const component = componentOf(sid);
-      const revision = sets[component]?.revision ?? null;
+      const revision = setOf(liveSets[component])?.revision ?? null;
       const context = { ...growth, pod, set: liveSets[component] };
       const own = (claimsOf.get(sid) ?? []).map((claim) => observeClaim(claim, context));
       return {

@@ -65,7 +65,7 @@ export interface StatusParts {
 
 export function buildStatus(parts: StatusParts): EnsembleStatus {
   const { observation, wanted, recorded, healthy, acceptedSpec, context } = parts;
-  const { ensemble, observed, rejection } = observation;
+  const { ensemble, observed } = observation;
   const { members, leaderSid, ...counts } = describeMembers(wanted, observed);
   const view = viewEnsemble(wanted, observed);
   const facts = describeFacts(parts);
@@ -74,11 +74,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   const target = buildTarget(parts);
   const volumeSizes = largestVolumes(observation.claims);
   const progress = buildProgress(parts, target);
-  const isUnsupported = parts.step.progress === "ReleaseUnsupported";
-  const progressing =
-    rejection && rejection.reason !== "Waiting" && !isUnsupported
-      ? rejection
-      : withDeadline(parts, parts.blockingError ?? facts.Progressing, progress);
+  const progressing = describeProgressing(parts, facts.Progressing, progress);
   const noticed = withoutOwnSteps(facts.Degraded, ensemble.status ?? null, context.now);
   const explained = withFault(withCauses(noticed, parts.podCauses), healthy);
   const degraded = withChildErrors(explained, parts.childErrors);
@@ -134,6 +130,18 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       ...(facts.Recovered === null ? [] : [build("Recovered", facts.Recovered)]),
     ]),
   };
+}
+
+/** A rejected spec takes precedence, unless old members keep any spec from taking effect. */
+function describeProgressing(
+  parts: StatusParts,
+  planned: ConditionFact<"Progressing">,
+  progress: Progress | null,
+): ConditionFact<"Progressing"> {
+  if (planned.reason === "ReleaseUnsupported") return planned;
+  const { rejection } = parts.observation;
+  if (rejection !== null && rejection.reason !== "Waiting") return rejection;
+  return withDeadline(parts, parts.blockingError ?? planned, progress);
 }
 
 function buildUpgrade(
