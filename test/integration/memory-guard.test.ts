@@ -133,7 +133,7 @@ test("a standalone server warns early, names the subtree, and can do without the
   const answer = await fetch(`http://127.0.0.1:${port}/commands/member_state`);
   const state = readAnswer("member_state", await answer.json());
   const dataRoom = state.ok ? toMemberState(state.value).dataRoom : undefined;
-  expect([dataRoom?.state, dataRoom?.largest[0]]).toEqual(["full", "/app/jobs"]);
+  expect([dataRoom?.state, dataRoom?.largest[0]?.path]).toEqual(["full", "/app/jobs"]);
 
   await client.setAcl("/app", [{ perms: 31, id: { scheme: "digest", id: "bob:x" } }]);
   expect(await ask("srvr more")).not.toContain("/app/jobs");

@@ -27,16 +27,11 @@ function findLeader<T extends { role: string; epoch: number }>(states: readonly 
 }
 
 function reportOf(state: MemberState, leader: MemberState | null): ObservedReport {
-  const { zxid, configVersion, voters, ensembleUid, diskProblem, settings } = state;
+  const { sid: _sid, learnerLags: _lags, ...own } = state;
   const role = ROLES[state.role] ?? "none";
   const isSynced = role !== "none" && role !== "learner";
   const lag = isSynced || state === leader ? lagOf(state, leader) : null;
-  const epoch = epochOf(state, leader);
-  const known = { zxid, epoch, lag, configVersion, voters, ensembleUid, diskProblem, settings };
-  const { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load } = state;
-  const optional = { tls, fenced, saslStep, diskKeys, sessionKeys, dataRoom, staged, alerts, load };
-  const { volumeState, hasExternalPort, tenants } = state;
-  return { role, isSynced, ...known, ...optional, volumeState, hasExternalPort, tenants };
+  return { ...own, role, isSynced, lag, epoch: epochOf(state, leader) };
 }
 
 /** Returns a member's epoch. A learner that does not report its epoch is in its leader's epoch. */

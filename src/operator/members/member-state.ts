@@ -1,42 +1,12 @@
 /** Converts a member's answer to `member_state` to the planner's terms. */
 import type { AdminAnswer } from "../../admin/index.ts";
-import type {
-  DiskProblem,
-  ReportedAlert,
-  ReportedLoad,
-  ReportedSettings,
-  ReportedStaging,
-  ReportedMemory,
-  ReportedTenant,
-} from "../plan/ensemble-observed.ts";
+import type { ObservedReport, ReportedTenant } from "../plan/ensemble-observed.ts";
 import type { ReportedTls } from "../plan/tls-observed.ts";
-import type { SessionKeyIds } from "../../wire/index.ts";
 
 /** The state that a member reports about itself. */
-export interface MemberState {
+export interface MemberState extends Omit<ObservedReport, "role" | "lag" | "isSynced"> {
   readonly sid: number;
   readonly role: string;
-  readonly zxid: bigint;
-  readonly epoch: number;
-  readonly configVersion: bigint;
-  /** The ids of the voters, as far as it knows; null if it does not report them. */
-  readonly voters: readonly number[] | null;
-  readonly ensembleUid: string | null;
-  readonly diskProblem: DiskProblem | null;
-  readonly volumeState?: string | undefined;
-  /** Undefined while it starts, and for an imported server. */
-  readonly settings?: ReportedSettings | undefined;
-  readonly hasExternalPort?: boolean | undefined;
-  readonly tls?: ReportedTls | undefined;
-  readonly staged?: ReportedStaging | null | undefined;
-  readonly fenced?: readonly string[] | undefined;
-  readonly saslStep?: number | undefined;
-  readonly diskKeys?: readonly string[] | undefined;
-  readonly sessionKeys?: SessionKeyIds | undefined;
-  readonly dataRoom?: ReportedMemory | undefined;
-  readonly load?: ReportedLoad | undefined;
-  readonly tenants?: readonly ReportedTenant[] | undefined;
-  readonly alerts?: readonly ReportedAlert[] | undefined;
   /**
    * On a leader: how many transactions each synchronised learner is behind, by id. Null for a
    * server that does not report this, such as a ZooKeeper server.
@@ -48,8 +18,6 @@ type Answer = AdminAnswer<"member_state">;
 type Whole = Extract<Answer, { readonly zxid: bigint }>;
 
 const PROBLEM_LENGTH_MAX = 500;
-const PATH_LENGTH_MAX = 100;
-const SUBTREES_MAX = 3;
 
 export function toMemberState(answer: Answer): MemberState {
   const own = {
@@ -69,7 +37,7 @@ export function toMemberState(answer: Answer): MemberState {
     zxid: answer.zxid,
     epoch: answer.epoch,
     configVersion: answer.config_version,
-    voters: answer.voters ?? null,
+    voters: answer.voters,
     ensembleUid: answer.ensemble_id,
     diskProblem: answer.disk_problem,
     volumeState: answer.volume_state,
@@ -77,7 +45,7 @@ export function toMemberState(answer: Answer): MemberState {
     settings: settings
       ? { digest: settings.digest, awaitsRestart: settings.awaiting_restart.length > 0 }
       : undefined,
-    tls: tls ? toReportedTls(tls) : undefined,
+    tls: toReportedTls(tls),
     staged: staged && {
       ensembleUid: staged.ensemble_id,
       isWhole: staged.is_whole,
@@ -86,14 +54,14 @@ export function toMemberState(answer: Answer): MemberState {
     fenced: answer.fenced,
     tenants: answer.tenants?.map(toReportedTenant),
     diskKeys: answer.disk_keys,
-    dataRoom: room ? toReportedRoom(room) : undefined,
-    load: load && { clients: load.clients, uptimeMs: load.uptime_ms, shedAgoMs: load.shed_ago_ms },
+    dataRoom: room ?? undefined,
+    load: { clients: load.clients, uptimeMs: load.uptime_ms, shedAgoMs: load.shed_ago_ms },
     alerts: answer.alerts?.map(({ alert, is_fault: isFault }) => ({ alert, isFault })),
     learnerLags: new Map(synced.map(({ server_id, lag }) => [server_id, lag])),
   };
 }
 
-function toReportedTls(tls: NonNullable<Whole["tls"]>): ReportedTls {
+function toReportedTls(tls: Whole["tls"]): ReportedTls {
   const open = tls.ssl_quorum ? "Dialling" : "Accepting";
   const closed = tls.ssl_quorum ? "Required" : "Off";
   return {
@@ -107,13 +75,4 @@ function toReportedTenant(tenant: NonNullable<Whole["tenants"]>[number]): Report
   const { name, revision, state, usage } = tenant;
   const { znodes, bytes, previous_password_connections: outdatedConnections } = usage;
   return { name, revision, state, znodes, bytes, outdatedConnections };
-}
-
-function toReportedRoom(room: NonNullable<Whole["data_room"]>): ReportedMemory {
-  // Clients choose the paths, and a status has little room.
-  const largest = room.largest.slice(0, SUBTREES_MAX).map(({ path }) => {
-    return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;
-  });
-  const { state, serverId: sid, usedBytes, maxBytes, memoryBytes } = room;
-  return { state, sid, usedBytes, maxBytes, memoryBytes, largest };
 }

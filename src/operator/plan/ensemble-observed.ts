@@ -8,6 +8,7 @@
  * the committed membership, not when it starts. Its ordinals begin after the ids of imported
  * servers.
  */
+import type { DataRoom } from "../../health/index.ts";
 import type { ReasonOf } from "../api/conditions.ts";
 import type { CopySource } from "../desired/member-orders.ts";
 import type { EnsembleAction } from "./ensemble-action.ts";
@@ -201,7 +202,7 @@ export interface ObservedReport {
   /** Null if it stages nothing. */
   readonly staged?: ReportedStaging | null | undefined;
   /** Only a leader reports it. */
-  readonly dataRoom?: ReportedMemory | undefined;
+  readonly dataRoom?: DataRoom | undefined;
   /** No step depends on them. Absent without tenancy. */
   readonly tenants?: readonly ReportedTenant[] | undefined;
   /** Only for the status; no step depends on it. */
@@ -223,18 +224,6 @@ export interface ReportedTenant {
 export interface ReportedAlert {
   readonly alert: string;
   readonly isFault: boolean;
-}
-
-/** How much of the memory for data is used. */
-export interface ReportedMemory {
-  readonly state: "ample" | "low" | "full";
-  readonly usedBytes?: number | undefined;
-  readonly maxBytes?: number | undefined;
-  /** The voter with the least memory, and its limit. */
-  readonly sid: number;
-  readonly memoryBytes: number;
-  /** The paths of the largest subtrees. */
-  readonly largest: readonly string[];
 }
 
 /** The node of a member's pod. While the pod has none, the node that had its volume last. */

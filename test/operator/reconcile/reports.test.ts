@@ -34,7 +34,8 @@ test("data that nears the memory is reported early, with the largest subtrees", 
   world.startOperator();
   await world.until(() => world.condition("Ready") === "True/AsWanted");
   expect(world.condition("MemorySufficient")).toBe("");
-  const room = { sid: 2, memoryBytes: 256 * 2 ** 20, largest: ["/jobs", "/app/logs"] };
+  const largest = [{ path: "/jobs" }, { path: "/app/logs" }];
+  const room = { serverId: 2, memoryBytes: 256 * 2 ** 20, largest };
   const report = async (state: "ample" | "low" | "full" | null, condition: string) => {
     world.members().dataRoom = state === null ? undefined : { ...room, state };
     await world.until(() => world.condition("MemorySufficient") === condition);
@@ -51,7 +52,7 @@ test("data that nears the memory is reported early, with the largest subtrees", 
 test("a member that was killed for memory is reported as that, for an hour", async () => {
   world = await World.open();
   world.apply({ replicas: 3, resources: { limits: { memory: "256Mi" } } });
-  world.members().dataRoom = { state: "ample", sid: 1, memoryBytes: 2 ** 28, largest: [] };
+  world.members().dataRoom = { state: "ample", serverId: 1, memoryBytes: 2 ** 28, largest: [] };
   world.startOperator();
   await world.until(() => world.condition("Ready") === "True/AsWanted");
   const lastState = { terminated: { exitCode: 137, reason: "OOMKilled", finishedAt: world.now() } };
@@ -97,7 +98,7 @@ test("the alerts of members become conditions, which stay while one is silent", 
   expect(messageOf("Degraded")).toMatch(/^EnsembleTreesDiffer on zk-2: .*ensemble runbook/u);
 
   world.members().alerts = { 1: [], 2: [] };
-  world.members().dataRoom = { sid: 1, memoryBytes: 2 ** 28, largest: [], state: "ample" };
+  world.members().dataRoom = { serverId: 1, memoryBytes: 2 ** 28, largest: [], state: "ample" };
   await world.until(() => world.condition("MemorySufficient") === "True/Sufficient");
   expect(world.condition("Degraded")).toBe("True/MemberFault");
   // A silent member that had no alert is not awaited.

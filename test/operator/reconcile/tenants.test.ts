@@ -291,7 +291,7 @@ describe("The spec", () => {
       grantOf("search", { quota: { bytes: "1Gi" } }),
     ];
     const { world, server, members, when, messageOf } = await openShared({ tenancy: { tenants } });
-    const room = { state: "ample", sid: 1, memoryBytes: 2 ** 30, largest: [] } as const;
+    const room = { state: "ample", serverId: 1, memoryBytes: 2 ** 30, largest: [] } as const;
     members.dataRoom = { ...room, maxBytes: 2 ** 29 };
     await world.until(() => messageOf("Isolated").includes("quotas exceed"));
     expect(messageOf("Isolated")).toMatch(

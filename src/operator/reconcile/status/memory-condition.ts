@@ -2,13 +2,16 @@
  * Derives the condition MemorySufficient from the leader's report and the pods. Its messages have
  * no values that change with each write.
  */
+import type { DataRoom } from "../../../health/index.ts";
 import type { ConditionFact } from "../../api/conditions.ts";
 import { podName } from "../../desired/member-names.ts";
-import type { ReportedMemory } from "../../plan/ensemble-observed.ts";
 import type { Observation } from "../observe/observe.ts";
 import { quoteCauses, type PodCause } from "../observe/pod-causes.ts";
 
 const RAISE = "Raise spec.resources.limits.memory";
+/** Clients choose the paths, and a status has little room. */
+const SUBTREES_MAX = 3;
+const PATH_LENGTH_MAX = 100;
 
 /** Returns null until a member has reported it for the first time. */
 export function describeMemory(
@@ -19,9 +22,12 @@ export function describeMemory(
     .flatMap(({ report }) => (report?.role === "leader" ? report : []))
     .sort((left, right) => right.epoch - left.epoch)
     .map(({ dataRoom }) => dataRoom);
-  const advise = ({ sid, memoryBytes, largest }: ReportedMemory): string => {
-    const limit = `${podName(ensemble, sid)} has ${memoryBytes / 2 ** 20}Mi`;
-    const names = largest.length === 0 ? "" : `. The largest subtrees: ${largest.join(", ")}`;
+  const advise = ({ serverId, memoryBytes, largest }: DataRoom): string => {
+    const limit = `${podName(ensemble, serverId)} has ${memoryBytes / 2 ** 20}Mi`;
+    const paths = largest.slice(0, SUBTREES_MAX).map(({ path }) => {
+      return path.length > PATH_LENGTH_MAX ? `${path.slice(0, PATH_LENGTH_MAX)}…` : path;
+    });
+    const names = paths.length === 0 ? "" : `. The largest subtrees: ${paths.join(", ")}`;
     return `(${limit}). ${RAISE}, or delete znodes${names}`;
   };
   if (room?.state === "full") {
