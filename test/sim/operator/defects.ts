@@ -249,7 +249,12 @@ export const defects: readonly Defect[] = [
     name: "stops members that serve, to get archived data when they start",
     rules: [GIVEN_UP],
     override: restoring,
-    planner: seeing((observed) => withReports(observed, { staged: undefined })),
+    planner: (wanted, observed) => {
+      const step = planEnsemble(wanted, observed);
+      if (step.action.kind !== "recordStaging" || step.action.offer === null) return step;
+      const members = observed.members.map((member) => ({ ...member, report: null }));
+      return planEnsemble(wanted, { ...observed, members, committed: null, isDownForLong: true });
+    },
   },
   {
     name: "leaves the data of a cancelled restore on the volumes",
