@@ -27,11 +27,14 @@ function findLeader<T extends { role: string; epoch: number }>(states: readonly 
 }
 
 function reportOf(state: MemberState, leader: MemberState | null): ObservedReport {
-  const { sid: _sid, learnerLags: _lags, ...own } = state;
   const role = ROLES[state.role] ?? "none";
   const isSynced = role !== "none" && role !== "learner";
   const lag = isSynced || state === leader ? lagOf(state, leader) : null;
-  return { ...own, role, isSynced, lag, epoch: epochOf(state, leader) };
+  return { ...ownFieldsOf(state), role, isSynced, lag, epoch: epochOf(state, leader) };
+}
+
+function ownFieldsOf({ sid: _sid, learnerLags: _lags, ...own }: MemberState) {
+  return own;
 }
 
 /** Returns a member's epoch. A learner that does not report its epoch is in its leader's epoch. */
