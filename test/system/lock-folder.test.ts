@@ -1,4 +1,12 @@
-import { closeSync, mkdirSync, openSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { takeClaim } from "../../src/system/files/claim-file.ts";
@@ -97,6 +105,14 @@ test("a process that can lock the guard respects the claim of one that cannot", 
   claim.release();
   writeFileSync(`${file}.claim ${deadMark} 1`, "");
   lock(folder);
+});
+
+test.runIf(process.platform === "linux")("a holder whose guard was deleted still holds", () => {
+  const folder = temporaryFolder();
+  lock(folder);
+  rmSync(path.join(folder, "lock.guard"));
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    expect(() => lock(folder)).toThrow(new FolderInUseError(folder, process.pid));
 });
 
 test("a process that cannot lock the guard respects a holder that has it open", () => {

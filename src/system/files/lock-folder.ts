@@ -14,6 +14,8 @@ import {
   existsSync,
   readFileSync,
   readdirSync,
+  readlinkSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
@@ -57,9 +59,10 @@ export function lockFolder(folder: string, name: string): FolderLock {
     throw new FolderInUseError(folder, pidOf(hold === "taken" ? (readHolder(file) ?? "") : hold));
   }
   try {
-    // The holder may use the other kind of lock: not every user can lock the same guard.
-    const other =
-      kernelLock === "unsupported" ? holderOf(folder, name) : pidOf(findClaim(file) ?? "");
+    // The holder's guard may have been deleted. Or it uses the other kind of lock, because not
+    // every user can lock the same guard.
+    const claim = kernelLock === "unsupported" ? null : findClaim(file);
+    const other = holderOf(folder, name) ?? pidOf(claim ?? "");
     if (other !== null) throw new FolderInUseError(folder, other);
     const wasStale = readHolder(file) !== null;
     writeHolder(file);
@@ -83,7 +86,7 @@ export function lockFolder(folder: string, name: string): FolderLock {
 /**
  * Returns the process that holds `folder`; null if there is none in this container. The holder's
  * file may have come with a copy of the directory, so on Linux the process must have the guard
- * open.
+ * open, even if that was deleted.
  */
 export function holderOf(folder: string, name: string): number | null {
   const file = path.join(folder, name);
@@ -91,9 +94,12 @@ export function holderOf(folder: string, name: string): number | null {
   const pid = mark !== null && isRunning(mark) ? pidOf(mark) : null;
   if (pid === null || !existsSync("/proc/self/fd")) return pid;
   const guard = statSync(`${file}.guard`, { throwIfNoEntry: false });
+  const deleted = `${path.join(realpathSync(folder), name)}.guard (deleted)`;
   try {
     const hasGuard = readdirSync(`/proc/${pid}/fd`).some((descriptor) => {
-      const open = statSync(`/proc/${pid}/fd/${descriptor}`, { throwIfNoEntry: false });
+      const link = `/proc/${pid}/fd/${descriptor}`;
+      const open = statSync(link, { throwIfNoEntry: false });
+      if (open?.nlink === 0) return readlinkSync(link) === deleted;
       return open !== undefined && open.ino === guard?.ino && open.dev === guard.dev;
     });
     return hasGuard ? pid : null;
