@@ -113,6 +113,11 @@ test("a password in Latin-1 is refused, but a comment in krb5.conf is not", () =
   expect(new Krb5Conf(file).defaultRealm).toBe("A");
 });
 
+test("a value in Latin-1 is refused in krb5.conf too", () => {
+  const file = fileWith(Buffer.from("[libdefaults]\ndefault_realm = GRÜN\n", "latin1"));
+  expect(() => new Krb5Conf(file).defaultRealm).toThrow(":2: expected text in UTF-8");
+});
+
 test("identities may have comments and spaces, and a wrong one is named by its line", () => {
   const text = "# ours\r\n  \r\n digest:bob:a #b \r\n";
   expect(access({ authFile: fileWith(text) }).auth).toEqual([

@@ -22,6 +22,13 @@ describe("loadServerConfig()", () => {
     ["UTF-16", Buffer.from(`\uFEFF${text}dataDir=/d\n`, "utf16le")],
     ["Latin-1, as ZooKeeper", Buffer.from(`${text}dataDir=/d\n`, "latin1")],
     [
+      "UTF-8 with a byte-order mark and a line in Latin-1",
+      Buffer.concat([
+        Buffer.from(`\uFEFF${text}dataDir=/d\n`),
+        Buffer.from("# Zürich\n", "latin1"),
+      ]),
+    ],
+    [
       "Latin-1 with a line in UTF-8",
       Buffer.concat([Buffer.from("# für alle\n", "latin1"), Buffer.from(`${text}dataDir=/d\n`)]),
     ],

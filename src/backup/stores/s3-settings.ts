@@ -6,7 +6,8 @@ import { X509Certificate } from "node:crypto";
 import path from "node:path";
 import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
 import { externalDataInterceptor, getHomeDir, loadConfig } from "@smithy/core/config";
-import { readForeignText, readUserText } from "../../system/files/index.ts";
+import { decodeLossy } from "../../base/index.ts";
+import { readUserBytes, readUserText } from "../../system/files/index.ts";
 import { readVariable } from "../../system/process/read-variable.ts";
 import { BackupError } from "../backup-error.ts";
 import { isEndpoint, type S3Location } from "./bucket-location.ts";
@@ -58,7 +59,9 @@ function fileOf(variable: string, name: string): string {
 
 /** Reads a profile file whenever the SDK needs it. As there, an unreadable one counts as empty. */
 function supplyFile(file: string): void {
-  const get = () => new Promise((resolve) => resolve(readForeignText(file))).catch(() => "");
+  // The SDK would take an error for an empty file too, so invalid bytes stay as it decodes them.
+  const read = (): string => decodeLossy(readUserBytes(file));
+  const get = () => new Promise((resolve) => resolve(read())).catch(() => "");
   Object.defineProperty(externalDataInterceptor.getFileRecord(), file, { get, configurable: true });
 }
 

@@ -5,13 +5,12 @@
 import { isUtf8 } from "node:buffer";
 import { decodeText, markedEncoding, refuseNull } from "../../base/index.ts";
 
-/**
- * Without a byte-order mark, a line that is not UTF-8 means what it does to Java.
- * @throws TextError
- */
+/** Except in UTF-16, a line that is not UTF-8 means what it does to Java. @throws TextError */
 export function decodeProperties(bytes: Buffer, file: string): string {
-  if (markedEncoding(bytes) !== undefined) return decodeText(bytes, file);
-  return refuseNull(bytes.toString("latin1"), file).replaceAll(/[^\r\n]+/gu, (asInJava) => {
+  const marked = markedEncoding(bytes);
+  if (marked !== undefined && marked !== "utf-8") return decodeText(bytes, file);
+  const text = bytes.toString("latin1", marked === undefined ? 0 : Buffer.byteLength("\uFEFF"));
+  return refuseNull(text, file).replaceAll(/[^\r\n]+/gu, (asInJava) => {
     const line = Buffer.from(asInJava, "latin1");
     return isUtf8(line) ? line.toString() : asInJava;
   });

@@ -4,6 +4,8 @@
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import {
+  LINE_END,
+  TextError,
   decodeLossy,
   decodeText,
   errnoOf,
@@ -17,6 +19,8 @@ import { FileError } from "./file-error.ts";
 /** Far above the longest bundles of certificates, keytabs and kubeconfigs. */
 const USER_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
+const COMMENT = /^\s*[#;!]/u;
+
 const PIECE_BYTES = 64 * 1024;
 
 /** Returns the text of a file. @throws FileError; TextError when it is not text. */
@@ -26,7 +30,12 @@ export function readUserText(file: string): string {
 
 /** Like `readUserText`, for files of other programs that allow any encoding in comments. */
 export function readForeignText(file: string): string {
-  return refuseNull(decodeLossy(readUserBytes(file)), file);
+  const text = refuseNull(decodeLossy(readUserBytes(file)), file);
+  const index = text
+    .split(LINE_END)
+    .findIndex((line) => line.includes("\uFFFD") && !COMMENT.test(line));
+  if (index >= 0) throw new TextError(file, index + 1, "another encoding");
+  return text;
 }
 
 /** Returns a password without the spaces and line ends that editors and `echo` put behind it. */
