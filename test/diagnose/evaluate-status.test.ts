@@ -603,13 +603,17 @@ test("names the commits that an accepted short log lacked", () => {
   );
 });
 
-test("a survivor that runs standalone gets its lines back before the others start", () => {
-  const survivor = answers(1, "standalone", [branchOf("b", "alone", { isAlone: true })]);
-  const probes = [survivor, fails(2, "connectionRefused"), fails(3, "connectionRefused")];
-  const { state, reason, next } = evaluate([], ...probes);
-  expect(state, reason).toBe("degraded");
-  expect(next[0]).toMatch(/^stop server 1 .* put its server.N lines back/u);
-});
+test.for([PREVIOUS_RELEASE, "0.5.0"])(
+  "a standalone survivor of %s gets its lines back before the others start",
+  (release) => {
+    const version = `Zookeeper version: 3.9.5-ensemble-${release}, built on 2026-11-21`;
+    const survivor = answers(1, "standalone", [version, branchOf("b", "alone", { isAlone: true })]);
+    const probes = [survivor, fails(2, "connectionRefused"), fails(3, "connectionRefused")];
+    const { state, reason, next } = evaluate([], ...probes);
+    expect(state, reason).toBe("degraded");
+    expect(next[0]).toMatch(/^stop server 1 .* put its server.N lines back/u);
+  },
+);
 
 test.each([
   [[], "well", 0],

@@ -36,7 +36,7 @@ type Known = Pick<Status, "state" | "members" | "alerts" | "dataRoom"> & Tenancy
 /** Returns a step for each cause and each alert, the most urgent first. */
 export function adviseOn(known: Known, observation: Observation, doctor: string): string[] {
   const { state, members } = known;
-  if (members.some(runsOldRelease)) return adviseBesideOldRelease(known);
+  if (members.some(runsOldRelease)) return adviseBesideOldRelease(known, observation);
   const isCause = state !== "well" && members.some(({ problem }) => problem !== null);
   // A lone server cannot tell whether the others are down, or cut off from it.
   const areOthersUnknown = !isMemberListComplete(observation) && state !== "well";
@@ -93,9 +93,14 @@ function runsOldRelease({ version, problem }: MemberStatus): boolean {
  * An old release does not report all that a comparison of disks, histories or keys needs. So no
  * step rests on one, and the only step for such a member's problem is its upgrade.
  */
-function adviseBesideOldRelease(known: Known): string[] {
+function adviseBesideOldRelease(known: Known, observation: Observation): string[] {
   const supported = known.members.filter((member) => !runsOldRelease(member));
-  return [...adviseOnAlerts(known), ...adviseOnMembers({ ...known, members: supported }, true)];
+  return [
+    // Otherwise the step to start the others would form a quorum without the survivor's writes.
+    ...adviseOnSurvivor(known.members, observation),
+    ...adviseOnAlerts(known),
+    ...adviseOnMembers({ ...known, members: supported }, true),
+  ];
 }
 
 /** Returns the steps for old releases, alerts, ignored settings, tenants and data capacity. */
