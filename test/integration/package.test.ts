@@ -184,10 +184,10 @@ test("the package exports what is documented, and nothing else", () => {
   const programs = ["start", "ensemble", "kubectl-ensemble"].map((name) => `dist/main/${name}.js`);
   const [crd] = readdirSync(join(installed, "crds"));
   const data = ["manifests/install.yaml", `crds/${crd}`, "charts/ensemble/Chart.yaml"];
-  for (const file of ["package.json", ...programs, ...data]) {
+  for (const file of ["package.json", "dist/index.js", ...programs, ...data]) {
     expect(resolve(`ensemble/${file}`)).toBe(join(installed, file));
   }
-  for (const file of ["dist/index.js", "dist/main/server.chunk.js", "README.md"]) {
+  for (const file of ["dist/main/server.chunk.js", "README.md"]) {
     expect(statSync(join(installed, file)).isFile()).toBe(true);
     expect(() => resolve(`ensemble/${file}`)).toThrow('is not defined by "exports"');
   }
