@@ -2,4 +2,16 @@
  * What the previous release offered, and this one does not. Each pattern matches lines of a failing
  * test of that offer, and has an upgrade step in the changelog. A release empties the table.
  */
-export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {};
+export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
+  monitor: [
+    /^[^:]+: .*(?:\{|my app).* is gone/u,
+    /^up, follower: synced_observers is gone/u,
+    /^NullMetricsProvider, leader: quorum_size is gone/u,
+  ],
+  crds: [/\.restoreMemoryMiB is gone/u],
+  "library-exports": [
+    /^package export \.\/(?:dist\/(?:client|recipes|wire)\/|\* )/u,
+    /^EnsembleClient\.connect is gone/u,
+  ],
+  "library-calls": [/ without the right\.name was "ZkError", and is "MultiError"/u],
+};
