@@ -1,7 +1,7 @@
 /**
  * The marks with which one run of `prune` announces deletions to a later one. A mark is a JSON list
  * of names. In format 2, the entry `<history>/log/<zxid>` stands for all segments that end by that
- * zxid. Earlier releases ignore it, and mark these segments themselves.
+ * zxid.
  */
 import { isFuture } from "../../base/index.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
