@@ -110,7 +110,7 @@ for minor in 1.30 1.37; do
   extended "kubernetes-$minor" CLUSTER_KUBERNETES=$minor CLUSTER_HOME="$ENSEMBLE_CACHE/cluster-$minor" \
     ENSEMBLE_CLUSTER=api "${vitest[@]}" test/cluster/{charts*,crd,operator-api}.test.ts
 done
-release pods-install "${vitest[@]}" test/cluster/{helm,upgrade}.test.ts
+release pods-install "${vitest[@]}" test/cluster/{helm,upgrade,upgrade-with-stop}.test.ts
 extended pods-fleet "${vitest[@]}" test/cluster/fleet.test.ts
 extended pods-tools "${vitest[@]}" test/cluster/{console,plugin,tutorial}.test.ts
 extended pods-runbooks "${vitest[@]}" test/cluster/runbooks.test.ts
