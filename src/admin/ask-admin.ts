@@ -41,7 +41,6 @@ interface Page {
 
 /** ZooKeeper has no code for these cases, only these words. */
 const NOT_SERVING = "not currently serving";
-const UNKNOWN_COMMAND = "Unknown command";
 const TLS_STORES_HINT = "admin HTTPS uses the ssl.quorum stores, not the client stores";
 
 /**
@@ -143,18 +142,11 @@ export async function askCommand(
   }
   if (!isRecord(body) || !("command" in body && "error" in body)) {
     const hint = status === 404 ? `; expected admin.commandURL=${commandUrl}` : "";
-    const foreign = failure(
-      "badAnswer",
-      `not an admin server response (HTTP status ${status})${hint}`,
-    );
-    // An unknown command takes only GET.
-    return status === 405 ? { ...foreign, isUnsupported: true } : foreign;
+    return failure("badAnswer", `not an admin server response (HTTP status ${status})${hint}`);
   }
   if (error === null) return { ok: true, value: body };
   const failed = failure(error.includes(NOT_SERVING) ? "notServing" : "badAnswer", error);
-  if (status === 200) {
-    return error.startsWith(UNKNOWN_COMMAND) ? { ...failed, isUnsupported: true } : failed;
-  }
+  if (status === 200) return failed;
   return {
     ...failed,
     status,

@@ -90,8 +90,6 @@ export interface Failure {
   readonly status?: number;
   /** The code that such a command gives in its field `reason`. */
   readonly reason?: string;
-  /** Set if the server does not have the admin command. */
-  readonly isUnsupported?: true;
   /** The response of an unconfirmed server that may be a member. Use it only for diagnosis. */
   readonly unprovenReport?: ServerReport;
 }

@@ -102,7 +102,7 @@ async function reload(folder: string): Promise<string> {
 
 test.each([
   ["an offline command", "recover", "", /^1: .*no server is running/su],
-  ["an older release", "server", "", /^1: .*older release/su],
+  ["a server that reports no process id", "server", "", /^1: .*does not identify itself/su],
   ["a server whose port another one has", "server", "Loaded: 1 0", /^1: .*client port/su],
 ])("'reload' does not signal %s", async (_, command, details, message) => {
   const { folder, port } = await layOut();

@@ -8,9 +8,6 @@ export const ZOOKEEPER_TRANSFER_UNSUPPORTED =
   "Apache ZooKeeper does not support leadership transfer. Restart the leader instead; clients " +
   "must then reconnect";
 
-/** The server does not have the admin command. */
-export class UnsupportedCommandError extends ActionError {}
-
 const ROOT_FIX = "Authenticate with --tls-cert, --auth-file or another access option";
 
 const codesByStatus: Readonly<Record<number, ActionError["code"]>> = {
@@ -55,8 +52,7 @@ function explainFailure(failure: Failure, admin: AdminAddress): ActionError {
   }
   if (status !== undefined) return new ActionError(codesByStatus[status] ?? "failed", message);
   if (code === "badAnswer") {
-    const type = failure.isUnsupported ? UnsupportedCommandError : ActionError;
-    return new type("failed", `${server} cannot do this: ${message}`);
+    return new ActionError("failed", `${server} cannot do this: ${message}`);
   }
   const mayHaveArrived = code === "silent" || code === "closed";
   const where =

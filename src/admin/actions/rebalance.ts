@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { planShedding, totalClients } from "../../health/index.ts";
 import { askServer } from "../index.ts";
-import { UnsupportedCommandError, postAdmin } from "./admin-access.ts";
+import { postAdmin } from "./admin-access.ts";
 import { ActionError, type ActionScope } from "./admin-context.ts";
 import type { Server } from "./reach-servers.ts";
 
@@ -14,7 +14,6 @@ const ROUNDS_MAX = 30;
 const FUTILE_MAX = 6;
 const RECONNECT_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 200;
-const LACKS_COMMAND = "its version lacks the admin command shed_connections";
 
 export interface Balance {
   readonly server: Server;
@@ -78,7 +77,7 @@ async function shed(scope: ActionScope, one: Balance, percentage: number, all: r
   } catch (error) {
     if (!(error instanceof ActionError)) throw error;
     if (error.code === "notAllowed" && all.every(({ closed }) => closed === 0)) throw error;
-    one.problem = error instanceof UnsupportedCommandError ? LACKS_COMMAND : error.message;
+    one.problem = error.message;
     return 0;
   }
 }

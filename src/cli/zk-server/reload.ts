@@ -44,7 +44,7 @@ async function findReloadable(config: ServerConfig, clock: Clock): Promise<numbe
   // A server at its connection limit cannot be queried, and needs a reload to raise the limit.
   const canReload = report === null ? runsServer(pid) === true : report.loaded?.pid === pid;
   if (!canReload) {
-    const why = "it is an older release, or does not answer on the configured client port";
+    const why = "it does not identify itself on the configured client port";
     throw refusal(`Cannot reload process ${pid}: ${why}. Restart it, or use the admin API`);
   }
   if (serverOnFolder(config.dataDir) !== pid) throw absent;
