@@ -84,10 +84,6 @@ export class SessionTracker {
     return this.#sessions.has(id);
   }
 
-  timeoutOf(id: bigint): number | undefined {
-    return this.#sessions.get(id)?.timeoutMs;
-  }
-
   replaceOwner(former: SessionOwner, next: SessionOwner): void {
     for (const session of this.#sessions.values())
       if (session.owner === former) session.owner = next;

@@ -160,10 +160,6 @@ export class JuteWriter {
     this.#view.setInt32(position, this.#length - position - 4);
   }
 
-  patchLong(position: number, value: bigint): void {
-    this.#view.setBigInt64(position, value);
-  }
-
   /** Drops everything written at or after `position`. */
   rewind(position: number): void {
     this.#length = position;

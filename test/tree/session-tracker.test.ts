@@ -53,7 +53,6 @@ describe("SessionTracker", () => {
     expect(expire(tracker, 200)).toEqual([1n]);
     tracker.track(2n, 100, 0);
     expect(tracker.touch(2n, 0, 500)).toBe(true);
-    expect(tracker.timeoutOf(2n)).toBe(500);
     expect(tracker.nextExpiryMs()).toBe(510);
     expect(tracker.touch(3n, 0)).toBe(false);
   });

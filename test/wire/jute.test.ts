@@ -107,8 +107,7 @@ describe("JuteWriter", () => {
   test("fills reserved fields, and drops what rewind() removes", () => {
     const writer = new JuteWriter();
     const length = writer.reserveInt();
-    writer.writeLong(0n);
-    writer.patchLong(4, -1n);
+    writer.writeLong(-1n);
     const mark = writer.length;
     writer.writeInt(5);
     writer.rewind(mark);

@@ -60,7 +60,6 @@ export type Stored = {
   readonly [Name in keyof typeof SCHEMAS]: DeepReadonly<v.InferOutput<(typeof SCHEMAS)[Name]>>;
 };
 export type Origin = Stored["origin"];
-export type Landmark = Origin["landmarks"][number];
 export type Progress = Stored["progress"];
 export type Problem = Progress["problems"][number];
 export type Receipt = Stored["receipt"];
