@@ -120,10 +120,6 @@ export class SessionTracker {
     this.#leave(id, session.deadlineMs);
   }
 
-  isClosing(id: bigint): boolean {
-    return this.#sessions.get(id)?.closing === true;
-  }
-
   /** Returns the session that expired first, if there is one, and marks it as closing. */
   takeExpired(nowMs: number): bigint | undefined {
     let id = this.#overdue?.next().value;

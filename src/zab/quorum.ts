@@ -93,11 +93,6 @@ export class Voters {
     return this.sids.reduce((all, sid) => all | this.bit(sid), 0) & ~mask;
   }
 
-  /** Whether every voter is in `mask`. */
-  isAll(mask: number): boolean {
-    return bitCount(mask) === this.sids.length;
-  }
-
   #part({ voters, config }: Electorate, rule: QuorumRule): Part {
     const mask = this.#mask(voters);
     assert(bitCount(mask) === voters.length, "a voter has one id");

@@ -150,7 +150,7 @@ describe("append() and sync()", () => {
     await Promise.all(syncs);
     expect(storage.pendingBytes).toBe(0);
     // The first sync wrote what was there. All other calls shared a second sync for the rest.
-    expect(storage.stats.syncCount).toBe(2);
+    expect(storage.stats.syncMs.count).toBe(2);
     await storage.close();
     expect((await recoverFrom(folder)).target.zxids).toEqual(range(1n, 200n));
   });
@@ -160,7 +160,7 @@ describe("append() and sync()", () => {
     const storage = await freshStorage(folder);
     for (const zxid of range(1n, 20n)) storage.append(runOf(payloadOf(zxid, 1_000_000)));
     await storage.sync();
-    expect(storage.stats.syncCount).toBe(3);
+    expect(storage.stats.syncMs.count).toBe(3);
     await storage.close();
     expect((await recoverFrom(folder)).target.zxids).toEqual(range(1n, 20n));
   });
@@ -279,7 +279,7 @@ describe("writeSnapshot()", () => {
     let turns = 0;
     const count = (): void => {
       turns += 1;
-      if (storage.stats.snapshotCount === 1) setImmediate(count);
+      if (storage.stats.snapshotMs.count === 1) setImmediate(count);
     };
     setImmediate(count);
     const writing = storage.writeSnapshot(bodyOf(500), {
@@ -289,7 +289,7 @@ describe("writeSnapshot()", () => {
     await appendAll(storage, [4n]);
     await writing;
     expect(turns).toBeGreaterThan(50);
-    expect(storage.stats).toMatchObject({ snapshotCount: 2, syncCount: 2 });
+    expect(storage.stats).toMatchObject({ snapshotMs: { count: 2 }, syncMs: { count: 2 } });
     await storage.close();
     const { state, target } = await recoverFrom(folder);
     expect(state.snapshotZxid).toBe(3n);
@@ -481,5 +481,5 @@ test("a slow sync is logged", async () => {
   expect(logger.warnings.map(({ message }) => message)).toEqual([
     "Fsync of the transaction log was slow",
   ]);
-  expect(storage.stats.lastSyncMs).toBeGreaterThan(0);
+  expect(storage.stats.slowSyncCount).toBe(1);
 });

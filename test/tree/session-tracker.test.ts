@@ -28,7 +28,6 @@ describe("SessionTracker", () => {
     const tracker = new SessionTracker(10);
     tracker.track(1n, 100, 0);
     expect(expire(tracker, 1000)).toEqual([1n]);
-    expect(tracker.isClosing(1n)).toBe(true);
     expect(tracker.touch(1n, 1000)).toBe(false);
     expect(expire(tracker, 5000)).toEqual([]);
     expect(tracker.has(1n)).toBe(true);

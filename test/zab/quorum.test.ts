@@ -29,12 +29,6 @@ test("Voters gives each voter a bit of its own and others none", () => {
   expect(voters.has(40n)).toBe(false);
 });
 
-test("Voters.isAll() is true only for all voters", () => {
-  const voters = new Voters([{ voters: [1n, 2n, 3n] }]);
-  expect(voters.isAll(0b011)).toBe(false);
-  expect(voters.isAll(0b111)).toBe(true);
-});
-
 test("Voters passes the mask, the voter count and the question to the injected rule", () => {
   const asked: string[] = [];
   const voters = new Voters([{ voters: [1n, 2n, 3n] }], {
@@ -61,7 +55,6 @@ test("Voters of two configurations requires a quorum of each", () => {
   expect(voters.isQuorum(mask(1n, 2n, 3n), "commit")).toBe(false);
   expect(voters.isQuorum(mask(3n, 4n, 5n), "commit")).toBe(false);
   expect(voters.isQuorum(mask(1n, 3n, 5n), "commit")).toBe(true);
-  expect(voters.isAll(mask(1n, 2n, 3n, 4n))).toBe(false);
 });
 
 /** Whether `sids` contains a quorum, computed word for word as the rule is stated. */

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { parseQuorumConfig } from "../../src/wire/index.ts";
-import { membershipOf } from "../../src/zab/index.ts";
+import { lagBehind, membershipOf } from "../../src/zab/index.ts";
 import {
   activeLeader,
   configText,
@@ -298,7 +298,7 @@ describe("a leader that a learner joins", () => {
   });
 });
 
-describe("Leader.lagOf()", () => {
+describe("lagBehind()", () => {
   test("says how many transactions a follower has not acknowledged", () => {
     const peer = leaderWith([2]);
     for (const counter of [1, 2, 3]) {
@@ -306,7 +306,9 @@ describe("Leader.lagOf()", () => {
     }
     peer.receive(4, "ack", z(1, 2));
     const { leader } = peer.peer;
-    const lags = [...(leader?.learners() ?? [])].map((learner) => leader?.lagOf(learner));
+    const lags = [...(leader?.learners() ?? [])].map((learner) =>
+      lagBehind(peer.peer.newestZxid, learner),
+    );
     expect(lags).toEqual([3, 1]);
   });
 
@@ -317,8 +319,8 @@ describe("Leader.lagOf()", () => {
     expect(peer.sent).toContain("PING 0x100000001 on 4");
     const observer = [...(peer.peer.leader?.learners() ?? [])].find(({ sid }) => sid === 4n);
     if (observer === undefined) throw new Error("the observer is gone");
-    expect(peer.peer.leader?.lagOf(observer)).toBe(1);
+    expect(lagBehind(peer.peer.newestZxid, observer)).toBe(1);
     peer.receive(4, "ping", z(1, 1), Buffer.alloc(0));
-    expect(peer.peer.leader?.lagOf(observer)).toBe(0);
+    expect(lagBehind(peer.peer.newestZxid, observer)).toBe(0);
   });
 });

@@ -55,11 +55,6 @@ export class Announcer {
     this.#waitingSinceMs = nowMs;
   }
 
-  /** Whether the last report was that a quorum serves. */
-  get isAnnounced(): boolean {
-    return this.#isAnnounced;
-  }
-
   /** Reports what is new in `view`; `step` is the planner's answer to it. */
   update(view: EnsembleView, step: EnsembleStep, nowMs: number): void {
     if (!hasQuorum(view)) {

@@ -30,8 +30,6 @@ export interface MemberPaths {
   readonly foundersFile: string;
   readonly variablesFile: string;
   readonly dataFolder: string;
-  /** Allows a server without data to form the ensemble, once: the server removes the file. */
-  readonly initializeFile: string;
   readonly logFile: string;
   readonly consoleFile: string;
 }
@@ -48,7 +46,6 @@ export function memberPaths(ensembleFolder: string, id: number): MemberPaths {
     foundersFile: join(folder, "founders"),
     variablesFile: join(folder, "env.json"),
     dataFolder,
-    initializeFile: join(dataFolder, "initialize"),
     logFile: join(folder, "server.log"),
     consoleFile: join(folder, "console.log"),
   };

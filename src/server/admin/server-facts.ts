@@ -237,12 +237,6 @@ export class ServerFacts {
     return Math.floor(this.clock.monotonicMs() - this.#startedAtMs);
   }
 
-  /** Time since this server became the leader, in ms; 0 on other servers. */
-  get leaderUptimeMs(): number {
-    const { leading } = this.clients;
-    return leading === undefined ? 0 : Math.floor(this.clock.monotonicMs() - leading.startedAtMs);
-  }
-
   /** Converts a monotonic time to milliseconds since 1970. */
   wallTimeOf(monotonicMs: number): number {
     return Math.round(monotonicMs + this.clock.wallMs() - this.clock.monotonicMs());

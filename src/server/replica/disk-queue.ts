@@ -65,10 +65,8 @@ export class DiskQueue {
   }
 
   get condition(): DiskCondition {
-    const { isFull, fullForMs } = this.#space;
     return {
-      isFull,
-      fullForMs,
+      isFull: this.#space.isFull,
       waitingBytes: this.#waitingBytes,
       stalledForMs: this.isStalled ? this.#syncingForMs() : 0,
     };

@@ -9,8 +9,6 @@ import { isOutOfSpace } from "../../storage/index.ts";
 /** The condition of the disk, for readiness checks and metrics. */
 export interface DiskCondition {
   readonly isFull: boolean;
-  /** Milliseconds since the disk became full; 0 when it is not full. */
-  readonly fullForMs: number;
   /** Bytes of transactions that wait for the disk, full or not. */
   readonly waitingBytes: number;
   /** Milliseconds since the current fsync began; 0 unless it counts as stalled. */
@@ -34,10 +32,6 @@ export class DiskSpace {
 
   get isFull(): boolean {
     return this.#fullSinceMs !== undefined;
-  }
-
-  get fullForMs(): number {
-    return this.#fullSinceMs === undefined ? 0 : performance.now() - this.#fullSinceMs;
   }
 
   /**

@@ -11,8 +11,6 @@ import type { SessionClock } from "./session-clock.ts";
 const TAKEN_PER_TURN_MAX = 5000;
 
 export class LeaderSessions {
-  /** Start of this server's leadership, in monotonic ms. */
-  readonly startedAtMs: number;
   readonly #tracker: SessionTracker;
   readonly #clock: SessionClock;
   /** The costs of the expired sessions whose end is proposed and not applied. */
@@ -27,7 +25,6 @@ export class LeaderSessions {
   constructor(tickTimeMs: number, clock: SessionClock) {
     this.#tracker = new SessionTracker(tickTimeMs);
     this.#clock = clock;
-    this.startedAtMs = clock.monotonicMs();
   }
 
   /** Gives each session a full timeout, in steps or when needed. The map must stay current. */

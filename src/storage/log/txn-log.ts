@@ -49,12 +49,8 @@ export interface TxnLogOptions {
 
 /** Counters since the start, for metrics. */
 export interface TxnLogStats {
-  syncCount: number;
   /** Number of fsyncs that were logged as slow. */
   slowSyncCount: number;
-  syncedBytes: number;
-  /** Milliseconds that the last write and its fsync took. */
-  lastSyncMs: number;
   /** Durations of all writes with their fsyncs, in ms. */
   readonly syncMs: Summary;
 }
@@ -84,10 +80,7 @@ const KEPT_BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 /** Appends records to the newest log file. */
 export class TxnLog {
   readonly stats: TxnLogStats = {
-    syncCount: 0,
     slowSyncCount: 0,
-    syncedBytes: 0,
-    lastSyncMs: 0,
     syncMs: new Summary(),
   };
   readonly #options: TxnLogOptions;
@@ -279,20 +272,14 @@ export class TxnLog {
       const partEnd = Math.min(to, batch.from + UNSYNCED_BYTES_MAX);
       const startMs = performance.now();
       await file.write(batch.bytes.subarray(batch.from, partEnd));
-      this.#countSync(file, { bytes: partEnd - batch.from, startMs });
+      this.#countSync(file, startMs);
       batch.from = partEnd;
     }
   }
 
-  #countSync(
-    { file }: LogFileWriter,
-    { bytes, startMs }: { bytes: number; startMs: number },
-  ): void {
-    this.stats.syncedBytes += bytes;
+  #countSync({ file }: LogFileWriter, startMs: number): void {
     if (!this.#options.forceSync) return;
     const durationMs = performance.now() - startMs;
-    this.stats.syncCount += 1;
-    this.stats.lastSyncMs = durationMs;
     this.stats.syncMs.add(durationMs);
     if (durationMs <= this.#options.syncWarningMs) return;
     this.stats.slowSyncCount += 1;

@@ -56,7 +56,6 @@ export interface SnapshotInfo {
 
 /** Counters since the start, for metrics. */
 export interface SnapshotStats {
-  snapshotCount: number;
   /** Size of the last snapshot's file. */
   lastSnapshotBytes: number;
   lastSnapshotMs: number;
@@ -69,7 +68,6 @@ const noDigest: SnapshotDigest = { zxid: 0n, version: 2, digest: 0n };
 /** The snapshots in one directory. */
 export class SnapshotStore {
   readonly stats: SnapshotStats = {
-    snapshotCount: 0,
     lastSnapshotBytes: 0,
     lastSnapshotMs: 0,
     snapshotMs: new Summary(),
@@ -174,7 +172,6 @@ export class SnapshotStore {
       await syncFile(opened, file);
     });
     if (isCancelled()) throw cancelled();
-    this.stats.snapshotCount += 1;
     this.stats.lastSnapshotMs = performance.now() - startMs;
     this.stats.snapshotMs.add(this.stats.lastSnapshotMs);
   }

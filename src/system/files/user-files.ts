@@ -44,8 +44,8 @@ export function readUserPassword(file: string): string {
 }
 
 /** Reads a file that is either PEM or binary. PEM comes as OpenSSL reads it. @throws FileError */
-export function readUserPem(file: string, bytesMax?: number): Buffer {
-  return toUtf8(readUserBytes(file, bytesMax));
+export function readUserPem(file: string): Buffer {
+  return toUtf8(readUserBytes(file));
 }
 
 /** Returns a file byte for byte: one that is binary, or that is copied. @throws FileError */

@@ -31,7 +31,7 @@ import type { LeaderParts } from "./leader-parts.ts";
 import { findReconfigProblem, isBeingReplaced, nameConfiguration } from "./leader-reconfig.ts";
 import { remainsLeader, type ReconfigProblem } from "./leader-reconfig.ts";
 import { LearnerPacing } from "./learner-pacing.ts";
-import { LearnerTable, lagBehind, noteReached, type Learner } from "./learner-table.ts";
+import { LearnerTable, noteReached, type Learner } from "./learner-table.ts";
 import { NewLeaderAcks } from "./new-leader-acks.ts";
 import { Proposals } from "./proposals.ts";
 import { QuorumWait } from "./quorum-wait.ts";
@@ -152,11 +152,6 @@ export class Leader implements RoleMachine, LearnerHost {
 
   links(): Iterable<LinkId> {
     return this.#learners.linkIds();
-  }
-
-  /** Returns how many transactions of this epoch a learner is not known to have. */
-  lagOf(learner: Learner): number {
-    return lagBehind(this.newestZxid, learner);
   }
 
   /** Returns why a reconfiguration to `next` must not be proposed now, or undefined if it may. */
