@@ -51,4 +51,4 @@ export {
   type Streak,
 } from "./streak.ts";
 export { Summary } from "./summary.ts";
-export { formatBytes, formatCount, formatDuration, orDash } from "./units.ts";
+export { countOf, formatBytes, formatCount, formatDuration, orDash } from "./units.ts";

@@ -1,7 +1,7 @@
 /** Runs `sessions`, which lists the sessions of all servers, and `end-session`. */
 import { findSession, listClients, postAdmin } from "../../admin/actions/index.ts";
 import type { AdminContext } from "../../admin/actions/index.ts";
-import { formatCount, formatDuration, orDash, wrongValue } from "../../base/index.ts";
+import { countOf, formatCount, formatDuration, orDash, wrongValue } from "../../base/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import { formatHex, type ListedSession, type SessionOrder } from "../../wire/index.ts";
 import { ExitCode } from "../exit-code.ts";
@@ -94,7 +94,7 @@ export async function runEndSession(id: string, flags: EndFlags, deps: CommandDe
     return { session, ephemerals, paths: found.ephemeral_paths, dryRun };
   });
   new Output(flags, deps).result(result, ({ ephemerals, paths }) => {
-    const nodes = `${formatCount(ephemerals)} ephemeral node${ephemerals === 1 ? "" : "s"}`;
+    const nodes = countOf(ephemerals, "ephemeral node");
     const rest = ephemerals > paths.length ? ["…"] : [];
     const done = `${dryRun ? "Would end" : "Ended"} the session ${session}, with ${nodes}`;
     return [...paths.map(escapeLine), ...rest, done];

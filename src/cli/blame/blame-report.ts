@@ -1,6 +1,6 @@
 /** The result of `ensemble blame`, and its text for people. */
 import type { Cause } from "../../backup/index.ts";
-import { formatCount, formatDuration } from "../../base/index.ts";
+import { countOf, formatCount, formatDuration } from "../../base/index.ts";
 import { escapeForTerminal } from "../../system/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { describeRecoveryPoint, type ShownRecoveryPoint } from "../backup/recovery-point-text.ts";
@@ -115,7 +115,7 @@ function formatDeletion(deletion: ShownDeletion, paint: Paint): string[] {
 
 function describeNodes({ root, isRootDeleted, nodeCount }: ShownNodes): string {
   const below = isRootDeleted ? nodeCount - 1 : nodeCount;
-  const nodes = `${formatCount(below)} ${below === 1 ? "node" : "nodes"} below`;
+  const nodes = `${countOf(below, "node")} below`;
   if (!isRootDeleted) return `${nodes} '${root}'`;
   return below === 0 ? `'${root}'` : `'${root}' and ${nodes} it`;
 }

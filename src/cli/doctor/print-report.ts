@@ -1,5 +1,5 @@
 /** Prints a report for people: the service first, then errors, warnings, and what is not known. */
-import { toDocsCommand } from "../../base/index.ts";
+import { countOf, toDocsCommand } from "../../base/index.ts";
 import type { Finding, CheckResult, Report } from "../../diagnose/doctor/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { Paint } from "../shared/output/output.ts";
@@ -61,11 +61,9 @@ function printPassed(checks: readonly CheckResult[], paint: Paint, isVerbose: bo
 function summarise({ state, errors, warnings, examined, checks }: Report, paint: Paint): string {
   const count = (wanted: CheckResult["status"]): number =>
     checks.filter(({ check, status }) => status === wanted && check !== "service").length;
-  const plural = (number: number, noun: string): string =>
-    `${number} ${noun}${number === 1 ? "" : "s"}`;
-  const found = `${plural(errors, "error")}, ${plural(warnings, "warning")}`;
+  const found = `${countOf(errors, "error")}, ${countOf(warnings, "warning")}`;
   const rest = [
-    `${plural(count("passed"), "check")} passed`,
+    `${countOf(count("passed"), "check")} passed`,
     ...(count("notChecked") > 0 ? [`${count("notChecked")} not or only partly checked`] : []),
     ...(count("skipped") > 0 ? [`${count("skipped")} skipped`] : []),
   ];

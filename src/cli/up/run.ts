@@ -4,7 +4,7 @@
  * way at Ctrl-C. The local operator does the work; this file is its user interface.
  */
 import { join, relative, resolve } from "node:path";
-import { EnsembleError } from "../../base/index.ts";
+import { EnsembleError, countOf } from "../../base/index.ts";
 import { LocalEnsemble, OperatorError, watchText, type Ensemble } from "../../operator/index.ts";
 import { LocalConsole, type ConsoleEvent, type LocalEvent } from "../../operator/index.ts";
 import { readUserText } from "../../system/files/index.ts";
@@ -128,10 +128,8 @@ function describe(ensemble: Ensemble): string {
 }
 
 function countMembers({ spec: { replicas, observers } }: Ensemble): string {
-  const count = (number: number, what: string): string =>
-    `${number} ${what}${number === 1 ? "" : "s"}`;
-  const voters = count(replicas, "member");
-  return observers === 0 ? voters : `${voters} and ${count(observers, "observer")}`;
+  const voters = countOf(replicas, "member");
+  return observers === 0 ? voters : `${voters} and ${countOf(observers, "observer")}`;
 }
 
 function showPath(folder: string, workingFolder: string): string {

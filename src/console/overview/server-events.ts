@@ -1,6 +1,6 @@
 /** Formats the events that the `events` admin command returns. No I/O. */
 import * as v from "valibot";
-import { formatCount, formatDuration } from "../../base/index.ts";
+import { countOf, formatDuration } from "../../base/index.ts";
 import { describeProblem, problemOfCause } from "../../diagnose/index.ts";
 import type { Tone } from "../api/overview.ts";
 
@@ -114,8 +114,4 @@ export function formatMembership(
 ): EventText {
   const others = observers.length === 0 ? "" : `; observers ${observers.join(", ")}`;
   return ["plain", `Membership changed: voters ${voters.join(", ")}${others}`];
-}
-
-function countOf(count: number, one: string): string {
-  return `${formatCount(count)} ${one}${count === 1 ? "" : "s"}`;
 }

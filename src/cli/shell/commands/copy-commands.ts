@@ -1,5 +1,5 @@
 /** `cp` and `mv`: copy and move nodes. They load the code for subtrees only when they run. */
-import { formatNodeCount } from "../format-node-count.ts";
+import { countOf } from "../../../base/index.ts";
 import { toFlag, withTarget } from "../other-servers.ts";
 import { dryRunFlag, wordAt } from "../shell-command.ts";
 import type { ShellArguments, ShellCommand, ShellFlag } from "../shell-command.ts";
@@ -58,6 +58,6 @@ function showTransfer(
   [done, planned]: readonly [string, string],
 ): void {
   show({ source, target, count, dryRun }, () => [
-    `${dryRun ? planned : done} ${formatNodeCount(count)} from ${source} to ${target}`,
+    `${dryRun ? planned : done} ${countOf(count, "node")} from ${source} to ${target}`,
   ]);
 }

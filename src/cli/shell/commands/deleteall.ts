@@ -4,10 +4,9 @@
  * nodes, and asks. Only there can the root of the whole ensemble be deleted. Nobody can delete the
  * servers' own nodes.
  */
-import { formatCount, EnsembleError } from "../../../base/index.ts";
+import { countOf, formatCount, EnsembleError } from "../../../base/index.ts";
 import { deleteInBatches } from "../../../recipes/index.ts";
 import { isPermanent, isZooKeeperPath } from "../../../wire/index.ts";
-import { formatNodeCount } from "../format-node-count.ts";
 import { scanTree } from "../scan-tree.ts";
 import { dryRunFlag, parseWholeNumber, wordAt } from "../shell-command.ts";
 import type { ShellArguments, ShellCommand } from "../shell-command.ts";
@@ -40,7 +39,7 @@ export const deleteall: ShellCommand = {
     if (args.flags.has("--dry-run")) {
       context.show({ ...plan, count, dryRun: true }, ({ paths }) => [
         ...paths,
-        `Would delete ${formatNodeCount(count)}`,
+        `Would delete ${countOf(count, "node")}`,
       ]);
       return;
     }
@@ -77,7 +76,7 @@ async function confirm(
   if (!isEverything && flags.has("--yes")) return;
   const where = isEverything ? "this ensemble" : client.chroot + (path === "/" ? "" : path);
   const live = ephemeralCount === 0 ? "" : ` (${formatCount(ephemeralCount)} ephemeral)`;
-  if (!(await user.confirm(`Delete ${formatNodeCount(paths.length)} of ${where}${live}?`))) {
+  if (!(await user.confirm(`Delete ${countOf(paths.length, "node")} of ${where}${live}?`))) {
     throw refusal(path, "it was not confirmed");
   }
 }
@@ -94,7 +93,7 @@ function deleteNodes(context: ShellContext, plan: DeletionPlan, batchMax: number
         if (done < paths.length) signal.throwIfAborted();
       }
     } catch (error) {
-      if (done > 0) remark(`Deleted ${formatCount(done)} of ${formatNodeCount(paths.length)}`);
+      if (done > 0) remark(`Deleted ${formatCount(done)} of ${countOf(paths.length, "node")}`);
       throw error;
     }
   });

@@ -1,9 +1,8 @@
 /** `tree`: draws a subtree, with the size of each node's data. */
-import { formatBytes, formatCount } from "../../../base/index.ts";
+import { countOf, formatBytes } from "../../../base/index.ts";
 import type { ScannedNode } from "../../../recipes/index.ts";
 import { parentPath, baseName, type Stat } from "../../../wire/index.ts";
 import { readCount } from "../../shared/option-values.ts";
-import { formatNodeCount } from "../format-node-count.ts";
 import { comparePaths, scanTree } from "../scan-tree.ts";
 import type { ShellCommand } from "../shell-command.ts";
 
@@ -22,7 +21,7 @@ export const tree: ShellCommand = {
     nodes.sort((left, right) => comparePaths(left.path, right.path));
     context.show({ path, nodes, denied }, () => [
       ...draw(nodes, depthMax),
-      formatNodeCount(nodes.length),
+      countOf(nodes.length, "node"),
     ]);
   },
 };
@@ -43,7 +42,7 @@ function draw(nodes: readonly ScannedNode[], depthMax: number): string[] {
 }
 
 function describe({ dataLength, ephemeralOwner, numChildren }: Stat, isCut: boolean): string {
-  const children = `${formatCount(numChildren)} ${numChildren === 1 ? "child" : "children"}`;
+  const children = countOf(numChildren, "child", "children");
   const facts = [
     ...(dataLength > 0 ? [formatBytes(dataLength)] : []),
     ...(ephemeralOwner === 0n ? [] : ["ephemeral"]),

@@ -1,20 +1,12 @@
 /** Shows the archive's contents, and takes base backups. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatBytes, formatCount, formatDuration, orDash } from "../../../base/index.ts";
+import { countOf, formatBytes, formatCount, formatDuration, orDash } from "../../../base/index.ts";
 import type { BackupsView, ArchiveSummary, Step } from "../../api/backups.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
 import { Pager } from "../kit/pagination.tsx";
-import {
-  UnavailableReason,
-  Plain,
-  Problem,
-  Time,
-  announce,
-  countOf,
-  isUnknown,
-} from "../kit/text.tsx";
+import { UnavailableReason, Plain, Problem, Time, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { JobProgress, doneOf } from "./job.tsx";
 

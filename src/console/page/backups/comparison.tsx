@@ -1,11 +1,11 @@
 /** Shows what an import or a restore would change, asks for consent, and shows the result. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { formatBytes, formatCount } from "../../../base/index.ts";
+import { countOf, formatBytes, formatCount } from "../../../base/index.ts";
 import type { Change, Comparison, Excerpt } from "../../api/imports.ts";
 import { hrefOf } from "../kit/address.ts";
 import { Pager } from "../kit/pagination.tsx";
-import { Plain, Time, countOf } from "../kit/text.tsx";
+import { Plain, Time } from "../kit/text.tsx";
 import type { Import } from "./use-import.ts";
 
 const PAGE_LENGTH = 8;

@@ -1,11 +1,11 @@
 /** Downloads a subtree as the file that `ensemble export` writes. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatCount } from "../../../base/index.ts";
+import { countOf, formatCount } from "../../../base/index.ts";
 import type { Step, RecoveryTargetInput } from "../../api/backups.ts";
 import type { Exported } from "../../api/imports.ts";
 import { Button } from "../kit/button.tsx";
-import { Problem, announce, countOf } from "../kit/text.tsx";
+import { Problem, announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { JobProgress, doneOf } from "./job.tsx";
 

@@ -1,9 +1,10 @@
 /** The first step of a restore: a deletion, a time or a backup. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { countOf } from "../../../base/index.ts";
 import type { BackupsView, RecoveryTargetInput } from "../../api/backups.ts";
 import { Button } from "../kit/button.tsx";
-import { UnavailableReason, Plain, Problem, Time, countOf } from "../kit/text.tsx";
+import { UnavailableReason, Plain, Problem, Time } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { JobProgress, doneOf } from "./job.tsx";
 import { Options } from "./options.tsx";

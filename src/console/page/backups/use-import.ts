@@ -1,9 +1,10 @@
 /** The state of an import or restore: compare, confirm, write. A changed request resets it. */
 import { useLayoutEffect, useState } from "preact/hooks";
+import { countOf } from "../../../base/index.ts";
 import type { Step } from "../../api/backups.ts";
 import type { Comparison, Counts, ImportRequest } from "../../api/imports.ts";
 import type { Failure } from "../kit/request.ts";
-import { announce, countOf } from "../kit/text.tsx";
+import { announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { doneOf } from "./job.tsx";
 

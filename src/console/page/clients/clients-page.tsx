@@ -1,14 +1,14 @@
 /** The Clients page: the sessions of all servers. The filter is a part of the address. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { formatCount } from "../../../base/index.ts";
+import { countOf, formatCount } from "../../../base/index.ts";
 import type { ClientsView, SessionOrder, ListedSession } from "../../api/clients.ts";
 import { hrefOf, navigate, type Route } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Gaps } from "../kit/gaps.tsx";
 import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
-import { Problem, countOf } from "../kit/text.tsx";
+import { Problem } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { EndDialog } from "./end-dialog.tsx";
 import { SessionTable } from "./session-table.tsx";

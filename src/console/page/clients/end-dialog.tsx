@@ -1,8 +1,9 @@
 /** Shows what ending a session deletes, and asks for confirmation. */
 import type { JSX } from "preact";
+import { countOf } from "../../../base/index.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { Plain, Problem, announce, countOf, isUnknown } from "../kit/text.tsx";
+import { Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { useCall } from "../kit/use-call.ts";
 import { EphemeralList } from "./ephemeral-list.tsx";

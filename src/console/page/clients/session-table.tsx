@@ -1,10 +1,10 @@
 /** The table of sessions. On a phone, each row is a block with its labels. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatCount, formatDuration } from "../../../base/index.ts";
+import { countOf, formatCount, formatDuration } from "../../../base/index.ts";
 import type { ClientsView, SessionOrder, ListedSession } from "../../api/clients.ts";
 import { Button } from "../kit/button.tsx";
-import { Plain, countOf } from "../kit/text.tsx";
+import { Plain } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { EphemeralList } from "./ephemeral-list.tsx";
 

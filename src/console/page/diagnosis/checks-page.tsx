@@ -1,10 +1,10 @@
 /** The Checks page: the report of `doctor`. The checks run when it opens, and on request. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { toDocsCommand } from "../../../base/index.ts";
+import { countOf, toDocsCommand } from "../../../base/index.ts";
 import type { CheckView, ChecksView } from "../../api/diagnosis.ts";
 import { Button } from "../kit/button.tsx";
-import { Plain, Problem, Time, countOf } from "../kit/text.tsx";
+import { Plain, Problem, Time } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 
 /** The tone of each state, and the word before the counts. */

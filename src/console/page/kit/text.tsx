@@ -1,6 +1,6 @@
 /** Shows names, times, failures and unknown values in the same way on every page. */
 import type { JSX } from "preact";
-import { HIDDEN_CHARACTER, formatCount, formatDuration, markOf } from "../../../base/index.ts";
+import { HIDDEN_CHARACTER, formatDuration, markOf } from "../../../base/index.ts";
 import type { Unavailable } from "../../api/call.ts";
 import type { Failure } from "./request.ts";
 
@@ -47,11 +47,6 @@ export function Time({ ms, ago = false }: { readonly ms: number; ago?: boolean }
       {ago ? since : local}
     </time>
   );
-}
-
-/** Returns "1 node" or "1,200 nodes". */
-export function countOf(count: number, one: string, many = `${one}s`): string {
-  return `${formatCount(count)} ${count === 1 ? one : many}`;
 }
 
 /** Tells the users of screen readers about a result that does not move the focus. */

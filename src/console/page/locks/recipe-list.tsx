@@ -1,13 +1,13 @@
 /** The recipes below a path, and how far the scan for them has come. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatCount } from "../../../base/index.ts";
+import { countOf, formatCount } from "../../../base/index.ts";
 import type { RecipeList as List, RecipeView, ScanProgress } from "../../api/recipes.ts";
 import { hrefOf, navigate } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Pager } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
-import { Plain, Problem, countOf } from "../kit/text.tsx";
+import { Plain, Problem } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { Age, State } from "./summary.tsx";
 import { wordings } from "./wording.ts";

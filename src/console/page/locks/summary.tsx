@@ -1,8 +1,8 @@
 /** The state of a recipe in a few words. */
 import type { JSX } from "preact";
-import { formatCount } from "../../../base/index.ts";
+import { countOf, formatCount } from "../../../base/index.ts";
 import type { RecipeView } from "../../api/recipes.ts";
-import { Plain, Time, countOf } from "../kit/text.tsx";
+import { Plain, Time } from "../kit/text.tsx";
 import { titleOf, wordings } from "./wording.ts";
 
 interface Props {

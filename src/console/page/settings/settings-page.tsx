@@ -1,13 +1,14 @@
 /** The Settings page: each key with its value on all servers, and its documentation. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { countOf } from "../../../base/index.ts";
 import type { Setting, SettingsView } from "../../api/settings.ts";
 import { Button } from "../kit/button.tsx";
 import { Checkbox } from "../kit/checkbox.tsx";
 import { Gaps } from "../kit/gaps.tsx";
 import { Pagination } from "../kit/pagination.tsx";
 import { SearchField } from "../kit/search-field.tsx";
-import { Problem, countOf } from "../kit/text.tsx";
+import { Problem } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
 import { SettingRow, Warning, awaitsRestart } from "./setting-row.tsx";
 

@@ -1,11 +1,12 @@
 /** Lets the user choose among the ensembles of a cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { countOf } from "../../../base/index.ts";
 import type { EnsembleList } from "../../api/session.ts";
 import { Button } from "../kit/button.tsx";
 import { Failure, requestOwn } from "../kit/request.ts";
 import { SearchField } from "../kit/search-field.tsx";
-import { Plain, Problem, countOf } from "../kit/text.tsx";
+import { Plain, Problem } from "../kit/text.tsx";
 
 const EVERY_MS = 10_000;
 const PAGE_ROWS = 50;

@@ -1,11 +1,11 @@
 /** Counts a subtree, and deletes exactly what was counted. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatCount } from "../../../base/index.ts";
+import { countOf, formatCount } from "../../../base/index.ts";
 import { hrefOf, navigate } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
-import { Plain, Problem, announce, countOf } from "../kit/text.tsx";
+import { Plain, Problem, announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 import { useCall } from "../kit/use-call.ts";
 import { parentOf } from "./node-path.ts";

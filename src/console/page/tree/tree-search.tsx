@@ -1,13 +1,14 @@
 /** Searches the tree. The results take the place of the rows until the field is emptied. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
+import { countOf } from "../../../base/index.ts";
 import type { SearchStep } from "../../api/tree.ts";
 import { hrefOf } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Checkbox } from "../kit/checkbox.tsx";
 import { SearchField } from "../kit/search-field.tsx";
 import { useSession } from "../kit/session.ts";
-import { Plain, Problem, announce, countOf } from "../kit/text.tsx";
+import { Plain, Problem, announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
 
 interface Props {
