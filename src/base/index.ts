@@ -31,7 +31,7 @@ export { hashText } from "./hash-text.ts";
 export { HIDDEN, hideSecrets } from "./hide-secrets.ts";
 export { HIDDEN_CHARACTER, escapeJson, markHidden, markOf } from "./hidden-characters.ts";
 export { addressMatches, isAddressRange } from "./ip-address.ts";
-export { isRecord, parseRecord, type DeepReadonly } from "./json.ts";
+export { isRecord, parseJson, parseRecord, type DeepReadonly } from "./json.ts";
 export { findJsonExcess, findYamlExcess, formatLimit } from "./limits.ts";
 export { nullLogger, type LogFields, type Logger } from "./logger.ts";
 export { isMajority } from "./majority.ts";

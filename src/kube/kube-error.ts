@@ -4,7 +4,7 @@
  * proxies in front of it answer with anything, and a watch reports failures inside a stream of
  * status 200.
  */
-import { CodedError, messageOf, isRecord } from "../base/index.ts";
+import { CodedError, messageOf, isRecord, parseJson } from "../base/index.ts";
 
 /** The kinds of failure that a caller can act on. */
 export type KubeErrorCode =
@@ -182,12 +182,7 @@ interface ParsedStatus {
 
 /** Parses a body that is a `Status` object. Any other, such as a proxy's page, yields nothing. */
 function parseStatus(body: string): ParsedStatus {
-  let value: unknown;
-  try {
-    value = JSON.parse(body);
-  } catch {
-    return {};
-  }
+  const value = parseJson(body);
   if (!isRecord(value) || value["kind"] !== "Status") return {};
   const { reason, message, details } = value;
   return {

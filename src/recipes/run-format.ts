@@ -1,4 +1,5 @@
 /** The nodes of `ensemble run-once`: a lock, and beside it the record of the last run as JSON. */
+import { parseRecord } from "../base/index.ts";
 
 /** The names of the two children of the path. */
 export const RUN_NODES = { lock: "lock", record: "result" } as const;
@@ -15,16 +16,11 @@ export interface Run {
 
 /** Returns null for a text that is no record. */
 export function parseRun(text: string): Run | null {
-  try {
-    const { id, token, startedAt, endedAt, exitCode } = JSON.parse(text) as Record<string, unknown>;
-    if (typeof id !== "string" || typeof token !== "string" || !isTime(startedAt)) return null;
-    const start = { id, token, startedAt };
-    if (endedAt === null && exitCode === null) return { ...start, endedAt, exitCode };
-    return isTime(endedAt) && isExitCode(exitCode) ? { ...start, endedAt, exitCode } : null;
-  } catch {
-    // The text is no JSON, or no object.
-    return null;
-  }
+  const { id, token, startedAt, endedAt, exitCode } = parseRecord(text);
+  if (typeof id !== "string" || typeof token !== "string" || !isTime(startedAt)) return null;
+  const start = { id, token, startedAt };
+  if (endedAt === null && exitCode === null) return { ...start, endedAt, exitCode };
+  return isTime(endedAt) && isExitCode(exitCode) ? { ...start, endedAt, exitCode } : null;
 }
 
 function isTime(value: unknown): value is string {

@@ -4,6 +4,7 @@
  * So it has one JSON value per line, in the order of importance, and may end anywhere.
  */
 import type { HistorySummary } from "../../backup/index.ts";
+import { parseJson } from "../../base/index.ts";
 import type { ArchiveStatus } from "../api/backup-status.ts";
 import { describeStart, findLatest, homeOf, type Found } from "./archive-lines.ts";
 
@@ -69,7 +70,7 @@ export function formatListing(found: Found, namespace: string, refusal?: PodRefu
 
 /** Returns null for any other text, such as the end of a log. */
 export function parseListing(text: string): StoreListing | null {
-  const [head, message, warning, ...rest] = text.split("\n").map(parseLine);
+  const [head, message, warning, ...rest] = text.split("\n").map(parseJson);
   try {
     const { omitted, refusal } = head as Head;
     if (!Number.isInteger(omitted)) return null;
@@ -83,14 +84,6 @@ export function parseListing(text: string): StoreListing | null {
     };
   } catch {
     return null;
-  }
-}
-
-function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
   }
 }
 
