@@ -1,6 +1,7 @@
 /** Restores from an archive or a server's files. `restore-into.ts` builds on this. */
 import type { Clock, Logger } from "../../base/index.ts";
 import { VERSION_FOLDER, noKeys, type DiskKeys } from "../../storage/index.ts";
+import { unlessAborted } from "../../system/index.ts";
 import { zxidEpoch } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isServerFolder } from "../point-in-time/server-files.ts";
@@ -70,7 +71,7 @@ export async function readSource({
     const expected = `expected the directory that contains ${VERSION_FOLDER}`;
     throw new BackupError("usage", `'${folder}' has no data to replace: ${expected}`);
   }
-  return unlessAborted(read, signal);
+  return readUnlessAborted(read, signal);
 }
 
 /** Reads the data that is replaced, and settles the tree. It writes nothing. */
@@ -84,7 +85,7 @@ export async function prepareRestore(
   const former = new FormerData(input.tree, input.counters);
   for (const folder of new Set([...folders, ...replaces])) {
     const read = () => former.readFolder(folder, keys, isAsideOnly && folders.includes(folder));
-    await unlessAborted(read, signal);
+    await readUnlessAborted(read, signal);
   }
   const warnings = [...new Set([...input.warnings, ...former.warnings])];
   if (replaces.length > 0 && !former.hasLogs) {
@@ -106,14 +107,7 @@ export function describeInput({ tree, zxid, timeMs, warnings }: RestoreInput): R
 }
 
 /** Awaits read-only work, but rejects as soon as `signal` aborts. */
-async function unlessAborted<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+async function readUnlessAborted<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   signal?.throwIfAborted();
-  const { promise, reject } = Promise.withResolvers<never>();
-  const stop = (): void => reject(signal?.reason);
-  signal?.addEventListener("abort", stop);
-  try {
-    return await Promise.race([work(), promise]);
-  } finally {
-    signal?.removeEventListener("abort", stop);
-  }
+  return unlessAborted(signal, work());
 }

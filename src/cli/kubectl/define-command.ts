@@ -1,6 +1,6 @@
 /** What all commands of `kubectl ensemble` have in common: the name, and kubectl's options. */
 import { Option, type Command } from "commander";
-import { EnsembleError, withContext } from "../../base/index.ts";
+import { EnsembleError, capitalise, withContext } from "../../base/index.ts";
 import type { ConsoleDeps } from "../console/console-options.ts";
 import { addExamples, type Example } from "../shared/examples.ts";
 
@@ -34,9 +34,7 @@ export function definerFor(parent: Command, prefix: string, deps: KubectlDeps): 
       .command(name)
       .helpGroup(group)
       .summary(summary)
-      .description(
-        [`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`, details ?? []].flat().join(" "),
-      )
+      .description([`${capitalise(summary)}.`, details ?? []].flat().join(" "))
       .action(async () => {
         const [ensemble] = command.processedArgs as (string | undefined)[];
         const run = await load();

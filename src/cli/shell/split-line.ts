@@ -5,6 +5,7 @@
  * A quote that begins a word and is not closed is left out, and `findOpenQuote` finds it.
  * `read-line.ts` decides when the rules of a Unix shell apply instead.
  */
+import { parseJson } from "../../base/index.ts";
 
 /** The range from `\t` to `\r` and the space are Java's white space. */
 const wordPattern = /(?:(?<![ \t-\r])[ \t-\r]+)?([^"'][^ \t-\r]*|"[^"]*"|'[^']*')[ \t-\r]*/gu;
@@ -60,10 +61,5 @@ export function findOpenQuote(line: string): string | null {
 /** Separates the JSON at the end of `create` or `set`, if there is any. */
 export function cutJson(line: string): [start: string] | [start: string, json: string] {
   const [, start = "", data = ""] = /^(\s*(?:create|set)\s.*?)\s([{[][^]*)$/u.exec(line) ?? [];
-  try {
-    JSON.parse(data);
-    return [start, data.trimEnd()];
-  } catch {
-    return [line];
-  }
+  return parseJson(data) === undefined ? [line] : [start, data.trimEnd()];
 }

@@ -3,6 +3,7 @@
  * expires. Without a usable token no connection is made. That is final only before the first token:
  * later, the file may still be renewed in time.
  */
+import { parseRecord } from "../../base/index.ts";
 import { readUserText, readFailureReason } from "../../system/files/user-files.ts";
 import type { Timers } from "../../system/index.ts";
 import type { ClientLogger } from "../client-logger.ts";
@@ -70,10 +71,6 @@ export class TokenFile implements AuthEntry {
 /** Returns the time at which a token expires; null for other text. Only servers verify tokens. */
 function expiryOf(token: string): Date | null {
   const [, claims = ""] = /^[\w-]+\.([\w-]+)\.[\w-]+$/u.exec(token) ?? [];
-  try {
-    const { exp } = JSON.parse(Buffer.from(claims, "base64url").toString()) as { exp?: unknown };
-    return typeof exp === "number" ? new Date(exp * 1000) : null;
-  } catch {
-    return null;
-  }
+  const { exp } = parseRecord(Buffer.from(claims, "base64url").toString());
+  return typeof exp === "number" ? new Date(exp * 1000) : null;
 }

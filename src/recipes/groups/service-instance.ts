@@ -1,4 +1,5 @@
 /** The instances of services as Curator's discovery writes them: one JSON object each. */
+import { parseRecord } from "../../base/index.ts";
 import { is, type NodeData, type Rules } from "../../client/index.ts";
 
 /** The registration data of a service instance. */
@@ -64,13 +65,7 @@ export function encodeInstance({ enabled, ...instance }: ServiceInstance): NodeD
 
 /** Decodes an instance; returns null if `data` is invalid. */
 export function decodeInstance(data: Buffer | null): ServiceInstance | null {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(data?.toString("utf8") ?? "");
-  } catch {
-    return null;
-  }
-  if (!isObject(parsed)) return null;
+  const parsed = parseRecord(data?.toString("utf8") ?? "");
   const { name, id, address, payload = null, registrationTimeUTC, enabled } = parsed;
   if (typeof name !== "string" || typeof id !== "string") return null;
   return {
@@ -83,10 +78,6 @@ export function decodeInstance(data: Buffer | null): ServiceInstance | null {
     registrationTimeUTC: typeof registrationTimeUTC === "number" ? registrationTimeUTC : 0,
     enabled: enabled !== false,
   };
-}
-
-function isObject(value: unknown): value is Partial<Record<keyof ServiceInstance, unknown>> {
-  return typeof value === "object" && value !== null;
 }
 
 function portOf(value: unknown): number | null {

@@ -64,6 +64,11 @@ export class Folder {
     }
   }
 
+  /** Like `names`, but a missing directory has none. */
+  async namesIfExists(): Promise<string[]> {
+    return (await this.files.exists(this.path)) ? this.names() : [];
+  }
+
   /**
    * Makes created, renamed and removed names durable. Returns false when the file system cannot
    * fsync directories, as with some shared directories. Names are then only as durable as that file

@@ -97,7 +97,7 @@ export async function refuseStrayFiles(
 
 async function findIn(home: Folder): Promise<StrayFile[]> {
   const above = new Folder(home.files, path.dirname(home.path), home.keys);
-  const names = await namesIn(home);
+  const names = await home.namesIfExists();
   const read = { log: parseLogNames(names), snapshot: parseSnapshotNames(names) };
   const known = new Set([...read.log, ...read.snapshot].map(({ name }) => name));
   const unread = names.filter((name) => !known.has(name) && !isOurs(name));
@@ -107,7 +107,7 @@ async function findIn(home: Folder): Promise<StrayFile[]> {
   ];
   // Above data that was set aside are the server's later files.
   if (path.basename(home.path) === VERSION_FOLDER) {
-    places.push({ folder: above, candidates: (await namesIn(above)).filter(isSuspicious) });
+    places.push({ folder: above, candidates: (await above.namesIfExists()).filter(isSuspicious) });
   }
   for (const name of unread) {
     const folder = home.within(name);
@@ -123,10 +123,6 @@ async function findIn(home: Folder): Promise<StrayFile[]> {
     }
   }
   return strays;
-}
-
-async function namesIn(folder: Folder): Promise<string[]> {
-  return (await folder.files.exists(folder.path)) ? folder.names() : [];
 }
 
 /** Whether a file is a server's own, or a hidden one of a file system or an interrupted copy. */

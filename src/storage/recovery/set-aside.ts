@@ -46,7 +46,7 @@ export async function moveAside({ from, to, isVersioned = false, isMoved }: Move
   const logHome = homeIn(to.logs);
   for (const folder of [from.snapshots, to.snapshots, to.logs]) await folder.create();
   // The guard of a restore has the name of a log, and stays.
-  const names = [...(await namesIn(from.logs)).filter(isMoved), ...(await logHome.names())];
+  const names = [...(await from.logs.namesIfExists()).filter(isMoved), ...(await logHome.names())];
   const last = parseLogNames(names).at(-1);
   const note = {
     name: path.basename(to.snapshots.path),
@@ -75,7 +75,7 @@ export async function moveFiles(
   to: Folder,
   isMoved: (name: string) => boolean,
 ): Promise<void> {
-  const names = (await namesIn(from)).filter(isMoved);
+  const names = (await from.namesIfExists()).filter(isMoved);
   for (const name of names) await move(from.fileOf(name), to, name);
   if (names.length === 0) return;
   await to.sync();
@@ -86,10 +86,6 @@ async function move(file: string, to: Folder, name: string): Promise<void> {
   await to.files.rename(file, to.fileOf(name)).catch((error: unknown) => {
     throw StorageError.from(error, "move", file);
   });
-}
-
-async function namesIn(folder: Folder): Promise<string[]> {
-  return (await folder.files.exists(folder.path)) ? folder.names() : [];
 }
 
 /** Whether a name is that of a directory which a server has set aside inside `version-2`. */

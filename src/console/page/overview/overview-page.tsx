@@ -1,6 +1,7 @@
 /** The Overview page: ensemble health, recent events and next steps. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { capitalise } from "../../../base/index.ts";
 import type { OverviewView } from "../../api/overview.ts";
 import { Plain, Problem, Time } from "../kit/text.tsx";
 import { useCall } from "../kit/use-call.ts";
@@ -76,8 +77,7 @@ function useIsStale(value: unknown): boolean {
 
 function NextSteps({ steps }: { readonly steps: OverviewView["next"] }): JSX.Element {
   // A step has its commands in quotes.
-  const partsOf = (step: string) =>
-    `${step.charAt(0).toUpperCase()}${step.slice(1)}.`.split(/(?<= )'([^']+)'/u);
+  const partsOf = (step: string) => `${capitalise(step)}.`.split(/(?<= )'([^']+)'/u);
   return (
     <div class="overview-next">
       <h2>What to do next</h2>

@@ -2,6 +2,7 @@
  * Keeps `spec.commonMetadata` on claims and Secrets, which are not applied as other children are.
  * An annotation names the keys that came from the spec, so the keys of others stay.
  */
+import { parseJson } from "../../../base/index.ts";
 import { CLAIM, SECRET, type KubeClient, type KubeObject } from "../../../kube/index.ts";
 import type { CommonMetadata } from "../../api/pod-schema.ts";
 import { COMMON_KEYS, type Labels } from "../../desired/child.ts";
@@ -41,9 +42,6 @@ export async function putAdded(
 }
 
 function parseKeys(text = "[]"): (readonly unknown[])[] {
-  try {
-    return (JSON.parse(text) as unknown[]).filter((keys) => Array.isArray(keys));
-  } catch {
-    return [];
-  }
+  const lists = parseJson(text);
+  return Array.isArray(lists) ? lists.filter((keys) => Array.isArray(keys)) : [];
 }
