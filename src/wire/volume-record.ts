@@ -72,7 +72,7 @@ export interface VolumeFacts {
    * until a leader has named the history.
    */
   readonly historyId?: string | undefined;
-  /** Absent if `historyId` is not enforced: on disks of releases up to 0.2.0, and under ZooKeeper leaders. */
+  /** Absent if `historyId` is not enforced: on disks up to 0.2.0, and under ZooKeeper leaders. */
   readonly branch?: Branch | undefined;
   readonly ancestry?: Ancestry | undefined;
   /**
