@@ -37,6 +37,6 @@ export const continuedArchive: Store = {
     const { readSuccession } = await load<typeof Succession>(version, SUCCESSION);
     const ends = Object.entries((await readSuccession(store, "third"))?.ends ?? {});
     const endFacts = ends.map(([name, zxid]) => [`${name} ends`, zxid] as const);
-    return { ...Object.fromEntries([...records, ...endFacts]), warnings };
+    return { ...Object.fromEntries(records), ...Object.fromEntries(endFacts), warnings };
   },
 };

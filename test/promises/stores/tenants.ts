@@ -1,6 +1,8 @@
 /** The passwords of tenants, one of them in a rotation: on Kubernetes, and under `ensemble up`. */
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Records } from "../../../src/operator/tenants/member-secret.ts";
+import type { ZkError } from "../../../src/index.ts";
 import { Team, grantOf, textsOf } from "../../operator/reconcile/support/team.ts";
 import type { Facts } from "../support/facts.ts";
 import { PREVIOUS } from "../support/recordings.ts";
@@ -44,7 +46,7 @@ export const tenantObjects: Store = {
     inWorld(version, async (world) => {
       const objects = readObjects(folder);
       const secret = objects["secrets"]!.find((one) => one.metadata.name === "zk-member-tenants");
-      const { logins } = JSON.parse(textsOf(secret)["records.json"]!);
+      const { logins } = JSON.parse(textsOf(secret)["records.json"]!) as Records;
       world.hasTenants = true;
       install(world, objects, ensembleUidOf(objects));
       // Changes show that the operator is in charge, because the old statuses say Ready already.
@@ -56,7 +58,7 @@ export const tenantObjects: Store = {
         await team.when("Ready");
         facts[`${name}: password`] = team.password;
         // Only the members' records have the previous password.
-        const { password, previousPassword } = logins[`${name}.app`];
+        const { password, previousPassword } = logins[`${name}.app`]!;
         facts[`${name}: accepted`] = [password, previousPassword].filter(
           (one) => one !== undefined && team.works(one),
         );
@@ -98,7 +100,7 @@ export const upTenants: Store = {
     await using stranger = await openClient(version, up.addresses.join());
     facts["read without a login"] = await stranger
       .getText("/shop/orders")
-      .catch(({ code }) => code);
+      .catch((error: unknown) => (error as ZkError).code);
     return facts;
   },
 };
