@@ -83,6 +83,15 @@ const SYNTAX_EVERYWHERE = [
   },
 ];
 
+const SYNTAX_SOURCE = [
+  ...SYNTAX_EVERYWHERE,
+  {
+    selector:
+      "VariableDeclarator[id.type='ArrayPattern'] > ArrayExpression:not(:has(> SpreadElement))",
+    message: "Declare each variable on its own, not as '[a, b] = [x, y]'.",
+  },
+];
+
 /** The code that handles sessions, nodes and watches, of which there may be millions. */
 const LONG_LISTS = [
   "src/{wire,tree,zab,client,recipes}/**/*.ts",
@@ -217,13 +226,14 @@ export default defineConfig(
       ],
     },
   },
+  { files: ["src/**/*.{ts,tsx}"], rules: { "no-restricted-syntax": ["error", ...SYNTAX_SOURCE] } },
   { files: LONG_LISTS, rules: { "house/no-spread-list": "error" } },
   {
     files: PURE_RING,
     rules: {
       "no-restricted-globals": ["error", ...GLOBALS_PURE],
       "no-restricted-properties": ["error", ...NO_AMBIENT_STATE],
-      "no-restricted-syntax": ["error", ...SYNTAX_EVERYWHERE, ...SYNTAX_PURE],
+      "no-restricted-syntax": ["error", ...SYNTAX_SOURCE, ...SYNTAX_PURE],
       "no-restricted-imports": [
         "error",
         { patterns: [{ group: ["node:*"], message: `Node's modules are not for the pure ring.` }] },

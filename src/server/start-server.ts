@@ -454,7 +454,8 @@ function followEnsemble(
     if (own !== undefined) {
       await election?.move(bindEndpoint(own, config), formatAddress(own), view.isOwnHearsay);
     }
-    const [was, is] = [before, view.own];
+    const was = before;
+    const is = view.own;
     before = is;
     for (const isSecure of [false, true]) {
       const field = isSecure ? "secureClientAddress" : "clientAddress";

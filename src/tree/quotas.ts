@@ -139,7 +139,8 @@ export class Quotas {
   #recount(path: string): void {
     const stats = this.#tree.nodes.get(quotaNode(path, STATS_NAME));
     if (stats === undefined) return;
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     for (const node of this.#tree.nodes.walk(path)) {
       count += 1;
       bytes += node.dataLength;

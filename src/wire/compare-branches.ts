@@ -24,7 +24,8 @@ export function mayFollow(learner: Standing, leader: Standing): boolean {
 
 /** Whether two histories have diverged, but `a` has every client write of `b`, which may follow. */
 export function absorbs(a: Standing, b: Standing): boolean {
-  const [ours, theirs] = [a.ancestry?.writeZxid, b.ancestry?.writeZxid];
+  const ours = a.ancestry?.writeZxid;
+  const theirs = b.ancestry?.writeZxid;
   if (ours === undefined || theirs === undefined || a.lastZxid <= 0n) return false;
   if (b.lastZxid <= 0n && b.currentEpoch <= a.currentEpoch) return false;
   const fork = forkPoint(a, b);
@@ -65,7 +66,8 @@ function isStranger(own: Standing, named: Standing): boolean {
  * after an undo, where each voter reverts to its own files.
  */
 export function isLater(a: Standing, b: Standing): boolean {
-  const [ours, theirs] = [newOrigin(a), newOrigin(b)];
+  const ours = newOrigin(a);
+  const theirs = newOrigin(b);
   return ours !== undefined && ours.key === theirs?.key && ours.zxid > theirs.zxid;
 }
 
@@ -99,7 +101,8 @@ export function newOrigin({ branch }: Pick<Standing, "branch">): BranchOrigin | 
 
 function isOneHistory(a: Standing, b: Standing): boolean {
   if (a.historyId !== undefined && a.historyId === b.historyId) return true;
-  const [ours, theirs] = [newOrigin(a), newOrigin(b)];
+  const ours = newOrigin(a);
+  const theirs = newOrigin(b);
   if (ours !== undefined && theirs !== undefined) return ours.key === theirs.key;
   const isNamed = (one: Standing): boolean => one.branch?.isSettled === true;
   if ((isNamed(a) || ours !== undefined) && (isNamed(b) || theirs !== undefined)) return false;

@@ -149,7 +149,8 @@ async function follow(
   for (;;) {
     const wake = { signal: isUnreachable ? signal : end.signal };
     await sleep(isBehind ? CATCH_UP_MS : SEGMENT_MS, undefined, wake).catch(() => undefined);
-    const [hasEnded, isStopped] = [end.signal.aborted, signal.aborted];
+    const hasEnded = end.signal.aborted;
+    const isStopped = signal.aborted;
     const liveMs = link.isLive ? clock.wallMs() : null;
     let storedZxid = link.segments.archivedTo;
     const stall = setTimeout(() => {
@@ -179,7 +180,8 @@ async function follow(
       throw error;
     }
     if (hasEnded) break;
-    const [zxid, timeMs] = [link.segments.archivedTo, link.archived?.timeMs ?? null];
+    const zxid = link.segments.archivedTo;
+    const timeMs = link.archived?.timeMs ?? null;
     if (isUnreachable) onEvent({ kind: "following", ensemble, from: zxid });
     [isUnreachable, isBehind] = [false, link.resume()];
     onEvent({ kind: "archived", zxid, timeMs, atMs: liveMs ?? timeMs });

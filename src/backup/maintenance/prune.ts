@@ -88,7 +88,8 @@ export async function prune(
   const finish = async (waits: readonly string[]): Promise<Pruned> => {
     const waitingCount = waits.reduce((sum, name) => sum + (packs.get(name)?.pack?.count ?? 1), 0);
     const pruned = { removedCount: removal.removedCount + leftoverCount, waitingCount, warnings };
-    const [[cause, ...others], protectedCount] = [removal.refusals, removal.keptCount];
+    const [cause, ...others] = removal.refusals;
+    const protectedCount = removal.keptCount;
     if (cause === undefined) return pruned;
     // Expired credentials get the same statuses, but fail here too.
     await store.listFolders();

@@ -79,7 +79,8 @@ async function runForFolder(run: Run, dataDir: string): Promise<void> {
 async function runInto(run: Run, file: string): Promise<void> {
   const { archive, flags, deps, signal } = run;
   const config = loadAsItsServer(file, { env: deps.env, D: flags.D });
-  const [dataDir, dataLogDir] = [path.resolve(config.dataDir), path.resolve(config.dataLogDir)];
+  const dataDir = path.resolve(config.dataDir);
+  const dataLogDir = path.resolve(config.dataLogDir);
   const keys = readServerKeys(config.diskEncryption);
   const sourceKeys = flags.keyFile === undefined ? keys : readKeyFile(flags.keyFile);
   const role = roleOf(config);

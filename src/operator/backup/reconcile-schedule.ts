@@ -277,7 +277,8 @@ async function inspectArchiver(
 
 /** The Prometheus operator may not be installed. Each form of its objects is applied once. */
 async function syncMonitoring(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
-  const [key, form] = [`${child.kind} ${uid}`, JSON.stringify(isWanted && child)];
+  const key = `${child.kind} ${uid}`;
+  const form = JSON.stringify(isWanted && child);
   if (tools.unwatched.get(key) === form) return;
   try {
     await (isWanted ? putChild(child, undefined, tools) : deleteUnwatched(child, uid, tools));

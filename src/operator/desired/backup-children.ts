@@ -61,7 +61,8 @@ export function withCommon<Spec>(
   owner: BackupOwner<Spec>,
   { ensemble, store }: BackupContext,
 ): BackupOwner<Spec> {
-  const [first, second] = [ensemble.spec.commonMetadata, store.spec.commonMetadata];
+  const first = ensemble.spec.commonMetadata;
+  const second = store.spec.commonMetadata;
   const labels = { ...first?.labels, ...second?.labels };
   const annotations = { ...first?.annotations, ...second?.annotations };
   return { ...owner, common: { labels, annotations } };
@@ -155,7 +156,8 @@ function withInherited(ensemble: Ensemble, settings: string): Ensemble {
 function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
   if (retention.all === undefined) return [];
   const { recovery } = readRecord(ensemble);
-  const [own, copiedFrom] = [formerUidsOf(recovery), recovery?.copiedFrom];
+  const own = formerUidsOf(recovery);
+  const copiedFrom = recovery?.copiedFrom;
   if (copiedFrom === undefined) return [...own, ...(retention.formerArchives ?? [])];
   const count = own.indexOf(copiedFrom.ensembleUid);
   return count === -1 ? own : own.slice(0, count);

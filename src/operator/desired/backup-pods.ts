@@ -260,7 +260,8 @@ function deriveResources({ ensemble, bounds, memberResources }: BackupPodOptions
 
 /** Keeps only CPU and memory: a member's ephemeral storage would not hold a restore. */
 function atMost(amounts: Amounts, max: Amounts = {}): object | undefined {
-  const [cpu, memory] = [least("cpu", amounts, max), least("memory", amounts, max)];
+  const cpu = least("cpu", amounts, max);
+  const memory = least("memory", amounts, max);
   return (cpu ?? memory) === undefined ? undefined : present({ cpu, memory });
 }
 

@@ -180,7 +180,8 @@ export class UpgradeGate {
   #findOpening({ upgrades }: Ensemble["spec"]): string | null {
     if (upgrades?.window === undefined) return null;
     const nowMs = this.#options.timers.wallMs();
-    const [minute, key] = [Math.floor(nowMs / 60_000), JSON.stringify(upgrades.window)];
+    const minute = Math.floor(nowMs / 60_000);
+    const key = JSON.stringify(upgrades.window);
     if (minute !== this.#openings.minute) this.#openings = { minute, times: new Map() };
     const { times } = this.#openings;
     if (!times.has(key)) {

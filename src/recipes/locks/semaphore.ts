@@ -141,7 +141,8 @@ export class Semaphore {
   }
 
   async #makeFolder(signal: AbortSignal | undefined): Promise<void> {
-    const [client, path] = [this.#client, this.#permits];
+    const client = this.#client;
+    const path = this.#permits;
     const options = { mode: "container", parents: "container", ...requestOptions(signal) } as const;
     if (this.#layout === "kazoo") await ensureNode(client, path, signal, String(this.#limit));
     else await orNull(client.create(path, "", options), "nodeExists");

@@ -14,7 +14,8 @@ const readText: ReadText = (file) => readFile(file, "utf8").catch(() => "");
 
 /** Returns the smallest limit of this process's cgroup, its parents and the machine, in bytes. */
 export async function readMemoryLimit(read = readText, machineBytes = totalmem()): Promise<number> {
-  const [groups, mounts] = [await read("/proc/self/cgroup"), await read("/proc/self/mountinfo")];
+  const groups = await read("/proc/self/cgroup");
+  const mounts = await read("/proc/self/mountinfo");
   const inV1 = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/mu.exec(groups)?.[1];
   const group = inV1 ?? /^0::(.*)$/mu.exec(groups)?.[1];
   if (group === undefined) return machineBytes;

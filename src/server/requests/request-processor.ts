@@ -457,7 +457,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (tenancy === this.#tenancy) return;
     this.#tenancy = tenancy;
     for (const connection of this.#connections) {
-      const [lost, { sessionId }] = [connection.identity.renew(), connection];
+      const lost = connection.identity.renew();
+      const { sessionId } = connection;
       if (lost.length === 0) continue;
       const isLost = (path: string): boolean =>
         lost.some((tenant) => tenant.acl === "Enforced" && isInSubtree(path, tenant.path));

@@ -49,7 +49,8 @@ export class AclTable {
     const own = ids.findLast(({ scheme }) => scheme === "digest")?.id;
     if (own === undefined) return false;
     const user = own.slice(0, own.indexOf(":") + 1);
-    let [isNamed, searched] = [false, 0];
+    let isNamed = false;
+    let searched = 0;
     for (const { acl } of this.#entries.values()) {
       if (acl.some(({ id }) => id.id === own)) return false;
       isNamed ||= acl.some(({ id }) => id.id.startsWith(user));

@@ -102,7 +102,8 @@ function planFor(learner: Learner, context: PeerContext): SyncPlan | undefined {
 function sendHistory(learner: Learner, plan: SyncPlan, context: PeerContext): void {
   const { outbox, logger, history } = context;
   const { kind, zxid, streamAfter } = plan;
-  const [first, last] = [plan.runs[0]?.first, plan.runs.at(-1)?.last];
+  const first = plan.runs[0]?.first;
+  const last = plan.runs.at(-1)?.last;
   if (first !== undefined) {
     const start = kind === "diff" ? learner.lastZxid : zxid;
     assert(follows(start, first), "a DIFF begins where the learner's log ends");

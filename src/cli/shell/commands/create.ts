@@ -45,7 +45,8 @@ async function nodeOf(
   context: ShellContext,
   args: ShellArguments,
 ): Promise<CreateNode & { readonly data: Buffer | string | null }> {
-  const [file, ttlText] = [args.flags.get("--file"), args.flags.get("-t")];
+  const file = args.flags.get("--file");
+  const ttlText = args.flags.get("-t");
   if (file !== undefined && args.words.length > 2) throw usageError(create, "use --file or data");
   const aclText = args.words[file === undefined ? 2 : 1];
   const onInvalidAcl = ({ message }: EnsembleError, notice: string): void => {

@@ -51,7 +51,8 @@ function evaluateRoot(
   isRootOpen: Known<boolean>,
   clients: readonly string[] = [],
 ): Outcome[] {
-  const [address, client] = [addresses.find(isPublic), clients.find(isPublic)];
+  const address = addresses.find(isPublic);
+  const client = clients.find(isPublic);
   const settings = optional(propertiesOf(subject));
   if ((address ?? client) === undefined) return [];
   if (settings !== undefined && !admitsAnonymous(accessOf(subject, settings))) return [];

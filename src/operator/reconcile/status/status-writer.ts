@@ -129,7 +129,8 @@ export class StatusWriter {
     const nowMs = this.#options.timers.monotonicMs();
     memory.failingSinceMs ??= nowMs;
     if (nowMs - memory.failingSinceMs < UNOBSERVED_MS) return;
-    const [before, context] = [statusOf(object), this.#context(object)];
+    const before = statusOf(object);
+    const context = this.#context(object);
     const problem = `Reconciliation keeps failing: ${messageOf(cause)}`;
     const message = `${problem}. See 'ensemble runbook EnsembleOperatorFails'`;
     const next =
