@@ -7,7 +7,7 @@
 import { isUtf8 } from "node:buffer";
 import * as v from "valibot";
 import { escapeJson, findJsonExcess, formatCount } from "../base/index.ts";
-import { formatHex, pathProblem, permLetters, type Acl } from "../wire/index.ts";
+import { formatHex, formatPerms, parsePerms, pathProblem, type Acl } from "../wire/index.ts";
 import { TIME, ZXID } from "./json-fields.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { SubtreeTable, parentSubpath, type NodeList, type SubtreeNode } from "./subtree-table.ts";
@@ -292,14 +292,12 @@ export class SubtreeParser {
 
 /** Formats an entry of an access control list as zkCli's `setAcl` takes it. */
 export function formatEntry({ perms, id }: Acl): string {
-  const text = permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join("");
-  return `${id.scheme}:${id.id}:${text}`;
+  return `${id.scheme}:${id.id}:${formatPerms(perms)}`;
 }
 
 function parseEntry(text: string): Acl | null {
   const parts = /^([^:]+):(.*):([cdrwa]*)$/su.exec(text);
   if (parts === null) return null;
   const [, scheme = "", id = "", given = ""] = parts;
-  const bits = permLetters.filter(([letter]) => given.includes(letter)).map(([, bit]) => bit);
-  return { perms: bits.reduce((perms, bit) => perms | bit, 0), id: { scheme, id } };
+  return { perms: parsePerms(given), id: { scheme, id } };
 }

@@ -70,6 +70,8 @@ export {
   Perms,
   Xid,
   errorCodeName,
+  formatPerms,
+  parsePerms,
   permLetters,
 } from "./protocol.ts";
 export { QuorumConfigError } from "./quorum-config-error.ts";

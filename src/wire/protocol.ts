@@ -99,6 +99,16 @@ export const permLetters = [
   ["a", Perms.admin],
 ] as const;
 
+/** Returns the letters of permission bits, such as `cdrwa`. */
+export function formatPerms(perms: number): string {
+  return permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join("");
+}
+
+/** Returns the permission bits of the letters in `text`. Other characters are ignored. */
+export function parsePerms(text: string): number {
+  return permLetters.reduce((perms, [letter, bit]) => perms | (text.includes(letter) ? bit : 0), 0);
+}
+
 /** The `flags` field of a create request. */
 export const CreateMode = {
   persistent: 0,

@@ -4,7 +4,7 @@
  * (`digest:user:hash:rw`). The output has two lines per entry: `'scheme,'id` and `: perms`.
  */
 import { EnsembleError } from "../../base/index.ts";
-import { permLetters, type Acl } from "../../wire/index.ts";
+import { formatPerms, permLetters, type Acl } from "../../wire/index.ts";
 import type { ShellContext } from "./shell-context.ts";
 
 /**
@@ -51,10 +51,7 @@ export interface AclEntry {
 }
 
 export function describeAcl(acl: readonly Acl[]): AclEntry[] {
-  return acl.map(({ perms, id: { scheme, id } }) => {
-    const letters = permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter));
-    return { scheme, id, perms: letters.join("") };
-  });
+  return acl.map(({ perms, id: { scheme, id } }) => ({ scheme, id, perms: formatPerms(perms) }));
 }
 
 /** Returns the lines of an access control list. */

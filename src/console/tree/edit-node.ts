@@ -1,6 +1,6 @@
 /** Changes one node, provided that it is still the node and the version that the user has read. */
 import { ZkError, type EnsembleClient } from "../../client/index.ts";
-import { openAcl, parentPath, formatHex, permLetters } from "../../wire/index.ts";
+import { openAcl, parentPath, formatHex, parsePerms } from "../../wire/index.ts";
 import type { Acl, Stat } from "../../wire/index.ts";
 import type { InputOf } from "../api/call.ts";
 import type { AclEntry, treeCalls } from "../api/tree.ts";
@@ -108,6 +108,5 @@ function toAcl({ scheme, id, perms }: AclEntry, index: number): Acl {
   if (scheme === "digest" && !/^[^:]*:[A-Za-z0-9+/]{27,}={0,2}$/u.test(id)) {
     refuse("expected user:hash, with the hash in Base64 and not the password");
   }
-  const granted = permLetters.filter(([letter]) => perms.includes(letter));
-  return { perms: granted.reduce((sum, [, bit]) => sum | bit, 0), id: { scheme, id } };
+  return { perms: parsePerms(perms), id: { scheme, id } };
 }

@@ -1,6 +1,6 @@
 /** Follows one node with its value and its ACL. */
 import { ZkError, type AclAndStat } from "../../client/index.ts";
-import { formatHex, permLetters, type Acl, type Stat } from "../../wire/index.ts";
+import { formatHex, formatPerms, type Acl, type Stat } from "../../wire/index.ts";
 import type { AclEntry, NodeView } from "../api/tree.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
@@ -57,6 +57,6 @@ function describeAcl(acl: readonly Acl[], lacksRead: string | undefined): AclEnt
   return acl.map(({ perms, id: { scheme, id } }) => ({
     scheme,
     id: scheme === "digest" && lacksRead !== undefined ? id.replace(/:.*/su, ":x") : id,
-    perms: permLetters.map(([letter, bit]) => ((perms & bit) === 0 ? "" : letter)).join(""),
+    perms: formatPerms(perms),
   }));
 }

@@ -3,7 +3,7 @@
  * and names of ZooKeeper 3.9. Unlike ZooKeeper, this escapes control characters in values, so that
  * a path cannot forge fields or lines.
  */
-import { Perms, type Acl, type Id } from "../../wire/index.ts";
+import { formatPerms, type Acl, type Id } from "../../wire/index.ts";
 
 export interface AuditRecord {
   readonly session?: string | undefined;
@@ -52,22 +52,9 @@ export function formatUsers(authInfo: readonly Id[]): string | undefined {
   return known.length === 0 ? undefined : known.join(",");
 }
 
-const permLetters: readonly (readonly [perm: number, letter: string])[] = [
-  [Perms.create, "c"],
-  [Perms.delete, "d"],
-  [Perms.read, "r"],
-  [Perms.write, "w"],
-  [Perms.admin, "a"],
-];
-
 /** Joins the entries without a separator, as ZooKeeper does. */
 export function formatAcl(acl: readonly Acl[]): string {
-  return acl
-    .map(({ perms, id }) => {
-      const letters = permLetters.filter(([perm]) => (perms & perm) !== 0);
-      return `${id.scheme}:${id.id}:${letters.map(([, letter]) => letter).join("")}`;
-    })
-    .join("");
+  return acl.map(({ perms, id }) => `${id.scheme}:${id.id}:${formatPerms(perms)}`).join("");
 }
 
 function escapeControl(value: string): string {
