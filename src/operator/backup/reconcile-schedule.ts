@@ -49,6 +49,7 @@ const NO_RESTORE_TESTS =
   "run 'ensemble backup drill' where the private key is";
 
 const NOT_FORMED: Report = { phase: "Starting", message: "The Ensemble has not formed yet" };
+const SUSPENDED: Report = { phase: "Suspended", message: "spec.suspended is true" };
 const HIBERNATED: Report = { phase: "Suspended", message: "The Ensemble is hibernated" };
 const STORING: Report = {
   phase: "NotArchiving",
@@ -90,7 +91,8 @@ export async function reconcileSchedule(
   checkSchedule(spec);
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   if (hasOldMembers(ensemble, tools)) {
-    return { report: describeLeftAlone(namespace, name, tools), requeueAfterMs: POLL_MS };
+    const [pod] = findPods(tools.cache, { namespace, instance: name });
+    return { report: describeLeftAlone(pod, spec), requeueAfterMs: POLL_MS };
   }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
@@ -129,26 +131,28 @@ export async function reconcileSchedule(
     await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
   }
   const found = spec.suspended
-    ? { phase: "Suspended", message: "spec.suspended is true" }
+    ? SUSPENDED
     : (resting ?? (await inspectArchiver(name, context, tools)));
   const report = buffer === "unknown" && found.phase === "Starting" ? KEPT_UNASKED : found;
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
   return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
 }
 
-/** Until this operator has written the status, only the image of its target tells. */
+/** Until this operator has found the members fit for its upgrade, their image's tag tells. */
 function hasOldMembers({ status }: Ensemble, { image }: BackupTools): boolean {
   const isReported = status?.members?.some(({ oldRelease }) => oldRelease !== undefined);
-  return isReported === true || isOldImage(status?.target?.image, image);
+  const isFit = status?.upgrade?.to === image;
+  return isReported === true || (!isFit && isOldImage(status?.target?.image, image));
 }
 
 /** Today's archiver may not work with old members, so the one that runs is kept as it is. */
-function describeLeftAlone(namespace: string, instance: string, { cache }: BackupTools): Report {
-  const [pod] = findPods(cache, { namespace, instance });
+function describeLeftAlone(pod: KubeObject | undefined, { suspended }: ScheduleSpec): Report {
+  if (suspended && pod === undefined) return SUSPENDED;
   const message =
+    (suspended ? "spec.suspended is not applied. " : "") +
     "The archiver is left as it is, because the Ensemble has an unsupported release. " +
     "See its Stalled condition";
-  if (isPodReady(pod)) return { phase: "Archiving", message };
+  if (isPodReady(pod)) return { phase: "Archiving", message, isWarning: suspended };
   return { phase: "NotArchiving", message, isWarning: true };
 }
 

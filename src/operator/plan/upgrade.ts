@@ -3,7 +3,6 @@ import { isFuture } from "../../base/index.ts";
 import type { ConditionFact } from "../api/conditions.ts";
 import type { Ensemble } from "../api/ensemble.ts";
 import type { UpgradeStatus } from "../api/upgrades-schema.ts";
-import { isOldImage } from "../image-tags.ts";
 import { expectedMembers, hasQuorum, isHealthy, type EnsembleView } from "./ensemble-view.ts";
 import { isBootstrapping } from "./record.ts";
 import { outdatedMembers } from "./roll.ts";
@@ -16,18 +15,12 @@ const RELAPSE_SECONDS = 3600;
 
 /**
  * Returns the default image that an ensemble's pods are built with. One that has never served has
- * nothing to lose, and takes the operator's. No pods are built for an unsupported release.
+ * nothing to lose, and takes the operator's. Statuses up to 0.5.0 have only their target's image.
  */
 export function defaultImageOf(ensemble: Ensemble, ofOperator: string): string {
-  const { phase = "Forming" } = ensemble.status ?? {};
+  const { phase = "Forming", defaultImage, target } = ensemble.status ?? {};
   if (phase === "Forming" || isBootstrapping(ensemble)) return ofOperator;
-  const recorded = recordedImageOf(ensemble) ?? ofOperator;
-  return isOldImage(recorded, ofOperator) ? ofOperator : recorded;
-}
-
-/** Statuses up to 0.5.0 have only the image of their target. */
-export function recordedImageOf({ status }: Ensemble): string | undefined {
-  return status?.defaultImage ?? status?.target?.image;
+  return defaultImage ?? target?.image ?? ofOperator;
 }
 
 export interface UpgradeSigns {

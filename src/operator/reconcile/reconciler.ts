@@ -22,6 +22,7 @@ import { planEnsemble } from "../plan/index.ts";
 import { hasOldMembers } from "../plan/old-releases.ts";
 import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
+import { defaultImageOf } from "../plan/upgrade.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
@@ -204,8 +205,12 @@ export class Reconciler {
     }
     const { record, mayStart } = await this.#upgrades.judge(observation);
     await this.#statuses.write(observation, step, record, memory);
-    if (mayStart && !isRecording(step.action) && (await this.#startUpgrade(object, memory)))
-      return { requeueAfterMs: AFTER_ACTION_MS };
+    if (!isRecording(step.action)) {
+      // The step was planned with the image of the earlier record.
+      const isStale = record.defaultImage !== defaultImageOf(ensemble, this.#options.defaultImage);
+      if (isStale || (mayStart && (await this.#startUpgrade(object, memory))))
+        return { requeueAfterMs: AFTER_ACTION_MS };
+    }
     return this.#act(observation, step, memory, signal);
   }
 

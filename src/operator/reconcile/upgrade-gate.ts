@@ -10,6 +10,7 @@ import type { Timers } from "../../system/index.ts";
 import type { ConditionType } from "../api/conditions.ts";
 import { withAcceptedSpec, type Ensemble } from "../api/index.ts";
 import type { UpgradeRecord } from "../api/upgrades-schema.ts";
+import { isOldImage } from "../image-tags.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import type { OtherOperators } from "../objects/other-operators.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
@@ -17,7 +18,7 @@ import { OperatorError } from "../operator-error.ts";
 import { decideUpgrade, isUnderWay, recordStart } from "../plan/fleet.ts";
 import type { FleetEntry, FleetPolicy } from "../plan/fleet.ts";
 import { hasOldMembers } from "../plan/old-releases.ts";
-import { defaultImageOf, recordedImageOf } from "../plan/upgrade.ts";
+import { defaultImageOf } from "../plan/upgrade.ts";
 import { resolveImage } from "./children/desired-children.ts";
 import type { Observation } from "./observe/observe.ts";
 import { SpecGate } from "./spec-gate.ts";
@@ -57,12 +58,14 @@ export class UpgradeGate {
   async judge(observation: Observation): Promise<{ record: UpgradeRecord; mayStart: boolean }> {
     const { object, ensemble, rejection, observed } = observation;
     const { image: to } = this.#policy;
-    if (hasOldMembers(observed)) {
-      // Until the user chooses the stop, the previous operator must find the record as it was.
-      const defaultImage = ensemble.spec.hibernated ? to : (recordedImageOf(ensemble) ?? to);
-      return { record: { defaultImage }, mayStart: false };
-    }
-    if (isBeingDeleted(object) || rejection?.allowsOnlyRepairs === true) {
+    if (isStopped(observation) && mayHaveRunOldRelease(ensemble, to))
+      return { record: { defaultImage: to }, mayStart: false };
+    // While old members run, the previous operator must find the record as it was.
+    if (
+      hasOldMembers(observed) ||
+      isBeingDeleted(object) ||
+      rejection?.allowsOnlyRepairs === true
+    ) {
       const { upgrade } = ensemble.status ?? {};
       const record = { defaultImage: defaultImageOf(ensemble, to), ...(upgrade && { upgrade }) };
       return { record, mayStart: false };
@@ -125,7 +128,8 @@ export class UpgradeGate {
     for (const object of objects) {
       if (isBeingDeleted(object) || (await this.#options.others.find(object)) !== null) continue;
       const ensemble = this.#parse(object);
-      if (ensemble !== null) fleet.push(this.#entryOf(ensemble, object));
+      if (ensemble === null || reasonOf(ensemble, "Stalled") === "ReleaseUnsupported") continue;
+      fleet.push(this.#entryOf(ensemble, object));
     }
     return fleet;
   }
@@ -157,10 +161,9 @@ export class UpgradeGate {
     const { image } = this.#policy;
     const defaults = [(isUnderWay(upgrade) && upgrade.from) || defaultImage, defaultImage, image];
     const isUnaffected = new Set(defaults.map((one) => resolveImage(spec, one))).size === 1;
-    const reasonOf = (type: ConditionType) =>
-      status?.conditions?.find((condition) => condition.type === type)?.reason;
-    const areInSync = reasonOf("Ready") === "AsWanted" || reasonOf("Ready") === "PodsDiffer";
-    const isStalled = (reasonOf("Stalled") ?? "NotStalled") !== "NotStalled";
+    const ready = reasonOf(ensemble, "Ready");
+    const areInSync = ready === "AsWanted" || ready === "PodsDiffer";
+    const isStalled = (reasonOf(ensemble, "Stalled") ?? "NotStalled") !== "NotStalled";
     const isFailing = status?.members?.some(({ reason = "" }) => FAILING.includes(reason));
     const outage = isFailing === true ? "lostToFailingPods" : "absent";
     return {
@@ -169,8 +172,8 @@ export class UpgradeGate {
       upgrade,
       isPinned: isUnaffected && (spec.version !== undefined || defaultImage !== image),
       rest: rest ?? (isUnsettled ? "AwaitsSpec" : null),
-      isHealthy: areInSync && reasonOf("Degraded") === "AsExpected" && !isStalled,
-      quorum: reasonOf("QuorumAvailable") === "QuorumServes" ? "available" : outage,
+      isHealthy: areInSync && reasonOf(ensemble, "Degraded") === "AsExpected" && !isStalled,
+      quorum: reasonOf(ensemble, "QuorumAvailable") === "QuorumServes" ? "available" : outage,
       isTolerant: spec.replicas >= 3,
       wave: spec.upgrades?.wave ?? 0,
       opensAt: this.#findOpening(spec),
@@ -194,4 +197,21 @@ export class UpgradeGate {
     }
     return times.get(key) ?? null;
   }
+}
+
+function reasonOf({ status }: Ensemble, type: ConditionType): string | undefined {
+  return status?.conditions?.find((condition) => condition.type === type)?.reason;
+}
+
+/** Whether no member has a pod, and no StatefulSet would create one. */
+function isStopped({ pods, observed }: Observation): boolean {
+  const { members, observers } = observed.children.sizes;
+  return pods.size === 0 && (members ?? 0) + (observers ?? 0) === 0;
+}
+
+/** Stopped members cannot be asked. Only operators up to 0.5.0 record no default image. */
+function mayHaveRunOldRelease({ status }: Ensemble, ofOperator: string): boolean {
+  if (status?.defaultImage === undefined || isOldImage(status.defaultImage, ofOperator))
+    return true;
+  return status.members?.some(({ oldRelease }) => oldRelease !== undefined) === true;
 }

@@ -7,6 +7,7 @@ import { openBackupWorld } from "./support/backup-world.ts";
 import { unknownField } from "./support/invalid-specs.ts";
 
 const [OLD, NEW] = ["ensemble:0.5.0", "ensemble:9.0.0"];
+const HASHED = "ensemble:fe12ab3";
 const HELD = "True/ReleaseUnsupported";
 const KINDS = [
   ...["statefulsets", "configmaps", "services", "networkpolicies", "poddisruptionbudgets"],
@@ -41,6 +42,16 @@ async function formWith(image: string, release: string | null, spec: Json = {}) 
         const { name, uid, labels, annotations } = metadata;
         return { name, uid, labels, annotations, spec, data };
       }),
+    /** Changes the status, as an earlier operator has written it. */
+    record: (change: Json) => {
+      const status = JSON.parse(JSON.stringify({ ...statusOf(""), ...change })) as Json;
+      server.patch("ensembles", world.ensemble(), { status });
+    },
+    suspend: (suspended: boolean) => {
+      const schedule = server.get("ensemblebackupschedules", "zk")!;
+      const spec = { ...(schedule.spec as Json), suspended };
+      server.patch("ensemblebackupschedules", schedule, { spec });
+    },
     /** Changes the spec, as an earlier operator has accepted it. */
     accept: (change: Json) => {
       world.apply(change);
@@ -151,7 +162,7 @@ describe("members of an old release", () => {
   });
 
   test("all return as they were if the hibernation is cancelled halfway", async () => {
-    const { world, members, images, whenHeld } = await formWith(OLD, "0.5.0");
+    const { world, members, images, whenHeld, statusOf } = await formWith(OLD, "0.5.0");
     await world.upgradeOperator(NEW);
     await whenHeld();
     world.apply({ hibernated: true });
@@ -159,16 +170,100 @@ describe("members of an old release", () => {
     world.apply({ hibernated: false });
     await world.until(() => members.alive.length === 3);
     await whenHeld();
-    expect(images()).toEqual([OLD, OLD, OLD]);
+    expect([images(), statusOf("").defaultImage]).toEqual([[OLD, OLD, OLD], OLD]);
   });
 
-  test("never start again if they were hibernated before", async () => {
-    const { world, images, whenReady } = await formWith(OLD, null);
+  test("keep their recorded image while a hibernation cannot begin", async () => {
+    const { world, whenHeld, pass, statusOf } = await formWith(OLD, "0.5.0");
+    world.apply({ paused: true, hibernated: true });
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    await pass(5);
+    expect(statusOf("")).toMatchObject({ defaultImage: OLD, target: { image: OLD } });
+  });
+
+  test("wake with the operator's image, even if it has missed their stop", async () => {
+    const { world, server, images, whenHeld, pass } = await formWith(HASHED, "0.5.0");
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    world.apply({ hibernated: true });
+    await world.until(() => (server.get("statefulsets", "zk")!.spec as Json).replicas === 0);
+    await world.stopOperators();
+    await pass(5);
+    expect(images()).toEqual([]);
+    world.apply({ hibernated: false });
+    world.startOperator();
+    await world.until(() => images().length > 0);
+    expect(new Set(images())).toEqual(new Set([NEW]));
+  });
+
+  test("are named along with a refused edit", async () => {
+    const { world, message, whenHeld, pass } = await formWith(OLD, "0.5.0");
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    world.apply({ hibernated: true, version: "0.5.0" });
+    await pass(5);
+    expect(world.condition("Stalled")).toBe(HELD);
+    expect(message()).toMatch(/^The latest spec is not accepted: spec\.version: .* run 0\.5\.0/u);
+  });
+
+  test.each(["Upgrading", "UpgradeFailed"])(
+    "keep the record of an earlier upgrade that is %s, which holds up no other ensemble",
+    async (reason) => {
+      const { world, record, whenHeld, pass, statusOf } = await formWith(OLD, "0.5.0");
+      world.apply({ tls: { enabled: false } }, "other");
+      world.members("other").releases.set(OLD, PREVIOUS_RELEASE);
+      world.members().releases.delete(OLD);
+      world.startOperator();
+      await world.until(() => world.condition("Ready", "other") === "True/AsWanted");
+      await world.stopOperators();
+      world.members().releases.set(OLD, "0.5.0");
+      const upgrade = { from: OLD, to: "ensemble:0.6.0", reason, wasHealthy: true };
+      record({ defaultImage: upgrade.to, upgrade });
+      await world.upgradeOperator(NEW);
+      await whenHeld();
+      await world.until(() => statusOf("", "other").version === "9.0.0");
+      await pass(5);
+      expect([statusOf("").defaultImage, statusOf("").upgrade]).toEqual([upgrade.to, upgrade]);
+    },
+  );
+
+  test("keep their archiver, and its schedule says that it is not suspended", async () => {
+    const { world, objects, suspend, whenHeld, pass, statusOf } = await formWith(OLD, "0.5.0");
+    const before = objects();
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    suspend(true);
+    await pass(5);
+    const { phase, conditions } = statusOf("backupschedule");
+    expect(phase).toBe("Archiving");
+    expect(conditions[0]?.message).toContain("spec.suspended is not applied");
+    expect(objects()).toEqual(before);
+  });
+
+  test("leave a suspended schedule suspended", async () => {
+    const { world, backups, suspend, whenHeld, pass, statusOf } = await formWith(OLD, null);
+    suspend(true);
+    world.startOperator();
+    await world.until(() => backups.podOf("zk-archiver") === undefined);
+    await world.upgradeOperator(NEW);
+    await whenHeld();
+    await pass(20);
+    expect(statusOf("backupschedule").phase).toBe("Suspended");
+  });
+
+  test.each([
+    [OLD, OLD],
+    [HASHED, undefined],
+  ])("of %s never start again if hibernated before; recorded: %s", async (image, defaultImage) => {
+    const { world, images, record, whenReady } = await formWith(image, null);
     world.apply({ hibernated: true });
     world.startOperator();
     await world.until(() => world.condition("Progressing") === "False/Hibernated");
-    await world.upgradeOperator(NEW);
+    await world.stopOperators();
+    record({ defaultImage });
     world.apply({ hibernated: false });
+    await world.upgradeOperator(NEW);
     await world.until(() => images().length === 3);
     expect(images()).toEqual([NEW, NEW, NEW]);
     await whenReady();
@@ -212,6 +307,24 @@ describe("members of an old release", () => {
     server.patch("ensembles", world.ensemble(), deleted);
     await world.until(() => server.all("persistentvolumeclaims").length === 0);
   });
+});
+
+test("members that answer await their window, whatever their tag says", async () => {
+  const upgrades = { window: { schedule: "0 0 29 2 *", minutes: 1 } };
+  const own = "corp:0.3";
+  const opened = await formWith(own, PREVIOUS_RELEASE, { upgrades });
+  const { world, members, images, pass, statusOf } = opened;
+  await world.upgradeOperator(NEW);
+  await pass(20);
+  for (const sid of [1, 2, 3]) members.silent.add(sid);
+  await world.upgradeOperator(NEW);
+  await opened.whenHeld();
+  members.silent.clear();
+  await world.upgradeOperator(NEW);
+  await pass(20);
+  expect([images(), statusOf("").upgrade?.reason]).toEqual([[own, own, own], "AwaitsWindow"]);
+  opened.suspend(true);
+  await opened.whenPhase("backupschedule", "zk", "Suspended");
 });
 
 test("a pin to an old release is refused, and reaches no member", async () => {

@@ -31,6 +31,7 @@ import {
   type Progress,
 } from "../../plan/index.ts";
 import { describeTolerance } from "../../plan/node-conditions.ts";
+import { hasOldMembers } from "../../plan/old-releases.ts";
 import { formatRecovery } from "../../plan/record.ts";
 import { describeUpgrade, followUpgrade } from "../../plan/upgrade.ts";
 import type { ChildError } from "../children/child-error.ts";
@@ -132,14 +133,17 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
   };
 }
 
-/** A rejected spec takes precedence, unless old members keep any spec from taking effect. */
+/** A rejected spec takes precedence, except over old members: the way on needs both messages. */
 function describeProgressing(
   parts: StatusParts,
   planned: ConditionFact<"Progressing">,
   progress: Progress | null,
 ): ConditionFact<"Progressing"> {
-  if (planned.reason === "ReleaseUnsupported") return planned;
   const { rejection } = parts.observation;
+  if (planned.reason === "ReleaseUnsupported") {
+    const refusal = rejection ? `The latest spec is not accepted: ${rejection.message}. ` : "";
+    return { ...planned, message: refusal + planned.message };
+  }
   if (rejection !== null && rejection.reason !== "Waiting") return rejection;
   return withDeadline(parts, parts.blockingError ?? planned, progress);
 }
@@ -150,7 +154,7 @@ function buildUpgrade(
   degraded: ConditionFact<"Degraded">["reason"],
   progress: Progress | null,
 ): UpgradeStatus | undefined {
-  if (upgrade?.from === undefined) return upgrade;
+  if (upgrade?.from === undefined || hasOldMembers(view.observed)) return upgrade;
   const { progressDeadlineSeconds } = observation.ensemble.spec;
   const isLate = progress !== null && isOverdue(progress, now, progressDeadlineSeconds);
   return followUpgrade(upgrade, {
