@@ -1,5 +1,5 @@
 /** Names the version that a server reports, and tells whether this release supports it. */
-import { PREVIOUS_RELEASE, isOutsideSupportWindow, releaseOf } from "../base/index.ts";
+import { PREVIOUS_RELEASE, isOutsideSupportWindow, nameRelease, releaseOf } from "../base/index.ts";
 
 /** Returns the step for servers that run a release older than the previous one. */
 export function stepForOldRelease(who: string): string {
@@ -13,7 +13,7 @@ export function stepForOldRelease(who: string): string {
 export function nameVersion(version: string): string {
   const release = releaseOf(version);
   if (release === null) return `ZooKeeper ${version.replace(/-.*/u, "")}`;
-  return `Ensemble ${release || "without a release number"}`;
+  return `Ensemble ${nameRelease(release)}`;
 }
 
 /** Returns "runs ..., which is older than ..."; null for a supported or an unknown version. */

@@ -41,7 +41,7 @@ export { parseRetention, retentionWarning } from "./parse-retention.ts";
 export { parseDuration, parseTime } from "./parse-time.ts";
 export { randomInt, seededRandom, type Random } from "./random.ts";
 export { nextRate, type Rate } from "./rate.ts";
-export { PREVIOUS_RELEASE, isOutsideSupportWindow, releaseOf } from "./releases.ts";
+export { PREVIOUS_RELEASE, isOutsideSupportWindow, nameRelease, releaseOf } from "./releases.ts";
 export { SampledTimer } from "./sampled-timer.ts";
 export {
   describeStreak,

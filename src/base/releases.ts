@@ -12,6 +12,11 @@ export function releaseOf(serverVersion: string): string | null {
   return match === null ? null : (match[1] ?? "");
 }
 
+/** Returns the name of a release that `releaseOf` has found. */
+export function nameRelease(release: string): string {
+  return release || "0.2.0 or earlier";
+}
+
 /**
  * Whether a release is older than the previous one. Patch numbers do not count. A name that is no
  * version, such as an image's tag `latest`, is not known to be older.

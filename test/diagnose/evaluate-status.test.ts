@@ -77,7 +77,7 @@ describe("the support window", () => {
     expect(formatStatus(status, (_, text) => text).slice(-4)).toEqual([
       expect.stringMatching(/^Versions: /u),
       `zk2:2181: It runs Ensemble 0.5.0, ${older}`,
-      `zk3:2181: It runs Ensemble without a release number, ${older}`,
+      `zk3:2181: It runs Ensemble 0.2.0 or earlier, ${older}`,
       `Next: ${upgrade("server 2 (zk2:2181) and server 3 (zk3:2181)")}`,
     ]);
   });

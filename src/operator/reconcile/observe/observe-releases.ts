@@ -3,7 +3,7 @@
  * For one that is silent, these do, in order: the answer of a member with the same image, the
  * status, and the tag of the image.
  */
-import { isOutsideSupportWindow } from "../../../base/index.ts";
+import { isOutsideSupportWindow, nameRelease } from "../../../base/index.ts";
 import { templateOf, type KubeObject } from "../../../kube/index.ts";
 import { isOldImage, tagOf } from "../../image-tags.ts";
 import { componentOf, sidsOf } from "../../plan/ensemble-view.ts";
@@ -11,9 +11,6 @@ import { readRecord } from "../../plan/record.ts";
 import type { LiveSets } from "../children/desired-children.ts";
 import type { Subject } from "../children/live-children.ts";
 import { memberContainerOf, observeSet } from "./observe-pods.ts";
-
-/** The name for the releases that report no number. */
-const UNNUMBERED = "0.2.0 or earlier";
 
 /**
  * Returns the release of each such member, by id.
@@ -33,7 +30,7 @@ export function findOldReleases(
     const image = imageOf(sid);
     const answer = answers.get(sid) ?? byImage.get(image);
     if (answer !== undefined)
-      return isOutsideSupportWindow(answer) ? answer || UNNUMBERED : undefined;
+      return isOutsideSupportWindow(answer) ? nameRelease(answer) : undefined;
     const recorded = ensemble.status?.members?.find(({ id }) => id === sid)?.oldRelease;
     return recorded ?? (isOldImage(image, defaultImage) ? tagOf(image) : undefined);
   };
