@@ -2,6 +2,7 @@
  * The branch record of a disk, which detects diverged histories (decision 0032). A branch is named
  * by the disk's `historyId`. Disks, votes and learner handshakes carry it as JSON.
  */
+import { isRecord, parseRecord } from "../base/index.ts";
 import { WireError } from "./wire-error.ts";
 import { formatHex } from "./zxid.ts";
 
@@ -121,7 +122,7 @@ export function ancestryFromJson(parent: unknown): Pick<Standing, "ancestry"> {
 
 /** @throws WireError `bad-value` */
 export function parseStanding(text: string): Standing {
-  return standingFromJson(parseFields(text));
+  return standingFromJson(parseRecord(text));
 }
 
 function standingToJson(standing: Standing): object {
@@ -181,22 +182,13 @@ function isEpoch(value: unknown): value is number {
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null ? { ...value } : {};
+  return isRecord(value) ? value : {};
 }
 
 /** Returns JSON with zxids as hexadecimal text. */
 export function formatFields(fields: object): string {
   const toText = (_: string, one: unknown) => (typeof one === "bigint" ? formatHex(one) : one);
   return JSON.stringify(fields, toText);
-}
-
-/** Returns no fields if the text is no JSON. */
-export function parseFields(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch {
-    return {};
-  }
 }
 
 function notBranch(): WireError {

@@ -3,15 +3,10 @@
  * belongs to, and whether its data is complete. Only Ensemble uses the file; ZooKeeper neither
  * writes nor reads it. A disk without the file belongs to no named ensemble and is complete.
  */
+import { parseRecord } from "../base/index.ts";
 import { ancestryFromJson, ancestryToJson, branchFromJson, branchToJson } from "./branch.ts";
-import { formatFields, isEnsembleId, parseFields, zxidFromJson } from "./branch.ts";
-import {
-  formatStanding,
-  parseStanding,
-  type Ancestry,
-  type Branch,
-  type Standing,
-} from "./branch.ts";
+import { formatFields, formatStanding, isEnsembleId, parseStanding } from "./branch.ts";
+import { zxidFromJson, type Ancestry, type Branch, type Standing } from "./branch.ts";
 import { WireError } from "./wire-error.ts";
 
 /**
@@ -129,7 +124,7 @@ export function formatVolumeRecord(record: VolumeRecord): string {
 
 /** @throws WireError `bad-value` if the text is not a valid volume record. */
 export function parseVolumeRecord(text: string): VolumeRecord {
-  const fields = parseFields(text);
+  const fields = parseRecord(text);
   const { version, ensembleId, isIdSettled, isIncomplete, historyId, fenced, branch } = fields;
   const { committedZxid, givesWay, wrongDigestZxid, isShort, adopting, owner } = fields;
   const members = fields["members"] as Record<string, unknown> | null | undefined;

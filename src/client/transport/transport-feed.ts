@@ -25,7 +25,7 @@ import type { TransportConnection, TransportHandlers } from "./transport.ts";
  * The server type. Request a feed only from one that `feeds`: the others would log a warning and
  * leak the session.
  */
-export type ServerKind = "feeds" | "older" | "zookeeper" | "unknown";
+export type ServerKind = "feeds" | "zookeeper" | "unknown";
 
 /** Asks by `srvr more`, which needs no session and no whitelist. */
 export async function askKind(
@@ -44,8 +44,7 @@ function askDetails(server: ServerAddress, tls: TlsOptions | undefined): Promise
 
 function kindOf(answer: string | null): ServerKind {
   if (answer === null) return "unknown";
-  if (/^Feeds: /mu.test(answer)) return "feeds";
-  return /^Server id: /mu.test(answer) ? "older" : "zookeeper";
+  return /^Feeds: /mu.test(answer) ? "feeds" : "zookeeper";
 }
 
 export class FeedSession {

@@ -115,8 +115,6 @@ export type ServerState =
 export interface Placement {
   readonly node?: string | undefined;
   readonly zone?: string | undefined;
-  /** Whether the data is on an `emptyDir`, or on no volume at all. */
-  readonly isVolumeEphemeral?: boolean | undefined;
   readonly memoryLimitBytes?: number | undefined;
 }
 

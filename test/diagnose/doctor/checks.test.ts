@@ -112,10 +112,6 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [mounted("overlay"), /the container's writable layer/u],
     [mounted("ext4", "/pods/1/volumes/kubernetes.io~empty-dir/data"), /an emptyDir/u],
     [
-      running({ 2: { placement: { isVolumeEphemeral: true } } }),
-      /^error zk2: .* not on a persistent/u,
-    ],
-    [
       running({ 2: { host: unknown, folders: [{ key: "dataLogDir", path: "/var/tmp/log" }] } }),
       /^error zk2: dataLogDir \/var\/tmp\/log is in \/var\/tmp/u,
     ],

@@ -22,10 +22,6 @@ export const dataInTmp: Check = {
 };
 
 function evaluateServer(server: ServerFacts): Outcome[] {
-  if (server.placement?.isVolumeEphemeral === true) {
-    const problem = "The data is not on a persistent volume: it is deleted with the pod";
-    return [error(server, problem, "Give the members PersistentVolumeClaims")];
-  }
   if (!(server.host instanceof UnavailableFact)) return evaluate(server);
   // ZooKeeper reports the paths, but not what is mounted there.
   const found = (optional(server.folders) ?? []).flatMap((folder) =>
