@@ -1,6 +1,6 @@
 /** The nodes of a cache: by path, with the names of their children, and with a limit in bytes. */
 import type { DataAndStat } from "../../client/index.ts";
-import { joinPath, parentPath, baseName } from "../../wire/index.ts";
+import { joinPath, parentPath, baseName, type Stat } from "../../wire/index.ts";
 import { withContent, type Content } from "../content.ts";
 
 /** What a node needs in addition to its path and its data, roughly. */
@@ -33,6 +33,10 @@ export class CachedTree {
     return this.#nodes.get(path);
   }
 
+  paths(): Iterable<string> {
+    return this.#nodes.keys();
+  }
+
   /** Returns the names of a node's children. */
   childrenOf(path: string): ReadonlySet<string> {
     return this.#names.get(path) ?? none;
@@ -53,7 +57,7 @@ export class CachedTree {
       this.bytes -= bytesOf(former);
       return { type: "deleted", path, node: null };
     }
-    if (former !== undefined && isSame(former, found)) return null;
+    if (former !== undefined && isSameVersion(former.stat, found.stat)) return null;
     const node = withContent({ path, ...found });
     this.#nodes.set(path, node);
     this.bytes += bytesOf(node) - (former === undefined ? 0 : bytesOf(former));
@@ -80,9 +84,9 @@ export class CachedTree {
 
 const none: ReadonlySet<string> = new Set();
 
-/** Whether both are the same version of the same node. */
-function isSame({ stat: one }: DataAndStat, { stat: other }: DataAndStat): boolean {
-  return one.czxid === other.czxid && one.mzxid === other.mzxid;
+/** Whether both are the same version of the same node, or both are missing. */
+export function isSameVersion(one: Stat | undefined, other: Stat | undefined): boolean {
+  return one?.czxid === other?.czxid && one?.mzxid === other?.mzxid;
 }
 
 /** Returns an estimate of the memory that a node takes. */

@@ -1,7 +1,8 @@
 /**
  * A node and all its descendants in memory, for reads without a server. A persistent watch names
  * the nodes that have changed, and the cache reads them again. Changes during the loss of a
- * connection have no events, so afterwards it reads everything again.
+ * connection have no events, so afterwards it reads everything again. Nor have changes of
+ * permissions; `CacheAudit` finds those.
  */
 import {
   ZkError,
@@ -24,7 +25,7 @@ import { Lifetime } from "../lifetime.ts";
 import { catchUp } from "../nodes.ts";
 import { ReadBacklog } from "../read-backlog.ts";
 import { inAnySession, isRefusal, orNull, pauseBeforeRetry, unlessAborted } from "../retry.ts";
-import { POLL_INTERVAL_MS } from "../wake-up.ts";
+import { CacheAudit } from "./cache-audit.ts";
 import { CachedTree, bytesOf, type CacheChange, type CachedNode } from "./cached-tree.ts";
 import { Readers } from "./readers.ts";
 
@@ -58,6 +59,7 @@ export class TreeCache implements Disposable {
   readonly #life: Lifetime;
   readonly #readers: Readers<CacheChange>;
   readonly #bad: BadNodes;
+  readonly #audit: CacheAudit;
   /** Why the nodes in memory are not to be used. */
   #failure: { readonly error: unknown } | null = null;
   /** Pending while a watch that the program has removed is being set again. */
@@ -76,6 +78,14 @@ export class TreeCache implements Disposable {
     tellOfRemoval(this.#onEvent);
     this.#readers = new Readers(this.#life);
     this.#bad = new BadNodes(client, "cache");
+    this.#audit = new CacheAudit({
+      client,
+      root: path,
+      tree: this.#tree,
+      problems: this.#bad.problems,
+      signal: this.#life.signal,
+      readAgain: (one, isDeep) => this.#backlog.add(one, isDeep),
+    });
   }
 
   /**
@@ -96,7 +106,7 @@ export class TreeCache implements Disposable {
     try {
       await cache.#watch(options.signal);
       cache.#backlog.add(path, true);
-      await cache.#catchUp(options.signal, []);
+      await cache.#catchUp(options.signal);
       cache.#life.signal.throwIfAborted();
     } catch (error) {
       cache.close();
@@ -138,7 +148,8 @@ export class TreeCache implements Disposable {
 
   /**
    * How old the cache may be: it has all writes that were committed this many milliseconds ago.
-   * Grows while no server can be reached, and after `close`.
+   * Grows while no server can be reached, and after `close`. Above 100 nodes, a lost read
+   * permission can take longer to show in `problems`.
    */
   get ageMs(): number {
     return performance.now() - this.#syncedMs;
@@ -180,11 +191,14 @@ export class TreeCache implements Disposable {
 
   /**
    * Resolves when the cache has all writes that were committed before the call, and has tried the
-   * nodes in `problems` again.
+   * nodes in `problems` again. It costs one request for each node, which concurrent calls share.
    */
   async refresh(options: RequestOptions = {}): Promise<void> {
     const signal = signalOf("refresh the cache", options);
-    await this.#catchUp(signal, [...this.problems.keys()]);
+    await this.#catchUp(signal, () => {
+      for (const path of this.problems.keys()) this.#backlog.add(path, true);
+      return this.#audit.pass();
+    });
   }
 
   /** Ends the updates, and all iterations. */
@@ -196,13 +210,17 @@ export class TreeCache implements Disposable {
     this.close();
   }
 
-  async #catchUp(signal: AbortSignal | undefined, retried: readonly string[]): Promise<void> {
+  async #catchUp(signal: AbortSignal | undefined, audit?: () => Promise<void>): Promise<void> {
     const nowMs = performance.now();
     // The events of earlier writes come before the answer.
     await catchUp(this.#client, signal);
     await unlessAborted(signal, this.#watching);
-    for (const path of retried) this.#backlog.add(path, true);
     await unlessAborted(signal, this.#backlog.settled());
+    if (audit !== undefined) {
+      const auditing = audit().catch((error: unknown) => this.#fail(error));
+      await unlessAborted(signal, auditing);
+      await unlessAborted(signal, this.#backlog.settled());
+    }
     this.#life.throwIfFailed();
     if (!this.#life.hasEnded) this.#syncedMs = Math.max(this.#syncedMs, nowMs);
   }
@@ -298,22 +316,14 @@ export class TreeCache implements Disposable {
 
   async #checkLoop(checkMs: number): Promise<void> {
     const { signal } = this.#life;
-    let retriedMs = performance.now();
     while (!signal.aborted) {
       await pauseBeforeRetry(signal, checkMs);
-      // The change of an ACL has no event.
-      const isDue = performance.now() - retriedMs >= POLL_INTERVAL_MS;
-      if (isDue) retriedMs = performance.now();
       try {
-        await this.#catchUp(signal, isDue ? this.#forbidden() : []);
+        await this.#catchUp(signal, () => this.#audit.step(checkMs));
       } catch (error) {
         this.#life.fail(error);
       }
     }
-  }
-
-  #forbidden(): string[] {
-    return [...this.problems].filter(([, why]) => hasCode(why, "noAuth")).map(([path]) => path);
   }
 
   #fail(error: unknown): void {
