@@ -25,6 +25,7 @@ export type { Participant, Participants } from "./locks/participants.ts";
 export { QueuedLock } from "./locks/queued-lock.ts";
 export { ReadWriteLock } from "./locks/read-write-lock.ts";
 export { ReentrantLock } from "./locks/reentrant-lock.ts";
+export { refuseRivals } from "./locks/rivals.ts";
 export type { HeldWork } from "./locks/run-while-held.ts";
 export { Semaphore } from "./locks/semaphore.ts";
 export { childrenOf } from "./nodes.ts";

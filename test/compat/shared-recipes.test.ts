@@ -10,10 +10,13 @@ import {
   Counter,
   DoubleBarrier,
   Group,
+  Lock,
   Partitioner,
+  Perms,
   Queue,
   Semaphore,
   Services,
+  TreeCache,
   connect,
   type EnsembleClient,
 } from "../../src/index.ts";
@@ -112,6 +115,20 @@ function sharedWith(layout: (typeof LIBRARIES)[number]): void {
     const ends = await Promise.all(started);
     site.finish();
     for (const end of ends) expect(await end()).toEqual([0, true, expect.any(String)]);
+  });
+
+  test("its semaphore keeps out our lock, and its lock our semaphore", async () => {
+    const ours = {
+      semaphore: (path: string) => new Lock(client, path, { layout }),
+      lock: (path: string) => new Semaphore(client, path, 2, { layout }),
+    };
+    for (const [kind, recipeAt] of Object.entries(ours)) {
+      const path = `/${layout}/mixed-${kind}`;
+      await ask(path, "acquire", kind);
+      await catchUp();
+      await expect(recipeAt(path).acquire()).rejects.toThrow("belongs to another recipe");
+      await ask(path, "release");
+    }
   });
 
   test("each item of a queue goes to one consumer", async () => {
@@ -239,6 +256,16 @@ for (const kind of ["ensemble", "apache"] as const) {
       ]);
       expect([other, ours.value?.items]).toEqual(["a,c,e", ["b", "d"]]);
       await shares.return();
+    });
+
+    test("a cache notices that it has lost access", async () => {
+      onTestFinished(client.onError(() => undefined));
+      const path = await client.create("/cached/flag", "on", { parents: "persistent" });
+      using cache = await TreeCache.open(client, "/cached", { checkMs: 50 });
+      const perms = Perms.all & ~Perms.read;
+      await client.setAcl(path, [{ perms, id: { scheme: "world", id: "anyone" } }]);
+      await client.setData(path, "off");
+      await eventually("it says so", () => cache.problems.has(path) && cache.get(path) === null);
     });
 
     test("rivals take turns", async () => {

@@ -132,6 +132,22 @@ test("elect runs one command at a time, and --observe prints each leader", async
 });
 
 describe("run-once", () => {
+  test("does not run beside a lock or a semaphore on its path, nor they beside it", async () => {
+    const refused = [125, expect.stringContaining("belongs to another recipe")];
+    const others = ["lock /rivals", "lock /rivals --holders 3"];
+    const hold = await new Lock(client, "/rivals").acquire();
+    for (const line of ["run-once /rivals", others[1]!]) {
+      expect(await site.run(line, "echo ran")).toEqual(refused);
+    }
+    await hold.release();
+    const runner = site.start("run-once /rivals", UNTIL_FINISHED);
+    await runner.match(/started/u);
+    for (const line of others) expect(await site.run(line, "echo ran")).toEqual(refused);
+    site.finish();
+    expect(await runner.exit).toBe(0);
+    expect(await site.run("lock /rivals", "echo ran")).toEqual([0, "ran\n"]);
+  });
+
   test("gives all the code of one run, which only --retry and --reset repeat", async () => {
     const runner = site.start("run-once /once --id a", `${UNTIL_FINISHED}; exit 3`);
     await runner.match(/started/u);

@@ -4,7 +4,14 @@
  * `--retry`, because half a migration may need a person.
  */
 import { EnsembleError } from "../../base/index.ts";
-import { Election, type Hold, type Run } from "../../recipes/index.ts";
+import {
+  Election,
+  childrenOf,
+  refuseRivals,
+  withRetry,
+  type Hold,
+  type Run,
+} from "../../recipes/index.ts";
 import { ExitCode } from "../exit-code.ts";
 import { refuseCommand } from "./check-call.ts";
 import { lockContest, showId } from "./contests.ts";
@@ -63,6 +70,10 @@ async function runAndRecord(job: Job, hold: Hold, last: Run | null): Promise<num
   const token = String(hold.token);
   const started = { id: run.id, token, startedAt: now(), endedAt: null, exitCode: null };
   await write(job, hold, started);
+  await requireOwnPath(job).catch(async (error: unknown) => {
+    await record.write(hold, last);
+    throw error;
+  });
   let exitCode: number;
   try {
     exitCode = await run.runCommand(hold);
@@ -80,6 +91,15 @@ async function runAndRecord(job: Job, hold: Hold, last: Run | null): Promise<num
   }
   printResult(job, ended, true);
   return exitCode;
+}
+
+/** Call it once the record exists: by that, a lock or a semaphore on the path recognises a run. */
+function requireOwnPath({ path, run }: Job): Promise<void> {
+  const { client } = run;
+  return run.ask(async (signal) => {
+    const children = await withRetry(signal, () => childrenOf(client, path, { signal }));
+    await refuseRivals("runOnce", "run a command once at", { client, path, children, signal });
+  });
 }
 
 async function printStatus(job: Job): Promise<number> {

@@ -11,6 +11,7 @@ import { childrenOf, watchIfExists } from "../nodes.ts";
 import { inAnySession, isRenewal, requestOptions, withRetry, pauseBeforeRetry } from "../retry.ts";
 import { untilWoken } from "../wake-up.ts";
 import { layoutProblem, predecessor, type Layout } from "./lock-layouts.ts";
+import { refuseRivals } from "./rivals.ts";
 
 /** Where and how to contend. */
 export interface Contest {
@@ -105,6 +106,7 @@ async function untilTurn(
     if (!children.includes(own) || !Hold.isOfSession(client, node)) return "lost";
     const reason = layoutProblem(layout, children);
     if (reason !== null) throw ZkError.because("badArguments", "contend for", { path, reason });
+    await refuseRivals("lock", "contend for", { client, path, children, signal });
     const before = predecessor(layout, own, children);
     if (before === null) {
       const hold = Hold.of(client, node);

@@ -60,6 +60,12 @@ export function isReader(child: string): boolean {
 /** The nodes of Curator's `LeaderLatch`. */
 export const latchLayout: Layout = curatorLayout("latch-");
 
+/** True if a child is named like a contender of any lock or election. */
+export function isContender(child: string): boolean {
+  const layouts = [lockLayouts.curator, lockLayouts.kazoo, writeLayouts.curator, latchLayout];
+  return layouts.some(({ names }) => names.test(child));
+}
+
 /** Returns why these contenders would not agree on whose turn it is; null if they do. */
 export function layoutProblem(layout: Layout, children: readonly string[]): string | null {
   if (children.some((child) => EXHAUSTED.test(child))) {

@@ -16,7 +16,7 @@ interface Layout {
 
 /** Matches the permits of Curator's layout. */
 export const PERMIT_NAME = /lease-\d{10}$/u;
-const KAZOO_PERMIT = /^[\da-f]{32}$/u;
+export const KAZOO_PERMIT = /^[\da-f]{32}$/u;
 
 export const semaphoreLayouts: Readonly<Record<LockLayoutName, Layout>> = {
   curator: {

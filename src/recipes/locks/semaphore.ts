@@ -23,6 +23,7 @@ import type { AcquireOptions } from "./contend.ts";
 import { foreignProblem, lockLayouts, type LockLayoutName } from "./lock-layouts.ts";
 import { Lock, readLockOptions, type LockOptions } from "./lock.ts";
 import { readParticipants, type Participants } from "./participants.ts";
+import { refuseRivals } from "./rivals.ts";
 import { runWhileHeld, type HeldWork } from "./run-while-held.ts";
 import { PERMIT_NAME, semaphoreLayouts } from "./semaphore-layouts.ts";
 
@@ -56,7 +57,7 @@ export class Semaphore {
    * Waits for a permit, through outages, too.
    *
    * @throws the signal's reason; nothing is left behind then. ZkError `badArguments` when other
-   *     clients have another layout, or kazoo's have another limit.
+   *     clients use another recipe or layout on the path, or kazoo's have another limit.
    */
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
     const signal = signalOf("take a permit", options);
@@ -112,13 +113,16 @@ export class Semaphore {
     return participants;
   }
 
-  /** Clients of two layouts would not count each other's permits. */
-  async #refuseOtherLayout(signal: AbortSignal | undefined): Promise<void> {
-    const children = await this.#list(this.#path, signal);
+  /** Clients of another recipe or layout would not count these permits. */
+  async #refuseOthers(signal: AbortSignal | undefined): Promise<void> {
+    const client = this.#client;
+    const path = this.#path;
+    const action = "take a permit of";
+    const children = await this.#list(path, signal);
+    await refuseRivals(this.#layout, action, { client, path, children, signal });
     const foreign = children.find(semaphoreLayouts[this.#layout].isForeign);
     if (foreign === undefined) return;
-    const reason = foreignProblem(foreign);
-    throw ZkError.because("badArguments", "take a permit of", { path: this.#path, reason });
+    throw ZkError.because("badArguments", action, { path, reason: foreignProblem(foreign) });
   }
 
   #list(path: string, signal: AbortSignal | undefined): Promise<string[]> {
@@ -128,7 +132,7 @@ export class Semaphore {
 
   /** Kazoo stores the limit in the parent node, and rejects a different one. */
   async #prepare(signal: AbortSignal | undefined): Promise<void> {
-    await this.#refuseOtherLayout(signal);
+    await this.#refuseOthers(signal);
     if (this.#layout !== "kazoo") return;
     const limit = await inAnySession(this.#client, signal, async () => {
       await this.#makeFolder(signal);
@@ -171,7 +175,7 @@ export class Semaphore {
         const isMixed = this.#permits === this.#path && taken.some(isForeign);
         return !isFree && !isMixed && turn.isHeld;
       });
-      if (!isFree) await this.#refuseOtherLayout(signal);
+      if (!isFree) await this.#refuseOthers(signal);
     }
   }
 
@@ -182,10 +186,10 @@ export class Semaphore {
     let permit: Hold | null = null;
     try {
       const node = await inAnySession(this.#client, signal, () => this.#create(turn, path, signal));
-      // If clients with different layouts race, at least one now sees the other's node.
+      // If clients with different recipes or layouts race, at least one now sees the other's node.
       const [taken] = await Promise.all([
         this.#list(this.#permits, signal),
-        this.#refuseOtherLayout(signal),
+        this.#refuseOthers(signal),
       ]);
       // A client of another library may have continued after losing its lock.
       const isValid = taken.length <= this.#limit && taken.includes(name);
