@@ -144,7 +144,7 @@ test("the undo of restores that have not served puts each file back as it was", 
   await expect(into(aside!)).rejects.toThrow("no action is needed");
 });
 
-test("while another member serves, a terminal is asked, and a script is warned", async () => {
+test("while another member serves, a terminal is asked, and a script needs --yes", async () => {
   const { server, cfg, into } = layOut();
   const before = contentOf(server.folder);
   let state = "Mode: follower\n";
@@ -156,13 +156,20 @@ test("while another member serves, a terminal is asked, and a script is warned",
     const stdin = Object.assign(Readable.from([text]), { isTTY: true });
     return linesOf([registerRestore], words, { stdin });
   };
-  await expect(answer("\n")).rejects.toThrow("Nothing was restored");
+  await expect(answer("\n")).rejects.toThrow("Nothing was changed");
+  await expect(into(server.data)).rejects.toMatchObject({
+    code: "usage",
+    message: expect.stringMatching(/in service: 2\. .* add --yes$/u),
+  });
   expect(contentOf(server.folder)).toEqual(before);
   const advice = (await answer("y\n")).join("\n");
   expect(advice).toContain(`ensemble rejoin ${cfg}`);
   expect(advice).not.toContain("each other voter");
-  const again = async () => (await into(server.data, "--zxid", "0x100000003")).warnings;
-  expect(await again()).toEqual([expect.stringContaining("in service: 2. One lost disk needs no")]);
+  const again = async (...flags: string[]) =>
+    (await into(server.data, "--zxid", "0x100000003", ...flags)).warnings;
+  expect(await again("--yes")).toEqual([
+    expect.stringContaining("in service: 2. One lost disk needs no"),
+  ]);
   state = "This ZooKeeper instance is not currently serving requests\n";
   expect(await again()).toEqual([]);
 });

@@ -40,7 +40,7 @@ await describeWithPeers("Branches beside ZooKeeper", [installApacheZooKeeper], (
         // A log after the leader's snapshot proves the moment.
         await nodesOn(group, OURS);
         await group.stop(OURS);
-        const restored = await command("restore", dataFolder, "--into", zooCfgPath);
+        const restored = await command("restore", dataFolder, "--into", zooCfgPath, "--yes");
         expect(restored.exitCode, restored.stderr).toBe(0);
       },
     };

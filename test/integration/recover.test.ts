@@ -42,13 +42,19 @@ describe("ensemble recover", () => {
     return data?.toString();
   };
 
-  test("refuses a running server, and a server without data", async () => {
+  test("refuses a running server, one beside a leader, and one without data", async () => {
     const running = await recover(1, "--accept-data-loss");
     expect(running.exitCode).toBe(1);
     expect(running.stderr).toContain("another server is running on it");
     await ensemble.kill(3);
     await ensemble.whenServing([1, 2]);
     expect((await recover(3)).stderr).toMatch(/in service: 1, 2\. .* needs no recovery/u);
+    const config = readFileSync(ensemble.member(3).zooCfgPath);
+    expect(await recover(3, "--accept-data-loss")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("in service: 1, 2"),
+    });
+    expect(readFileSync(ensemble.member(3).zooCfgPath)).toEqual(config);
     await ensemble.wipe(3);
     expect((await recover(3, "--accept-data-loss")).exitCode).toBe(1);
     await ensemble.startServer(3);

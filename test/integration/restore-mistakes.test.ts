@@ -45,7 +45,7 @@ test("one restored voter does not roll the others back, and its undo lets it joi
   const [odd = 0] = await group.followers();
   const others = group.ids.filter((id) => id !== odd);
   await group.kill(odd);
-  const output = await run(group, ...restore, ...into(group, odd));
+  const output = await run(group, ...restore, ...into(group, odd), "--yes");
   expect(output).toContain("One lost disk needs no restore");
   await group.startServer(odd);
   const client = await group.client(others);
@@ -82,7 +82,7 @@ test("the archive of another ensemble on one voter is warned of, and is not serv
   expect(await group.mode(3)).toBeUndefined();
 
   await group.kill(3);
-  await run(group, ...right, ...into(group, 3));
+  await run(group, ...right, ...into(group, 3), "--yes");
   await group.start("ensemble", 3);
   expect(await nodesAt(group, 3)).toEqual(["production"]);
 });

@@ -17,8 +17,8 @@ import {
 import type { DescribedStep, Finding, Goal, Migration } from "../../operator/adopt/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import { ExitCode } from "../exit-code.ts";
-import { confirmByName } from "../kubectl/confirm-by-name.ts";
 import { PhaseWaiter, formatManifest } from "../kubectl/phase-waiter.ts";
+import { byName, confirm, consentOf, requireConsentSource } from "../shared/confirm.ts";
 import { readDuration } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
@@ -35,6 +35,8 @@ export interface MoveFlags extends AdoptFlags, Omit<ClusterFlags, "namespace"> {
   readonly timeout: string;
 }
 
+const RISK = "This changes the StatefulSet";
+
 interface Plan {
   /** Null if too little is known for a plan. */
   readonly move: Migration | null;
@@ -48,7 +50,8 @@ export async function runAdoptSet(
   deps: CommandDeps,
 ): Promise<void> {
   if (names.set === "") throw wrongValue("<servers>", "statefulset/", "a name after the '/'");
-  const goal = goalOf(flags, deps);
+  const goal = goalOf(flags);
+  if (goal !== null) requireConsentSource(consentOf(flags, deps), RISK);
   const dnsWaitMs = readDuration("--dns-wait", flags.dnsWait);
   const output = new Output(flags, deps);
   const cluster = Cluster.open(flags, deps.env);
@@ -84,7 +87,7 @@ export async function runAdoptSet(
   }
   const waiter = new PhaseWaiter(flags, deps, output);
   if (goal === "Cancelled") output.remark(describeCancel(names.set, move));
-  if (flags.yes !== true) await confirmByName("StatefulSet", names.set, deps, waiter.stop);
+  await confirm(consentOf(flags, deps, waiter.stop), byName(RISK, "StatefulSet", names.set));
   const mover = new Migrator(cluster, set, { goal, dnsWaitMs, clock: deps.clock });
   if (begun === null) await mover.begin(move);
   const outcome = await attempt(waiter.untilOutcome(() => mover.advance(), [goal]));
@@ -102,14 +105,10 @@ const STATE: Readonly<Record<Migration["stage"], string>> = {
   Done: "\nThe migration is complete.",
 };
 
-function goalOf({ apply, cancel, joinOnly, yes }: MoveFlags, { stdin }: CommandDeps): Goal | null {
+function goalOf({ apply, cancel, joinOnly }: MoveFlags): Goal | null {
   if (apply === undefined && cancel === undefined) {
     if (joinOnly === undefined) return null;
     throw new EnsembleError("usage", "--join-only works only with --apply");
-  }
-  if (yes !== true && stdin.isTTY !== true) {
-    const problem = "This changes the StatefulSet, and there is no terminal for confirmation";
-    throw new EnsembleError("usage", `${problem}: add --yes`);
   }
   if (cancel === true) return "Cancelled";
   return joinOnly === true ? "Joined" : "Complete";

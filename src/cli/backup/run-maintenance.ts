@@ -1,7 +1,7 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
 import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
 import { retentionWarning } from "../../base/index.ts";
-import { confirmOrAbort } from "../shared/confirm.ts";
+import { confirm, consentOf, yesOrNo } from "../shared/confirm.ts";
 import { readDuration } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
@@ -49,8 +49,10 @@ export async function runPrune(
   const graceMs = readDuration("--grace", flags.grace);
   const warning = retentionWarning("--keep", flags.keep);
   const canAsk = deps.stdin.isTTY === true && deps.stderr.isTTY === true;
-  if (warning !== null && canAsk) await confirmOrAbort(`warning: ${warning}`, "prune", deps);
-  else if (warning !== null) output.remark(`warning: ${warning}`);
+  if (warning !== null && canAsk) {
+    const request = yesOrNo(`warning: ${warning}`, "Prune with a retention in minutes?");
+    await confirm(consentOf({}, deps), { ...request, refusal: "Nothing was deleted" });
+  } else if (warning !== null) output.remark(`warning: ${warning}`);
   const store = await openArchiveStore(archive, {}, output);
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };

@@ -16,10 +16,10 @@ import {
 } from "../../operator/inspect/index.ts";
 import type { Outcome, ClusterEnsemble } from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
+import { byName, confirm, consentOf, requireConsentSource } from "../shared/confirm.ts";
 import { readTime } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
-import { confirmByName } from "./confirm-by-name.ts";
 import {
   PhaseWaiter,
   readStoreName,
@@ -40,15 +40,19 @@ export interface RestoreFlags extends BackupFlags {
   readonly hasTimeout?: true;
 }
 
+const RISK = "A restore replaces all data";
+
 export async function runRestore(
   given: string | undefined,
   flags: RestoreFlags,
   deps: CommandDeps,
 ): Promise<void> {
   const time = flags.time === undefined ? undefined : timeForSpec(flags.time, deps.clock.wallMs());
-  checkFlags(flags, deps);
+  checkZxids(flags);
   const output = new Output(flags, deps);
   const waiter = new PhaseWaiter(flags, deps, output, flags.hasTimeout ? [] : ["Preparing"]);
+  const consent = consentOf(flags, deps, waiter.stop);
+  if (flags.dryRun !== true) requireConsentSource(consent, RISK);
   const target = await findEnsemble(given, flags, deps.env);
   requireObject(target);
   const { cluster, ensemble } = target;
@@ -76,7 +80,7 @@ export async function runRestore(
     const offer = requireSuccess(await waiter.until(read, "AwaitsConsent"));
     output.remark(`The archive has ${describeRecoveryPoint(offer)}.`);
     output.remark(`This replaces ALL data of ${target.name}, and ends all sessions.`);
-    if (flags.yes !== true) await confirmByName("Ensemble", target.name, deps, waiter.stop);
+    await confirm(consent, byName(RISK, "Ensemble", target.name));
     if (waiter.stop.aborted) throw new EnsembleError("refused", "Stopped");
     await cluster.set(RESTORE, object, "/spec/ensembleUid", ensembleUid);
   } catch (error) {
@@ -110,15 +114,12 @@ function timeForSpec(text: string, nowMs: number): string {
   return is(RECOVERY_TARGET_FIELDS.time, text) ? text : new Date(timeMs).toISOString();
 }
 
-function checkFlags(flags: RestoreFlags, { stdin }: CommandDeps): void {
+function checkZxids(flags: RestoreFlags): void {
   for (const field of ["zxid", "before"] as const) {
     const text = flags[field];
     if (text === undefined || is(RECOVERY_TARGET_FIELDS[field], text)) continue;
     throw wrongValue(`--${field}`, text, "a zxid such as 0x1200000034");
   }
-  if (flags.yes === true || flags.dryRun === true || stdin.isTTY === true) return;
-  const problem = "A restore replaces all data, and there is no terminal for confirmation";
-  throw new EnsembleError("usage", `${problem}: add --yes`);
 }
 
 /** Returns the fields of the spec that say what to restore. */

@@ -23,7 +23,7 @@ export function registerRecover(program: Command, deps: CommandDeps): void {
       async (file: string, flags: OutputFlags & { acceptDataLoss?: boolean; D?: string[] }) => {
         const { runRecover } = await import("./run.ts");
         const config = loadAsItsServer(file, { env: deps.env, D: flags.D });
-        await runRecover(config, flags.acceptDataLoss === true, new Output(flags, deps), deps);
+        await runRecover(config, flags.acceptDataLoss === true, new Output(flags, deps));
       },
     );
   addExamples(

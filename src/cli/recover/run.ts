@@ -1,33 +1,51 @@
 /** Runs `ensemble recover`, which prints what data there is and what may be lost. */
-import { EnsembleError } from "../../base/index.ts";
+import { EnsembleError, shellWord } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { isGeneratedFile } from "../../container/index.ts";
 import { recoverServer, type RecoveryReport, type Written } from "../../server/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
-import { confirmOrAbort } from "../shared/confirm.ts";
-import { checkOtherVoters } from "../shared/other-voters.ts";
-import type { CommandDeps } from "../shared/output/command-deps.ts";
-import { Output } from "../shared/output/output.ts";
+import { surveyOthers } from "../shared/other-members.ts";
+import type { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
+
+const SPLIT_BRAIN = "split brain, with two diverging histories that both accept writes";
 
 export async function runRecover(
   config: ServerConfig,
   isAccepted: boolean,
   output: Output,
-  deps: CommandDeps,
 ): Promise<void> {
-  const confirm = async (): Promise<void> => {
-    const warning = await checkOtherVoters(config, "recover");
-    if (warning === null) return;
-    if (isAccepted && deps.stdin.isTTY === true) await confirmOrAbort(warning, "recover", deps);
-    else output.remark(`warning: ${warning}`);
-  };
-  const isGenerated = isGeneratedFile(config.file);
-  const report = await recoverServer(config, isAccepted, printingLogger(output), confirm);
-  output.result(report, () => formatRecovery(report, isGenerated));
+  const check = (): Promise<void> => requireOthersStopped(config, output);
+  const report = await recoverServer(config, isAccepted, printingLogger(output), check);
+  output.result(report, () => formatRecovery(report, isGeneratedFile(config.file)));
   if (isAccepted) return;
+  // The report is always printed, but must not end in advice that would be refused.
+  await check();
   const message = "Nothing was changed. To accept the loss, add --accept-data-loss";
   throw new EnsembleError("refused", message);
+}
+
+/** Observers count too: one that serves has a leader, and may be a voter in a newer membership. */
+async function requireOthersStopped(config: ServerConfig, output: Output): Promise<void> {
+  const { file, servers } = config;
+  const { serving, running, unreachable } = await surveyOthers(config, [...servers.values()]);
+  const active = serving ?? running;
+  if (active !== undefined) {
+    const state = serving === undefined ? "are running, and may be" : "are";
+    const message =
+      `Cannot recover ${file}: other members ${state} in service: ${active.join(", ")}. ` +
+      `That would cause ${SPLIT_BRAIN}. A serving ensemble needs no recovery: start this ` +
+      "server as it is. If it has diverged, or another server was recovered, first run " +
+      `'ensemble rejoin ${shellWord(file)} --accept-data-loss'. ` +
+      "To keep this server's data instead of theirs, stop all servers, and repeat the command";
+    throw new EnsembleError("refused", message);
+  }
+  // Lost machines are the usual reason for a recovery, and look the same as a partition.
+  if (unreachable === undefined) return;
+  output.remark(
+    `warning: Other members are unreachable: ${unreachable.join(", ")}. Make sure that they ` +
+      `are down: if they serve, a recovery causes ${SPLIT_BRAIN}`,
+  );
 }
 
 function formatRecovery(report: RecoveryReport, isGenerated: boolean): string[] {

@@ -20,8 +20,8 @@ import { openArchiveStore } from "../backup/open-archive-store.ts";
 import { readTarget, type RecoveryTargetFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
 import { formatHistoryOptions, formatOption } from "../shared/history/format-options.ts";
-import { confirmOrAbort } from "../shared/confirm.ts";
-import { checkOtherVoters } from "../shared/other-voters.ts";
+import { confirm, consentOf, yesOrNo } from "../shared/confirm.ts";
+import { surveyOthers } from "../shared/other-members.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output } from "../shared/output/output.ts";
@@ -117,12 +117,13 @@ async function runInto(run: Run, file: string): Promise<void> {
       return input;
     },
     confirm: async () => {
-      const warning = await checkOtherVoters(config, "restore");
-      if (warning === null) return;
+      const risk = await riskOfServingVoters(config);
+      if (risk === null) return;
       found.doOthersServe = true;
-      if (deps.stdin.isTTY === true && flags.yes !== true)
-        await run.output.progress.suspend(() => confirmOrAbort(warning, "restore", deps, signal));
-      else found.warnings.push(warning);
+      const consent = consentOf(flags, deps, signal);
+      if (consent.isGiven) found.warnings.push(risk);
+      const request = yesOrNo(risk, "Restore this server anyway?");
+      await run.output.progress.suspend(() => confirm(consent, request));
     },
     keepOthersOut: () => ports.take(config),
   }).finally(() => ports.release());
@@ -150,6 +151,19 @@ async function runInto(run: Run, file: string): Promise<void> {
 
 const PUT_BACK =
   "This server has not served since its restore, so its original files were put back";
+
+/** Returns null if no other voter may be serving. Observers may stay up during a restore. */
+async function riskOfServingVoters(config: ServerConfig): Promise<string | null> {
+  const { serving = [], running = [] } = await surveyOthers(config, participantsOf(config));
+  const ids = [...serving, ...running];
+  if (ids.length === 0) return null;
+  return (
+    `Other voters of ${config.file} are in service: ${ids.join(", ")}. ` +
+    "One lost disk needs no restore: start its server with empty directories to sync from the " +
+    "leader. A restored Ensemble server does not join until a majority has the restored data, " +
+    "which then replaces their data. One restored ZooKeeper server can erase their writes"
+  );
+}
 
 function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string[] {
   if (config.ensembleId === null || [null, config.ensembleId].includes(ensembleId)) return [];

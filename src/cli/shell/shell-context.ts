@@ -1,6 +1,7 @@
 /** The context that a command of the shell runs in: its session, its output and its user. */
 import type { EnsembleError } from "../../base/index.ts";
 import type { EnsembleClient, Watcher } from "../../client/index.ts";
+import type { Ask } from "../shared/confirm.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import type { Paint } from "../shared/output/output.ts";
 import type { Progress } from "../shared/output/progress.ts";
@@ -11,8 +12,7 @@ export type Line = string | readonly [tone: Parameters<Paint>[0], text: string];
 
 /** The person at the terminal. */
 export interface User {
-  /** Asks a question; returns whether the answer is yes. */
-  confirm(question: string): Promise<boolean>;
+  readonly ask: Ask;
   /** Leaves the terminal to another program while `work` runs. */
   lend<Result>(work: () => Promise<Result>): Promise<Result>;
 }

@@ -6,6 +6,7 @@
 import { createInterface, type Interface } from "node:readline";
 import { ReadStream } from "node:tty";
 import { escapeLine } from "../../system/index.ts";
+import type { Ask } from "../shared/confirm.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { completeLine } from "./complete-line.ts";
 import { HISTORY_LINES_MAX, type HistoryFile } from "./history-file.ts";
@@ -63,20 +64,20 @@ export class Terminal implements LineSource, User {
   async next(): Promise<IteratorResult<string, undefined>> {
     const { servers, state, history, currentPath } = this.#session;
     const place = currentPath === null || currentPath === "/" ? "" : ` ${escapeLine(currentPath)}`;
-    const line = await this.#ask(`[${servers} (${state}) ${history.length}${place}] `);
+    const line = await this.#readLine(`[${servers} (${state}) ${history.length}${place}] `);
     if (line === null) return { done: true, value: undefined };
     this.#history.add(line);
     return { value: line };
   }
 
-  async confirm(question: string): Promise<boolean> {
+  readonly ask: Ask = async (prompt) => {
     // Drops the lines that were typed before the question, because they do not answer it.
     this.#lines.length = 0;
     this.#isQuestion = true;
-    const answer = await this.#ask(`${escapeLine(question)} [y/N] `);
+    const answer = await this.#readLine(escapeLine(prompt));
     this.#isQuestion = false;
-    return /^\s*y(?:es)?\s*$/iu.test(answer ?? "");
-  }
+    return answer;
+  };
 
   async lend<Result>(work: () => Promise<Result>): Promise<Result> {
     const { stdin } = this.#streams;
@@ -94,7 +95,7 @@ export class Terminal implements LineSource, User {
     this.#input.close();
   }
 
-  #ask(prompt: string): Promise<string | null> {
+  #readLine(prompt: string): Promise<string | null> {
     const line = this.#lines.shift();
     if (line !== undefined) return Promise.resolve(line);
     if (this.#isClosed) return Promise.resolve(null);

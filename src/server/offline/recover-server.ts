@@ -40,7 +40,7 @@ export interface Written {
 /**
  * Reports what data there is. Writes the configuration only if the loss is accepted.
  *
- * @param confirm runs before any change, and throws to prevent it.
+ * @param check runs before any change, and throws to prevent it.
  * @throws ConfigError or StorageError when the configuration or the data cannot be used, or when
  *     the server is running; EnsembleError when the command has changed nothing for another reason.
  */
@@ -48,12 +48,12 @@ export async function recoverServer(
   config: ServerConfig,
   isAccepted: boolean,
   logger: Logger,
-  confirm?: () => Promise<void>,
+  check?: () => Promise<void>,
 ): Promise<RecoveryReport> {
   return withStoppedMember(config, "recover", logger, async (member) => {
     const { survivor, state, wrongDigestZxid } = await examine(member);
-    await confirm?.();
     if (!isAccepted) return { ...state, written: null };
+    await check?.();
     const epoch = zxidEpoch(recoveredVersion(survivor));
     const branch = { name: randomUUID(), zxid: survivor.lastZxid, epoch };
     // The configuration comes first: if it cannot be written, the disk must stay a member's.

@@ -48,7 +48,7 @@ async function restore(fields: object): Promise<string> {
   );
   const written: string[] = [];
   const stream = { write: (text: string) => written.push(text), on: vi.fn() };
-  const deps = { clock, env: {}, stdout: stream, stderr: stream, onStopSignal: vi.fn() };
+  const deps = { clock, env: {}, stdin: {}, stdout: stream, stderr: stream, onStopSignal: vi.fn() };
   await runRestore("zk", { backup: "monday", yes: true, timeout: "1m" }, deps as never);
   return written.join("");
 }

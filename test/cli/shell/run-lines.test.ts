@@ -114,9 +114,9 @@ describe("runCommand()", () => {
     const asked: string[] = [];
     const terminal = await bench({
       user: {
-        confirm: (question) => {
+        ask: (question) => {
           asked.push(question);
-          return Promise.resolve(asked.length > 1);
+          return Promise.resolve(asked.length > 1 ? "y" : "");
         },
         lend: (work) => work(),
       },
@@ -124,7 +124,7 @@ describe("runCommand()", () => {
     await expect(run(terminal, "deleteall /", ...found)).rejects.toThrow("it was not confirmed");
     const seen = await run(terminal, "deleteall /", ...found);
     expect(seen.at(-1)).toEqual({ op: OpCode.multi, path: "/a" });
-    expect(asked).toEqual(Array(2).fill("Delete 1 node of this ensemble?"));
+    expect(asked).toEqual(Array(2).fill("Delete 1 node of this ensemble? [y/N] "));
   });
 
   test("create names the first missing parent", async () => {

@@ -97,9 +97,9 @@ test("Ctrl-C clears the typed line, and answers a question with no", async () =>
   const line = terminal.next();
   type(stdin, "deleteall /a\u0003ls /\r");
   expect(await line).toEqual({ value: "ls /" });
-  const answer = terminal.confirm("Sure?");
+  const answer = terminal.ask("Sure?");
   type(stdin, "y\u0003");
-  expect(await answer).toBe(false);
+  expect(await answer).toBeNull();
   const last = terminal.next();
   type(stdin, "\u0004");
   expect(await last).toEqual({ done: true, value: undefined });
@@ -138,12 +138,9 @@ test("the history reaches the next shell, without credentials and answers", asyn
     type(first.stdin, `${line}\r`);
     await first.terminal.next();
   }
-  const answer = first.terminal.confirm("Sure?");
+  const answer = first.terminal.ask("Sure?");
   type(first.stdin, "y\r\u001b[A\r");
-  expect([await answer, await first.terminal.next()]).toEqual([
-    true,
-    { value: "get /db/password" },
-  ]);
+  expect([await answer, await first.terminal.next()]).toEqual(["y", { value: "get /db/password" }]);
   first.terminal.close();
   const file = join(folder, "ensemble", "history");
   expect(readFileSync(file, "utf8")).toBe("ls /a\nget /db/password\nget /db/password\n");

@@ -7,6 +7,7 @@
 import { countOf, formatCount, EnsembleError } from "../../../base/index.ts";
 import { deleteInBatches } from "../../../recipes/index.ts";
 import { isPermanent, isZooKeeperPath } from "../../../wire/index.ts";
+import { confirm } from "../../shared/confirm.ts";
 import { scanTree } from "../scan-tree.ts";
 import { dryRunFlag, parseWholeNumber, wordAt } from "../shell-command.ts";
 import type { ShellArguments, ShellCommand } from "../shell-command.ts";
@@ -43,7 +44,7 @@ export const deleteall: ShellCommand = {
       ]);
       return;
     }
-    await confirm(context, args, plan);
+    await confirmDeletion(context, args, plan);
     await deleteNodes(context, plan, batchMax);
     context.show({ path, ephemeralCount: plan.ephemeralCount, count, dryRun: false });
   },
@@ -63,22 +64,24 @@ async function planDeletion(context: ShellContext, path: string): Promise<Deleti
   return { path, paths: paths.reverse(), ephemeralCount };
 }
 
-async function confirm(
+async function confirmDeletion(
   { client, user }: ShellContext,
   { flags }: ShellArguments,
   { path, paths, ephemeralCount }: DeletionPlan,
 ): Promise<void> {
   const isEverything = path === "/" && client.chroot === "";
   if (user === undefined) {
+    // As in zkCli, the command with its path is a script's consent.
     if (!isEverything) return;
     throw refusal(path, "it contains everything; name the nodes, or use the interactive shell");
   }
-  if (!isEverything && flags.has("--yes")) return;
   const where = isEverything ? "this ensemble" : client.chroot + (path === "/" ? "" : path);
   const live = ephemeralCount === 0 ? "" : ` (${formatCount(ephemeralCount)} ephemeral)`;
-  if (!(await user.confirm(`Delete ${countOf(paths.length, "node")} of ${where}${live}?`))) {
-    throw refusal(path, "it was not confirmed");
-  }
+  const risk = `Delete ${countOf(paths.length, "node")} of ${where}${live}`;
+  await confirm(
+    { isGiven: !isEverything && flags.has("--yes"), ask: user.ask },
+    { risk, prompt: `${risk}? [y/N] `, refusal: refusal(path, "it was not confirmed").message },
+  );
 }
 
 function deleteNodes(context: ShellContext, plan: DeletionPlan, batchMax: number): Promise<void> {
