@@ -7,6 +7,8 @@ export interface DataRoom {
   /** The voter with the least memory, and its limit. */
   readonly serverId: number;
   readonly memoryBytes: number;
+  /** Set if the JavaScript heap is the limit: its size on `serverId`, which has the smallest. */
+  readonly heapBytes?: number;
   /** Empty while the room is ample, and until the first search has ended. */
   readonly largest: readonly { path: string; bytes: number; nodes: number }[];
   /** The part of `usedBytes` that sessions and watches take. Only `srvr more` reports it. */

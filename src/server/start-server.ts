@@ -32,7 +32,7 @@ import { RateLimitedLog } from "./limits/index.ts";
 import { QuotaReport } from "./limits/quota-report.ts";
 import { loadFromDisk, lostLogRule } from "./load-from-disk.ts";
 import { footprintBytesMax, readMemoryBudget, watchGarbage, MemoryGuard } from "./memory/index.ts";
-import type { MemoryBudget } from "./memory/index.ts";
+import { ClientRoom, VoterLimits, followMemoryLimit, type MemoryBudget } from "./memory/index.ts";
 import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
 import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
@@ -126,15 +126,16 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
   facts.stagedRestore = options.stagedRestore;
   const words = new FourLetterWordService(facts, traceMask, readiness, logger);
   const budget = await readMemoryBudget(config);
-  const unwatchGarbage = watchGarbage(budget.limitMiB, clock);
+  const stops = [watchGarbage(budget, clock), followMemoryLimit(budget, config, logger)];
+  const unwatchMemory = (): void => stops.forEach((stop) => stop());
   try {
     const { lookup } = new KnownAddresses(options.lookup);
     const { quorumSasl } = config;
     const sasl = quorumSasl && (await SaslTransport.open(quorumSasl, { config, clock, tls, gate }));
-    const parts = { sid, facts, words, admin, readiness, tls, gate, sasl, budget, unwatchGarbage };
+    const parts = { sid, facts, words, admin, readiness, tls, gate, sasl, budget, unwatchMemory };
     return await openAndStart({ ...options, lookup, ...parts });
   } catch (error) {
-    unwatchGarbage();
+    unwatchMemory();
     tls.stop();
     admin.close();
     throw error;
@@ -152,7 +153,7 @@ interface StartContext extends StartServerOptions {
   readonly gate: PeerGate;
   readonly sasl: SaslTransport | null;
   readonly budget: MemoryBudget;
-  readonly unwatchGarbage: () => void;
+  readonly unwatchMemory: () => void;
 }
 
 async function openAndStart(context: StartContext): Promise<RunningServer> {
@@ -205,14 +206,14 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const { promise: done, resolve, reject } = Promise.withResolvers<undefined>();
   const limitedLog = new RateLimitedLog(logger, clock);
   const anomalies = new PeerAnomalies(limitedLog, metrics, audit?.access);
+  const { memory, ...limits } = createMemoryGuard(context, limitedLog, () => processor);
   const options = await processorOptions(context, { limitedLog, metrics, failed: reject });
   const quotaReport = new QuotaReport(limitedLog);
-  const memory = createMemoryGuard(context, limitedLog, () => processor);
   const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, anomalies, memory };
   const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
   const newReplica = createReplica.bind(null, loaded, { ...parts, gate: reach.transport });
-  const processor: RequestProcessor = new RequestProcessor(options, newReplica);
+  const processor: RequestProcessor = new RequestProcessor({ ...options, ...limits }, newReplica);
   const { replica } = processor;
   processor.leadership.findUnreachable = () => reach.unreachableVoters;
   const metricsService = createMetricsService({ ...parts, processor, replica, fileWatch });
@@ -240,7 +241,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
     metricsService.stop();
     recorder.stop();
     for (const task of periodic) task.stop();
-    context.unwatchGarbage();
+    context.unwatchMemory();
     processor.authenticator.tokens?.keys.stop();
     clients.close();
     processor.close();
@@ -421,18 +422,22 @@ function createClientPorts(
 }
 
 function createMemoryGuard(
-  { config, budget, clock, logger }: MemberContext,
+  { config, sid, budget, clock, logger }: MemberContext,
   limitedLog: RateLimitedLog,
   processor: () => RequestProcessor,
-): MemoryGuard {
+): { memory: MemoryGuard; clientRoom: ClientRoom; voterLimits: VoterLimits } {
+  const isOn = () => config.live.isMemoryGuarded;
   const limit = () => {
     const { peer } = processor().replica;
-    return config.live.isMemoryGuarded && peer.role === "leading" ? peer.leastMemory : undefined;
+    return isOn() && peer.role === "leading" ? peer.leastMemory : undefined;
   };
   const clientBytes = () => processor().clientMemory.mostAmong(processor().replica.peer.learners());
   const tree = () => processor().replica.tree;
-  const ownLimitMiB = budget.limitMiB;
-  return new MemoryGuard({ limit, ownLimitMiB, clientBytes, tree, clock, logger, limitedLog });
+  const voterLimits = new VoterLimits(sid, budget, () => processor().replica.peer);
+  const shared = { budget, voterLimits, clock, logger, limitedLog };
+  const memory = new MemoryGuard({ ...shared, limit, clientBytes, tree });
+  const clientRoom = new ClientRoom({ budget, isOn, server: processor, limitedLog });
+  return { memory, clientRoom, voterLimits };
 }
 
 /**

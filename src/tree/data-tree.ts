@@ -127,6 +127,18 @@ export class DataTree implements SnapshotSource {
     return approximateBytes + nodes.size * NODE_BYTES + nodes.spareBytes + onHeap;
   }
 
+  /** The estimated use of the JavaScript heap, which has a limit of its own. */
+  get heapBytes(): number {
+    const { ephemerals, acls, quotas } = this.#store;
+    return ephemerals.heapBytes + acls.footprintBytes + quotas.heapBytes;
+  }
+
+  /** The number of nodes, ACLs and quotas that `heapBytes` counts. */
+  get heapEntries(): number {
+    const { ephemerals, acls, quotas } = this.#store;
+    return ephemerals.count + ephemerals.reapable.size + acls.size + quotas.paths.size;
+  }
+
   /** Paths of containers and TTL nodes, which the leader may delete without a client's request. */
   get reapablePaths(): ReadonlySet<string> {
     return this.#store.ephemerals.reapable;

@@ -11,6 +11,7 @@
  * The limits of a tenant are not in the tree. Its usage is only in memory, and includes the paths.
  */
 import { baseName, parentPath } from "../wire/index.ts";
+import { pathHeapBytes } from "./nodes/footprint.ts";
 import type { NodeTable } from "./nodes/node-table.ts";
 import type { PathKey } from "./nodes/path-key.ts";
 import type { ZNode } from "./nodes/znode.ts";
@@ -35,6 +36,7 @@ export class Quotas {
   /** The lengths that these paths have or had, so that a deep path is not hashed at each level. */
   readonly #lengths = new Set<number>();
   readonly #sizes = new SubtreeIndex<{ count: number; bytes: number }>();
+  #heapBytes = 0;
 
   constructor(tree: QuotaNodes) {
     this.#tree = tree;
@@ -43,6 +45,10 @@ export class Quotas {
   /** Paths that have a quota. */
   get paths(): ReadonlySet<string> {
     return this.#paths;
+  }
+
+  get heapBytes(): number {
+    return this.#heapBytes;
   }
 
   /** False if a change at `path` neither counts for a quota nor changes one. */
@@ -91,7 +97,7 @@ export class Quotas {
   /** Counts a node that was removed from the tree. */
   deleted(path: string, dataLength: number): void {
     const limited = limitedPath(path);
-    if (limited !== null) this.#paths.delete(limited);
+    if (limited !== null && this.#paths.delete(limited)) this.#heapBytes -= quotaHeapBytes(limited);
     this.#count(path, -1, -dataLength);
   }
 
@@ -111,6 +117,7 @@ export class Quotas {
   }
 
   #add(path: string): void {
+    if (!this.#paths.has(path)) this.#heapBytes += quotaHeapBytes(path);
     this.#paths.add(path);
     this.#lengths.add(path.length);
   }
@@ -158,6 +165,11 @@ export class Quotas {
 /** Whether a node holds the limits or the usage of a quota. */
 export function holdsQuotaValues(path: string): boolean {
   return isQuotaPath(path) && [LIMITS_NAME, STATS_NAME].includes(baseName(path));
+}
+
+/** The path of a quota is a slice of that of its limits node, and keeps it in memory. */
+function quotaHeapBytes(path: string): number {
+  return pathHeapBytes(quotaNode(path, LIMITS_NAME));
 }
 
 function isQuotaPath(path: string): boolean {

@@ -1,7 +1,7 @@
 /**
  * The memory limits of the servers of an ensemble. When a learner joins, both sides report their
  * own limit and those that they know of the voters. So a new leader hears of a voter that is down.
- * ZooKeeper servers report none, and do not count.
+ * After a resize, the leader's PINGs repeat them. ZooKeeper servers report none, and do not count.
  *
  * The core only keeps the limits; the code that turns requests into transactions checks them.
  */
@@ -17,6 +17,7 @@ export class MemoryLimits {
   #least: MemoryLimit | undefined;
   /** The voters for which `#least` was found. */
   #leastOf: VoterSet | undefined;
+  #hasResized = false;
 
   /** @param ownMiB the limit of this server; undefined if it has none. */
   constructor(sid: bigint, ownMiB: number | undefined) {
@@ -28,6 +29,23 @@ export class MemoryLimits {
   advertised(voters: VoterSet): MemoryLimit[] | undefined {
     const limits = this.#limits().filter(({ sid }) => sid === this.#sid || voters.has(sid));
     return limits.length === 0 ? undefined : limits;
+  }
+
+  /** Returns what a PING repeats; nothing while the limits are those of the handshakes. */
+  resized(voters: VoterSet): MemoryLimit[] | undefined {
+    return this.#hasResized ? this.advertised(voters) : undefined;
+  }
+
+  /** Takes the present limit of this server or of one of its followers. */
+  update(sid: bigint, mib: number): void {
+    if (this.#known.get(sid)?.mib === mib) return;
+    this.#known.set(sid, { sid, mib });
+    this.#leastOf = undefined;
+    this.#hasResized = true;
+  }
+
+  receivePing({ memoryLimits }: ServerExtensions): void {
+    for (const limit of memoryLimits ?? []) this.#set(limit.sid, limit);
   }
 
   /** Returns the smallest limit among the voters, present or not. */

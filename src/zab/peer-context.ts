@@ -229,15 +229,17 @@ export function pingBody(
 ): Buffer | null {
   const leastFrameBytes = context.frameLimits.advertisedMin;
   const { inheritance } = context.advertised;
-  if ((leastFrameBytes ?? inheritance ?? heartbeat) === undefined) return null;
+  const memoryLimits = context.memoryLimits.resized(context.voters);
+  if ((leastFrameBytes ?? inheritance ?? memoryLimits ?? heartbeat) === undefined) return null;
   const { isIsolated } = context.contact;
-  return encodeLeaderInfo({ leastFrameBytes, inheritance, isIsolated, ...heartbeat });
+  return encodeLeaderInfo({ leastFrameBytes, inheritance, memoryLimits, isIsolated, ...heartbeat });
 }
 
 /** @throws WireError if the body of the leader's PING is malformed. */
 export function receivePingBody(context: PeerContext, body: Buffer | null): ServerExtensions {
   const extensions = decodeLeaderInfo(body);
   context.frameLimits.receivePing(extensions);
+  context.memoryLimits.receivePing(extensions);
   context.advertised.inheritance = extensions.inheritance;
   return extensions;
 }

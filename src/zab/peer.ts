@@ -183,6 +183,11 @@ export class Peer {
     return this.#context.memoryLimits.least(this.#context.voters);
   }
 
+  /** Takes the present memory limit of this server or of one of its followers. */
+  updateMemory(sid: bigint, mib: number): void {
+    this.#context.memoryLimits.update(sid, mib);
+  }
+
   /** The optional writes that the leader does. */
   get features(): FeatureSet {
     return this.#context.features.inForce;

@@ -33,6 +33,7 @@ Learner: 3 0x100000327
 Too slow: 4 It receives 1 MB/s
 Data room: low 900 1000 2 4000
 Client memory: 65536
+Data room heap: 2000
 Subtree: 800 4 /my jobs
 Alerts: 1
 Alert: EnsembleVolumeFills fault: its disk: 0 B free
@@ -65,6 +66,7 @@ test("reads each line", () => {
       serverId: 2,
       memoryBytes: 4000,
       clientBytes: 65_536,
+      heapBytes: 2000,
       largest: [{ path: "/my jobs", bytes: 800, nodes: 4 }],
     },
     concerns: [{ alert: "EnsembleVolumeFills", isFault: true, message: "its disk: 0 B free" }],

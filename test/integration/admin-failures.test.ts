@@ -87,7 +87,7 @@ test("health checks and envi need no free descriptor", async () => {
 test("the garbage watch needs no free descriptor", () => {
   vi.useFakeTimers();
   const fail = failMemoryUsage();
-  const stop = watchGarbage(512, systemTimers);
+  const stop = watchGarbage({ limitMiB: 512 }, systemTimers);
   const kept: Buffer[] = [];
   while (kept.push(Buffer.alloc(32 * 1024 * 1024)) < 5) vi.advanceTimersToNextTimer();
   stop();

@@ -1,5 +1,5 @@
 /** Too much data is an error for its writer. The limits come from a key, so nothing is killed. */
-import { appendFile } from "node:fs/promises";
+import { appendFile, writeFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -143,4 +143,82 @@ test("a standalone server warns early, names the subtree, and can do without the
   expect((await fetch(`http://127.0.0.1:${port}/commands/reload`, reload)).status).toBe(200);
   await client.create("/more", data);
   expect(await ask("srvr more")).not.toContain("Data room");
+});
+
+const SMALL_HEAP = { NODE_OPTIONS: "--max-old-space-size=64 --max-semi-space-size=8" };
+/** One letter makes V8 store the whole path in two bytes for each character. */
+const widePath = (count: number): string => `/ж${count}`.padEnd(30_000, "x");
+
+/** Repeats a request until it fails, and returns how often it has succeeded. */
+async function countUntilRefused(request: (count: number) => Promise<unknown>): Promise<number> {
+  let count = 0;
+  const repeat = async (): Promise<void> => {
+    for (; count < 3000; count++) await request(count);
+  };
+  await expect(repeat()).rejects.toMatchObject(refusal);
+  return count;
+}
+
+test("the smallest heap limits containers and watches, and a full server restarts", async () => {
+  const ensemble = await TestEnsemble.layOut(3, undefined, {
+    envOf: (id) => (id === 1 ? SMALL_HEAP : {}),
+  });
+  onTestFinished(() => ensemble.dispose());
+  await ensemble.start("ensemble", [2, 3]);
+  await ensemble.start("ensemble", 1);
+  const leader = await ensemble.whenLed();
+  const client = await ensemble.client(leader);
+  const watcher = await ensemble.client(1);
+  const watch = (count: number) => watcher.exists(widePath(count), { watch: () => undefined });
+  expect(await countUntilRefused(watch)).toBeGreaterThan(300);
+  const details = () => askFourLetterWord("127.0.0.1", ensemble.clientPort(leader), "srvr more");
+  await expect.poll(details).toMatch(/^Data room: full \d+ \d+ 1 /mu);
+  await watcher.close();
+  await expect.poll(details).toContain("Data room: ample");
+
+  const create = (count: number) => client.create(widePath(count), "", { mode: "container" });
+  expect(await countUntilRefused(create)).toBeGreaterThan(300);
+  const status = ["status", "-s", ensemble.connectString()];
+  const run = await runCommand(process.execPath, [ENTRY_POINT, ...status], { allowFailure: true });
+  expect(run.stdout).toMatch(/^DEGRADED[^]*server 1 can hold in a JavaScript heap of 64 MiB/u);
+  await client.create("/persistent", data);
+
+  await ensemble.kill(1);
+  await ensemble.start("ensemble", 1);
+  await (await ensemble.client(1)).delete(widePath(0));
+  await create(0);
+});
+
+test("the limit follows a voter whose memory is resized, in both directions", async () => {
+  const ensemble = await layOut(3);
+  const fileOf = (id: number) => `${ensemble.folder}/memory-${id}`;
+  const resize = (id: number, mib: number) => writeFile(fileOf(id), String(mib * 2 ** 20));
+  const preload = `${ensemble.folder}/resizable.cjs`;
+  await writeFile(
+    preload,
+    `require("os").totalmem = () => Number(require("fs").readFileSync(process.env.MEMORY));
+    require("module").syncBuiltinESMExports();`,
+  );
+  await Promise.all(
+    [1, 2, 3].map(async (id) => {
+      await resize(id, 128);
+      const env = { NODE_OPTIONS: `--require ${preload}`, MEMORY: fileOf(id) };
+      await ensemble.startServer(id, { env });
+    }),
+  );
+  const leader = await ensemble.whenLed();
+  const follower = (leader % 3) + 1;
+  const roomAt = (id: number) => async () =>
+    /^Data room: \w+ \d+ (\d+)/mu.exec(
+      await askFourLetterWord("127.0.0.1", ensemble.clientPort(id), "srvr more"),
+    )?.[1];
+  const client = await ensemble.client(leader);
+  const large = Buffer.alloc(600_000);
+  await client.create("/a", large);
+  await resize(follower, 4);
+  await expect.poll(roomAt(leader)).toBe(String(2 ** 20));
+  await expect(client.create("/b", large)).rejects.toMatchObject(refusal);
+  for (const id of [1, 2, 3]) await resize(id, 160);
+  await expect.poll(roomAt(leader)).toBe(String(40 * 2 ** 20));
+  await client.create("/b", large);
 });

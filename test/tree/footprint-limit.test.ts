@@ -169,3 +169,60 @@ test("the search ends although its nodes are deleted between two steps", () => {
   expect(first?.path).toBe("/many");
   expect(first?.nodes).toBeLessThan(5000);
 });
+
+/** Returns a leader whose heap has room for so many more bytes. */
+function rigWithHeap(bytes: number, windowMax = 0) {
+  const { rig, memory } = rigWithRoom(Infinity, windowMax);
+  const heapBytesMax = rig.tree.heapBytes + bytes;
+  return { rig, memory: Object.assign(memory, { heapBytesMax, clientBytes: 0 }) };
+}
+
+const containerAt = (path: string) =>
+  [OpCode.createContainer, createBody(path, { flags: CreateMode.container })] as const;
+
+test.each([
+  ["x", 9],
+  ["ж", 4],
+])("the heap holds the paths of containers with %s, also those under way", (letter, count) => {
+  const { rig } = rigWithHeap(100_000, 100);
+  const pathOf = (at: number) => `/${letter}${at}`.padEnd(10_500, "x");
+  const create = (at: number) => rig.propose(...containerAt(pathOf(at))).txn.type !== OpCode.error;
+  expect(Array.from({ length: 20 }, (_, at) => create(at)).filter(Boolean)).toHaveLength(count);
+  rig.propose(OpCode.delete, deleteBody(pathOf(0)));
+  expect([create(20), create(21)]).toEqual([true, false]);
+  expect(rig.code(OpCode.create, createBody(pathOf(22), { data: text(200_000) }))).toBe(ok);
+  expect(copyTree(rig.tree).heapBytes).toBe(rig.tree.heapBytes);
+});
+
+test("a full heap refuses new ACLs and quotas, but no ACL that a node has", () => {
+  const { rig, memory } = rigWithHeap(Infinity);
+  const create = (path: string, user?: string) =>
+    rig.code(OpCode.create, createBody(path, user === undefined ? {} : { acl: aclOf(user) }));
+  const emptyBytes = rig.tree.heapBytes;
+  const paths = ["/a", "/zookeeper/quota/a", "/zookeeper/quota/a/zookeeper_limits"];
+  for (const path of paths) create(path, "bob");
+  expect(rig.tree.heapEntries).toBe(3);
+  memory.heapBytesMax = rig.tree.heapBytes;
+  expect([create("/b", "bob"), create("/c", "eve")]).toEqual([ok, quotaExceeded]);
+  expect(rig.code(OpCode.setACL, setAclBody("/b", aclOf("eve")))).toBe(quotaExceeded);
+  expect(create("/zookeeper/quota/b")).toBe(quotaExceeded);
+  for (const path of ["/b", ...paths.reverse()]) rig.run(OpCode.delete, deleteBody(path));
+  expect(rig.tree.heapBytes).toBe(emptyBytes);
+});
+
+test("locks go on in a heap that clients have filled, until its reserve ends", () => {
+  const { rig, memory } = rigWithHeap(100_000);
+  const lock = () =>
+    rig.code(OpCode.create, createBody("/l", { flags: CreateMode.ephemeralSequential }));
+  memory.clientBytes = 112_000;
+  expect(lock()).toBe(ok);
+  memory.clientBytes = 126_000;
+  expect(lock()).toBe(quotaExceeded);
+});
+
+test("the entries on the heap end before V8's tables do, however large the heap is", () => {
+  const { rig } = rigWithHeap(2 ** 40);
+  Object.defineProperty(rig.tree, "heapEntries", { value: 2 ** 23 - 1 });
+  expect(rig.code(...containerAt("/c"))).toBe(quotaExceeded);
+  expect(rig.code(OpCode.create, createBody("/c"))).toBe(ok);
+});

@@ -45,3 +45,18 @@ test("a new leader believes a voter about a third, unless that one has spoken fo
 test("a limit of no memory is malformed", () => {
   expect(() => decodeLeaderInfo(encodeLeaderInfo(of(1n, 0)))).toThrow("memory limit 0 MiB");
 });
+
+test("after a resize, the leader's PINGs tell its followers, but not their own limit", () => {
+  const leader = new MemoryLimits(1n, 256);
+  const follower = new MemoryLimits(2n, 256);
+  leader.admit(2n, of(2n, 256), voters);
+  follower.follow(1n, { memoryLimits: leader.advertised(voters) });
+  leader.update(2n, 256);
+  expect(leader.resized(voters)).toBeUndefined();
+  leader.update(1n, 2048);
+  follower.update(2n, 1024);
+  follower.receivePing({ memoryLimits: leader.resized(voters) });
+  expect(follower.least(voters)).toEqual({ sid: 2n, mib: 1024 });
+  leader.update(2n, 128);
+  expect(leader.least(voters)).toEqual({ sid: 2n, mib: 128 });
+});

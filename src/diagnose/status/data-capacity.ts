@@ -4,9 +4,10 @@ import type { DataRoom } from "../../health/index.ts";
 
 /** Returns how much of the room is used, and by what. */
 export function describeCapacity(room: DataRoom): string {
-  const { usedBytes, maxBytes, serverId, memoryBytes, largest } = room;
+  const { usedBytes, maxBytes, serverId, memoryBytes, heapBytes, largest } = room;
   const use = `${formatBytes(usedBytes)} of the ${formatBytes(maxBytes)}`;
-  const limit = `server ${serverId} can hold in ${memoryBytes / 2 ** 20} MiB`;
+  const where = heapBytes === undefined ? "" : "a JavaScript heap of ";
+  const limit = `server ${serverId} can hold in ${where}${(heapBytes ?? memoryBytes) / 2 ** 20} MiB`;
   const names = largest.map(({ path, bytes, nodes }) => {
     const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;
@@ -14,8 +15,8 @@ export function describeCapacity(room: DataRoom): string {
   if (isMostlyClientMemory(room)) {
     return `${use} that ${limit} are used, most by sessions and watches`;
   }
-  const where = names.length === 0 ? "" : `; most is in ${names.join(", ")}`;
-  return `the data takes ${use} that ${limit}${where}`;
+  const most = names.length === 0 ? "" : `; most is in ${names.join(", ")}`;
+  return `the data takes ${use} that ${limit}${most}`;
 }
 
 /** Returns the step to take; none while the room is ample or unknown. */
@@ -28,8 +29,11 @@ export function adviseOnCapacity(room: DataRoom | null): string[] {
 export function stepForCapacity(room: DataRoom): string {
   const step = isMostlyClientMemory(room)
     ? "stop the clients that 'ensemble sessions --sort watches' lists first"
-    : "delete znodes";
-  return `${step}, or give the servers more memory`;
+    : room.heapBytes === undefined
+      ? "delete znodes"
+      : "delete containers, TTL znodes or znodes with distinct ACLs";
+  const more = room.heapBytes === undefined ? "more memory" : "a larger --max-old-space-size";
+  return `${step}, or give the servers ${more}`;
 }
 
 function isMostlyClientMemory({ clientBytes = 0, usedBytes }: DataRoom): boolean {

@@ -78,9 +78,9 @@ const dataFillsMemory: Alert = {
     },
     {
       text:
-        "Outside Kubernetes, raise the limit of the service or container, or " +
-        "`ensemble.memoryLimitInMb` if it is set. Restart one member at a time. The limit rises " +
-        "when the last voter has restarted.",
+        "Outside Kubernetes, raise the limit of each voter's service or container. If " +
+        "`ensemble.memoryLimitInMb` is set, or `status` names the JavaScript heap, raise that " +
+        "key or `--max-old-space-size`, and restart one member at a time.",
     },
     { text: "Then set a quota on the subtree that grew, so that it cannot use all the memory." },
   ],

@@ -24,6 +24,8 @@ interface Chargeable {
 
 export class Accounts {
   readonly clock: Clock;
+  /** The server's limit on the watches of all accounts together. */
+  readonly room: { grantsWatch(path: string): boolean } | undefined;
   /** The meters of the open connections that have an account. */
   readonly meters = new Set<Chargeable>();
   readonly #live: Pick<LiveSettings, "identityLimits">;
@@ -33,7 +35,13 @@ export class Accounts {
   #byRule = new Map<string, Usage>();
   #settings: IdentityLimits;
 
-  constructor(live: Pick<LiveSettings, "identityLimits">, clock: Clock, log: RateLimitedLog) {
+  constructor(
+    live: Pick<LiveSettings, "identityLimits">,
+    clock: Clock,
+    log: RateLimitedLog,
+    room?: Accounts["room"],
+  ) {
+    this.room = room;
     this.clock = clock;
     this.#live = live;
     this.#log = log;

@@ -127,10 +127,11 @@ export class Meter implements WatchAllowance, Waiter {
 
   // WatchAllowance and Waiter
 
-  grantWatch(): boolean {
+  grantWatch(path: string): boolean {
     const account = this.#account;
-    if (account === null || account.hasRoomFor("watches")) return true;
     if (this.#watches < this.#restoredWatches) return true;
+    if (account === null || account.hasRoomFor("watches"))
+      return this.#accounts.room?.grantsWatch(path) ?? true;
     account.add("refusedWatches", 1);
     this.#accounts.warn(account, "watches");
     return false;

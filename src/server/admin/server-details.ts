@@ -72,6 +72,7 @@ export function formatDetails(
       return catchUp?.isFallingBehind === true ? { id: sid, rates: catchUp.describeRates() } : [];
     }),
     roomUse: room,
+    fullHeapBytes: room?.heapBytes,
     clientBytes: room !== undefined && clientBytes > 0 ? clientBytes : null,
     largest: room?.largest.filter(({ path }) => mayFind(facts, path, caller)),
     alertCount: alerts?.length,

@@ -15,6 +15,8 @@ export interface ClientAdmissionOptions {
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
   readonly limitedLog: RateLimitedLog;
+  /** @default no limit */
+  readonly clientRoom?: { admitsSession(): boolean };
 }
 
 /** The server's current ability to serve clients. */
@@ -68,6 +70,10 @@ export class ClientAdmission {
         lastZxidSeen: formatHex(request.lastZxidSeen),
         lastZxid: formatHex(state.lastZxid),
       });
+      return false;
+    }
+    if (request.sessionId === 0n && this.#options.clientRoom?.admitsSession() === false) {
+      metrics.noteRejection("limit", connection.remoteAddress);
       return false;
     }
     const isLocal = state.isReadOnly || config.localSessionsEnabled;

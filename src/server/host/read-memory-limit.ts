@@ -10,6 +10,8 @@ import { parseMounts } from "../../system/index.ts";
 /** Returns the text of a file; empty if it cannot be read. */
 type ReadText = (file: string) => Promise<string>;
 
+const ABSENT: readonly unknown[] = ["ENOENT", "ENOTDIR", "EACCES", "EPERM"];
+
 const readText: ReadText = (file) => readFile(file, "utf8").catch(() => "");
 
 /** Returns the smallest limit of this process's cgroup, its parents and the machine, in bytes. */
@@ -30,6 +32,16 @@ export async function readMemoryLimit(read = readText, machineBytes = totalmem()
     }
   }
   return Math.min(machineBytes, ...texts.map(Number).filter((bytes) => bytes > 0));
+}
+
+/** Like `readMemoryLimit`, but null if a file is unreadable for now, as without a descriptor. */
+export function rereadMemoryLimit(): Promise<number | null> {
+  const read: ReadText = (file) =>
+    readFile(file, "utf8").catch((error: unknown) => {
+      if (ABSENT.includes((error as NodeJS.ErrnoException).code)) return "";
+      throw error;
+    });
+  return readMemoryLimit(read).catch(() => null);
 }
 
 /** Returns the mounted directories of a cgroup and its parents. */

@@ -7,13 +7,15 @@ import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values
 
 const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
-const WATCH_BYTES = 100;
+export const WATCH_BYTES = 100;
+/** A session without its connection: its entries in the tree and in the leader's tracker. */
+export const SESSION_BYTES = 256;
 /** Estimates are rounded down to this, so that connection churn does not move the limit. */
 export const UNIT_BYTES = 64 * 1024;
 
 interface Clients {
   readonly connections: { readonly size: number };
-  readonly watches: Pick<WatchTable, "watchCount" | "pathUnits">;
+  readonly watches: Pick<WatchTable, "watchCount" | "pathBytes">;
   readonly results: { readonly footprintBytes: number };
 }
 
@@ -28,7 +30,7 @@ export class ClientMemory {
 
   get ownBytes(): number {
     const { connections, watches, results } = this.#clients;
-    const watchBytes = watches.watchCount * WATCH_BYTES + watches.pathUnits;
+    const watchBytes = watches.watchCount * WATCH_BYTES + watches.pathBytes;
     return connections.size * CONNECTION_BYTES + watchBytes + results.footprintBytes;
   }
 

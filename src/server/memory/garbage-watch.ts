@@ -6,7 +6,7 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Clock } from "../../base/index.ts";
 import { residentBytes } from "../host/index.ts";
-import { MIB } from "./memory-budget.ts";
+import { MIB, type MemoryBudget } from "./memory-budget.ts";
 
 const CHECK_EVERY_MS = 20;
 /** V8 is left alone while so many MiB are free, and an eighth of the limit. */
@@ -19,11 +19,12 @@ const SCARCE_MIB = 16;
 let collector: (() => void) | undefined;
 
 /** Starts to watch; returns the function that stops it. */
-export function watchGarbage(limitMiB: number, clock: Clock): () => void {
-  const stepBytes = Math.max(8, limitMiB / 64) * MIB;
+export function watchGarbage(budget: Pick<MemoryBudget, "limitMiB">, clock: Clock): () => void {
   let leastBytes = Infinity;
   let cooldownUntilMs = 0;
   const timer = setInterval(() => {
+    const { limitMiB } = budget;
+    const stepBytes = Math.max(8, limitMiB / 64) * MIB;
     const bytes = getHeapStatistics().external_memory;
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes - leastBytes < stepBytes) return;

@@ -6,19 +6,21 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
 import { LIMITS, type DataRoom } from "../../health/index.ts";
-import { findLargestSubtrees } from "../../tree/index.ts";
+import { ENTRIES_MAX, findLargestSubtrees } from "../../tree/index.ts";
 import type { DataTree, FootprintLimitOptions, Subtree } from "../../tree/index.ts";
 import type { MemoryLimit } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
-import { UNIT_BYTES } from "./client-memory.ts";
+import { SESSION_BYTES, UNIT_BYTES } from "./client-memory.ts";
 import { collectIfWorth } from "./garbage-watch.ts";
-import { MIB, footprintBytesMax } from "./memory-budget.ts";
+import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
+import type { VoterLimits } from "./voter-limits.ts";
 
 /** Data memory usage against its limit, as the leader sees it. */
 export interface MemoryGuardOptions {
   /** Returns the smallest limit among the voters; undefined unless this server leads and guards. */
   readonly limit: () => MemoryLimit | undefined;
-  readonly ownLimitMiB: number;
+  readonly voterLimits: Pick<VoterLimits, "leastHeap" | "refresh">;
+  readonly budget: Pick<MemoryBudget, "limitMiB">;
   /** Returns the memory of connections and watches; on a leader, of the voter that has most. */
   readonly clientBytes: () => number;
   readonly tree: () => DataTree;
@@ -27,8 +29,6 @@ export interface MemoryGuardOptions {
   readonly limitedLog: RateLimitedLog;
 }
 
-/** A session without its connection: its entries in the tree and in the leader's tracker. */
-const SESSION_BYTES = 256;
 const CHECK_EVERY_MS = 1000;
 /** The pause after a search, as a multiple of its duration. */
 const COOLDOWN_FACTOR = 100;
@@ -40,7 +40,8 @@ export class MemoryGuard implements FootprintLimitOptions {
   clientBytes = 0;
   readonly #options: MemoryGuardOptions;
   #collectedBytes = 0;
-  #refusedBytes = 0;
+  /** The growth of the last refused write, in the limit that it has met. */
+  #refused = { bytes: 0, isOnHeap: false };
   #largest: Subtree[] = [];
   #wasLow = false;
   #searchedAtBytes = 0;
@@ -56,27 +57,45 @@ export class MemoryGuard implements FootprintLimitOptions {
     return limit === undefined ? Infinity : footprintBytesMax(limit.mib);
   }
 
+  get heapBytesMax(): number {
+    const { limit, voterLimits } = this.#options;
+    return limit() === undefined ? Infinity : heapBytesMax(voterLimits.leastHeap.mib);
+  }
+
   get usedBytes(): number {
     return this.#options.tree().footprintBytes + this.clientBytes;
   }
 
-  /** Undefined unless this server leads and guards. */
+  /**
+   * Undefined unless this server leads and guards. If the heap is nearly full and fuller than the
+   * memory, `maxBytes` is how much data of the present kind fits.
+   */
   get room(): DataRoom | undefined {
     const limit = this.#options.limit();
     if (limit === undefined) return undefined;
     const { usedBytes } = this;
-    const maxBytes = footprintBytesMax(limit.mib);
-    const isFull = usedBytes + this.#refusedBytes > maxBytes;
-    const isLow = usedBytes >= maxBytes * LIMITS.dataRoomShare;
+    const { bytes, isOnHeap } = this.#refused;
+    const dataBytesMax = footprintBytesMax(limit.mib);
+    const heapShare = this.#heapShare(0);
+    const isHeapFull = isOnHeap && this.#heapShare(bytes) >= 1;
+    const isHeapBound =
+      isHeapFull || heapShare >= Math.max(LIMITS.dataRoomShare, usedBytes / dataBytesMax);
+    const maxBytes = isHeapBound
+      ? Math.min(dataBytesMax, Math.floor(usedBytes / heapShare))
+      : dataBytesMax;
+    const isFull = isHeapFull || usedBytes + (isOnHeap ? 0 : bytes) > maxBytes;
+    const isLow = isHeapBound || usedBytes >= maxBytes * LIMITS.dataRoomShare;
     const state = isFull ? "full" : isLow ? "low" : "ample";
     const largest = state === "ample" ? [] : this.#largest;
-    const serverId = Number(limit.sid);
-    return { state, usedBytes, maxBytes, serverId, memoryBytes: limit.mib * MIB, largest };
+    const room = { usedBytes, maxBytes, memoryBytes: limit.mib * MIB, largest };
+    if (!isHeapBound) return { state, ...room, serverId: Number(limit.sid) };
+    const { sid, mib } = this.#options.voterLimits.leastHeap;
+    return { state, ...room, serverId: Number(sid), heapBytes: mib * MIB };
   }
 
-  refused(path: string, growthBytes: number): void {
+  refused(path: string, growthBytes: number, isOnHeap = false): void {
     this.refusedCount += 1;
-    this.#refusedBytes = growthBytes;
+    this.#refused = { bytes: growthBytes, isOnHeap };
     const message = "Write refused: the data would exceed a voter's memory limit";
     this.#options.limitedLog.warn(message, { path, growthBytes, ...this.room });
   }
@@ -91,8 +110,9 @@ export class MemoryGuard implements FootprintLimitOptions {
 
   /** Updates the largest subtrees if that is due, and logs when the room becomes low or ample. */
   async check(): Promise<void> {
-    const { clock, logger, tree, clientBytes, ownLimitMiB } = this.#options;
-    tree().results.fitTo(footprintBytesMax(ownLimitMiB));
+    const { clock, logger, tree, clientBytes, budget, voterLimits } = this.#options;
+    voterLimits.refresh();
+    tree().results.fitTo(footprintBytesMax(budget.limitMiB));
     const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
     this.clientBytes = bytes - (bytes % UNIT_BYTES);
     const { droppedBytes } = tree().table.memory;
@@ -100,7 +120,7 @@ export class MemoryGuard implements FootprintLimitOptions {
     const garbageBytes = droppedBytes - this.#collectedBytes;
     if (garbageBytes <= 0 || collectIfWorth(garbageBytes)) this.#collectedBytes = droppedBytes;
     const { room } = this;
-    if (room?.state !== "full") this.#refusedBytes = 0;
+    if (room?.state !== "full") this.#refused.bytes = 0;
     if (room === undefined || room.state === "ample") {
       if (this.#wasLow && room) logger.info("Data memory usage is normal again", { ...room });
       this.#wasLow = false;
@@ -116,6 +136,13 @@ export class MemoryGuard implements FootprintLimitOptions {
     this.#cooldownUntilMs = clock.monotonicMs() + busyMs * COOLDOWN_FACTOR;
     if (!this.#wasLow) logger.warn("The data nears a voter's memory limit", { ...this.room });
     this.#wasLow = true;
+  }
+
+  /** Returns how full the heap is after so much growth, in bytes or in entries. */
+  #heapShare(growthBytes: number): number {
+    const { heapBytes, heapEntries } = this.#options.tree();
+    const bytes = heapBytes + this.clientBytes + growthBytes;
+    return Math.max(bytes / this.heapBytesMax, heapEntries / ENTRIES_MAX);
   }
 
   /** Returns the time that the search has taken from other work, in ms. */

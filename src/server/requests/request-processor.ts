@@ -28,7 +28,7 @@ import type { PendingRequest } from "../clients/pending-requests.ts";
 import { SlowConnections } from "../clients/slow-connections.ts";
 import { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
-import { ClientMemory } from "../memory/index.ts";
+import { ClientMemory, type ClientRoom, type VoterLimits } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import { ConnectionStatistics } from "../metrics/statistics.ts";
 import type { EventRing } from "../history/index.ts";
@@ -63,6 +63,9 @@ export interface RequestProcessorOptions extends Logins {
   readonly events: EventRing;
   /** The most bytes of requests without an answer. @default no limit */
   readonly requestBytesMax?: number;
+  /** Limits watches and new sessions. @default no limit */
+  readonly clientRoom?: ClientRoom;
+  readonly voterLimits?: VoterLimits;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
@@ -135,7 +138,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       () => shareOfRequests(this.replica.peer),
       options.requestBytesMax,
     );
-    this.accounts = new Accounts(config.live, clock, limitedLog);
+    this.accounts = new Accounts(config.live, clock, limitedLog, options.clientRoom);
     this.traffic = new Traffic(clock);
     this.#admission = new ClientAdmission(options, this.statistics);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());

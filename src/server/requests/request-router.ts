@@ -21,7 +21,7 @@ import type { LinkId, PeerEvent } from "../../zab/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { Submission } from "../clients/pending-requests.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
-import type { ClientMemory } from "../memory/index.ts";
+import type { ClientMemory, VoterLimits } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Inheritance } from "../safety/index.ts";
@@ -38,6 +38,7 @@ export interface RequestRouterOptions {
   readonly replica: Replica;
   readonly sessions: SessionService;
   readonly clientMemory: ClientMemory;
+  readonly voterLimits?: VoterLimits;
   readonly inheritance: Inheritance;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -173,18 +174,20 @@ export class RequestRouter {
 
   /** Handles an event of the core; must be called for all events. */
   event(event: PeerEvent): void {
-    const { sessions, clientMemory, inheritance } = this.#options;
+    const { sessions, clientMemory, inheritance, voterLimits } = this.#options;
     if (event.kind === "packet") this.#receivePacket(event.link, event.packet);
     else if (event.kind === "revalidated") this.#revalidated(event.packet);
     else if (event.kind === "touched") {
       const { sid, data } = event;
-      sessions.touchedElsewhere(inheritance.takeFrom(sid, clientMemory.takeFrom(sid, data)));
+      const rest = inheritance.takeFrom(sid, clientMemory.takeFrom(sid, data));
+      sessions.touchedElsewhere(voterLimits?.takeFrom(sid, rest) ?? rest);
     } else if (event.kind === "session-moved") {
       if (!this.relay.movedAway(event.sessionId)) sessions.movedAway(event.sessionId);
     } else if (event.kind === "ping") {
       // Leaders of both kinds read packets of a little more than twice the longest request.
       const bytesMax = Math.max(RUN_BYTES_MAX, 2 * this.#options.replica.requestBytesMax);
-      const data = clientMemory.addTo(inheritance.addTo(sessions.report(bytesMax)));
+      const report = sessions.report(bytesMax);
+      const data = clientMemory.addTo(inheritance.addTo(voterLimits?.addTo(report) ?? report));
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") {
       sessions.leading?.joined(event.sid, event.link);

@@ -4,8 +4,13 @@
  * sessions.
  */
 
-/** The ids of these sessions. */
-export const PingValue = { clientMemory: 0n, inheritance: 1n } as const;
+/** The ids of these sessions, in the order on the wire. New ones go last: old servers stop there. */
+export const PingValue = {
+  clientMemory: 0n,
+  inheritance: 1n,
+  memoryLimit: 2n,
+  heapLimit: 3n,
+} as const;
 
 const ENTRY_BYTES = 12;
 

@@ -40,6 +40,10 @@ export class AclTable {
     return this.#footprintBytes;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
   has(acl: readonly Acl[]): boolean {
     return this.#indexes.has(keyOf(acl));
   }

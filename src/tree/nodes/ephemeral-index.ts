@@ -3,7 +3,7 @@
  * session, and the paths of containers and TTL nodes, which the leader checks from time to time.
  * The tree updates the index whenever it adds or removes a node.
  */
-import { ownedFootprint } from "./footprint.ts";
+import { EPHEMERAL_HEAP_BYTES, ownedFootprint, pathHeapBytes } from "./footprint.ts";
 import { NodeKind, nodeKind } from "./node-kind.ts";
 import type { PathKey } from "./path-key.ts";
 import type { ZNode } from "./znode.ts";
@@ -25,6 +25,7 @@ export class EphemeralIndex {
   readonly #reads353: boolean;
   #count = 0;
   #footprintBytes = 0;
+  #reapableBytes = 0;
 
   /** @param reads353 see `nodeKind`. */
   constructor(reads353 = false) {
@@ -38,6 +39,10 @@ export class EphemeralIndex {
 
   get footprintBytes(): number {
     return this.#footprintBytes;
+  }
+
+  get heapBytes(): number {
+    return this.#reapableBytes + this.#count * EPHEMERAL_HEAP_BYTES;
   }
 
   /** Paths of all containers and TTL nodes. */
@@ -66,6 +71,7 @@ export class EphemeralIndex {
     this.#footprintBytes += ownedFootprint(path.units);
     if (kind !== NodeKind.ephemeral) {
       this.#reapable.add(path.text);
+      this.#reapableBytes += pathHeapBytes(path.text);
       return;
     }
     let owned = this.#bySession.get(ephemeralOwner);
@@ -83,7 +89,7 @@ export class EphemeralIndex {
     if (kind === NodeKind.persistent) return;
     this.#footprintBytes -= ownedFootprint(path.units);
     if (kind !== NodeKind.ephemeral) {
-      this.#reapable.delete(path.text);
+      if (this.#reapable.delete(path.text)) this.#reapableBytes -= pathHeapBytes(path.text);
       return;
     }
     const owned = this.#bySession.get(ephemeralOwner);

@@ -12,6 +12,25 @@ export const SPARE_ROW_BYTES = 128;
 /** The index keeps its part of that, also when a whole block of rows is freed. */
 export const SPARE_INDEX_BYTES = 16;
 
+/**
+ * The most entries of a `Map` or `Set` that clients can fill. V8's tables end at 2^24 slots, and
+ * reuse those of deleted entries only while at most half are live.
+ */
+export const ENTRIES_MAX = 8_000_000;
+
+/** An ephemeral node on the heap: its row in the set of its session. */
+export const EPHEMERAL_HEAP_BYTES = 96;
+
+/** V8 may store all characters of a string in two bytes if one of them is not ASCII. */
+export function stringBytes(text: string): number {
+  return /[^\0-\x7f]/u.test(text) ? 2 * text.length : text.length;
+}
+
+/** A path in a set on the heap, as that of a container, a TTL node or a quota. */
+export function pathHeapBytes(path: string): number {
+  return 128 + stringBytes(path);
+}
+
 export function nodeFootprint(pathUnits: number, dataLength: number, hasOwner: boolean): number {
   return NODE_BYTES + pathUnits + dataLength + (hasOwner ? ownedFootprint(pathUnits) : 0);
 }
@@ -23,7 +42,11 @@ export function ownedFootprint(pathUnits: number): number {
 
 /** Each distinct ACL is on the heap once as objects, and once as a key. */
 export function aclFootprint(acl: readonly Acl[]): number {
-  let bytes = 384;
-  for (const { id } of acl) bytes += 192 + 2 * (id.scheme.length + id.id.length);
-  return bytes;
+  let units = 0;
+  let width = 1;
+  for (const { id } of acl) {
+    units += id.scheme.length + id.id.length;
+    if (stringBytes(id.id) > id.id.length) width = 2;
+  }
+  return 384 + 192 * acl.length + 2 * width * units;
 }

@@ -5,6 +5,7 @@
  *
  * Invariant: a watch is under its path if and only if it is in its watcher's list.
  */
+import { stringBytes } from "../nodes/footprint.ts";
 
 interface Counted {
   readonly meter?: { countWatches(change: number): void };
@@ -44,8 +45,8 @@ export class PathWatches<Watcher extends Counted> {
   /** A list stays until `removeWatcher`, because most clients set a fired watch again. */
   readonly #byWatcher = new Map<Watcher, WatchList<Watcher>>();
   count = 0;
-  /** The sum of the lengths of all watches' paths. */
-  pathUnits = 0;
+  /** The memory of all watches' paths. */
+  pathBytes = 0;
 
   get pathCount(): number {
     return this.#byPath.size;
@@ -75,10 +76,10 @@ export class PathWatches<Watcher extends Counted> {
   }
 
   /** Adds a watch unless it exists. Returns false if `allowance` refuses a new one. */
-  add(path: string, watcher: Watcher, allowance?: { grantWatch(): boolean }): boolean {
+  add(path: string, watcher: Watcher, allowance?: { grantWatch(path: string): boolean }): boolean {
     const present = this.get(path);
     if (watchOf(present, watcher) !== undefined) return true;
-    if (allowance?.grantWatch() === false) return false;
+    if (allowance?.grantWatch(path) === false) return false;
     const watch = this.#link(path, watcher);
     if (present === undefined) this.#byPath.set(path, watch);
     else if (present instanceof Map) present.set(watcher, watch);
@@ -126,7 +127,7 @@ export class PathWatches<Watcher extends Counted> {
     else list.last.next = watch;
     list.last = watch;
     this.count += 1;
-    this.pathUnits += path.length;
+    this.pathBytes += stringBytes(path);
     watcher.meter?.countWatches(1);
     return watch;
   }
@@ -140,7 +141,7 @@ export class PathWatches<Watcher extends Counted> {
     // An old watch that is garbage must not keep young ones alive.
     watch.previous = watch.next = null;
     this.count -= 1;
-    this.pathUnits -= watch.path.length;
+    this.pathBytes -= stringBytes(watch.path);
     list.watcher.meter?.countWatches(-1);
   }
 }

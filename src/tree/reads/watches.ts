@@ -13,7 +13,7 @@ import { PathWatches, watchOf, watchersOf, type Watches } from "./path-watches.t
 /** Counts and limits the watches of a watcher. */
 export interface WatchAllowance {
   /** Decides on a request for one more watch. */
-  grantWatch(): boolean;
+  grantWatch(path: string): boolean;
   /** Called when watches were added or, with a negative number, removed. */
   countWatches(change: number): void;
 }
@@ -67,8 +67,8 @@ export class WatchTable {
     return this.#all().reduce((sum, table) => sum + table.count, 0);
   }
 
-  get pathUnits(): number {
-    return this.#all().reduce((sum, table) => sum + table.pathUnits, 0);
+  get pathBytes(): number {
+    return this.#all().reduce((sum, table) => sum + table.pathBytes, 0);
   }
 
   /** Number of watched paths; a path counts once for each kind of watch. */

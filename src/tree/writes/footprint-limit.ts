@@ -4,27 +4,33 @@
  * whole. Small changes may go on into a reserve above the limit, so that locks, elections and
  * counters keep working.
  *
- * The ACL of a new node counts from the moment when the node is applied.
+ * What lives on the JavaScript heap must also fit the limits of the heap, in bytes and in entries.
+ * In the footprint, the ACL of a new node counts from the moment when the node is applied.
  */
 import { Fifo } from "../../base/index.ts";
 import type { Acl } from "../../wire/index.ts";
 import { isOpen } from "../access/acl-table.ts";
 import type { DataTree } from "../data-tree.ts";
-import { SPARE_ROW_BYTES, aclFootprint, nodeFootprint } from "../nodes/footprint.ts";
+import { ENTRIES_MAX, EPHEMERAL_HEAP_BYTES, SPARE_ROW_BYTES } from "../nodes/footprint.ts";
+import { aclFootprint, nodeFootprint, pathHeapBytes } from "../nodes/footprint.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { PathKey } from "../nodes/path-key.ts";
 
 export interface FootprintLimitOptions {
   /** The most that the footprint may grow to; it may change at any time. */
   readonly footprintBytesMax: number;
-  /** The part used by sessions and watches. It never blocks a small change. */
+  /** The same for the tree's part of the heap. @default no limit, also on its entries */
+  readonly heapBytesMax?: number;
+  /** The part used by sessions and watches. In the footprint, it never blocks a small change. */
   readonly clientBytes?: number;
   /** Called for each refused request, with the first path that it would have grown. */
-  refused(path: string, growthBytes: number): void;
+  refused(path: string, growthBytes: number, isOnHeap?: true): void;
 }
 
 /** The size of the reserve, as a share of the limit. */
 const RESERVE_SHARE = 1 / 32;
+/** How far the heap's limit may be exceeded for small changes while clients take part of it. */
+const HEAP_RESERVE_SHARE = 1 / 4;
 /** What may use the reserve: the data of an ephemeral node, the growth of a value, a new ACL. */
 const SMALL_DATA_BYTES = 1024;
 const SMALL_GROWTH_BYTES = 16;
@@ -39,13 +45,20 @@ export class FootprintLimit {
     readonly zxid: bigint;
     readonly bytes: number;
     readonly nodes: number;
+    readonly heapBytes: number;
+    readonly entries: number;
   }>();
   #pendingBytes = 0;
   #pendingNodes = 0;
+  #pendingHeapBytes = 0;
+  #pendingEntries = 0;
   /** The request that is being prepared. */
   #growth = 0;
   #nodes = 0;
+  #heapGrowth = 0;
+  #entries = 0;
   #isSmall = true;
+  #isHeapSmall = true;
   #isMulti = false;
   #hasGrown = false;
   readonly #grownPath = new PathKey();
@@ -64,17 +77,22 @@ export class FootprintLimit {
   begin(isMulti: boolean): void {
     this.#growth = 0;
     this.#nodes = 0;
+    this.#heapGrowth = 0;
+    this.#entries = 0;
     this.#isSmall = true;
+    this.#isHeapSmall = true;
     this.#isMulti = isMulti;
     this.#hasGrown = false;
   }
 
   /** Counts a new node; returns false if there is no room. */
-  takeNode(path: PathKey, dataLength: number, owner: bigint): boolean {
+  takeNode(path: PathKey, dataLength: number, owner: bigint, acl: readonly Acl[]): boolean {
     const kind = this.#tree.kindOf(owner);
     const isShortLived = kind === NodeKind.ephemeral || kind === NodeKind.container;
     const bytes = nodeFootprint(path.units, dataLength, owner !== 0n);
     this.#nodes += 1;
+    this.#countOnHeap(nodeHeapBytes(path, kind), 1, isShortLived);
+    if (!isOpen(acl)) this.#countNewNodeAcl(acl, isShortLived);
     return this.#take(path, bytes, isShortLived && dataLength <= SMALL_DATA_BYTES);
   }
 
@@ -87,16 +105,22 @@ export class FootprintLimit {
   takeAcl(path: PathKey, acl: readonly Acl[]): boolean {
     if (isOpen(acl) || this.#tree.hasAcl(acl)) return true;
     const bytes = aclFootprint(acl);
+    this.#countOnHeap(bytes, 1, bytes <= SMALL_ACL_BYTES);
     return this.#take(path, bytes, bytes <= SMALL_ACL_BYTES);
   }
 
-  freeNode(path: PathKey, dataLength: number, hasOwner: boolean): void {
+  freeNode(path: PathKey, dataLength: number, owner: bigint): void {
     this.#nodes -= 1;
-    this.#growth -= nodeFootprint(path.units, dataLength, hasOwner);
+    this.#growth -= nodeFootprint(path.units, dataLength, owner !== 0n);
+    if (owner !== 0n) this.#countOnHeap(nodeHeapBytes(path, this.#tree.kindOf(owner)), -1, true);
   }
 
   /** Whether there is room for the present request. Reports it if not. */
   fits(): boolean {
+    if (!this.#fitsHeap()) {
+      this.#options.refused(this.#grownPath.text, this.#heapGrowth, true);
+      return false;
+    }
     const before = this.#footprintWith(0, 0);
     const after = this.#footprintWith(this.#growth, this.#nodes);
     if (after <= before) return true;
@@ -108,8 +132,12 @@ export class FootprintLimit {
 
   /** Ends a request that becomes the transaction `zxid`. */
   proposed(zxid: bigint): void {
-    if (this.#growth === 0 && this.#nodes === 0) return;
-    this.#pending.push({ zxid, bytes: this.#growth, nodes: this.#nodes });
+    const heapBytes = this.#heapGrowth;
+    const entries = this.#entries;
+    if (this.#growth === 0 && this.#nodes === 0 && heapBytes === 0) return;
+    this.#pending.push({ zxid, bytes: this.#growth, nodes: this.#nodes, heapBytes, entries });
+    this.#pendingHeapBytes += heapBytes;
+    this.#pendingEntries += entries;
     this.#pendingBytes += this.#growth;
     this.#pendingNodes += this.#nodes;
   }
@@ -120,6 +148,8 @@ export class FootprintLimit {
     for (let next = pending.peek(); next && next.zxid <= zxid; next = pending.peek()) {
       this.#pendingBytes -= next.bytes;
       this.#pendingNodes -= next.nodes;
+      this.#pendingHeapBytes -= next.heapBytes;
+      this.#pendingEntries -= next.entries;
       pending.shift();
     }
   }
@@ -131,6 +161,38 @@ export class FootprintLimit {
     return footprintBytes + this.#pendingBytes + bytes - takenRows * SPARE_ROW_BYTES;
   }
 
+  #fitsHeap(): boolean {
+    if (this.#heapGrowth <= 0 && this.#entries <= 0) return true;
+    const { heapBytesMax: max = Infinity, clientBytes = 0 } = this.#options;
+    if (max === Infinity) return true;
+    const bytes = this.#tree.heapBytes + this.#pendingHeapBytes + this.#heapGrowth;
+    const entries = this.#tree.heapEntries + this.#pendingEntries + this.#entries;
+    const share = Math.max(bytes / max, entries / ENTRIES_MAX);
+    const shareWithClients = (bytes + clientBytes) / max;
+    if (!this.#isHeapSmall) return share <= 1 && shareWithClients <= 1;
+    return share <= 1 + RESERVE_SHARE && shareWithClients <= 1 + HEAP_RESERVE_SHARE;
+  }
+
+  /** Looking an ACL up is slow, so each one counts as new while the heap has ample room. */
+  #countNewNodeAcl(acl: readonly Acl[], isShortLived: boolean): void {
+    const { heapBytesMax = Infinity, clientBytes = 0 } = this.#options;
+    const tree = this.#tree;
+    const bytes = aclFootprint(acl);
+    const pendingBytes = this.#pendingHeapBytes + this.#heapGrowth + bytes;
+    const isAmple =
+      tree.heapBytes + clientBytes + 8 * pendingBytes < heapBytesMax &&
+      tree.heapEntries + this.#pendingEntries < ENTRIES_MAX / 2;
+    const isSmall = isShortLived && bytes <= SMALL_ACL_BYTES;
+    if (isAmple || !tree.hasAcl(acl)) this.#countOnHeap(bytes, 1, isSmall);
+  }
+
+  #countOnHeap(bytes: number, sign: 1 | -1, isSmall: boolean): void {
+    if (bytes === 0) return;
+    this.#heapGrowth += sign * bytes;
+    this.#entries += sign;
+    this.#isHeapSmall &&= isSmall;
+  }
+
   #take(path: PathKey, bytes: number, isSmall: boolean): boolean {
     this.#growth += bytes;
     if (bytes <= 0) return true;
@@ -139,4 +201,10 @@ export class FootprintLimit {
     this.#hasGrown = true;
     return this.#isMulti || this.fits();
   }
+}
+
+/** A persistent node is outside the heap, unless it may define a quota. */
+function nodeHeapBytes(path: PathKey, kind: NodeKind): number {
+  if (kind === NodeKind.ephemeral) return EPHEMERAL_HEAP_BYTES;
+  return kind !== NodeKind.persistent || path.isSystem ? pathHeapBytes(path.text) : 0;
 }

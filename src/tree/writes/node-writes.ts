@@ -87,7 +87,7 @@ export class NodeWrites {
     if (!this.limits.allowsLength(path, length, acl)) return ErrorCode.badArguments;
     const owner = ownerOf(type, op.ttlMs, ephemeral ? request.sessionId : 0n);
     if (!this.limits.allowsNode(path, length, owner)) return ErrorCode.quotaExceeded;
-    if (!this.memory.takeNode(path, length, owner)) return ErrorCode.quotaExceeded;
+    if (!this.memory.takeNode(path, length, owner, acl)) return ErrorCode.quotaExceeded;
     this.limits.created(request.zxid, path, length, owner);
     const parentCVersion = nextCounter(parent.cversion);
     this.changes.countCreation(parent, parentCVersion, request.zxid);
@@ -210,7 +210,7 @@ export class NodeWrites {
   #remove(parent: PendingNode, node: PendingNode, zxid: bigint): void {
     const { dataLength } = node;
     this.limits.deleted(zxid, this.path, node);
-    this.memory.freeNode(this.path, dataLength, node.hasOwner);
+    this.memory.freeNode(this.path, dataLength, node.hasOwner ? node.ephemeralOwner : 0n);
     this.changes.delete(parent, node, zxid);
   }
 
