@@ -94,6 +94,13 @@ spec:
                       maxLength: 16
                       description: The point-in-time recovery window, such as 90min, 7d or 6mo.
                       pattern: ^([1-9][0-9]*([smhdw]|min)|[1-9][0-9]{0,3}mo)$
+                      x-kubernetes-validations:
+                        - rule: '!self.endsWith(''m'') || oldSelf.hasValue() && oldSelf.value() == self'
+                          optionalOldSelf: true
+                          message: Expected mo for months or min for minutes, because m is ambiguous
+                          messageExpression: >-
+                            'Expected ' + self + 'o for months or ' + self + 'in for minutes,
+                            because m is ambiguous'
                     daily:
                       type: integer
                       minimum: 0

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ESLint } from "eslint";
 import { describe, expect, test } from "vitest";
 import { Krb5Conf } from "../src/auth/kerberos/krb5-conf.ts";
+import { readPins } from "../src/backup/maintenance/pins.ts";
 import { nullLogger } from "../src/base/index.ts";
 import { readAccess } from "../src/cli/shared/access/read-access.ts";
 import { TokenFile } from "../src/client/transport/transport-token.ts";
@@ -71,6 +72,7 @@ describe.each<[string, string, (file: string) => unknown]>([
   ["krb5.conf", "[libdefaults]\ndefault_realm = A\n", (file) => new Krb5Conf(file).defaultRealm],
   ["a kubeconfig", kubeconfig, (file) => loadKubeconfig({ kubeconfig: file }, {}).currentContext],
   ["disk keys", `${"ab".repeat(32)}\n`, (file) => readKeyFile(file).writing?.id],
+  ["pins", "zookeeper 0x15\n", (file) => readPins(file, 0)],
   ["a member's file", "Server {};\n", memberFileIn],
 ])("%s", (_, text, read) => {
   test.each(Object.entries(SAVED))("with %s", async (_name, save) => {

@@ -37,7 +37,7 @@ export { nullLogger, type LogFields, type Logger } from "./logger.ts";
 export { isMajority } from "./majority.ts";
 export { toDocsCommand } from "./docs-command.ts";
 export { nearestName } from "./nearest-name.ts";
-export { parseRetention, retentionWarning } from "./parse-retention.ts";
+export { findAmbiguousUnit, parseRetention } from "./parse-retention.ts";
 export { parseDuration, parseTime } from "./parse-time.ts";
 export { randomInt, seededRandom, type Random } from "./random.ts";
 export { nextRate, type Rate } from "./rate.ts";

@@ -10,10 +10,13 @@ export function parseRetention(text: string): number | undefined {
   return parseDuration(text.replaceAll(/(?<!\d)(\d{1,4}) ?mo(?:nths?)?(?![a-z])/gu, inDays));
 }
 
-/** Returns a warning about a bare `m`, which means months in restic and CloudNativePG; or null. */
-export function retentionWarning(setting: string, text = ""): string | null {
-  const count = /(?<!\d)(\d+) ?m(?![a-z])/u.exec(text)?.[1];
+/**
+ * Returns why a duration must not delete anything, or null. A bare `m` means minutes in most
+ * programs, but months in restic and CloudNativePG.
+ */
+export function findAmbiguousUnit(setting: string, text = ""): string | null {
+  const count = /(?<!\d)(\d+) ?m(?![a-z])/iu.exec(text)?.[1];
   if (count === undefined) return null;
-  const fix = `write ${count}min or ${count}mo`;
-  return `${setting} is '${text}', where 'm' means minutes, not months: ${fix}`;
+  const fix = `write ${count}mo for months, or ${count}min for minutes`;
+  return `${setting} is '${text}', where 'm' is ambiguous: ${fix}`;
 }

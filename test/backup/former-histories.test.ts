@@ -1,13 +1,17 @@
 /** A history that has ended expires by its own age, and only if somebody says that it has ended. */
+import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { listHistories } from "../../src/backup/archive/histories.ts";
+import { openArchive } from "../../src/backup/archive/open-archive.ts";
 import { summariseHistories } from "../../src/backup/archive/summarise-histories.ts";
 import { ArchiverStatus } from "../../src/backup/archiver/archiver-status.ts";
 import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { drill } from "../../src/backup/maintenance/drill.ts";
 import type { Retention } from "../../src/backup/maintenance/plan-pruning.ts";
 import { prune } from "../../src/backup/maintenance/prune.ts";
+import { formatPins } from "../../src/backup/maintenance/pins.ts";
 import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
 const MINUTE_MS = 60_000;
@@ -134,4 +138,41 @@ test("a base dated a year ahead displaces no daily base", async () => {
   const retention = { keepMs: null, daily: 2, weekly: 0, monthly: 0 };
   const options = { nowMs: START_MS + 2 * DAY_MS, retention, graceMs: 0 };
   expect(await prune(history.store, "old", options)).toMatchObject({ removedCount: 0 });
+});
+
+test("a pin keeps a base backup that was marked already, and its history, until it ends", async () => {
+  const store = new MemoryStore();
+  await archive(store, "old");
+  const zxid = (await openArchive(store, "old")).bases[0]!.exactFrom;
+  const pinFile = `${temporaryFolder()}/pins`;
+  let nowMs = START_MS + 99 * DAY_MS;
+  const runWith = async (text: string) => {
+    writeFileSync(pinFile, text);
+    nowMs += DAY_MS;
+    await prune(store, "old", { nowMs, retention: { ...WEEK, pinFile }, graceMs: HOUR_MS });
+    return minutesOf(store);
+  };
+  await runWith("");
+  for (const pin of [{ sinceMs: START_MS }, { history: "old", zxid }]) {
+    await runWith(formatPins([pin]));
+    expect(await runWith(formatPins([pin]))).toEqual({ old: [1, 1, 4, 6] });
+  }
+  const { tree } = await readTreeAt(store, "old", { kind: "zxid", zxid });
+  expect([tree.getNode("/n1")?.path, tree.getNode("/n2")]).toEqual(["/n1", undefined]);
+  const others = formatPins([{ history: "new", zxid }, { sinceMs: START_MS + DAY_MS }]);
+  await runWith(others);
+  expect(await runWith(others)).toEqual({});
+});
+
+test.each([
+  [null, "cannot be read: ENOENT"],
+  ["# mine\nold 15\n", "is invalid in line 2"],
+])("with the pin file %j, nothing is pruned", async (text, problem) => {
+  const store = new MemoryStore();
+  await archive(store, "old");
+  const pinFile = `${temporaryFolder()}/pins`;
+  if (text !== null) writeFileSync(pinFile, text);
+  const options = { nowMs: START_MS + 99 * DAY_MS, retention: { ...WEEK, pinFile }, graceMs: 0 };
+  await expect(prune(store, "old", options)).rejects.toThrow(problem);
+  expect(await minutesOf(store)).toEqual({ old: [1, 6] });
 });

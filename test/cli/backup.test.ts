@@ -1,12 +1,10 @@
 /** What `backup list` and `backup prune` show to a terminal and to a script. */
 import { cpSync, readdirSync } from "node:fs";
-import { PassThrough, Readable } from "node:stream";
+import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { registerBackup, type CommandDeps } from "../../src/cli/index.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { runCommands } from "./support/run-commands.ts";
-
-const WARNING = "warning: --keep is '6m', where 'm' means minutes, not months: write 6min or 6mo";
 
 function copyArchive(): string {
   const archive = temporaryFolder();
@@ -18,28 +16,27 @@ const terminal = () => Object.assign(new PassThrough(), { isTTY: true });
 const backup = (words: string[], deps: Partial<CommandDeps> = {}) =>
   runCommands([registerBackup], ["backup", ...words], deps);
 
-test("prune warns a script about a bare m, and continues", async () => {
-  const { error, remarks, lines } = await backup(["prune", copyArchive(), "--keep", "6m"]);
-  expect([error, remarks[0], lines.length]).toEqual([undefined, WARNING, 1]);
-});
-
 test.each([
-  ["6m", "\n", false],
-  ["6m", "", false],
-  ["6m", "y\n", true],
-  ["6min", "", true],
-  ["6mo", "", true],
-])("at a terminal, prune --keep %s with the input %j prunes: %s", async (keep, input, prunes) => {
+  ["--keep", ["--keep", "6m"]],
+  ["--grace", ["--keep", "1s", "--grace", "6m"]],
+])("prune refuses a bare m in %s, with both spellings", async (option, words) => {
   const archive = copyArchive();
   const before = readdirSync(archive, { recursive: true });
-  const stdin = Object.assign(Readable.from([input]), { isTTY: true });
-  const stderr = terminal();
-  const { error, lines } = await backup(["prune", archive, "--keep", keep], { stdin, stderr });
-  expect(String(stderr.read()).includes(WARNING)).toBe(keep === "6m");
-  expect(lines).toHaveLength(Number(prunes));
-  if (prunes) return;
-  expect(error).toMatchObject({ message: "Nothing was deleted", exitCode: 1 });
+  const { error } = await backup(["prune", archive, ...words]);
+  expect(String(error)).toMatch(new RegExp(`${option} is '6m'.* 6mo .* 6min `, "u"));
   expect(readdirSync(archive, { recursive: true })).toEqual(before);
+});
+
+test.each(["6min", "6mo"])("prune takes %s", async (period) => {
+  const { error, lines } = await backup([
+    "prune",
+    copyArchive(),
+    "--keep",
+    period,
+    "--grace",
+    period,
+  ]);
+  expect([error, lines.length]).toEqual([undefined, 1]);
 });
 
 test("list shows sizes and the last restore test, and keeps its lines for scripts", async () => {

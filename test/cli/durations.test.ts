@@ -1,6 +1,6 @@
 /** The duration syntax of options. */
 import { expect, test } from "vitest";
-import { parseRetention, retentionWarning } from "../../src/base/index.ts";
+import { findAmbiguousUnit, parseRetention } from "../../src/base/index.ts";
 import { readMs } from "../../src/cli/shared/option-values.ts";
 
 const DAY_MS = 86_400_000;
@@ -26,6 +26,9 @@ test.each([
   ["1.5mo", undefined, false],
   ["10001mo", undefined, false],
   ["6", undefined, false],
-])("the retention '%s' is %s ms; warns: %s", (text, ms, warns) => {
-  expect([parseRetention(text), retentionWarning("--keep", text) !== null]).toEqual([ms, warns]);
+])("the retention '%s' is %s ms; ambiguous: %s", (text, ms, isAmbiguous) => {
+  expect([parseRetention(text), findAmbiguousUnit("--keep", text) !== null]).toEqual([
+    ms,
+    isAmbiguous,
+  ]);
 });

@@ -84,6 +84,17 @@ describe("The Ensemble CRD", () => {
     await expect(misspelt).rejects.toThrow('unknown field "replica"');
   });
 
+  test("a schedule's retention with a bare m is refused with both spellings", async () => {
+    const schedule = (all: string) => ({
+      ...ensemble(freshName(), { ensemble: "zk", store: "offsite", retention: { all } }),
+      kind: "EnsembleBackupSchedule",
+    });
+    const check = (all: string) =>
+      kubectl("create --dry-run=server -f -", JSON.stringify(schedule(all)));
+    await expect(check("6m")).rejects.toThrow("Expected 6mo for months or 6min for minutes");
+    for (const all of ["6mo", "6min"]) await check(all);
+  });
+
   test("`kubectl explain` describes the fields", async () => {
     const fields = await kubectl("explain ensemble --recursive");
     for (const name of ["replicas", "whenScaled", "topologySpreadConstraints", "ensembleUid"]) {

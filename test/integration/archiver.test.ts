@@ -125,3 +125,17 @@ test("an archiver names the server that it has lost", async () => {
   expect(reason).toMatch(/^127\.[\d.]+:\d+: /u);
   await ensemble.start("ensemble", leader);
 });
+
+test("an archiver with an ambiguous retention archives, and says that it prunes nothing", async () => {
+  const flags = ["-s", ensemble.connectString(), "--keep", "6m", "--health-port", "0"];
+  const archiver = new CommandRun(folder, "backup", "archive", "ambiguous", ...flags);
+  const [, url = ""] = await archiver.match(/^Status: (\S+)$/mu);
+  await expect
+    .poll(async () => (await fetch(url)).json())
+    .toMatchObject({
+      following: true,
+      lastError: expect.stringMatching(/Nothing is pruned.*6mo.*6min/u),
+    });
+  archiver.child.kill("SIGTERM");
+  expect(await archiver.exit).toBe(0);
+});

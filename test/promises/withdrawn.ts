@@ -14,4 +14,5 @@ export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
     /^EnsembleClient\.connect is gone/u,
   ],
   "library-calls": [/ without the right\.name was "ZkError", and is "MultiError"/u],
+  "command-lines": [/backup prune \S+ --keep 60m/u],
 };

@@ -50,6 +50,9 @@ export interface ArchivedEvent {
   readonly atMs: number | null;
 }
 
+/** The archiver has stopped, and its buffer is lost. */
+class DroppedError extends BackupError {}
+
 export interface CreatedBase {
   readonly ensemble: string;
   readonly manifest: Manifest;
@@ -81,7 +84,8 @@ export async function createBase(
 
 /**
  * Archives until `signal` aborts; connects again whenever the connection ends.
- * @throws the last error, if it persists and nothing has been archived since the start.
+ * @throws the last error, if it persists and nothing has been archived since the start;
+ * BackupError if it stops with transactions that the store does not take.
  */
 export async function runArchiver(
   options: ArchiverOptions,
@@ -112,7 +116,7 @@ export async function runArchiver(
       const close = (): void => joined.link.close(new Error("stopped"));
       await follow(joined, { ...options, signal }, report, fail).finally(close);
     } catch (error) {
-      if (!(error instanceof Error)) throw error;
+      if (!(error instanceof Error) || error instanceof DroppedError) throw error;
       if (signal.aborted) return;
       const isBase = error instanceof FailedBaseError;
       if (isBase) fail(toError(error.cause), { ensemble: error.ensemble });
@@ -175,9 +179,11 @@ async function follow(
       fail(toError(error), { isWrite: true });
       if (!isStopped) continue;
       const last = formatHex(link.segments.archivedTo);
-      const lost = `the transactions after ${last} could not be stored`;
-      warn(`${lost}. To avoid a gap, fix the store and restart the archiver promptly`);
-      throw error;
+      const lines = [
+        `The transactions after ${last} could not be stored: ${toError(error).message}`,
+        "To avoid a gap, fix the store and restart the archiver promptly",
+      ];
+      throw new DroppedError("unavailable", lines.join("\n"), { cause: error });
     }
     if (hasEnded) break;
     const zxid = link.segments.archivedTo;

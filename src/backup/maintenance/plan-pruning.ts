@@ -4,6 +4,7 @@ import { latestTimeUpTo, type Archive } from "../archive/archive.ts";
 import { beginOf, objectsOf, type Manifest } from "../archive/manifest-format.ts";
 import { findKnownEnd, usableBases } from "../archive/recovery-ranges.ts";
 import { parseBaseName } from "../names/object-names-format.ts";
+import { findPinned, type Pin } from "./pins.ts";
 
 /** The retention policy. The newest base backup is kept unless its history has expired. */
 export interface Retention {
@@ -15,6 +16,8 @@ export interface Retention {
   readonly monthly: number;
   /** Histories that are known to have ended. Only these expire. @default none */
   readonly former?: readonly string[];
+  /** The file with the pins, which each run reads again. */
+  readonly pinFile?: string | undefined;
 }
 
 export interface PruningPlan {
@@ -33,6 +36,7 @@ export function planPruning(
   archive: Archive,
   retention: Retention,
   nowMs: number,
+  pins: readonly Pin[] = [],
 ): PruningPlan | null {
   const { keepMs } = retention;
   const keepFromMs = keepMs === null ? Infinity : nowMs - keepMs;
@@ -46,7 +50,7 @@ export function planPruning(
   // A base dated in the future must not displace another. It stays too: this clock may be behind.
   const past = bases.filter(({ timeMs }) => !isFuture(timeMs, nowMs));
   const keptOf = (some: Manifest[]) => periodsOf(retention).flatMap((of) => firstOfEach(some, of));
-  const kept = new Set([bases, past].flatMap(keptOf));
+  const kept = new Set([...[bases, past].flatMap(keptOf), ...findPinned(archive, pins)]);
   const oldBases = archive.bases.slice(0, archive.bases.indexOf(needed));
   // The newest segment stays, because an archiver of format 1 (0.1.0) may have left no other proof.
   const oldSegments = archive.segments

@@ -25,6 +25,7 @@ import {
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { readMarks, writeMark } from "./marks.ts";
+import { findPinned, readPins, type Pin } from "./pins.ts";
 import { isExpired, planPruning, type PruningPlan, type Retention } from "./plan-pruning.ts";
 
 export interface PruneOptions {
@@ -65,10 +66,16 @@ export async function prune(
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
+  // After the listing, so that the pins are no older than any base backup in it.
+  const { pinFile } = options.retention;
+  const pins = pinFile === undefined ? [] : readPins(pinFile, nowMs);
   const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
   const ages = { ...options, nowMs: clocks.earlierMs };
-  const isAllExpired = isExpired(archive, ages.retention, clocks) && findFork(archive) === null;
-  const plan = isAllExpired ? null : await planSafely(store, archive, ages, warnings);
+  const isAllExpired =
+    isExpired(archive, ages.retention, clocks) &&
+    findFork(archive) === null &&
+    findPinned(archive, pins).length === 0;
+  const plan = isAllExpired ? null : await planSafely(store, archive, { ...ages, pins }, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
     : await listPlanned(store, archive, plan);
@@ -133,7 +140,7 @@ export async function prune(
 async function planSafely(
   store: ArchiveStore,
   opened: Archive,
-  { retention, nowMs }: PruneOptions,
+  { retention, nowMs, pins }: PruneOptions & { readonly pins: readonly Pin[] },
   warnings: string[],
 ): Promise<PruningPlan | null> {
   let archive = opened;
@@ -143,7 +150,7 @@ async function planSafely(
     return null;
   }
   for (;;) {
-    const plan = planPruning(archive, retention, nowMs);
+    const plan = planPruning(archive, retention, nowMs, pins);
     if (plan === null || plan.names.length === 0) return plan;
     const damage = (await checkBase(store, plan.needed)).filter(
       ({ error }) => !isKeyMissing(error),

@@ -44,6 +44,7 @@ export function addRetentionOptions(command: Command): Command {
     .option("--keep-weekly <count>", "number of weekly base backups to retain")
     .option("--keep-monthly <count>", "number of monthly base backups to retain")
     .option("--former <name>", "allow this retired history to expire; repeatable", collect)
+    .option("--pin-file <file>", "list of base backups that never expire; read at each run")
     .optionsGroup("");
 }
 

@@ -16,7 +16,12 @@ import {
   type RetryOptions,
   type MaintenanceEvent,
 } from "../../backup/index.ts";
-import { describeStreak, hideSecrets, isWorthLogging, retentionWarning } from "../../base/index.ts";
+import {
+  describeStreak,
+  findAmbiguousUnit,
+  hideSecrets,
+  isWorthLogging,
+} from "../../base/index.ts";
 import { serveStatus } from "../../system/http/index.ts";
 import { readCount, readDuration, readPort } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
@@ -112,9 +117,14 @@ export async function runArchive(
     report("lost", `Still not archiving: ${describeStreak(failures, clock.monotonicMs())}`);
   };
   const { schedule, timeZone, baseAfter, healthPort, recipient = [], identity = [] } = flags;
-  const retention = readRetention(flags);
-  const warning = retentionWarning("--keep", flags.keep);
-  if (warning !== null) output.remark(`warning: ${warning}`);
+  // An archiver that refused its stored options would leave a gap.
+  const ambiguity = findAmbiguousUnit("--keep", flags.keep);
+  const retention = ambiguity === null ? readRetention(flags) : null;
+  if (ambiguity !== null) {
+    const reason = `Nothing is pruned, because ${ambiguity}`;
+    output.remark(`warning: ${reason}`);
+    status.receive({ kind: "failed", task: "prune", reason });
+  }
   const plan = planMaintenance(options, {
     archive,
     keys: { recipient, identity },

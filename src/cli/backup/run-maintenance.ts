@@ -1,14 +1,11 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
 import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
-import { retentionWarning } from "../../base/index.ts";
-import { confirm, consentOf, yesOrNo } from "../shared/confirm.ts";
-import { readDuration } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { chooseEnsembles } from "./choose-ensemble.ts";
 import { describeRecoveryPoint, toShownPoint } from "./recovery-point-text.ts";
 import { openArchiveStore } from "./open-archive-store.ts";
-import { readRetention, type RetentionFlags } from "./read-retention.ts";
+import { readPeriod, readRetention, type RetentionFlags } from "./read-retention.ts";
 import type { HistoriesFlags } from "./run-list.ts";
 import { watchStore } from "./watch-store.ts";
 
@@ -46,13 +43,7 @@ export async function runPrune(
     const expected = "expected --keep, --keep-daily, --keep-weekly or --keep-monthly";
     throw new BackupError("usage", `No retention policy given: ${expected}`);
   }
-  const graceMs = readDuration("--grace", flags.grace);
-  const warning = retentionWarning("--keep", flags.keep);
-  const canAsk = deps.stdin.isTTY === true && deps.stderr.isTTY === true;
-  if (warning !== null && canAsk) {
-    const request = yesOrNo(`warning: ${warning}`, "Prune with a retention in minutes?");
-    await confirm(consentOf({}, deps), { ...request, refusal: "Nothing was deleted" });
-  } else if (warning !== null) output.remark(`warning: ${warning}`);
+  const graceMs = readPeriod("--grace", flags.grace);
   const store = await openArchiveStore(archive, {}, output);
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };

@@ -17,6 +17,7 @@ import {
   optionalList,
   list,
   passThrough,
+  withRules,
 } from "./fields.ts";
 import type { Value } from "./fields.ts";
 import type { Kind } from "./kind.ts";
@@ -173,13 +174,25 @@ const STORE_SPEC = strictObject(
   ],
 );
 
+/** The pattern admits a bare `m`, so that an object that has one can still be updated. */
+const UNAMBIGUOUS_UNIT = {
+  rule: "!self.endsWith('m') || oldSelf.hasValue() && oldSelf.value() == self",
+  optionalOldSelf: true,
+  message: "Expected mo for months or min for minutes, because m is ambiguous",
+  messageExpression:
+    "'Expected ' + self + 'o for months or ' + self + 'in for minutes, because m is ambiguous'",
+} as const;
+
 const RETENTION = group(
   "The retention policy. If no field is set, nothing is ever deleted.",
   {
-    all: matching("The point-in-time recovery window, such as 90min, 7d or 6mo.", 16, {
-      pattern: "^([1-9][0-9]*([smhdw]|min)|[1-9][0-9]{0,3}mo)$",
-      expected: "a number and a unit, such as 7d",
-    }),
+    all: withRules(
+      matching("The point-in-time recovery window, such as 90min, 7d or 6mo.", 16, {
+        pattern: "^([1-9][0-9]*([smhdw]|min)|[1-9][0-9]{0,3}mo)$",
+        expected: "a number and a unit, such as 7d",
+      }),
+      [UNAMBIGUOUS_UNIT],
+    ),
     daily: intRange("Number of daily backups to keep.", [0, COUNT_MAX]),
     weekly: intRange("Number of weekly backups to keep.", [0, COUNT_MAX]),
     monthly: intRange("Number of monthly backups to keep.", [0, COUNT_MAX]),

@@ -14,6 +14,10 @@ export interface Rule {
   readonly rule: string;
   /** The message for the user; begins with "Expected". */
   readonly message: string;
+  /** Replaces `message` in the API server's answer. */
+  readonly messageExpression?: string;
+  /** Whether a rule with `oldSelf` also applies to a new value. `oldSelf` is then optional. */
+  readonly optionalOldSelf?: true;
 }
 
 export type Field<Output = unknown> = v.GenericSchema<unknown, Output>;

@@ -92,7 +92,8 @@ export class BackupController extends ControllerBase {
       this.#options.wake(keyOf({ ...name, name: readOwner<RestoreSpec>(restore).spec.ensemble }));
     }
     if (type === STORE || type === ENSEMBLE) this.#wakeDependents(type, name);
-    if (type === SCHEDULE || type === BACKUP || type === RESTORE) this.#wakeStores(name);
+    if (type === SCHEDULE || type === BACKUP || type === RESTORE) this.#wakeAll(STORE, name);
+    if (type === BACKUP) this.#wakeAll(SCHEDULE, name);
     // If a user deletes a restore that has failed, its ensemble gets another one.
     const bootstrapped = type === RESTORE ? bootstrappedBy(name.name) : null;
     if (bootstrapped !== null) this.queue.add(formatKey(ENSEMBLE, { ...name, name: bootstrapped }));
@@ -104,10 +105,10 @@ export class BackupController extends ControllerBase {
     if (owner !== null) this.queue.add(formatKey(...owner));
   }
 
-  /** Requeues all stores of a namespace, because a deleted object's store is unknown. */
-  #wakeStores({ namespace }: ObjectName): void {
-    for (const { metadata } of this.cache.all(STORE)) {
-      if (metadata.namespace === namespace) this.queue.add(formatKey(STORE, metadata));
+  /** Requeues a whole namespace, because a deleted object's store is unknown. */
+  #wakeAll(type: ResourceType, { namespace }: ObjectName): void {
+    for (const { metadata } of this.cache.all(type)) {
+      if (metadata.namespace === namespace) this.queue.add(formatKey(type, metadata));
     }
   }
 

@@ -1,5 +1,5 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
-import { familyOf } from "../../backup/index.ts";
+import { familyOf, formatPins } from "../../backup/index.ts";
 import { DEPLOYMENT, KubeError, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
 import { containerOf, statusOf } from "../../kube/index.ts";
 import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
@@ -12,8 +12,9 @@ import {
   type BackupContext,
 } from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
+import { buildPinsMap, findRetentionProblem, isPruning } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
-import { BACKUP_CONTAINER } from "../desired/backup-pods.ts";
+import { BACKUP_CONTAINER, PIN_OPTION } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isOldImage } from "../image-tags.ts";
 import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
@@ -37,9 +38,9 @@ import { findPods, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "
 import { isRunning, ranOutOfMemory } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { describeOrphanedArchive } from "./orphaned-archive.ts";
+import { findPins } from "./pinned-backups.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
-import { withRetentionWarning } from "./retention-warning.ts";
 
 /** Poll interval for the archiver. */
 const POLL_MS = 15_000;
@@ -88,6 +89,13 @@ export async function reconcileSchedule(
   if (tools.cache.get(STORE, { namespace, name: spec.store }) === undefined) {
     await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
+  // An archiver goes on pruning while its schedule is refused.
+  const pins = findPins(tools.cache, schedule);
+  const pinsMap = buildPinsMap(schedule, formatPins(pins)) as Manifest;
+  const readsPins = optionsOf(tools.cache.get(DEPLOYMENT, { namespace, name })).includes(
+    PIN_OPTION,
+  );
+  if (isPruning(spec) || readsPins) await syncUnwatched(pinsMap, true, uid, tools);
   checkSchedule(spec);
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   if (hasOldMembers(ensemble, tools)) {
@@ -118,7 +126,9 @@ export async function reconcileSchedule(
   } = findKept(live, ensemble, hasLastCopy, tools);
   const resting = buffer === "empty" ? rest : null;
   const rests = resting !== null;
-  const options = { ...kept, sourcesDigest: digest, rests };
+  // A kept image may not know the pin file, which it needs only once there is a backup.
+  const needsPins = readsPins || keptImage === undefined || (pins.length > 0 && !hasLastCopy);
+  const options = { ...kept, sourcesDigest: digest, rests, readsPins: needsPins };
   const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
   const newest = build(tools.image);
   // An earlier version may not know an option that the archiver has not had so far.
@@ -128,14 +138,19 @@ export async function reconcileSchedule(
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble, rests)) {
-    await syncMonitoring(manifest as Manifest, isWanted, uid, tools);
+    await syncUnwatched(manifest as Manifest, isWanted, uid, tools);
   }
   const found = spec.suspended
     ? SUSPENDED
     : (resting ?? (await inspectArchiver(name, context, tools)));
   const report = buffer === "unknown" && found.phase === "Starting" ? KEPT_UNASKED : found;
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
-  return { report: withRetentionWarning({ ...report, condition }, spec), requeueAfterMs: POLL_MS };
+  // The archiver's failure may be that the ConfigMap was deleted.
+  if (report.isWarning === true) tools.unwatched.delete(keyOfUnwatched(pinsMap, uid));
+  const problem = findRetentionProblem(spec);
+  const message =
+    report.message + (problem === null ? "" : `. Nothing is pruned, because ${problem}`);
+  return { report: { ...report, message, condition }, requeueAfterMs: POLL_MS };
 }
 
 /** Until this operator has found the members fit for its upgrade, their image's tag tells. */
@@ -279,16 +294,20 @@ async function inspectArchiver(
   return pollArchiver(pod, tools, excuse, store.spec.recipients.length > 0);
 }
 
-/** The Prometheus operator may not be installed. Each form of its objects is applied once. */
-async function syncMonitoring(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
-  const key = `${child.kind} ${uid}`;
+function keyOfUnwatched({ kind }: Manifest, uid: string): string {
+  return `${kind} ${uid}`;
+}
+
+/** Applies each form of a child once. The Prometheus operator may not be installed. */
+async function syncUnwatched(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
+  const key = keyOfUnwatched(child, uid);
   const form = JSON.stringify(isWanted && child);
   if (tools.unwatched.get(key) === form) return;
   try {
     await (isWanted ? putChild(child, undefined, tools) : deleteUnwatched(child, uid, tools));
     tools.unwatched.set(key, form);
   } catch (error) {
-    // Archiving needs none of this. The Ensemble reports what the API server refuses.
+    // Archiving needs none of this. The Ensemble or the archiver reports what is missing.
     if (!(error instanceof KubeError || error instanceof OperatorError)) throw error;
   }
 }

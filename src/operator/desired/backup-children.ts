@@ -2,7 +2,7 @@
  * The objects behind the backup resources: a Deployment that archives, a Job for a single backup,
  * and a Deployment with a Service that offers restored data to members.
  */
-import { hashText } from "../../base/index.ts";
+import { findAmbiguousUnit, hashText } from "../../base/index.ts";
 import { VERDICT_PATH } from "../../wire/index.ts";
 import { stallSecondsOf, totalSecondsOf } from "../api/backup-schemas.ts";
 import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
@@ -14,6 +14,8 @@ import { observerPortOf } from "../member-settings.ts";
 import { formerUidsOf, isBootstrapping, readRecord } from "../plan/record.ts";
 import {
   BACKUP_PORT,
+  PINS_KEY,
+  PIN_ARGS,
   REPORT_ARGS,
   WORK,
   WORK_FOLDER,
@@ -73,7 +75,28 @@ export function archiverName(schedule: string): string {
   return `${schedule}-archiver`;
 }
 
+/** Returns why the retention of a schedule is not applied; null if it is. */
+export function findRetentionProblem({ retention }: ScheduleSpec): string | null {
+  return findAmbiguousUnit("spec.retention.all", retention.all);
+}
+
+export function isPruning(spec: ScheduleSpec): boolean {
+  return spec.retention.all !== undefined && findRetentionProblem(spec) === null;
+}
+
+function pinsName(schedule: string): string {
+  return `${archiverName(schedule)}-pins`;
+}
+
+/** Returns the ConfigMap with an archiver's pin file. */
+export function buildPinsMap(owner: BackupOwner<ScheduleSpec>, text: string): object {
+  const metadata = { ...metadataOf(owner, archiverName(owner.name)), name: pinsName(owner.name) };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata, data: { [PINS_KEY]: text } };
+}
+
 export interface ArchiverOptions {
+  /** Whether an archiver that prunes reads a pin file. @default true */
+  readonly readsPins?: boolean;
   readonly sourcesDigest?: string | undefined;
   /** They replace derived ones. */
   readonly keptResources?: object | undefined;
@@ -87,12 +110,18 @@ export interface ArchiverOptions {
 export function buildArchiver(
   owner: BackupOwner<ScheduleSpec>,
   { ensemble: latest, store, image, continues = [] }: BackupContext,
-  { sourcesDigest, keptResources, keptSettings, rests = false }: ArchiverOptions = {},
+  {
+    sourcesDigest,
+    keptResources,
+    keptSettings,
+    rests = false,
+    readsPins = true,
+  }: ArchiverOptions = {},
 ): object {
   const settings = keptSettings ?? formatInherited(latest);
   const ensemble = withInherited(latest, settings);
   const { spec } = owner;
-  const { all, daily, weekly, monthly } = spec.retention;
+  const pins = isPruning(spec) && readsPins ? pinsName(owner.name) : undefined;
   const instance = archiverName(owner.name);
   const observerPort = observerPortOf(ensemble.spec.config);
   const args = (location: string): string[] => [
@@ -105,11 +134,8 @@ export function buildArchiver(
     ...["--base-after", String(spec.baseAfter)],
     ...["--health-port", String(BACKUP_PORT)],
     ...(observerPort === null ? [] : ["--observer-port", String(observerPort)]),
-    ...option("--keep", all),
-    ...option("--keep-daily", daily),
-    ...option("--keep-weekly", weekly),
-    ...option("--keep-monthly", monthly),
-    ...formerArchives(spec, ensemble).flatMap((archive) => ["--former", archive]),
+    ...(isPruning(spec) ? retentionArgs(spec, ensemble) : []),
+    ...(pins === undefined ? [] : PIN_ARGS),
     ...continues,
     ...recipientArgs(store.spec),
   ];
@@ -122,6 +148,7 @@ export function buildArchiver(
     { replicas, annotations: { [INHERITED]: settings } },
     {
       ...pod,
+      pinsName: pins,
       annotations: {
         [LOCAL_VOLUMES]: WORK.name,
         ...store.spec.podTemplate?.annotations,
@@ -149,12 +176,22 @@ function withInherited(ensemble: Ensemble, settings: string): Ensemble {
   return { ...ensemble, spec: { ...ensemble.spec, podTemplate, image } };
 }
 
+function retentionArgs(spec: ScheduleSpec, ensemble: Ensemble): string[] {
+  const { all, daily, weekly, monthly } = spec.retention;
+  return [
+    ...option("--keep", all),
+    ...option("--keep-daily", daily),
+    ...option("--keep-weekly", weekly),
+    ...option("--keep-monthly", monthly),
+    ...formerArchives(spec, ensemble).flatMap((archive) => ["--former", archive]),
+  ];
+}
+
 /**
  * Returns the archives that have ended, and that the retention of a schedule covers. Those from
  * before a copy are its source's, and so is the list in a copied schedule.
  */
 function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
-  if (retention.all === undefined) return [];
   const { recovery } = readRecord(ensemble);
   const own = formerUidsOf(recovery);
   const copiedFrom = recovery?.copiedFrom;

@@ -44,13 +44,25 @@ const ARCHIVE_FOLDER = "/archive";
 const IDENTITY_FOLDER = "/identity";
 export const WORK_FOLDER = "/work";
 
+/** Without a `subPath`, so that a kubelet updates the file while the pod runs. */
+const PINS_MOUNT = { name: "ensemble-pins", mountPath: "/ensemble-pins", readOnly: true };
+export const PINS_KEY = "pins";
+export const PIN_OPTION = "--pin-file";
+export const PIN_ARGS = [PIN_OPTION, `${PINS_MOUNT.mountPath}/${PINS_KEY}`] as const;
+
 const PASSWORD_VARIABLE = "ENSEMBLE_OPERATOR_PASSWORD";
 
 /** What the additions of a store must leave alone. */
 export const RESERVED_IN_BACKUPS: ReservedNames = {
   variables: ["HOME", "ENSEMBLE_AUTH", PASSWORD_VARIABLE],
-  volumes: ["archive", "identity", "work", TLS_MOUNT.name],
-  folders: [ARCHIVE_FOLDER, IDENTITY_FOLDER, WORK_FOLDER, TLS_MOUNT.mountPath],
+  volumes: ["archive", "identity", "work", TLS_MOUNT.name, PINS_MOUNT.name],
+  folders: [
+    ARCHIVE_FOLDER,
+    IDENTITY_FOLDER,
+    WORK_FOLDER,
+    TLS_MOUNT.mountPath,
+    PINS_MOUNT.mountPath,
+  ],
 };
 
 /** A pod for backups, apart from its store. */
@@ -71,6 +83,8 @@ export interface BackupPodOptions {
   readonly memberResources?: boolean | undefined;
   /** The Secret with the private key of an encrypted archive. */
   readonly identitySecretName?: string | undefined;
+  /** The ConfigMap with the backups that must not be pruned. */
+  readonly pinsName?: string | undefined;
   /** True if the pod gets the members' certificates. @default false */
   readonly hasTls?: boolean;
   /** True if the pod logs in at members as the operator. @default false */
@@ -108,6 +122,7 @@ export function buildBackupPod(given: BackupPodOptions): object {
     volumes: [
       ...storeVolumes(store.spec),
       ...identityVolumes(options),
+      ...pinVolumes(options),
       ...(options.hasTls === true ? [tlsVolume(ensemble)] : []),
       WORK,
     ],
@@ -172,6 +187,7 @@ function buildContainer(options: BackupPodOptions): PodParts["container"] {
       ...identityVolumes(options).map(() => {
         return { name: "identity", mountPath: IDENTITY_FOLDER, readOnly: true };
       }),
+      ...pinVolumes(options).map(() => PINS_MOUNT),
       ...(options.hasTls === true ? [TLS_MOUNT] : []),
       { name: "work", mountPath: WORK_FOLDER },
       { name: "work", mountPath: "/tmp", subPath: "tmp" },
@@ -217,6 +233,11 @@ function storeVolumes({ volume, nfs }: StoreSpec): object[] {
 
 function identityVolumes({ identitySecretName: secretName }: BackupPodOptions): object[] {
   return secretName === undefined ? [] : [{ name: "identity", secret: { secretName } }];
+}
+
+/** Without its ConfigMap, an archiver still starts, and prunes nothing. */
+function pinVolumes({ pinsName: name }: BackupPodOptions): object[] {
+  return name === undefined ? [] : [{ name: PINS_MOUNT.name, configMap: { name, optional: true } }];
 }
 
 /** Returns the option for the private key of an encrypted archive. */

@@ -140,6 +140,7 @@ describe("runCommand()", () => {
     ["get /a", "Cannot get data of '/a': the node does not exist"],
     ["set -v x /a 1", "Cannot run set: -v needs a whole number, not 'x'; usage: set"],
     ["create -e -c /a", "Cannot run create: use only one of -e, -c and -t"],
+    ["create -t 6m /a", "write 6mo for months, or 6min for minutes"],
     ["reconfig -v 1", "Cannot run reconfig: use -add and -remove, or -members, or -file"],
     ["reconfig -add a -members b", "Cannot run reconfig: use -add and -remove, or -members"],
     ["reconfig -remove x", "Cannot run reconfig: -remove needs ids, not 'x'"],

@@ -362,15 +362,39 @@ test("a new ensemble that begins with a backup needs no consent", async () => {
   expect(get("ensemblerestores", "next-bootstrap").metadata.uid).not.toBe(uid);
 });
 
-test.each(["6m", "6min", "6mo"])("a schedule warns only about a bare m: %s", async (all) => {
+test.each(["6m", "6min", "6mo"])("a schedule prunes unless it has a bare m: %s", async (all) => {
   await open();
   const when = { schedule: "0 2 * * *", timeZone: "UTC", baseAfter: 1000, suspended: false };
-  const retention = { all };
+  const retention = { all, daily: 3 };
   create("EnsembleBackupSchedule", "zk", { ensemble: "zk", store: "offsite", ...when, retention });
   await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
   const status = JSON.stringify(get("ensemblebackupschedules", "zk")["status"]);
-  expect(status.includes("means minutes, not months")).toBe(all === "6m");
-  expect(JSON.stringify(get("deployments", "zk-archiver")["spec"])).toContain(`"--keep","${all}"`);
+  expect(/Nothing is pruned.*6mo.*6min/u.test(status)).toBe(all === "6m");
+  const deployment = JSON.stringify(get("deployments", "zk-archiver")["spec"]);
+  if (all === "6m") expect(deployment).not.toContain("--keep");
+  else expect(deployment).toContain(`"--keep","${all}"`);
+});
+
+test("a backup is pinned from its creation to its deletion, and the archiver stays", async () => {
+  const server = await open();
+  const when = { schedule: "0 2 * * *", timeZone: "UTC", baseAfter: 1000, suspended: false };
+  const retention = { all: "7d" };
+  create("EnsembleBackupSchedule", "zk", { ensemble: "zk", store: "offsite", ...when, retention });
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  const pins = () => String((get("configmaps", "zk-archiver-pins")["data"] as Json)["pins"]);
+  const before = JSON.stringify(get("deployments", "zk-archiver")["spec"]);
+  expect(before).toMatch(/"--pin-file".*"zk-archiver-pins"/u);
+  expect(pins()).toBe("");
+  create("EnsembleBackup", "first", SPEC);
+  await until(
+    () => pins().startsWith("since ") && phaseOf("ensemblebackups", "first") === "Running",
+  );
+  const status = { phase: "Complete", archive: "uid-1", zxid: "0x100000004" };
+  server.patch("ensemblebackups", get("ensemblebackups", "first"), { status });
+  await until(() => pins() === "uid-1 0x100000004\n");
+  server.remove("ensemblebackups", "first");
+  await until(() => pins() === "");
+  expect(JSON.stringify(get("deployments", "zk-archiver")["spec"])).toBe(before);
 });
 
 test("a schedule reports what its archiver says", async () => {

@@ -125,20 +125,18 @@ test.each([true, false])(
 );
 
 test.each([true, false])(
-  "a stop warns only of unstored transactions (outage: %s)",
+  "a stop fails only with unstored transactions (outage: %s)",
   async (isDown) => {
     const { store, source, options, latest } = setUp();
     const stop = new AbortController();
-    const warnings: string[] = [];
-    await runArchiver(options, stop.signal, (event) => {
-      if (event.kind === "warning") warnings.push(event.message);
+    const failure = await runArchiver(options, stop.signal, (event) => {
       if (event.kind !== "archived") return;
       if (isDown) vi.spyOn(store, "create").mockRejectedValue(outage);
       source.write(0);
       stop.abort();
-    });
+    }).catch(String);
     const lost = `after ${formatHex(await latest())} could not be stored`;
-    expect(warnings).toEqual(isDown ? [expect.stringContaining(lost)] : []);
+    expect(failure).toEqual(isDown ? expect.stringContaining(lost) : undefined);
   },
 );
 

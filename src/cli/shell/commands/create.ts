@@ -1,5 +1,5 @@
 /** `create`: creates a node of any kind. */
-import { EnsembleError, parseDuration } from "../../../base/index.ts";
+import { EnsembleError, findAmbiguousUnit, parseRetention } from "../../../base/index.ts";
 import { MultiError, ZkError } from "../../../client/index.ts";
 import type { CreateModeName, CreateNode, EnsembleClient } from "../../../client/index.ts";
 import { isAcl, parseAcl } from "../acl-text.ts";
@@ -62,9 +62,7 @@ async function nodeOf(
     path: lostSlash ? `${path}/` : path,
     mode: modeOf(args),
     ...(aclText === undefined ? {} : { acl: parseAcl(aclText, onInvalidAcl) }),
-    ...(ttlText === undefined
-      ? {}
-      : { ttlMs: parseDuration(ttlText) ?? parseWholeNumber(create, "-t", ttlText) }),
+    ...(ttlText === undefined ? {} : { ttlMs: readTtl(ttlText) }),
     data: file === undefined ? (args.words[1] ?? null) : await readData(context, file),
   };
 }
@@ -102,4 +100,10 @@ function modeOf({ flags }: ShellArguments): CreateModeName {
     default:
       return isSequential ? "persistentSequential" : "persistent";
   }
+}
+
+function readTtl(text: string): number {
+  const ambiguity = findAmbiguousUnit("-t", text);
+  if (ambiguity !== null) throw new EnsembleError("usage", ambiguity);
+  return parseRetention(text) ?? parseWholeNumber(create, "-t", text);
 }
