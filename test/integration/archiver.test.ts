@@ -131,7 +131,7 @@ test("an archiver with an ambiguous retention archives, and says that it prunes 
   const archiver = new CommandRun(folder, "backup", "archive", "ambiguous", ...flags);
   const [, url = ""] = await archiver.match(/^Status: (\S+)$/mu);
   await expect
-    .poll(async () => (await fetch(url)).json())
+    .poll(async () => (await (await fetch(url)).json()) as ArchiverReport)
     .toMatchObject({
       following: true,
       lastError: expect.stringMatching(/Nothing is pruned.*6mo.*6min/u),

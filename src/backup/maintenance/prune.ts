@@ -60,22 +60,13 @@ export async function prune(
   ensemble: string,
   options: PruneOptions,
 ): Promise<Pruned> {
-  const { nowMs, graceMs, leaderMs = Infinity } = options;
+  const { nowMs, graceMs } = options;
   const warnings: string[] = [];
   const warn = (error: unknown): void => void warnings.push(toError(error).message);
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
   const archive = await openArchive(store, ensemble);
-  // After the listing, so that the pins are no older than any base backup in it.
-  const { pinFile } = options.retention;
-  const pins = pinFile === undefined ? [] : readPins(pinFile, nowMs);
-  const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
-  const ages = { ...options, nowMs: clocks.earlierMs };
-  const isAllExpired =
-    isExpired(archive, ages.retention, clocks) &&
-    findFork(archive) === null &&
-    findPinned(archive, pins).length === 0;
-  const plan = isAllExpired ? null : await planSafely(store, archive, { ...ages, pins }, warnings);
+  const { isAllExpired, plan } = await decide(store, archive, options, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
     : await listPlanned(store, archive, plan);
@@ -134,6 +125,28 @@ export async function prune(
   for (const name of removal.kept) dueMarks.delete(due.get(name) ?? "");
   await inBatches([...dueMarks], (mark) => store.remove(mark).catch(warn));
   return finish(left);
+}
+
+/** Decides whether a whole history goes, and otherwise which of its objects do. */
+async function decide(
+  store: ArchiveStore,
+  archive: Archive,
+  options: PruneOptions,
+  warnings: string[],
+): Promise<{ readonly isAllExpired: boolean; readonly plan: PruningPlan | null }> {
+  const { nowMs, leaderMs = Infinity, retention } = options;
+  // After the listing, so that the pins are no older than any base backup in it.
+  const pins = retention.pinFile === undefined ? [] : readPins(retention.pinFile, nowMs);
+  const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
+  const isAllExpired =
+    isExpired(archive, retention, clocks) &&
+    findFork(archive) === null &&
+    findPinned(archive, pins).length === 0;
+  const ages = { ...options, nowMs: clocks.earlierMs, pins };
+  return {
+    isAllExpired,
+    plan: isAllExpired ? null : await planSafely(store, archive, ages, warnings),
+  };
 }
 
 /** Verifies the base backup that starts the recovery window, and falls back to an older one. */

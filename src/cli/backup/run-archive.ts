@@ -13,6 +13,7 @@ import {
   type ArchiverEvent,
   type ArchiverOptions,
   type StoreKeys,
+  type Retention,
   type RetryOptions,
   type MaintenanceEvent,
 } from "../../backup/index.ts";
@@ -117,14 +118,7 @@ export async function runArchive(
     report("lost", `Still not archiving: ${describeStreak(failures, clock.monotonicMs())}`);
   };
   const { schedule, timeZone, baseAfter, healthPort, recipient = [], identity = [] } = flags;
-  // An archiver that refused its stored options would leave a gap.
-  const ambiguity = findAmbiguousUnit("--keep", flags.keep);
-  const retention = ambiguity === null ? readRetention(flags) : null;
-  if (ambiguity !== null) {
-    const reason = `Nothing is pruned, because ${ambiguity}`;
-    output.remark(`warning: ${reason}`);
-    status.receive({ kind: "failed", task: "prune", reason });
-  }
+  const retention = readSafeRetention(flags, status, output);
   const plan = planMaintenance(options, {
     archive,
     keys: { recipient, identity },
@@ -156,6 +150,20 @@ export async function runArchive(
     stop.abort();
     await server?.close();
   }
+}
+
+/** An archiver that refused its stored options would leave a gap, so it only stops pruning. */
+function readSafeRetention(
+  flags: RetentionFlags,
+  status: ArchiverStatus,
+  output: Output,
+): Retention | null {
+  const ambiguity = findAmbiguousUnit("--keep", flags.keep);
+  if (ambiguity === null) return readRetention(flags);
+  const reason = `Nothing is pruned, because ${ambiguity}`;
+  output.remark(`warning: ${reason}`);
+  status.receive({ kind: "failed", task: "prune", reason });
+  return null;
 }
 
 async function readOptions(

@@ -7,7 +7,8 @@ export function describeCapacity(room: DataRoom): string {
   const { usedBytes, maxBytes, serverId, memoryBytes, heapBytes, largest } = room;
   const use = `${formatBytes(usedBytes)} of the ${formatBytes(maxBytes)}`;
   const where = heapBytes === undefined ? "" : "a JavaScript heap of ";
-  const limit = `server ${serverId} can hold in ${where}${(heapBytes ?? memoryBytes) / 2 ** 20} MiB`;
+  const mib = (heapBytes ?? memoryBytes) / 2 ** 20;
+  const limit = `server ${serverId} can hold in ${where}${mib} MiB`;
   const names = largest.map(({ path, bytes, nodes }) => {
     const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;

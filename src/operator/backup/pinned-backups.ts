@@ -1,4 +1,4 @@
-/** Finds the backups that an archiver must not prune, because an `EnsembleBackup` stands for them. */
+/** Finds the base backups that an archiver must keep for `EnsembleBackup` objects. */
 import type { Pin } from "../../backup/index.ts";
 import type { ObjectCache } from "../../kube/index.ts";
 import type { BackupSpec, ScheduleSpec } from "../api/backup-schemas.ts";

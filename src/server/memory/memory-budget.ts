@@ -5,6 +5,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import { readVariable } from "../../system/process/read-variable.ts";
 import { readMemoryLimit, rereadMemoryLimit } from "../host/index.ts";
 
 export const MIB = 1024 * 1024;
@@ -43,7 +44,7 @@ export async function readMemoryBudget({ memory }: ServerConfig): Promise<Memory
   // With less, a few of the longest requests would fill a queue.
   const bytes = Math.max(limitMiB, 512) * MIB;
   const buffers = { historyBytes: bytes / 64, requestBytes: bytes / 256, queueBytes: bytes / 32 };
-  const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
+  const flags = [readVariable("NODE_OPTIONS"), ...process.execArgv].join(" ");
   const heapMiB = oldSpaceMiB(getHeapStatistics().heap_size_limit / MIB, flags);
   return { limitMiB, heapMiB, ...buffers };
 }

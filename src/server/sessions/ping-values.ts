@@ -4,7 +4,7 @@
  * sessions.
  */
 
-/** The ids of these sessions, in the order on the wire. New ones go last: old servers stop there. */
+/** The ids of these sessions, in wire order. New ones go last: old servers stop there. */
 export const PingValue = {
   clientMemory: 0n,
   inheritance: 1n,
