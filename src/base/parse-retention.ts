@@ -12,10 +12,10 @@ export function parseRetention(text: string): number | undefined {
 
 /**
  * Returns why a duration must not delete anything, or null. A bare `m` means minutes in most
- * programs, but months in restic and CloudNativePG.
+ * programs, but months in restic and CloudNativePG. After hours or before seconds, it is clear.
  */
 export function findAmbiguousUnit(setting: string, text = ""): string | null {
-  const count = /(?<!\d)(\d+) ?m(?![a-z])/iu.exec(text)?.[1];
+  const count = /(?<!\d|h ?)(\d+) ?m(?![a-z]| ?\d+ ?s)/iu.exec(text)?.[1];
   if (count === undefined) return null;
   const fix = `write ${count}mo for months, or ${count}min for minutes`;
   return `${setting} is '${text}', where 'm' is ambiguous: ${fix}`;

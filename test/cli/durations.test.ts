@@ -18,6 +18,8 @@ test.each([
   ["6m", 360_000, true],
   ["6 m", 360_000, true],
   ["6m2d", 360_000 + 2 * DAY_MS, true],
+  ["1m30s", 90_000, false],
+  ["1h30m", 5_400_000, false],
   ["6min", 360_000, false],
   ["6ms", 6, false],
   ["6mo", 186 * DAY_MS, false],
