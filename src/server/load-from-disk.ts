@@ -8,7 +8,7 @@ import type { MemoryBudget } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
 import { overrideCopiedMembers } from "./reconfig/find-members.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
-import { hasOtherVoters, historyBytesMax } from "./replica/create-peer.ts";
+import { beginsByItself, hasOtherVoters, historyBytesMax } from "./replica/create-peer.ts";
 import { loadState, loadStateOrQuarantine, writeConfigNode } from "./replica/load-state.ts";
 import type { LoadOptions } from "./replica/load-state.ts";
 import { settleVolume, type FoundDisk } from "./replica/volume.ts";
@@ -23,7 +23,7 @@ interface LoadContext {
   readonly logger: Logger;
 }
 
-/** ZooKeeper's name of the file that lets a server start an ensemble with an empty disk. */
+/** ZooKeeper's name of the file that lets a server vote with its disk as it is, even empty. */
 const INITIALISE_NAME = "initialize";
 
 /** Only a server with other voters can get a lost log back. */
@@ -73,13 +73,8 @@ function loadOptions(context: LoadContext, isInitial: boolean): LoadOptions {
     recentCount: config.commitLogCount,
     recentBytes: historyBytesMax(config, budget),
     activeConfig: () => (replicated ? view.active : null),
-    mayBeginEmpty: !replicated || isInitial || votesEmpty(config),
+    mayBeginEmpty: !replicated || isInitial || beginsByItself(config),
     reads353: config.emulate353TtlNodes,
     logger,
   };
-}
-
-/** Whether an empty disk always counts as an empty ensemble, which is ZooKeeper's default. */
-function votesEmpty({ dbAutocreate, bootstrap }: ServerConfig): boolean {
-  return dbAutocreate && bootstrap === "automatic";
 }

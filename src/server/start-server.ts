@@ -388,6 +388,7 @@ function createElectionNetwork(
     peers: view.electionEndpoints,
     takesJoiners: config.takesJoiners,
     hasSessionKeys: sessionKeys.hasFile,
+    currentEpoch: () => replica.peer.currentEpoch,
     connectTimeoutMs: config.electionConnectTimeoutMs,
     tcpKeepAlive: config.tcpKeepAlive,
     lookup,

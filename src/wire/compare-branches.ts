@@ -4,6 +4,7 @@
  */
 import { contradicts, forkPoint, isTagged, isUnnamed, seeds } from "./ancestry.ts";
 import { UNRECORDED_KEY, type BranchOrigin, type Standing } from "./branch.ts";
+import { zxidEpoch } from "./zxid.ts";
 
 /** Whether the votes of two servers count for each other. */
 export function mayVoteTogether(a: Standing, b: Standing): boolean {
@@ -92,6 +93,25 @@ export function isReplaced(own: Standing, leader: Standing): boolean {
   if (origin.cause === "recovery" && leader.branch?.isAlone !== true) return false;
   if (own.historyId === undefined) return own.currentEpoch < origin.epoch;
   return origin.replaces.includes(own.historyId);
+}
+
+/** Whether nothing shows that a quorum has served with this disk. A discarded one has -1. */
+export function isBlank(standing: Standing): boolean {
+  return standing.lastZxid === 0n && isBeforeFirstQuorum(standing);
+}
+
+/** Whether a disk has all commits of its history: it has run alone, or was just restored. */
+export function isSelfContained(standing: Standing): boolean {
+  const { lastZxid, branch } = standing;
+  // Epoch 0 is a standalone ZooKeeper's.
+  const isStandalone = zxidEpoch(lastZxid) === 0 && isBeforeFirstQuorum(standing);
+  const wasAlone = branch?.isAlone === true || isStandalone;
+  return lastZxid > 0n && (wasAlone || newOrigin(standing) !== undefined);
+}
+
+/** A first leader may have entered its epoch, and failed before a quorum had stored its name. */
+function isBeforeFirstQuorum({ currentEpoch, branch }: Standing): boolean {
+  return currentEpoch === 0 || (branch?.isSettled === false && branch.origin === undefined);
 }
 
 /** Returns the origin of a branch that no quorum is known to have begun. */

@@ -203,7 +203,14 @@ export { copyData, dataLengthOf, encodeData, type EncodedData } from "./encoded-
 export { decodeString } from "./recent-strings.ts";
 export { writeMultiHeader } from "./multi.ts";
 export { formatStanding, isEnsembleId, joinReplaces, parseStanding } from "./branch.ts";
-export { isLatecomer, isLater, isReplaced, mayFollow } from "./compare-branches.ts";
+export {
+  isBlank,
+  isSelfContained,
+  isLatecomer,
+  isLater,
+  isReplaced,
+  mayFollow,
+} from "./compare-branches.ts";
 export { absorbs, losesWrites, mayVoteTogether, newOrigin, outranks } from "./compare-branches.ts";
 export { descendsFrom, epochEnds, epochsUpTo, forkPoint, isTagged } from "./ancestry.ts";
 export { EPOCHS_MAX, MARK_PATH, UNRECORDED_KEY } from "./branch.ts";

@@ -12,7 +12,7 @@ import { WireError } from "./wire-error.ts";
 /**
  * In every state but `complete`, a server no longer knows what it promised and acknowledged. It
  * counts for no quorum until a leader has restored its data.
- * - `empty`: the disk had no data at a start, and must not begin an ensemble.
+ * - `empty`: the disk had no data at a start, and may have replaced a voter's.
  * - `short`: its log ends before `committedZxid`, in that epoch, as in a hot copy.
  * - `lost`: its log is gone, or has a gap.
  * - `discarded`: its data was set aside, as corrupt or diverged.

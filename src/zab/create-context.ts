@@ -74,6 +74,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     volume,
     hasServed: false,
     refused: undefined,
+    beginsByItself: options.beginsByItself ?? false,
     newEnsembleId: options.newEnsembleId,
     newHistoryId: options.newHistoryId,
     rejection: undefined,

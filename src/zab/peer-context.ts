@@ -69,6 +69,8 @@ export interface PeerContext {
   hasServed: boolean;
   /** A leader that lacked committed transactions, and is no candidate for a while. */
   refused: { readonly leader: bigint; readonly untilMs: number } | undefined;
+  /** See `PeerOptions.beginsByItself`. */
+  readonly beginsByItself: boolean;
   readonly newEnsembleId: string | undefined;
   readonly newHistoryId: string | undefined;
   /** Why the last leader found cannot be followed, if the cause is permanent. */

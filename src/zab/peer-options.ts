@@ -134,6 +134,11 @@ export interface PeerOptions {
    * it is above this server's own. @default 0
    */
   readonly epochFloor?: (() => number) | undefined;
+  /**
+   * Whether an empty disk votes once all voters are present, and none has served in a quorum.
+   * @default false
+   */
+  readonly beginsByItself?: boolean | undefined;
   /** Identity of a new ensemble whose first leader is this server. @default none */
   readonly newEnsembleId?: string | undefined;
   /**

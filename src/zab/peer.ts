@@ -14,7 +14,7 @@ import type { VolumeRecord, VolumeState } from "../wire/index.ts";
 import { settleHistory, standingOf } from "./branches/naming.ts";
 import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
-import { findOwnRule, restraintOf, type Restraint } from "./election/restraints.ts";
+import type { Restraint } from "./election/restraints.ts";
 import { RoleSearch, type FailedJoins } from "./election/role-search.ts";
 import type { Candidate, Vote } from "./election/vote.ts";
 import type { FeatureSet } from "./features.ts";
@@ -77,8 +77,7 @@ export class Peer {
   /** The rule that keeps this server from voting, standing or following, if there is one. */
   get restraint(): Restraint | undefined {
     const { rejection } = this;
-    if (rejection === undefined)
-      return restraintOf(findOwnRule(this.#context) ?? this.#search.rule);
+    if (rejection === undefined) return this.#search.restraint;
     const { code: rule, ...details } = rejection;
     return { rule, ...details };
   }

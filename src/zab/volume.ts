@@ -5,6 +5,7 @@
  *     any      -- discard -------------------------> discarded
  *     any      -- joinLate ------------------------> late
  *     short    -- acceptShortLog, voteForHolder ---> complete
+ *     empty    -- beginEnsemble -------------------> complete
  *     any      -- complete ------------------------> complete
  */
 import { assert } from "../base/index.ts";
@@ -109,9 +110,8 @@ export class Volume {
 
   /** Returns the record for a periodic save. No change of the record may be under way. */
   checkpoint({ durableZxid, wrongDigestZxid }: Checkpoint): VolumeRecord {
-    const { committedZxid: saved, branch } = this.#record;
-    // A sole voter has committed all that it has logged.
-    const known = branch?.isAlone === true ? undefined : this.newestCommit;
+    const { committedZxid: saved } = this.#record;
+    const known = this.newestCommit;
     // A quorum may commit what this server's own disk does not have yet.
     const committedZxid = newer(saved, known && (known < durableZxid ? known : durableZxid));
     const digests =
@@ -152,6 +152,17 @@ export class Volume {
   voteForHolder(): void {
     assert(this.state === "short", "only a short disk votes without a leader's data");
     this.#save(withState(this.#record, "complete"));
+  }
+
+  /**
+   * Lets an empty disk vote in a new ensemble. If that grows from another server's data, it votes
+   * only for a server that has `heldZxid`, also after a restart.
+   */
+  beginEnsemble(heldZxid: bigint | undefined): void {
+    assert(this.state === "empty", "only an empty disk begins an ensemble");
+    this.#knownZxid = heldZxid;
+    this.#isLost = heldZxid !== undefined;
+    this.#save({ ...withState(this.#record, "complete"), committedZxid: heldZxid });
   }
 
   /** Gives up the commits that no voter has, as after the restore of a running server's files. */

@@ -541,7 +541,9 @@ test("too few whole disks are found, although no member has heard of them", () =
   // A server that is stopped may have all data.
   const { next } = evaluate(three, whole, empty(2), fails(3, "connectionRefused"));
   expect(next[0]).toMatch(/^start server 3/u);
-  expect(next.join()).not.toContain("recover");
+  expect(next[1]).toMatch(
+    /^or, to go on without server 3 .* lose any writes .*recover.* on server 1/u,
+  );
 });
 
 test("observers do not count towards the quorum of disks that have lost their logs", () => {
@@ -594,6 +596,17 @@ test("failuresToStop() agrees with the servers' own quorum rule", () => {
     expect(failuresToStop(votes, config)).toBe(Math.min(...fatal.map(bitCount)));
   });
   fc.assert(check);
+});
+
+test("empty servers that hear a server with data are not advised to begin without it", () => {
+  const members = three.map((line) => `Member: ${line}`);
+  const next = (cause: string) => {
+    const empty = (id: number) =>
+      answers(id, null, [`Cause: ${cause}: Why`, "Volume: empty", ...members]);
+    return evaluate(three, fails(1, "connectionRefused"), empty(2), empty(3)).next.join();
+  };
+  expect(next("incomplete-disk")).toMatch(/'initialize'.* begin with an empty tree/u);
+  expect(next("too-few-whole-disks")).not.toContain("initialize");
 });
 
 test("names the commits that an accepted short log lacked", () => {

@@ -56,6 +56,7 @@ export interface ScriptedOptions {
   readonly volume?: Partial<VolumeRecord>;
   readonly incarnation?: string;
   readonly comparesTrees?: boolean;
+  readonly beginsByItself?: boolean;
   readonly newEnsembleId?: string;
   readonly epochFloor?: () => number;
   readonly newHistoryId?: string;
@@ -373,6 +374,7 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       writeZxid: options.writeZxid,
       volume: { ...plainVolume, ...options.volume },
     },
+    beginsByItself: options.beginsByItself,
     newEnsembleId: options.newEnsembleId,
     epochFloor: options.epochFloor,
     newHistoryId: options.newHistoryId,

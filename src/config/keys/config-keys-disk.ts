@@ -60,7 +60,7 @@ export const DISK_KEYS = [
     name: "db.autocreate",
     kind: "boolean",
     default: "true",
-    doc: "Whether a server without data may vote without an `initialize` file.",
+    doc: "With `false`, the same as `ensemble.bootstrap=explicit`.",
   },
   noEffect(
     "digest.enabled",

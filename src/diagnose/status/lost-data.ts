@@ -1,5 +1,5 @@
 /** Advice on disks that have lost data, or may have. No I/O. */
-import { formatHex } from "../../wire/index.ts";
+import { formatHex, isSelfContained } from "../../wire/index.ts";
 import { endOf } from "./branches.ts";
 import { isMemberListComplete } from "./conclude.ts";
 import { isIncomplete, leaderOf, reportOf, type Observation, type Probe } from "./gather-status.ts";
@@ -27,6 +27,19 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
     .sort((a, b) => Number(endOf(b) - endOf(a)) || +isIncomplete(a) - +isIncomplete(b));
   const [best] = usable;
   const member = members.find((_, index) => probes[index] === best);
+  const absent = members.filter(({ votes }, index) => votes && !reportOf(probes[index]));
+  const whole = seen.filter((probe) => !isIncomplete(probe));
+  const isWaiting = leaderOf(probes) === undefined && isQuorum(seen) && !isQuorum(whole);
+  const goOn = `or, to go on without ${namesOf(absent)}, and lose any writes that are only there`;
+  // The servers may hear a voter with data that this command does not reach.
+  const lacksDisks = members.some(({ problem }) => problem === "tooFewWholeDisks");
+  if (isWaiting && absent.length > 0 && !lacksDisks && seen.every(mayBeginEnsemble)) {
+    const result = best === undefined ? "an empty tree" : "the data that is here";
+    return [
+      `${goOn}: create the empty file 'initialize' in the dataDir of each empty server, ` +
+        `and restart it. They then begin with ${result}`,
+    ];
+  }
   if (best === undefined || member === undefined) {
     if (!isQuorum(seen) || seen.length < probes.length) return [];
     return [
@@ -37,10 +50,13 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
   }
   const lost = seen.filter((probe) => isIncomplete(probe) || endOf(probe) === 0n);
   const isStuck =
-    members.some(({ problem }) => problem === "tooFewWholeDisks") ||
-    (leaderOf(probes) === undefined && isIncomplete(best) && isQuorum(lost));
-  if (!isStuck) return [];
+    lacksDisks || (leaderOf(probes) === undefined && isIncomplete(best) && isQuorum(lost));
   const who = nameOf(member);
+  if (!isStuck) {
+    const recover = `stop all servers, run 'ensemble recover zoo.cfg --accept-data-loss' on ${who}`;
+    const isOnlyWay = isWaiting && absent.length > 0 && member.votes;
+    return isOnlyWay ? [`${goOn}: ${recover}, and follow its steps`] : [];
+  }
   // Unlike a recovery, this needs no change of the configuration.
   const mayInitialize = isIncomplete(best) ? isQuorum(usable) : winsOverLostLogs(best, voters);
   if (!member.votes || !mayInitialize) return [stepFor("tooFewWholeDisks", who)];
@@ -49,6 +65,17 @@ export function adviseOnLostDisks(members: Members, observation: Observation): s
       `stop all servers, ${INITIALIZE}, and start ${who} first; failing that, run ` +
       "'ensemble recover zoo.cfg' there",
   ];
+}
+
+function mayBeginEnsemble(probe: Probe): boolean {
+  const { volumeState, standing } = reportOf(probe) ?? {};
+  if (volumeState === "empty") return endOf(probe) <= 0n;
+  return (
+    volumeState === "complete" &&
+    standing !== undefined &&
+    standing !== null &&
+    isSelfContained(standing)
+  );
 }
 
 /** Whether all incomplete voters have lost only their logs, and `best` would win their votes. */

@@ -146,11 +146,6 @@ export const replaceData: readonly Step[] = [
     ],
   },
   {
-    text:
-      "Outside Kubernetes, start the member with `ensemble.bootstrap=explicit`, so that it votes " +
-      "only after the leader has sent all data.",
-  },
-  {
     text: "Note whether deletion protection is on, because the next step turns it off.",
     kubernetes: ["kubectl get ensemble $NAME -n $NS -o jsonpath='{.spec.deletionProtection}'"],
   },

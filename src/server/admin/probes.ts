@@ -129,9 +129,13 @@ export class Probes {
   }
 
   #checkVolume(): ReadinessCause | null {
-    const state = this.#facts.parts?.replica.peer.volumeState ?? "complete";
-    if (state === "complete") return null;
-    return { code: "incomplete-disk", message: REASONS[`${state}-disk`] };
+    const { volumeState = "complete", restraint } = this.#facts.parts?.replica.peer ?? {};
+    if (volumeState === "complete") return null;
+    const rule = `${volumeState}-disk` as const;
+    return {
+      code: "incomplete-disk",
+      message: restraint?.rule === rule ? restraint.reason : REASONS[rule],
+    };
   }
 
   #checkQuorumOfDisks(): ReadinessCause | null {

@@ -39,6 +39,8 @@ export interface ElectionNetworkOptions {
   readonly takesJoiners: boolean;
   /** Told with each vote. @default false */
   readonly hasSessionKeys?: boolean;
+  /** Returns the epoch whose history this server holds. */
+  readonly currentEpoch: () => number;
   readonly connectTimeoutMs: number;
   readonly tcpKeepAlive: boolean;
   /** Resolves the host names of peers. @default the system's resolver */
@@ -68,6 +70,12 @@ interface Unanswered {
   readonly sinceMs: number;
 }
 
+/** The newest vote for a peer, and this server's epoch when it was sent. */
+interface SentVote {
+  readonly frame: Buffer;
+  readonly epoch: number;
+}
+
 /** Most joiners that are remembered at a time. */
 const JOINERS_MAX = 16;
 
@@ -75,7 +83,7 @@ export class ElectionNetwork {
   readonly #options: ElectionNetworkOptions;
   readonly #connections = new Map<bigint, Socket>();
   readonly #dialing = new Set<bigint>();
-  readonly #newest = new Map<bigint, Buffer>();
+  readonly #newest = new Map<bigint, SentVote>();
   /** Endpoints that joiners (servers with unknown ids) have announced; the newest last. */
   readonly #joiners = new Map<bigint, Endpoint>();
   readonly #sockets = new Set<Socket>();
@@ -152,7 +160,7 @@ export class ElectionNetwork {
     const frame = Buffer.allocUnsafe(4 + message.length);
     frame.writeInt32BE(message.length, 0);
     message.copy(frame, 4);
-    this.#newest.set(to, frame);
+    this.#newest.set(to, { frame, epoch: this.#options.currentEpoch() });
     const socket = this.#connections.get(to);
     if (socket === undefined || this.#isSilent(to, notification)) this.#dial(to);
     // A vote that cannot leave at once is not queued, because the next one would outdate it.
@@ -318,7 +326,8 @@ export class ElectionNetwork {
     });
     if (rest.length > 0) push(rest);
     const newest = this.#newest.get(peer);
-    if (newest !== undefined) socket.write(newest);
+    // A vote from an earlier epoch denies the data since, and could make an empty disk a voter.
+    if (newest?.epoch === this.#options.currentEpoch()) socket.write(newest.frame);
   }
 
   #refuse(socket: Socket, error: unknown): void {

@@ -23,6 +23,11 @@ export function hasOtherVoters({ replicated, servers, myId }: ServerConfig): boo
   return replicated && hasVoterBesides({ servers }, myId);
 }
 
+/** See `PeerOptions.beginsByItself`. Otherwise only the file `initialize` begins an ensemble. */
+export function beginsByItself({ dbAutocreate, bootstrap }: ServerConfig): boolean {
+  return dbAutocreate && bootstrap === "automatic";
+}
+
 export interface CreatePeerOptions {
   readonly config: ServerConfig;
   readonly sid: bigint;
@@ -79,6 +84,7 @@ export function createPeer(options: CreatePeerOptions): Peer {
     },
     disk,
     epochFloor: () => clockEpoch(clock.wallMs()) ?? 0,
+    beginsByItself: beginsByItself(config),
     newEnsembleId: config.bootstrap === "explicit" ? randomUUID() : undefined,
     newHistoryId: randomUUID(),
     logger,

@@ -1,16 +1,17 @@
 /**
  * Finds out about this server's disk before the server takes part: which ensemble its data belongs
- * to, and whether the data is complete. An empty disk that must not start an ensemble is recorded
- * as incomplete before other servers hear of this one. So a crash half-way through the
- * synchronisation does not make it a voter.
+ * to, and whether the data is complete. An empty disk is recorded as incomplete before other
+ * servers hear of this one. So a crash half-way through the synchronisation does not make it a
+ * voter.
  */
+import { resolve } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { StorageError, type Storage } from "../../storage/index.ts";
 import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
 import { volumeStateOf, withState, zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
 import { assertCommitKept, resolveAdoption } from "../../zab/index.ts";
-import { hasOtherVoters } from "./create-peer.ts";
+import { beginsByItself, hasOtherVoters } from "./create-peer.ts";
 import type { LoadedState } from "./load-state.ts";
 import { beginAlone, replaceLostRecord, settleRestore, rollBackBranch } from "./start-branch.ts";
 import type { Start } from "./start-branch.ts";
@@ -30,7 +31,7 @@ export interface FoundDisk {
  * and must be loaded again.
  *
  * @throws StorageError `wrong-ensemble` when the disk belongs to another ensemble than the
- * configured one.
+ * configured one, and `missing-log` when the only voter's log lacks committed transactions.
  */
 export async function settleVolume(
   storage: Storage,
@@ -38,7 +39,7 @@ export async function settleVolume(
   found: FoundDisk,
   logger: Logger,
 ): Promise<{ readonly volume: VolumeRecord; readonly isTruncated: boolean }> {
-  const { loaded, mayBeginEmpty } = found;
+  const { loaded } = found;
   const before = await storage.readVolume();
   let volume = resolveAdoption(before ?? plainVolume, loaded.recovered.lastZxid);
   if (config.ensembleId !== null) volume = withId(volume, config.ensembleId, config.dataDir);
@@ -54,28 +55,32 @@ export async function settleVolume(
     const ancestry = { epochs: epochsUpTo(volume.ancestry, former.lastZxid) };
     volume = { ...volume, historyId, branch, committedZxid, ancestry };
   }
-  const isEmpty = loaded.isEmpty || (former?.lastZxid === 0n && former.currentEpoch === 0);
-  if (isEmpty && !mayBeginEmpty && volume.cause === undefined) {
-    const state = (volume.committedZxid ?? 0n) > 0n ? "lost" : "empty";
-    volume = withState(volume, storage.isQuarantined ? "discarded" : state);
-  }
+  // A start saves an empty snapshot, so a later one knows such a disk only by its epoch.
+  const hasSnapshot = former !== undefined || beginsByItself(config);
+  const { lastZxid, currentEpoch } = former ?? loaded.recovered;
+  if (loaded.isEmpty || (hasSnapshot && lastZxid === 0n && currentEpoch === 0))
+    volume = checkEmptyDisk(volume, found, start);
+  volume = checkLog(volume, lastZxid, found, start);
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
-  volume = checkLog(volume, (former ?? loaded.recovered).lastZxid, found, start);
   // `memberLines` supersedes `owner`.
   if (found.memberRecord) volume = { ...volume, ...found.memberRecord, owner: undefined };
-  if (!volume.isIncomplete && isEmpty && config.replicated && config.bootstrap === "automatic") {
-    logger.warn(
-      "The disk is empty, but this server votes, as ZooKeeper servers do. If the disk was " +
-        "lost, acknowledged writes may be lost too. With ensemble.bootstrap=explicit it " +
-        "would not vote",
-    );
-  }
   const isReplaced = former !== undefined || before?.adopting !== undefined;
   const givesUp = isReplaced || found.isInitial || acceptsShortLog(config);
   assertCommitKept(before ?? plainVolume, volume, givesUp);
   const isChanged = before === null || formatVolumeRecord(volume) !== formatVolumeRecord(before);
   if (isChanged) await storage.saveVolume(volume);
   return { volume, isTruncated: former !== undefined };
+}
+
+/** Takes the vote from a disk without a history, which may have replaced that of a voter. */
+function checkEmptyDisk(volume: VolumeRecord, found: FoundDisk, start: Start): VolumeRecord {
+  const { config, storage, loaded } = start;
+  if (found.mayBeginEmpty && (found.isInitial || !hasOtherVoters(config)))
+    return volumeStateOf(volume) === "empty" ? withState(volume, "complete") : volume;
+  if (volume.cause !== undefined) return volume;
+  if (storage.isQuarantined) return withState(volume, "discarded");
+  const hadData = loaded.isEmpty && (volume.committedZxid ?? 0n) > 0n;
+  return withState(volume, hadData ? "lost" : "empty");
 }
 
 /** Takes the vote from a disk that has lost committed transactions, as when logs were deleted. */
@@ -91,12 +96,17 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
     const wasAlone = volume.branch?.isAlone === true || (end > 0n && zxidEpoch(end) === 0);
     return wasAlone && hasOtherVoters(config) ? { ...volume, committedZxid: end } : volume;
   }
-  if (storage.isQuarantined) return volume;
+  if (storage.isQuarantined || state === "empty") return volume;
   if (found.isInitial) {
     const accepted = { committedZxid: undefined, wrongDigestZxid: loaded.gapBeforeZxid };
     return { ...withState(volume, "complete"), ...accepted };
   }
   if (acceptsShortLog(config)) return { ...volume, committedZxid: undefined };
+  if (!hasOtherVoters(config)) {
+    if (volume.committedZxid !== undefined) throw shortLog(config, loaded, committedZxid);
+    // ZooKeeper's digests can be wrong without a gap. `status` reports the mismatch.
+    return { ...volume, wrongDigestZxid: loaded.gapBeforeZxid };
+  }
   logger.error("Committed transactions are missing from the log: were files deleted?", {
     committedZxid: formatHex(volume.committedZxid ?? 0n),
     advice:
@@ -109,7 +119,22 @@ function checkLog(saved: VolumeRecord, end: bigint, found: FoundDisk, start: Sta
 
 /** Without fsync, a power failure may truncate the logs of all servers. */
 function acceptsShortLog(config: ServerConfig): boolean {
-  return !hasOtherVoters(config) || !config.forceSync;
+  return !config.forceSync;
+}
+
+function shortLog(config: ServerConfig, loaded: LoadedState, committedZxid: bigint): StorageError {
+  const { dataDir, dataLogDir } = config;
+  const { lastZxid } = loaded.recovered;
+  const missing =
+    committedZxid > lastZxid
+      ? `ends at ${formatHex(lastZxid)}, but transactions up to ${formatHex(committedZxid)} ` +
+        "were acknowledged"
+      : `lacks acknowledged transactions before ${formatHex(loaded.gapBeforeZxid ?? lastZxid)}`;
+  const message =
+    `Cannot start: the transaction log in '${dataLogDir}' ${missing}, and no other server has ` +
+    "them. Put the whole log back, or restore a backup. To accept the data loss, create the " +
+    `file '${resolve(dataDir, "initialize")}'`;
+  return new StorageError("missing-log", message, { file: dataLogDir });
 }
 
 /**

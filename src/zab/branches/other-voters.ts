@@ -3,9 +3,12 @@
  * votes count, who may be elected, and whether this server gives way to another branch.
  */
 import {
+  formatHex,
+  isBlank,
   isLatecomer,
   isLater,
   isReplaced,
+  isSelfContained,
   losesWrites,
   mayFollow,
   mayVoteTogether,
@@ -43,6 +46,8 @@ export class OtherVoters {
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
   #startedAtMs: number | undefined;
+  /** Since when all voters' votes have shown a new ensemble. */
+  #newSinceMs: number | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -51,6 +56,7 @@ export class OtherVoters {
   /** Begins again after a role. */
   clear(): void {
     this.#heard.clear();
+    this.#newSinceMs = undefined;
   }
 
   doubt(sid: bigint): void {
@@ -114,6 +120,28 @@ export class OtherVoters {
     return this.#isQuorum(supports, true) ? undefined : "new-branch";
   }
 
+  /** The other voters that have not been heard since the last role. */
+  get absent(): bigint[] {
+    const { voters, sid } = this.#context;
+    return voters.sids.filter((one) => one !== sid && this.#present(one) === undefined);
+  }
+
+  /**
+   * Whether this server's disk is empty, and all that it has heard fits a new ensemble. That may
+   * grow from the data of a server that needs no quorum to vouch for it.
+   */
+  get mayBeNew(): boolean {
+    const { beginsByItself, volume, history, voters, sid } = this.#context;
+    if (!beginsByItself || volume.state !== "empty" || history.last !== 0n) return false;
+    const holders = this.#holders();
+    const isSeed = ({ standing, isIncomplete }: Heard): boolean =>
+      !isIncomplete &&
+      isSelfContained(standing) &&
+      holders.every((other) => mayVoteTogether(standing, other.standing));
+    const areLooking = [...this.#heard.values()].every(({ state }) => state === PeerState.looking);
+    return voters.has(sid) && areLooking && holders.every(isSeed);
+  }
+
   /** Whether a vote for another server counts. An empty disk may pass on one from any branch. */
   mayElect(sid: bigint): boolean {
     const { refused, nowMs } = this.#context;
@@ -164,7 +192,7 @@ export class OtherVoters {
     return hasFailed || isInTheWay;
   }
 
-  /** Yields to another branch if that is authorised, or accepts a short log. True if it did. */
+  /** Yields to another branch if that is authorised, or regains its vote. True if it did. */
   yieldIfAuthorised(): boolean {
     const context = this.#context;
     if (this.#regainVote()) return true;
@@ -207,11 +235,10 @@ export class OtherVoters {
 
   /** Whether a voter that has not answered yet may still lead alone after its recovery. */
   #awaitsSurvivor(): boolean {
-    const { volume, configs, voters, sid, nowMs } = this.#context;
+    const { volume, configs, nowMs } = this.#context;
     this.#startedAtMs ??= nowMs;
     if (configs.isChangeable || volume.record.branch?.origin?.cause !== "recovery") return false;
-    const areAllHeard = voters.sids.every((one) => one === sid || this.#present(one) !== undefined);
-    return !areAllHeard && nowMs - this.#startedAtMs < SURVIVOR_WAIT_MS;
+    return this.absent.length > 0 && nowMs - this.#startedAtMs < SURVIVOR_WAIT_MS;
   }
 
   /** Whether a recovered server leads this history alone, while this server counts as a voter. */
@@ -223,23 +250,43 @@ export class OtherVoters {
   }
 
   /**
-   * A short disk votes again if all voters are here, so that no absent one has more, and the
-   * complete ones cannot restore it. The longest short log goes first.
+   * An empty or short disk votes if all voters are here, so that no absent one has more, and the
+   * complete ones cannot restore it.
    */
   #regainVote(): boolean {
+    const { state } = this.#context.volume;
+    return state === "short" ? this.#voteShort() : this.#voteEmpty();
+  }
+
+  #voteEmpty(): boolean {
+    const { volume, nowMs, timing, logger } = this.#context;
+    const isNew = this.mayBeNew && this.absent.length === 0 && !this.#areOthersWhole();
+    this.#newSinceMs = isNew ? (this.#newSinceMs ?? nowMs) : undefined;
+    // ZooKeeper begins a connection with its last vote, which may be from its first election. So
+    // each voter gets the time to answer this server's vote.
+    if (nowMs - (this.#newSinceMs ?? Infinity) < timing.rebroadcastMinMs) return false;
+    const heldZxid = longestEnd(this.#holders());
+    volume.beginEnsemble(heldZxid > 0n ? heldZxid : undefined);
+    logger.info("All voters are present, and none has served in a quorum: beginning an ensemble", {
+      zxid: formatHex(heldZxid),
+    });
+    return true;
+  }
+
+  /** The longest short log goes first. */
+  #voteShort(): boolean {
     const { volume, history, voters, sid, logger } = this.#context;
-    const { state, lostZxid } = volume;
-    if (state !== "short" || lostZxid === undefined) return false;
+    const { lostZxid } = volume;
+    if (lostZxid === undefined) return false;
     const isWaiting = (heard: Heard | undefined): boolean =>
       heard?.state === PeerState.looking &&
       this.#isCompatible(heard) &&
       !(heard.isIncomplete && heard.standing.lastZxid > history.last);
-    const isWhole = (heard: Heard): boolean => !heard.isIncomplete;
     const isHeld = voters.sids.some(
       (one) => (this.#heard.get(one)?.standing.lastZxid ?? 0n) >= lostZxid,
     );
     const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#present(one)));
-    if (!areAllHere || (isHeld && this.#isQuorum(isWhole, false))) return false;
+    if (!areAllHere || (isHeld && this.#areOthersWhole())) return false;
     if (isHeld) volume.voteForHolder();
     else {
       volume.acceptShortLog();
@@ -247,6 +294,21 @@ export class OtherVoters {
       logger.warn(message, { missing: volume.shortLog });
     }
     return true;
+  }
+
+  /** Whether the complete disks of the others are a quorum. */
+  #areOthersWhole(): boolean {
+    return this.#isQuorum((heard) => !heard.isIncomplete, false);
+  }
+
+  /** The voters that have or once had a history, and the observers that are ahead of them all. */
+  #holders(): Heard[] {
+    const { voters } = this.#context;
+    const ofVoters = voters.sids.flatMap((sid) => this.#heard.get(sid) ?? []);
+    const holders = ofVoters.filter(({ standing }) => !isBlank(standing));
+    const end = longestEnd(holders);
+    const ahead = [...this.#heard.values()].filter(({ standing }) => standing.lastZxid > end);
+    return [...holders, ...ahead];
   }
 
   #present(sid: bigint): Heard | undefined {
@@ -266,4 +328,9 @@ export class OtherVoters {
       if (heard.isDoubtful !== true && counts(heard)) mask |= configs.electors.bit(voter);
     return configs.electors.isQuorum(mask, "election");
   }
+}
+
+/** Returns the highest zxid of these servers, and at least 0. */
+function longestEnd(servers: readonly Heard[]): bigint {
+  return servers.reduce((end, { standing: { lastZxid } }) => (lastZxid > end ? lastZxid : end), 0n);
 }

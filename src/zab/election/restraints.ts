@@ -44,6 +44,25 @@ export function restraintOf(rule: Rule | undefined): Restraint | undefined {
   return rule && { rule, reason: REASONS[rule] };
 }
 
+/**
+ * Says whom an empty disk waits for in an election.
+ *
+ * @param absent the voters that it has not heard.
+ * @param looksNew whether the voters that it has heard fit a new ensemble.
+ */
+export function restraintOfEmptyDisk(
+  absent: readonly bigint[],
+  looksNew: boolean,
+): Restraint | undefined {
+  if (absent.length === 0) return looksNew ? undefined : restraintOf("empty-disk");
+  const servers = `${absent.length === 1 ? "server" : "servers"} ${absent.join(", ")}`;
+  const way = looksNew
+    ? "A new ensemble begins once all voters are present. If you know that no absent server " +
+      "has data, create the file 'initialize' in dataDir on the empty servers, and restart them"
+    : "If no quorum forms, 'ensemble status' says how to go on";
+  return { rule: "empty-disk", reason: `The disk is empty, and it waits for ${servers}. ${way}` };
+}
+
 /** Returns the rule that keeps this server from leading, whatever the others have. */
 export function findOwnRule(context: PeerContext): Rule | undefined {
   const { state } = context.volume;

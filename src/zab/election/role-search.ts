@@ -10,7 +10,8 @@ import { hasVote, observerPauseMs } from "../peer-context.ts";
 import type { PeerContext, Rejection, Successor } from "../peer-context.ts";
 import { EarlyVotes } from "./early-votes.ts";
 import { Election, UNINITIALISED_ZXID } from "./election.ts";
-import { canLead, type Rule } from "./restraints.ts";
+import { canLead, findOwnRule, restraintOf, restraintOfEmptyDisk } from "./restraints.ts";
+import type { Restraint, Rule } from "./restraints.ts";
 import type { Candidate, Vote } from "./vote.ts";
 
 /**
@@ -60,8 +61,17 @@ export class RoleSearch {
     return { code: "other-branch", reason, leader };
   }
 
-  /** The rule that holds this voter back in the present election. */
-  get rule(): Rule | undefined {
+  /** What keeps this server from voting or standing. */
+  get restraint(): Restraint | undefined {
+    const rule = findOwnRule(this.#context) ?? this.#findElectionRule();
+    if (rule !== "empty-disk" || !this.#isElecting) return restraintOf(rule);
+    const { absent, mayBeNew } = this.#others;
+    const hasHeardAny = absent.length < this.#context.voters.sids.length - 1;
+    return restraintOfEmptyDisk(absent, mayBeNew && hasHeardAny);
+  }
+
+  /** Returns the rule that holds this voter back in the present election. */
+  #findElectionRule(): Rule | undefined {
     if (!this.#isElecting || !hasVote(this.#context)) return undefined;
     const { ruleAgainstStanding, isOutranked } = this.#others;
     if (ruleAgainstStanding !== undefined) return ruleAgainstStanding;
@@ -71,7 +81,7 @@ export class RoleSearch {
 
   /** See `Peer.votersMissed`. */
   get votersMissed(): readonly bigint[] {
-    return this.#isElecting ? this.#election.votersMissed : [];
+    return this.#isElecting && !this.#others.mayBeNew ? this.#election.votersMissed : [];
   }
 
   get failedJoins(): FailedJoins | undefined {

@@ -124,7 +124,9 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
     [syncs(20, 80, 90, 90), /^warning zk2: Mean fsync latency is 80 ms/u],
     [syncs(2, 3000, 3100, 3100), /^error zk2: Mean fsync/u],
   ],
-  "lost-disk": [[lines({ "ensemble.bootstrap": "automatic" }), /^warning zk2: .* lost its disk/u]],
+  "lost-disk": [
+    [running({ 2: { state: answers({ isEnsemble: false }) } }), /^warning zk2: .* lost its disk/u],
+  ],
   "unsafe-settings": [
     [lines({ forceSync: "no" }), /^error zk2: forceSync=no/u],
     [lines({}, { "zookeeper.skipACL": "yes" }), /^error zk2: skipACL=yes/u],
@@ -303,9 +305,7 @@ const fine: Record<string, readonly Facts[]> = {
   "disk-fills": [folder({ space: { totalBytes: 1e12, freeBytes: 15e10 } })],
   "data-in-tmp": [folder({ path: "/tmpdata/zk" }), mounted("xfs")],
   "disk-slow": [syncs(100, 5, 900, 20), syncs(50, 5, 90, 90)],
-  "lost-disk": [
-    beforeStart({ members: null, settings: settingsWith({ "ensemble.bootstrap": "automatic" }) }),
-  ],
+  "lost-disk": [lines({ "ensemble.bootstrap": "automatic" })],
   "unsafe-settings": [
     lines({ forceSync: "yes", serverCnxnFactory: "Netty", "jvm.pause.monitor": "true" }),
     lines({ "ssl.ocsp": "true" }, { "zookeeper.log.dir": "/var/log" }),
@@ -480,14 +480,14 @@ test("a missing guard against empty disks, or an empty value, is only advice", (
     [lostDisk, unsafeSettings]
       .flatMap((check) => check.run(facts))
       .map((one) => "isAdvice" in one && one.isAdvice && one.cure);
-  const settings = settingsWith({ "ensemble.bootstrap": "automatic" });
-  const advice = [expect.stringContaining("ensemble.bootstrap=explicit")];
-  expect(adviceOf(running({ 2: { settings } }))).toEqual(advice);
-  expect(adviceOf(beforeStart({ settings }))).toEqual(advice);
-  expect(adviceOf(beforeStart({ settings, members: null }))).toEqual([]);
-  const guarded = settingsWith({ "ensemble.bootstrap": "automatic", "db.autocreate": "false" });
-  expect(adviceOf(beforeStart({ settings: guarded }))).toEqual([]);
-  expect(adviceOf(running({ 2: { settings, state: answers({ isEnsemble: false }) } }))).toEqual([]);
+  const state = answers({ isEnsemble: false });
+  const advice = [expect.stringContaining("db.autocreate=false")];
+  expect(adviceOf(running({ 2: { state } }))).toEqual(advice);
+  const settings = settingsWith({ "db.autocreate": "false" });
+  expect(adviceOf(running({ 2: { settings, state } }))).toEqual([]);
+  expect(
+    adviceOf(beforeStart({ settings: settingsWith({ "ensemble.bootstrap": "automatic" }) })),
+  ).toEqual([]);
   const empty = generalWarning("empty_value", "ensemble.id: is empty");
   const emptied = { ...settingsWith(), warnings: [empty] };
   expect(adviceOf(beforeStart({ settings: emptied }))).toEqual([expect.any(String)]);

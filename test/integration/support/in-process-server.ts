@@ -23,6 +23,8 @@ export async function startInProcess(
   const folder = temporaryFolder();
   mkdirSync(join(folder, "data"));
   writeFileSync(join(folder, "data", "myid"), "1\n");
+  // It votes even if the settings name other voters, which a test only plays.
+  writeFileSync(join(folder, "data", "initialize"), "");
   const file = join(folder, "zoo.cfg");
   writeFileSync(
     file,

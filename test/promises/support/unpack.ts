@@ -6,7 +6,7 @@ import { runProcess, type Version } from "./version.ts";
 
 const CLONE = join(import.meta.dirname, "../../..");
 
-export function git(...args: string[]): string {
+function git(...args: string[]): string {
   return execFileSync("git", args, { cwd: CLONE, encoding: "utf8" }).trim();
 }
 

@@ -68,6 +68,7 @@ test.for([
     const network = new ElectionNetwork({
       ...{
         sid: 1n,
+        currentEpoch: () => 0,
         bind,
         address: "127.0.0.1:0",
         peers: new Map([[member, bind]]),

@@ -30,7 +30,7 @@ function failLookups(code: string): () => void {
 
 function networkOfThree(peers = new Map()): ElectionNetwork {
   const own = { sid: 3n, bind: { host: "successor", port: 0 }, address: "successor:1" };
-  const limits = { listenTriesMax: Infinity, connectTimeoutMs: 0 };
+  const limits = { listenTriesMax: Infinity, connectTimeoutMs: 0, currentEpoch: () => 0 };
   const network = new ElectionNetwork({ ...own, ...limits, peers, logger } as never);
   onTestFinished(() => network.close());
   return network;

@@ -34,6 +34,7 @@ function makeNetwork(peerPort: number, more: Partial<ElectionNetworkOptions>): E
     address: "127.0.0.1:1",
     peers: new Map([[1n, { host: "127.0.0.1", port: peerPort }]]),
     takesJoiners: false,
+    currentEpoch: () => 0,
     connectTimeoutMs: 5000,
     tcpKeepAlive: false,
     logger: nullLogger,
@@ -61,6 +62,23 @@ test("a peer that does not answer votes is dialled again, and the old connection
   await expect.poll(() => connections.length).toBe(2);
   await expect.poll(() => connections[0]?.isOpen).toBe(false);
   expect(connections[1]?.isOpen).toBe(true);
+});
+
+test.for([
+  ["begins with the last vote", 0, true],
+  ["does not begin with a vote from an earlier epoch", 1, false],
+] as const)("a new connection %s", async ([, laterEpoch, isRepeated]) => {
+  const chunks: Buffer[] = [];
+  const { port } = await listen((socket) => socket.on("data", (chunk) => chunks.push(chunk)));
+  let epoch = 0;
+  const network = makeNetwork(port, { currentEpoch: () => epoch });
+  const vote = { leader: 2n, zxid: 0n, electionEpoch: 1n, peerEpoch: 0n };
+  network.send(1n, { ...vote, state: PeerState.looking, config: "first" });
+  epoch = laterEpoch;
+  await expect.poll(() => chunks.length).toBeGreaterThan(0);
+  network.send(1n, { ...vote, state: PeerState.leading, config: "second" });
+  await expect.poll(() => Buffer.concat(chunks).includes("second")).toBe(true);
+  expect(Buffer.concat(chunks).includes("first")).toBe(isRepeated);
 });
 
 test("a displaced machine's vote is no answer of the peer", async () => {

@@ -93,6 +93,7 @@ test("ElectionNetwork dials a peer at the address that its name resolves to now"
   );
   const network = new ElectionNetwork({
     sid: 2n,
+    currentEpoch: () => 0,
     bind: { host: "127.0.0.1", port: 0 },
     address: "127.0.0.1:1",
     peers: new Map([[1n, { host: "one.test", port: before.port }]]),

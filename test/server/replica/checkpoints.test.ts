@@ -87,7 +87,7 @@ test.each([true, false])("a probe shows whether the disk is writable: %s", async
   expect([checkpoints.isWritable(), saveVolume.mock.calls.length]).toEqual([isWritable, 2]);
 });
 
-test("a sole voter saves no commit, and nothing while it is idle", () => {
+test("a sole voter saves its commit, and nothing while it is idle", () => {
   const volume = { branch: { isSettled: true, isAlone: true } };
   const alone = new ScriptedPeer({ voters: [1], log: [z(1, 1)], currentEpoch: 1, volume });
   const { peer } = alone.persist().persist();
@@ -95,5 +95,5 @@ test("a sole voter saves no commit, and nothing while it is idle", () => {
   const parts = { peer, disk: { durableZxid: z(1, 1) }, state: {}, storage: { saveVolume } };
   const checkpoints = new Checkpoints(parts as never);
   for (const nowMs of [0, 20_000]) checkpoints.tick(nowMs);
-  expect(saveVolume.mock.calls).toMatchObject([[{ committedZxid: undefined }]]);
+  expect(saveVolume.mock.calls).toMatchObject([[{ committedZxid: z(1, 1) }]]);
 });

@@ -15,6 +15,7 @@ import { bodyOf } from "../../tree/support/leader-rig.ts";
 
 const servers = [1, 2, 3].map((id) => `server.${id}=127.0.0.${id}:2888:3888;2181\n`).join("");
 const text = `dataDir=/data\ninitLimit=5\nsyncLimit=2\n${servers}`;
+const ALONE = "dataDir=/data\nclientPort=2181\n";
 const load = { recentCount: 0, activeConfig: () => null, mayBeginEmpty: true, logger: nullLogger };
 
 /** Returns a disk with one transaction in epoch 1. The next transaction begins epoch 2. */
@@ -32,6 +33,7 @@ async function diskInEpoch2(startZxid?: bigint) {
     record: Partial<VolumeRecord> | null,
     more: Partial<FoundDisk> = {},
     settings = "",
+    base = text,
   ) => {
     await storage.sync();
     if (record !== null) await storage.saveVolume({ ...plainVolume, ...record });
@@ -45,7 +47,7 @@ async function diskInEpoch2(startZxid?: bigint) {
     };
     return settleVolume(
       storage,
-      parseServerConfig(text + settings, "zoo.cfg", () => "1"),
+      parseServerConfig(base + settings, "zoo.cfg", () => "1"),
       found,
       nullLogger,
     );
@@ -171,4 +173,22 @@ test("an offline command lowers the known commit only if it gives up the history
     });
   await expect(erase()).rejects.toThrow("decreases only");
   expect([await erase({ givesUp: true }), await erase()]).toEqual([0x100000001n, undefined]);
+});
+
+test("a short member that is accepted as a single server begins a branch", async () => {
+  const { restartWith } = await diskInEpoch2();
+  const branch = { isSettled: true };
+  const record = { historyId: "h", branch, isIncomplete: true, committedZxid: 0x100000009n };
+  await expect(restartWith(record, {}, "", ALONE)).rejects.toThrow("up to 0x100000009");
+  const { volume } = await restartWith(record, { isInitial: true }, "", ALONE);
+  expect(volume).toMatchObject({ isIncomplete: false, branch: { origin: { cause: "alone" } } });
+});
+
+test("a single server refuses a gap only on a disk that has recorded a commit", async () => {
+  const { restartWith } = await diskWithGap("w");
+  const { volume } = await restartWith({}, {}, "", ALONE);
+  expect(volume).toMatchObject({ isIncomplete: false, wrongDigestZxid: 0x200000001n });
+  await expect(restartWith({ committedZxid: 0x100000001n }, {}, "", ALONE)).rejects.toThrow(
+    "lacks acknowledged transactions before 0x200000001",
+  );
 });

@@ -82,6 +82,7 @@ const steps: readonly (readonly [name: string, words: RegExp, action?: Action])[
     /EnsembleLeaderFlaps|EnsembleConnectionsRefused|, because it has quarantined corrupt files|, because it had a digest mismatch|: keep its files for a bug report|EnsembleFilesDeleted|EnsembleSessionsExpire/u,
   ],
   ["accept lost logs", /^bring the lost logs back, or accept the loss .*/u, acceptLostLogs],
+  ["begin early", /^or, to go on without .*: create the empty file 'initialize'/u],
   ["begin empty", /^or, to begin with an empty tree/u],
   ["unproven", /^check that no write is missing/u],
   ["short log", /^unless you restored a hot copy/u],

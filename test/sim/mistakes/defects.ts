@@ -227,4 +227,24 @@ export const defects: readonly Defect[] = [
     override: { ...only("olderFiles"), killChance: 0 },
     edits: edit("src/server/replica/volume.ts", "!config.forceSync", "true"),
   },
+  {
+    name: "sole-voter-records-nothing",
+    defect: "a single server does not record its commits, and so accepts a log that was cut",
+    override: only("cutLog"),
+    edits: edit(
+      "src/zab/volume.ts",
+      "const known = this.newestCommit;",
+      "const known = this.#record.branch?.isAlone ? undefined : this.newestCommit;",
+    ),
+  },
+  {
+    name: "empty-majority-begins",
+    defect: "empty disks begin a new ensemble beside a server that has served in a quorum",
+    override: { ...only("wipe"), inRowMax: 3, bootstrap: "automatic" },
+    edits: edit(
+      "src/wire/compare-branches.ts",
+      "return standing.lastZxid === 0n && isBeforeFirstQuorum(standing);",
+      "return true;",
+    ),
+  },
 ];

@@ -188,7 +188,6 @@ export class Ledger {
   }
 
   #mayVote({ volume, historyFiles }: Member): boolean {
-    if (volume.isIncomplete) return false;
-    return historyFiles.length > 0 || this.#stage.settings.bootstrap === "automatic";
+    return !volume.isIncomplete && historyFiles.length > 0;
   }
 }

@@ -3,7 +3,15 @@ import { parseLogNames } from "../../../src/storage/index.ts";
 import { Violation } from "../violation.ts";
 import { HOME, linesOf, type Image, type Member, type Moment } from "./member.ts";
 import type { MistakeName } from "./options.ts";
-import { clones, grow, hotCopy, reconfigure, survivor, zooKeeperDisk } from "./procedures.ts";
+import {
+  clones,
+  cutLog,
+  grow,
+  hotCopy,
+  reconfigure,
+  survivor,
+  zooKeeperDisk,
+} from "./procedures.ts";
 import type { Site } from "./site.ts";
 
 /** Checks what must follow without any help, if nothing else was wrong. */
@@ -42,7 +50,7 @@ export const mistakes: Readonly<Record<MistakeName, Mistake>> = {
   olderFiles,
   deleteFiles,
   deleteInUse,
-  ...{ hotCopy, survivor, clones, grow, reconfigure, zooKeeperDisk },
+  ...{ hotCopy, survivor, clones, cutLog, grow, reconfigure, zooKeeperDisk },
 };
 
 function startAlone(site: Site): Expectation {

@@ -18,12 +18,13 @@ export type MistakeName =
   | "survivor"
   | "clones"
   | "grow"
+  | "cutLog"
   | "reconfigure"
   | "zooKeeperDisk";
 
 export interface MistakeOptions {
   readonly voters: number;
-  /** The value of `ensemble.bootstrap`. With `automatic`, an empty disk votes. */
+  /** The value of `ensemble.bootstrap`. */
   readonly bootstrap: "automatic" | "explicit";
   /** The mistakes to draw from. */
   readonly mistakes: readonly MistakeName[];
@@ -54,7 +55,7 @@ export const MISTAKES: readonly MistakeName[] = [
   ...(["alone", "alone", "restore", "restore", "restore", "undo", "undo", "recover"] as const),
   ...(["copy", "swap", "rollBack", "rollBack", "foreignDisk", "wipe", "deleteFiles"] as const),
   ...(["olderFiles", "deleteInUse", "hotCopy", "survivor", "clones", "zooKeeperDisk"] as const),
-  ...(["grow", "reconfigure"] as const),
+  ...(["grow", "cutLog", "reconfigure"] as const),
 ];
 
 export function optionsOf(seed: number): MistakeOptions {

@@ -58,7 +58,41 @@ export function grow(site: Site): undefined {
   for (const member of [...others, first]) member.hold();
   const writes = runAlone(site, first, true);
   site.ledger.byHand(() => others.forEach((member) => member.putImage()));
-  expectServed(site, "grow", site.stage.some(site.members), writes);
+  expectServed(
+    site,
+    `grow (${site.stage.settings.bootstrap})`,
+    site.stage.some(site.members),
+    writes,
+  );
+}
+
+/** A single server's newest log loses its end in a copy. It must not serve until that is back. */
+export function cutLog(site: Site): undefined {
+  const [member, ...others] = begin(site);
+  for (const one of [...others, member]) one.hold();
+  const writes = runAlone(site, member, true, 0);
+  const whole = member.takeImage();
+  const zxidOf = (path: string): number => Number.parseInt(path.slice(`${HOME}/log.`.length), 16);
+  const logs = member.historyFiles.filter((path) => path.startsWith(`${HOME}/log.`));
+  const files = new Map(whole.files);
+  for (const path of logs.sort((a, b) => zxidOf(a) - zxidOf(b)).slice(-1)) {
+    const bytes = files.get(path)!;
+    const end = Math.max(...Array.from(writes, (write) => bytes.indexOf(write)));
+    if (end > 0) files.set(path, bytes.subarray(0, end));
+  }
+  member.putImage({ ...whole, files });
+  member.takesWrites = false;
+  member.configure([]);
+  member.release();
+  site.stage.until(() => member.machine.isServing || member.refusal !== undefined, 1_000);
+  site.stage.count(`cutLog ${member.refusal === undefined ? "harmless" : "refused"}`);
+  if (member.tree !== undefined && !hasAll(member.tree, writes))
+    throw new Violation(RULE, `server ${member.sid} serves a log that was cut`);
+  member.hold();
+  member.takesWrites = true;
+  member.putImage(whole);
+  member.configure(linesOf(site.members));
+  expectServed(site, "cutLog", [member, ...others], writes);
 }
 
 /** A voter is demoted and promoted by `reconfig`, amid crashes. Another procedure follows. */
@@ -117,14 +151,19 @@ function visit({ writers, stage }: Site, member: Member): void {
 }
 
 /** Returns the writes that it has served. */
-function runAlone(site: Site, member: Member, takesWrites: boolean): Set<string> {
+function runAlone(
+  site: Site,
+  member: Member,
+  takesWrites: boolean,
+  killChance?: number,
+): Set<string> {
   member.takesWrites = takesWrites;
   member.configure([]);
   member.release();
   site.stage.until(() => member.machine.isServing, 1_000);
   visit(site, member);
   const writes = writesOf(member.tree!);
-  member.hold();
+  member.hold(killChance);
   member.configure(linesOf(site.members));
   member.takesWrites = true;
   return writes;

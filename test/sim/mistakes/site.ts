@@ -52,7 +52,7 @@ export class Site {
     for (const member of this.members) {
       member.putImage();
       member.configure(linesOf(this.members));
-      member.initialize();
+      if (this.stage.settings.bootstrap === "explicit") member.initialize();
       member.release();
     }
     this.expectWell("a new ensemble serves");

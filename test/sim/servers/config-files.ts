@@ -56,7 +56,6 @@ export function configFiles(
     "autopurge.purgeInterval=1",
     "admin.enableServer=false",
     "maxClientCnxns=0",
-    "db.autocreate=false",
     ...(options.isLinearizable === true ? ["ensemble.reads=linearizable"] : []),
     `observerMasterPort=${options.observerMasters ? 2889 : 0}`,
     ...(isChangeable ? ["reconfigEnabled=true", "standaloneEnabled=false", "skipACL=yes"] : []),

@@ -161,6 +161,8 @@ export interface SimOptions {
   readonly members: MemberOptions;
   /** Whether nothing can keep a server from answering in time. @default false */
   readonly isFaultless?: boolean;
+  /** Whether the first members get the file `initialize`. @default false */
+  readonly isInitialised?: boolean;
   /** Whether servers have `ensemble.reads=linearizable`. @default false */
   readonly isLinearizable?: boolean;
   /** Additional clients with exactly-once writes. @default 0 */

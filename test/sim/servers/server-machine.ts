@@ -61,8 +61,8 @@ export class ServerMachine implements Server {
     this.#monotonicStartMs = randomInt(random, 0, 1_000_000);
     this.#wallOffsetMs = 1_700_000_000_000 + randomInt(random, -5_000, 5_000);
     for (const [path, text] of configFiles(sid, options)) this.disk.install(path, text);
-    if (firstRoles(options).has(sid)) {
-      // This file lets an empty disk start an ensemble. The server removes it at its first start.
+    if (options.isInitialised === true && firstRoles(options).has(sid)) {
+      // This file lets an empty disk vote at once. The server removes it at its first start.
       this.disk.install(`${dataFolder}initialize`, "");
     }
   }

@@ -27,9 +27,16 @@ import { STABLE_LEADER, withElectionTimeout } from "./timing.ts";
 /** Short ticks, so that sessions expire within seconds. */
 const SHORT_TICKS: ZooCfg = { tickTime: 500, ...STABLE_LEADER, "4lw.commands.whitelist": "*" };
 
+interface Run {
+  readonly program?: Program;
+  readonly env?: Record<string, string> | undefined;
+}
+
 /** The layout decides on network and disk. */
 export interface EnsembleOptions
   extends ProgramOptions, Omit<LayoutOptions, "baseFolder" | "config"> {
+  /** Whether servers that start one by one get no file `initialize`. @default false */
+  readonly awaitsAllVoters?: boolean;
   /** The settings that the test's own override. @default ticks of 500 ms, and a stable leader */
   readonly defaults?: ZooCfg;
   /** A folder that the caller removes. @default a temporary one, which `dispose` removes */
@@ -173,12 +180,25 @@ export class TestEnsemble {
 
   /**
    * Starts a server and returns at once. It runs `program`, by default the one that it ran last.
-   * `env` is added to its environment for this run.
+   * `env` is added to its environment for this run. At its first start, it does not wait for the
+   * other voters, unless the ensemble has the option `awaitsAllVoters`.
    */
-  async startServer(
-    id: number,
-    run: { readonly program?: Program; readonly env?: Record<string, string> | undefined } = {},
-  ): Promise<void> {
+  async startServer(id: number, run: Run = {}): Promise<void> {
+    await this.#letBeginEarly(id);
+    await this.#launch(id, run);
+  }
+
+  /** Gives a new server the file with which it votes before all voters are present. */
+  async #letBeginEarly(id: number): Promise<void> {
+    const { dataFolder } = this.member(id);
+    const isExplicit = "ensemble.bootstrap" in this.config || "db.autocreate" in this.config;
+    const isNew = !this.#processes.has(id) && !existsSync(path.join(dataFolder, "version-2"));
+    const isNeeded = this.ids.length > 1 && !isExplicit && this.#options.awaitsAllVoters !== true;
+    if (isNew && isNeeded && existsSync(dataFolder))
+      await writeFile(path.join(dataFolder, "initialize"), "");
+  }
+
+  async #launch(id: number, run: Run): Promise<void> {
     const { program = this.programOf(id) } = run;
     const member = this.member(id);
     const { words, env } = await commandOf(program, member, this.#options);
@@ -198,7 +218,9 @@ export class TestEnsemble {
 
   /** Starts servers with `program`, and waits until all of them serve. */
   async start(program: Program, ids: Ids = this.ids): Promise<void> {
-    for (const id of listOf(ids)) await this.startServer(id, { program });
+    const areAll = listOf(ids).length === this.ids.length;
+    for (const id of listOf(ids))
+      await (areAll ? this.#launch(id, { program }) : this.startServer(id, { program }));
     await this.whenServing(ids);
   }
 

@@ -54,12 +54,25 @@ export const storageMutations: readonly Mutation[] = [
     name: "initialize-comes-back",
     defect: "the file that lets an empty disk vote comes back with a loss of power",
     seenIn: "decision 0008",
-    override: lostDiskInLag,
+    override: { ...lostDiskInLag, isInitialised: true },
     edits: [
       {
         file: "src/server/load-from-disk.ts",
         find: "await dataFolder.removeInOrder([INITIALISE_NAME])",
         replace: "await dataFolder.remove(INITIALISE_NAME)",
+      },
+    ],
+  },
+  {
+    name: "empty-disk-votes",
+    defect: "a replaced disk votes at once, and elects a server that lags",
+    seenIn: "ZooKeeper, with its default settings",
+    override: lostDiskInLag,
+    edits: [
+      {
+        file: "src/server/replica/volume.ts",
+        find: "found.mayBeginEmpty && (found.isInitial || !hasOtherVoters(config))",
+        replace: "found.mayBeginEmpty",
       },
     ],
   },
