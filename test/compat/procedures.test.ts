@@ -86,6 +86,7 @@ function testRescues(program: Program): void {
 
     await group.kill();
     await group.wipe([2, 3]);
+    await group.initialize([2, 3]);
     replaceFolder(copy, homeOf(group, 1));
     for (const id of [1, 2]) await group.startServer(id);
     // Ensemble waits for the third disk, which might have the missing commits.
@@ -120,7 +121,7 @@ function testRescues(program: Program): void {
 
 /** ZooKeeper loses acknowledged writes in each of these. */
 function testMistakes(program: Program): void {
-  test("new servers start before the one with the data", async () => {
+  test("new servers with `initialize` start before the one with the data", async () => {
     const group = await layOut();
     await runStandalone(group, program, 1, "/a");
     await group.start(program, [2, 3]);
@@ -162,12 +163,13 @@ function testMistakes(program: Program): void {
     expect(await group.mode(1)).toBeUndefined();
   });
 
-  test("a lagging and a wiped voter form a quorum, and purge its logs", async () => {
+  test("a lagging voter and a wiped one with `initialize` form a quorum, and purge its logs", async () => {
     const group = await startThree(program, { snapCount: 20 });
     await group.stop(3);
     await write(group, [1], "/b");
     await group.stop([1, 2]);
     await group.wipe(2);
+    await group.initialize(2);
     await group.start(program, [2, 3]);
     const client = await group.client(3);
     for (let count = 0; count < 100; count++) await client.setData("/a", "");

@@ -148,8 +148,7 @@ test("three servers shrink to one, which grows to three again", async () => {
   await group.stop([3, 2, 1]);
   await runAlone(group, 3, () => write(group, [3], "/alone"));
   await group.wipe([1, 2]);
-  await group.start("ensemble", [3, 1]);
-  await group.start("ensemble", 2);
+  await group.start("ensemble", [3, 1, 2]);
   await restartLeader(group, [1, 2, 3]);
   expect(await nodesOn(group, 2)).toEqual(["alone", "before"]);
 });

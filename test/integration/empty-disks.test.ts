@@ -1,6 +1,5 @@
 /** With default settings, an empty disk never helps to outvote data, and a new ensemble forms. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { command } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -82,7 +81,7 @@ test("the file 'initialize' lets waiting servers begin without the last voter", 
   for (const id of [1, 2]) await group.startServer(id);
   await expect.poll(() => adviceOf(group)).toMatch(/without server 3 .*'initialize'/u);
   await group.stop();
-  for (const id of [1, 2]) writeFileSync(join(group.member(id).dataFolder, "initialize"), "");
+  await group.initialize([1, 2]);
   await group.start("ensemble", [1, 2]);
   await write(group, 1);
   await group.startServer(3);

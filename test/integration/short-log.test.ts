@@ -55,7 +55,7 @@ test.for(Object.entries(DAMAGES))(
     damage(log);
     for (let start = 0; start < 2; start += 1) await expectRefusal(group);
 
-    writeFileSync(join(group.member(1).dataFolder, "initialize"), "");
+    await group.initialize();
     const left = await countOn(group);
     expect(left).toBeLessThan(COUNT);
     await group.stop();

@@ -1,5 +1,6 @@
 /** Members inside the test's process, each at an address and with certificates of its own. */
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { loadServerConfig } from "../../../src/config/index.ts";
 import { startServer } from "../../../src/server/index.ts";
@@ -56,7 +57,10 @@ export class TlsMember {
 
   static async layOut(count: number, observers: number[] = []): Promise<TlsMember[]> {
     const options = { baseFolder: temporaryFolder(), config, observers, hasOwnAddresses: true };
-    return (await layOutEnsemble(count, options)).map((layout) => new TlsMember(layout));
+    const layouts = await layOutEnsemble(count, options);
+    // Some tests play a voter themselves, so the others must not wait for it.
+    for (const { dataFolder } of layouts) writeFileSync(join(dataFolder, "initialize"), "");
+    return layouts.map((layout) => new TlsMember(layout));
   }
 
   get address(): string {

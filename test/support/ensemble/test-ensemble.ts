@@ -110,11 +110,7 @@ export class TestEnsemble {
       argsOf: ({ zooCfgPath }) => [ENTRY_POINT, "server", ...properties, zooCfgPath],
     });
     return ensemble.setUp(async () => {
-      if (settings["ensemble.bootstrap"] === "explicit") {
-        for (const { dataFolder } of ensemble.members) {
-          await writeFile(path.join(dataFolder, "initialize"), "");
-        }
-      }
+      if (settings["ensemble.bootstrap"] === "explicit") await ensemble.initialize();
       await ensemble.start("ensemble");
     });
   }
@@ -188,14 +184,19 @@ export class TestEnsemble {
     await this.#launch(id, run);
   }
 
+  /** Gives servers the file with which they vote with their disks as they are. */
+  async initialize(ids: Ids = this.ids): Promise<void> {
+    for (const id of listOf(ids))
+      await writeFile(path.join(this.member(id).dataFolder, "initialize"), "");
+  }
+
   /** Gives a new server the file with which it votes before all voters are present. */
   async #letBeginEarly(id: number): Promise<void> {
     const { dataFolder } = this.member(id);
     const isExplicit = "ensemble.bootstrap" in this.config || "db.autocreate" in this.config;
     const isNew = !this.#processes.has(id) && !existsSync(path.join(dataFolder, "version-2"));
     const isNeeded = this.ids.length > 1 && !isExplicit && this.#options.awaitsAllVoters !== true;
-    if (isNew && isNeeded && existsSync(dataFolder))
-      await writeFile(path.join(dataFolder, "initialize"), "");
+    if (isNew && isNeeded && existsSync(dataFolder)) await this.initialize(id);
   }
 
   async #launch(id: number, run: Run): Promise<void> {
