@@ -210,13 +210,14 @@ test("a full heap refuses new ACLs and quotas, but no ACL that a node has", () =
   expect(rig.tree.heapBytes).toBe(emptyBytes);
 });
 
-test("locks go on in a heap that clients have filled, until its reserve ends", () => {
+test("locks go on whatever clients take of the heap, until the tree has used its reserve", () => {
   const { rig, memory } = rigWithHeap(100_000);
   const lock = () =>
     rig.code(OpCode.create, createBody("/l", { flags: CreateMode.ephemeralSequential }));
-  memory.clientBytes = 112_000;
-  expect(lock()).toBe(ok);
-  memory.clientBytes = 126_000;
+  memory.clientBytes = 10_000_000;
+  expect([lock(), rig.code(...containerAt("/c"))]).toEqual([ok, ok]);
+  expect(rig.code(...containerAt("/".padEnd(5000, "x")))).toBe(quotaExceeded);
+  memory.heapBytesMax = rig.tree.heapBytes;
   expect(lock()).toBe(quotaExceeded);
 });
 

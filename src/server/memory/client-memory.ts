@@ -29,9 +29,14 @@ export class ClientMemory {
   }
 
   get ownBytes(): number {
-    const { connections, watches, results } = this.#clients;
-    const watchBytes = watches.watchCount * WATCH_BYTES + watches.pathBytes;
-    return connections.size * CONNECTION_BYTES + watchBytes + results.footprintBytes;
+    const { connections, results } = this.#clients;
+    return connections.size * CONNECTION_BYTES + this.watchBytes + results.footprintBytes;
+  }
+
+  /** The part of `ownBytes` that watches take. */
+  get watchBytes(): number {
+    const { watches } = this.#clients;
+    return watches.watchCount * WATCH_BYTES + watches.pathBytes;
   }
 
   /** Prepends this server's estimate to a list of active sessions. */

@@ -18,7 +18,7 @@ export interface ClientRoomOptions {
     readonly replica: { readonly tree: DataTree };
     readonly watches: Pick<WatchTable, "pathCount">;
     readonly sessions: { readonly localCount: number };
-    readonly clientMemory: Pick<ClientMemory, "ownBytes">;
+    readonly clientMemory: Pick<ClientMemory, "ownBytes" | "watchBytes">;
   };
   readonly limitedLog: Pick<RateLimitedLog, "warn">;
 }
@@ -57,18 +57,26 @@ export class ClientRoom {
     return replica.tree.globalSessions.size + sessions.localCount;
   }
 
-  /** Data above its limit, as after a resize, takes nothing from the reserves. */
+  /** Watches above their limit, as after a resize or a failover, leave sessions their reserve. */
   #freeBytes(reserves: number, entries: number): number {
-    const { budget, isOn, server } = this.#options;
+    const { isOn, server } = this.#options;
     if (!isOn()) return Infinity;
     if (entries >= ENTRIES_MAX) return 0;
-    const { replica, clientMemory } = server();
+    const { ownBytes, watchBytes } = server().clientMemory;
+    const excessBytes = Math.max(0, watchBytes - this.#roomBytes(1));
+    const usedBytes = ownBytes - excessBytes + this.#sessionCount * SESSION_BYTES;
+    return this.#roomBytes(reserves) - usedBytes;
+  }
+
+  /** Data above its limit takes nothing from the reserves. */
+  #roomBytes(reserves: number): number {
+    const { budget, server } = this.#options;
+    const { tree } = server().replica;
     const roomOf = (treeBytes: number, max: number): number =>
       Math.max(0, max - treeBytes) + reserves * Math.max(max * RESERVE_SHARE, RESERVE_BYTES_MIN);
-    const roomBytes = Math.min(
-      roomOf(replica.tree.footprintBytes, footprintBytesMax(budget.limitMiB)),
-      roomOf(replica.tree.heapBytes, heapBytesMax(budget.heapMiB)),
+    return Math.min(
+      roomOf(tree.footprintBytes, footprintBytesMax(budget.limitMiB)),
+      roomOf(tree.heapBytes, heapBytesMax(budget.heapMiB)),
     );
-    return roomBytes - clientMemory.ownBytes - this.#sessionCount * SESSION_BYTES;
   }
 }

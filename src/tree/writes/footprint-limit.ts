@@ -21,7 +21,7 @@ export interface FootprintLimitOptions {
   readonly footprintBytesMax: number;
   /** The same for the tree's part of the heap. @default no limit, also on its entries */
   readonly heapBytesMax?: number;
-  /** The part used by sessions and watches. In the footprint, it never blocks a small change. */
+  /** The part used by sessions and watches. It never blocks a small change. */
   readonly clientBytes?: number;
   /** Called for each refused request, with the first path that it would have grown. */
   refused(path: string, growthBytes: number, isOnHeap?: true): void;
@@ -29,12 +29,12 @@ export interface FootprintLimitOptions {
 
 /** The size of the reserve, as a share of the limit. */
 const RESERVE_SHARE = 1 / 32;
-/** How far the heap's limit may be exceeded for small changes while clients take part of it. */
-const HEAP_RESERVE_SHARE = 1 / 4;
 /** What may use the reserve: the data of an ephemeral node, the growth of a value, a new ACL. */
 const SMALL_DATA_BYTES = 1024;
 const SMALL_GROWTH_BYTES = 16;
 const SMALL_ACL_BYTES = 4096;
+/** The same for a container's path on the heap. */
+const SMALL_PATH_BYTES = 4096;
 
 const unlimited: FootprintLimitOptions = { footprintBytesMax: Infinity, refused: () => undefined };
 
@@ -91,7 +91,8 @@ export class FootprintLimit {
     const isShortLived = kind === NodeKind.ephemeral || kind === NodeKind.container;
     const bytes = nodeFootprint(path.units, dataLength, owner !== 0n);
     this.#nodes += 1;
-    this.#countOnHeap(nodeHeapBytes(path, kind), 1, isShortLived);
+    const heapBytes = nodeHeapBytes(path, kind);
+    this.#countOnHeap(heapBytes, 1, isShortLived && heapBytes <= SMALL_PATH_BYTES);
     if (!isOpen(acl)) this.#countNewNodeAcl(acl, isShortLived);
     return this.#take(path, bytes, isShortLived && dataLength <= SMALL_DATA_BYTES);
   }
@@ -168,9 +169,8 @@ export class FootprintLimit {
     const bytes = this.#tree.heapBytes + this.#pendingHeapBytes + this.#heapGrowth;
     const entries = this.#tree.heapEntries + this.#pendingEntries + this.#entries;
     const share = Math.max(bytes / max, entries / ENTRIES_MAX);
-    const shareWithClients = (bytes + clientBytes) / max;
-    if (!this.#isHeapSmall) return share <= 1 && shareWithClients <= 1;
-    return share <= 1 + RESERVE_SHARE && shareWithClients <= 1 + HEAP_RESERVE_SHARE;
+    if (this.#isHeapSmall) return share <= 1 + RESERVE_SHARE;
+    return share <= 1 && bytes + clientBytes <= max;
   }
 
   /** Looking an ACL up is slow, so each one counts as new while the heap has ample room. */

@@ -18,7 +18,7 @@ function createRoom(limitMiB: number, heapMiB: number) {
     replica: { tree: new DataTree() },
     watches: { pathCount: 0 },
     sessions: { localCount: 0 },
-    clientMemory: { ownBytes: 0 },
+    clientMemory: { ownBytes: 0, watchBytes: 0 },
     isOn: true,
   };
   const budget = { limitMiB, heapMiB };
@@ -50,6 +50,19 @@ test.each([
   ]);
   server.isOn = false;
   expect(ask()).toEqual([true, true]);
+});
+
+test("watches far above their limit leave sessions their reserve, and no more", () => {
+  const { server, ask } = createRoom(8192, 192);
+  const askWith = (connectionsMiB: number) => {
+    server.clientMemory = { watchBytes: 500 * MIB, ownBytes: (500 + connectionsMiB) * MIB };
+    return ask();
+  };
+  expect([0, 11, 13].map(askWith)).toEqual([
+    [false, true],
+    [false, true],
+    [false, false],
+  ]);
 });
 
 test("data far above its limit leaves room for clients", () => {
