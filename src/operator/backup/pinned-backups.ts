@@ -1,30 +1,112 @@
-/** Finds the base backups that an archiver must keep for `EnsembleBackup` objects. */
-import type { Pin } from "../../backup/index.ts";
-import type { ObjectCache } from "../../kube/index.ts";
-import type { BackupSpec, ScheduleSpec } from "../api/backup-schemas.ts";
-import type { BackupOwner } from "../desired/backup-children.ts";
+/** Tells an archiver which base backups it must keep for `EnsembleBackup` objects. */
+import { familyOf, formatPins, type Pin } from "../../backup/index.ts";
+import { KubeError } from "../../kube/index.ts";
+import type { KubeObject, Manifest, ObjectCache } from "../../kube/index.ts";
+import type { BackupSpec, ScheduleSpec, StoreSpec } from "../api/backup-schemas.ts";
+import { readAccepted, type Ensemble } from "../api/index.ts";
+import { buildPinsMap, formerArchives, withCommon } from "../desired/backup-children.ts";
+import type { BackupContext, BackupOwner } from "../desired/backup-children.ts";
+import { locationOf } from "../desired/backup-pods.ts";
+import { deleteChild, findByName, isOurs } from "../objects/child-writer.ts";
 import { createdMsOf } from "../objects/cluster-reader.ts";
 import { readStatus } from "../objects/phase-status.ts";
+import { ENSEMBLE } from "../objects/resources.ts";
+import { OperatorError } from "../operator-error.ts";
+import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
-import { BACKUP } from "./resources.ts";
+import { BACKUP, STORE } from "./resources.ts";
+import { keyOfUnwatched, syncUnwatched } from "./unwatched-children.ts";
+
+type Schedule = BackupOwner<ScheduleSpec>;
 
 /** Tolerated skew between the clocks of the API server and of a backup's node. */
 const SKEW_MS = 5 * 60_000;
+
+/** Writes the pin file, also for a schedule that is refused. Returns a warning if that fails. */
+export async function syncPins(schedule: Schedule, tools: BackupTools): Promise<string | null> {
+  const { cache } = tools;
+  const { namespace, spec, uid } = schedule;
+  const ensemble = cache.get(ENSEMBLE, { namespace, name: spec.ensemble });
+  const store = cache.get(STORE, { namespace, name: spec.store });
+  const owner = withCommon(schedule, {
+    ensemble: ensemble && readIfValid(ensemble),
+    store: store && readOwner<StoreSpec>(store),
+  });
+  const pins = cache.all(BACKUP).flatMap((backup) => pinOf(backup, schedule) ?? []);
+  const map = buildPinsMap(owner, formatPins(pins)) as Manifest;
+  const failure = await syncUnwatched(map, true, uid, tools);
+  if (failure === null) return null;
+  const effect = (await removePins(map, tools))
+    ? "Nothing is pruned"
+    : "An EnsembleBackup may be pruned";
+  return `${effect}, because ConfigMap ${map.metadata.name} cannot be written: ${failure}`;
+}
+
+function readIfValid(ensemble: KubeObject): Ensemble | undefined {
+  try {
+    return readAccepted(ensemble);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    return undefined;
+  }
+}
+
+/** Makes the next `syncPins()` check the ConfigMap, even if no pin has changed. */
+export function distrustPins({ uid }: Schedule, { unwatched }: BackupTools): void {
+  unwatched.delete(keyOfUnwatched("ConfigMap", uid));
+}
+
+/** Without its pin file, an archiver prunes nothing. Returns whether the file is gone. */
+async function removePins(map: Manifest, tools: BackupTools): Promise<boolean> {
+  try {
+    const stale = await findByName(tools.client, map);
+    if (stale === undefined) return true;
+    if (!isOurs(stale, map)) return false;
+    await deleteChild(stale, tools);
+    return true;
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    return false;
+  }
+}
+
+/** Whether a backup is in the location, and in one of the histories, that a schedule prunes. */
+export function couldPruneBackup(
+  cache: ObjectCache,
+  schedule: Schedule,
+  { ensemble, store }: BackupContext,
+): boolean {
+  const { namespace, spec } = schedule;
+  const families = [ensemble.status?.ensembleUid, ...formerArchives(spec, ensemble).map(familyOf)];
+  return cache.all(BACKUP).some((backup) => {
+    const pin = pinOf(backup, schedule);
+    if (pin === null) return false;
+    const own = readOwner<BackupSpec>(backup).spec;
+    if ("sinceMs" in pin) return own.ensemble === spec.ensemble;
+    const its = cache.get(STORE, { namespace, name: own.store });
+    // A store that was deleted may have been anywhere.
+    const isHere = !its || placeOf(readOwner<StoreSpec>(its).spec) === placeOf(store.spec);
+    return isHere && families.includes(familyOf(pin.history));
+  });
+}
+
+/** Leaves out the settings of a bucket, which may differ between two stores in one location. */
+function placeOf(store: StoreSpec): string {
+  const [address] = locationOf(store).split("?");
+  return JSON.stringify([address, store.volume?.claimName, store.nfs?.server, store.nfs?.path]);
+}
 
 /**
  * A backup is pinned by its time until its zxid is known, so the pin precedes its first object.
  * Completed backups of all stores count, because two stores may have one location.
  */
-export function findPins(cache: ObjectCache, schedule: BackupOwner<ScheduleSpec>): Pin[] {
-  return cache.all(BACKUP).flatMap((backup): Pin[] => {
-    if (backup.metadata.namespace !== schedule.namespace) return [];
-    const { phase, archive, zxid } = readStatus(backup);
-    if (archive !== undefined && zxid !== undefined)
-      return [{ history: archive, zxid: BigInt(zxid) }];
-    const { store } = readOwner<BackupSpec>(backup).spec;
-    const isPending = phase === undefined || phase === "Running";
-    return isPending && store === schedule.spec.store
-      ? [{ sinceMs: createdMsOf(backup) - SKEW_MS }]
-      : [];
-  });
+function pinOf(backup: KubeObject, schedule: Schedule): Pin | null {
+  if (backup.metadata.namespace !== schedule.namespace) return null;
+  const { phase, archive, zxid } = readStatus(backup);
+  if (archive !== undefined && zxid !== undefined) return { history: archive, zxid: BigInt(zxid) };
+  const { store } = readOwner<BackupSpec>(backup).spec;
+  const isPending = phase === undefined || phase === "Running";
+  return isPending && store === schedule.spec.store
+    ? { sinceMs: createdMsOf(backup) - SKEW_MS }
+    : null;
 }

@@ -1,6 +1,6 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
-import { familyOf, formatPins } from "../../backup/index.ts";
-import { DEPLOYMENT, KubeError, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
+import { familyOf } from "../../backup/index.ts";
+import { DEPLOYMENT, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
 import { containerOf, statusOf } from "../../kube/index.ts";
 import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
@@ -12,16 +12,14 @@ import {
   type BackupContext,
 } from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
-import { buildPinsMap, findRetentionProblem, isPruning } from "../desired/backup-children.ts";
+import { findRetentionProblem, isPruning } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
 import { BACKUP_CONTAINER, PIN_OPTION } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isOldImage } from "../image-tags.ts";
-import { deleteUnwatched, putChild } from "../objects/child-writer.ts";
 import { annotationsOf, createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
-import { OperatorError } from "../operator-error.ts";
 import { isUnderWay } from "../plan/fleet.ts";
 import { isBootstrapping } from "../plan/record.ts";
 import { defaultImageOf } from "../plan/upgrade.ts";
@@ -38,9 +36,10 @@ import { findPods, isUnschedulable, keepsFailing, lostNodeOf, problemOf } from "
 import { isRunning, ranOutOfMemory } from "./backup-pods.ts";
 import { checkSchedule } from "./check-times.ts";
 import { describeOrphanedArchive } from "./orphaned-archive.ts";
-import { findPins } from "./pinned-backups.ts";
+import { couldPruneBackup, distrustPins, syncPins } from "./pinned-backups.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { STORE } from "./resources.ts";
+import { syncUnwatched } from "./unwatched-children.ts";
 
 /** Poll interval for the archiver. */
 const POLL_MS = 15_000;
@@ -90,21 +89,21 @@ export async function reconcileSchedule(
     await syncChild(tools, { kind: DEPLOYMENT.kind, metadata: metadataOf(schedule, name) }, false);
   }
   // An archiver goes on pruning while its schedule is refused.
-  const pins = findPins(tools.cache, schedule);
-  const pinsMap = buildPinsMap(schedule, formatPins(pins)) as Manifest;
   const readsPins = optionsOf(tools.cache.get(DEPLOYMENT, { namespace, name })).includes(
     PIN_OPTION,
   );
-  if (isPruning(spec) || readsPins) await syncUnwatched(pinsMap, true, uid, tools);
+  let pinsFailure = readsPins ? await syncPins(schedule, tools) : null;
   checkSchedule(spec);
   const { ensemble, object: ensembleObject } = findEnsemble(tools, schedule);
   if (hasOldMembers(ensemble, tools)) {
     const [pod] = findPods(tools.cache, { namespace, instance: name });
-    return { report: describeLeftAlone(pod, spec), requeueAfterMs: POLL_MS };
+    const report = withWarning(describeLeftAlone(pod, spec), pinsFailure);
+    return { report, requeueAfterMs: POLL_MS };
   }
   const context = { ensemble, store: findStore(tools, spec.store, namespace), image: tools.image };
   const owner = withCommon(schedule, context);
   if (isBeingListed(tools, spec.store, namespace)) return { report: null, requeueAfterMs: 1000 };
+  if (!readsPins && isPruning(spec)) pinsFailure = await syncPins(schedule, tools);
   const { s3, gcs, azure, podTemplate } = context.store.spec;
   const login = (s3 ?? gcs ?? azure)?.credentialsSecretName;
   const sources = await readSources(tools, namespace, login, podTemplate);
@@ -126,8 +125,9 @@ export async function reconcileSchedule(
   } = findKept(live, ensemble, hasLastCopy, tools);
   const resting = buffer === "empty" ? rest : null;
   const rests = resting !== null;
-  // A kept image may not know the pin file, which it needs only once there is a backup.
-  const needsPins = readsPins || keptImage === undefined || (pins.length > 0 && !hasLastCopy);
+  // A kept image may not know the pin file, which it needs only once it could prune a backup.
+  const needsPins =
+    readsPins || keptImage === undefined || couldPruneBackup(tools.cache, schedule, context);
   const options = { ...kept, sourcesDigest: digest, rests, readsPins: needsPins };
   const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
   const newest = build(tools.image);
@@ -138,6 +138,7 @@ export async function reconcileSchedule(
   const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble, rests)) {
+    // Archiving needs none of these, and the Ensemble reports what is missing.
     await syncUnwatched(manifest as Manifest, isWanted, uid, tools);
   }
   const found = spec.suspended
@@ -146,11 +147,24 @@ export async function reconcileSchedule(
   const report = buffer === "unknown" && found.phase === "Starting" ? KEPT_UNASKED : found;
   const condition = describeOrphanedArchive(object, ensemble, tools.cache);
   // The archiver's failure may be that the ConfigMap was deleted.
-  if (report.isWarning === true) tools.unwatched.delete(keyOfUnwatched(pinsMap, uid));
+  if (report.isWarning === true) distrustPins(schedule, tools);
+  const message = report.message + describeRetention(spec, kept.keptArgs);
+  const full = withWarning({ ...report, message, condition }, pinsFailure);
+  return { report: full, requeueAfterMs: POLL_MS };
+}
+
+function withWarning(report: Report, warning: string | null): Report {
+  if (warning === null) return report;
+  return { ...report, message: `${report.message}. ${warning}`, isWarning: true };
+}
+
+/** Returns the sentence about a retention that is not valid; empty if it is. */
+function describeRetention(spec: ScheduleSpec, keptArgs: readonly string[] = []): string {
   const problem = findRetentionProblem(spec);
-  const message =
-    report.message + (problem === null ? "" : `. Nothing is pruned, because ${problem}`);
-  return { report: { ...report, message, condition }, requeueAfterMs: POLL_MS };
+  if (problem === null) return "";
+  return keptArgs.includes("--keep")
+    ? `. The archiver prunes as before until it has stored its buffer, although ${problem}`
+    : `. Nothing is pruned, because ${problem}`;
 }
 
 /** Until this operator has found the members fit for its upgrade, their image's tag tells. */
@@ -219,8 +233,8 @@ function usesBuffer({ following, writeFailing, storingBase }: ArchiverReport): b
 /**
  * Returns what an archiver keeps, because any change stops it before its successor is admitted.
  * Derived resources stay until they fail, and so do pod settings until a member runs with new ones.
- * The image stays until all members run the operator's, and while the buffer may have transactions
- * that no member has. `--continues` outlives the EnsembleRestore.
+ * The image stays until all members run the operator's. Image and arguments stay while the buffer
+ * may have transactions that no member has. `--continues` outlives the EnsembleRestore.
  */
 function findKept(
   live: KubeObject | undefined,
@@ -244,6 +258,7 @@ function findKept(
   return {
     continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
     keptImage: waits || hasLastCopy ? image : undefined,
+    keptArgs: hasLastCopy ? args : undefined,
     keptResources: isDerived && mayKeep ? resources : undefined,
     keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };
@@ -292,24 +307,6 @@ async function inspectArchiver(
   const stopping = ensemble.spec.hibernated && !ensemble.spec.paused ? HIBERNATED : null;
   const excuse = isForming ? NOT_FORMED : stopping;
   return pollArchiver(pod, tools, excuse, store.spec.recipients.length > 0);
-}
-
-function keyOfUnwatched({ kind }: Manifest, uid: string): string {
-  return `${kind} ${uid}`;
-}
-
-/** Applies each form of a child once. The Prometheus operator may not be installed. */
-async function syncUnwatched(child: Manifest, isWanted: boolean, uid: string, tools: BackupTools) {
-  const key = keyOfUnwatched(child, uid);
-  const form = JSON.stringify(isWanted && child);
-  if (tools.unwatched.get(key) === form) return;
-  try {
-    await (isWanted ? putChild(child, undefined, tools) : deleteUnwatched(child, uid, tools));
-    tools.unwatched.set(key, form);
-  } catch (error) {
-    // Archiving needs none of this. The Ensemble or the archiver reports what is missing.
-    if (!(error instanceof KubeError || error instanceof OperatorError)) throw error;
-  }
 }
 
 /** @param excuse - the report for an archiver that is not ready, if no member is meant to serve. */

@@ -16,6 +16,7 @@ import {
   BACKUP_PORT,
   PINS_KEY,
   PIN_ARGS,
+  PIN_OPTION,
   REPORT_ARGS,
   WORK,
   WORK_FOLDER,
@@ -58,13 +59,15 @@ export interface BackupContext {
   readonly continues?: readonly string[];
 }
 
+type HasCommon = { readonly spec: Pick<StoreSpec, "commonMetadata"> } | undefined;
+
 /** Returns the owner with the `commonMetadata` of its ensemble and its store. */
 export function withCommon<Spec>(
   owner: BackupOwner<Spec>,
-  { ensemble, store }: BackupContext,
+  { ensemble, store }: { readonly ensemble?: HasCommon; readonly store?: HasCommon },
 ): BackupOwner<Spec> {
-  const first = ensemble.spec.commonMetadata;
-  const second = store.spec.commonMetadata;
+  const first = ensemble?.spec.commonMetadata;
+  const second = store?.spec.commonMetadata;
   const labels = { ...first?.labels, ...second?.labels };
   const annotations = { ...first?.annotations, ...second?.annotations };
   return { ...owner, common: { labels, annotations } };
@@ -98,6 +101,8 @@ export interface ArchiverOptions {
   /** Whether an archiver that prunes reads a pin file. @default true */
   readonly readsPins?: boolean;
   readonly sourcesDigest?: string | undefined;
+  /** They replace all that the schedule asks for. */
+  readonly keptArgs?: readonly string[] | undefined;
   /** They replace derived ones. */
   readonly keptResources?: object | undefined;
   /** An earlier value of `INHERITED`, which replaces the ensemble's settings. */
@@ -112,6 +117,7 @@ export function buildArchiver(
   { ensemble: latest, store, image, continues = [] }: BackupContext,
   {
     sourcesDigest,
+    keptArgs,
     keptResources,
     keptSettings,
     rests = false,
@@ -121,10 +127,10 @@ export function buildArchiver(
   const settings = keptSettings ?? formatInherited(latest);
   const ensemble = withInherited(latest, settings);
   const { spec } = owner;
-  const pins = isPruning(spec) && readsPins ? pinsName(owner.name) : undefined;
+  const hasPins = keptArgs?.includes(PIN_OPTION) ?? (isPruning(spec) && readsPins);
   const instance = archiverName(owner.name);
   const observerPort = observerPortOf(ensemble.spec.config);
-  const args = (location: string): string[] => [
+  const wantedArgs = (location: string): string[] => [
     "backup",
     "archive",
     location,
@@ -135,10 +141,11 @@ export function buildArchiver(
     ...["--health-port", String(BACKUP_PORT)],
     ...(observerPort === null ? [] : ["--observer-port", String(observerPort)]),
     ...(isPruning(spec) ? retentionArgs(spec, ensemble) : []),
-    ...(pins === undefined ? [] : PIN_ARGS),
+    ...(hasPins ? PIN_ARGS : []),
     ...continues,
     ...recipientArgs(store.spec),
   ];
+  const args = keptArgs === undefined ? wantedArgs : () => [...keptArgs];
   const given = spec.resources ?? store.spec.resources;
   const resources = given ?? keptResources;
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
@@ -148,7 +155,7 @@ export function buildArchiver(
     { replicas, annotations: { [INHERITED]: settings } },
     {
       ...pod,
-      pinsName: pins,
+      pinsName: hasPins ? pinsName(owner.name) : undefined,
       annotations: {
         [LOCAL_VOLUMES]: WORK.name,
         ...store.spec.podTemplate?.annotations,
@@ -191,7 +198,7 @@ function retentionArgs(spec: ScheduleSpec, ensemble: Ensemble): string[] {
  * Returns the archives that have ended, and that the retention of a schedule covers. Those from
  * before a copy are its source's, and so is the list in a copied schedule.
  */
-function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
+export function formerArchives({ retention }: ScheduleSpec, ensemble: Ensemble): string[] {
   const { recovery } = readRecord(ensemble);
   const own = formerUidsOf(recovery);
   const copiedFrom = recovery?.copiedFrom;

@@ -397,6 +397,57 @@ test("a backup is pinned from its creation to its deletion, and the archiver sta
   expect(JSON.stringify(get("deployments", "zk-archiver")["spec"])).toBe(before);
 });
 
+const PRUNING = { ...SCHEDULE, retention: { all: "7d" } };
+
+test.each([
+  [["POST", "PATCH"], "Nothing is pruned", false],
+  [["POST", "PATCH", "DELETE"], "An EnsembleBackup may be pruned", true],
+])("if %j of the pins are refused, the schedule warns: %s", async (verbs, effect, stays) => {
+  const server = await open();
+  create("EnsembleBackupSchedule", "zk", PRUNING);
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  const refusal = { code: 403, reason: "Forbidden", message: "not today" };
+  server.refuses = ({ verb, path }) =>
+    verbs.includes(verb) && path.includes("/configmaps") ? refusal : null;
+  create("EnsembleBackup", "first", SPEC);
+  const message = () => String(messageOf("ensemblebackupschedules", "zk"));
+  await until(() => message().includes(effect));
+  expect(message()).toMatch(/ConfigMap zk-archiver-pins cannot be written: .*not today/u);
+  await until(() => events.some(({ type, note }) => type === "Warning" && note.includes(effect)));
+  expect(server.get("configmaps", "zk-archiver-pins") !== undefined).toBe(stays);
+  server.refuses = () => null;
+  await until(() => !message().includes(effect));
+  expect(get("configmaps", "zk-archiver-pins")).toHaveProperty(
+    "data.pins",
+    expect.stringMatching(/^since /u),
+  );
+});
+
+test("the pins have the common metadata, and follow while the schedule is refused", async () => {
+  const server = await open();
+  const commonMetadata = { labels: { team: "a" } };
+  server.patch("ensembles", get("ensembles", "zk"), { spec: { commonMetadata } });
+  create("EnsembleBackupSchedule", "zk", PRUNING);
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Starting");
+  const pins = () => get("configmaps", "zk-archiver-pins");
+  expect(pins().metadata).toMatchObject(commonMetadata);
+  const spec = { ...PRUNING, schedule: "at night" };
+  server.patch("ensemblebackupschedules", get("ensemblebackupschedules", "zk"), { spec });
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "Refused");
+  create("EnsembleBackup", "first", SPEC);
+  await until(() => JSON.stringify(pins()["data"]).includes("since "));
+  expect(pins().metadata).toMatchObject(commonMetadata);
+});
+
+test("beside members of an unsupported release, no pins are created", async () => {
+  const server = await open();
+  const status = { ensembleUid: "uid-1", members: [{ id: 1, oldRelease: "0.4.0" }] };
+  server.patch("ensembles", get("ensembles", "zk"), { status });
+  create("EnsembleBackupSchedule", "zk", PRUNING);
+  await until(() => phaseOf("ensemblebackupschedules", "zk") === "NotArchiving");
+  expect(server.get("configmaps", "zk-archiver-pins")).toBeUndefined();
+});
+
 test("a schedule reports what its archiver says", async () => {
   await open();
   const retention = { all: "7d", daily: 3 };

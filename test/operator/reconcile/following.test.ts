@@ -168,6 +168,54 @@ describe("a new image of the operator", () => {
     await rig.world.until(() => hasNewImage(rig));
   });
 
+  /** Makes the archiver one of a release that prunes without a pin file. Stops the operator. */
+  async function pruneWithoutPins(rig: BackupWorld, all: string): Promise<void> {
+    const { server, world } = rig;
+    await world.stopOperators();
+    const schedule = server.get("ensemblebackupschedules", "zk")!;
+    const retention = { all };
+    server.patch("ensemblebackupschedules", schedule, { spec: { ...schedule.spec, retention } });
+    const deployment = server.get("deployments", "zk-archiver") as Workload;
+    const spec = structuredClone(deployment.spec);
+    spec.template.spec.containers[0].args.push("--keep", all);
+    server.patch("deployments", deployment, { spec });
+    await rig.pass(2);
+  }
+
+  test("keeps the arguments of an archiver that has the last copy", async () => {
+    const rig = await waiting();
+    await pruneWithoutPins(rig, "6m");
+    const holder = podName(rig);
+    await recreate(rig, { isWriteFailing: true });
+    await rig.pass(35);
+    expect(podName(rig)).toBe(holder);
+    expect(JSON.stringify(rig.statusOf("backupschedule"))).toContain("prunes as before");
+    rig.backups.isWriteFailing = false;
+    await rig.world.until(() => podName(rig) === undefined);
+    expect(JSON.stringify(rig.server.get("deployments", "zk-archiver"))).not.toContain("--keep");
+  });
+
+  test("comes early only to an archiver that could prune a backup", async () => {
+    const rig = await waiting();
+    await pruneWithoutPins(rig, "7d");
+    const complete = (name: string, store: string, archive: string) => {
+      const backup = rig.create("EnsembleBackup", name, { store });
+      const status = { phase: "Complete", archive, zxid: "0x5" };
+      rig.server.patch("ensemblebackups", backup, { status });
+    };
+    const own = rig.backups.archive!;
+    rig.create("EnsembleBackupStore", "far", { s3: { bucket: "other" } });
+    rig.create("EnsembleBackupStore", "twin", { s3: { bucket: "b", region: "here" } });
+    complete("elsewhere", "far", own);
+    complete("stranger", "zk", "another-ensemble");
+    const holder = podName(rig);
+    rig.world.startOperator();
+    await rig.pass(20);
+    expect(podName(rig)).toBe(holder);
+    complete("here", "twin", own);
+    await rig.world.until(() => hasNewImage(rig));
+  });
+
   test("replaces a silent archiver that is younger than the Ensemble", async () => {
     const rig = await waiting();
     await recreate(rig, { isSilent: true }, {});
