@@ -171,6 +171,8 @@ test("while another member serves, a terminal is asked, and a script needs --yes
     expect.stringContaining("in service: 2. One lost disk needs no"),
   ]);
   state = "This ZooKeeper instance is not currently serving requests\n";
+  await expect(again()).rejects.toThrow("are running, and may be in service: 2");
+  state += "Volume: empty\n";
   expect(await again()).toEqual([]);
 });
 

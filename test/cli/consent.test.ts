@@ -7,6 +7,7 @@ import { Readable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { registerRecover } from "../../src/cli/index.ts";
 import { byName, confirm, consentOf, yesOrNo } from "../../src/cli/shared/confirm.ts";
+import { formatVolumeRecord } from "../../src/wire/index.ts";
 import { ServerHistory } from "../backup/support/server-history.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
 import { commandDeps } from "./support/command-deps.ts";
@@ -76,11 +77,15 @@ async function besideMember(answers: string[], role = "participant") {
   const folders = `dataDir=${server.data}\ndataLogDir=${server.log}\n`;
   writeFileSync(file, `${folders}initLimit=5\nsyncLimit=2\n${lines.join("")}`);
   writeFileSync(join(server.data, "myid"), "1\n");
+  const volume = { ensembleId: "ours", isIdSettled: true, isIncomplete: false };
+  writeFileSync(join(server.data, "version-2", "volume.json"), formatVolumeRecord(volume));
   await listen(ports[4]!, (socket) => socket.end());
   await listen(ports[5]!, (socket) => socket.end(answers.shift() ?? ""));
   const state = () => [readFileSync(file, "utf8"), ...readdirSync(join(server.data, "version-2"))];
   const before = state().join();
   return {
+    file,
+    ports,
     recover: (flags: string[], deps = {}) =>
       runCommands([registerRecover], ["recover", file, ...flags], deps),
     hasChanged: () => state().join() !== before,
@@ -106,18 +111,25 @@ test.each([
   expect(hasChanged()).toBe(false);
 });
 
-test.each(["This ZooKeeper instance is not currently serving requests\n", "Mode: read-only\n"])(
-  "recover needs no more consent beside a member that says %j",
-  async (answer) => {
-    const { recover, hasChanged } = await besideMember([answer]);
-    expect(await recover(["--accept-data-loss"])).toMatchObject({ error: undefined, remarks: [] });
-    expect(hasChanged()).toBe(true);
-  },
-);
+const NOT_SERVING = "This ZooKeeper instance is not currently serving requests\n";
+const FOREIGN = "Mode: leader\nEnsemble id: theirs\n";
+
+test.each([
+  `${NOT_SERVING}Volume: empty\n`,
+  `${NOT_SERVING}Volume: short\nEnsemble id: ours\n`,
+  FOREIGN,
+])("recover needs no more consent beside a member that says %j", async (answer) => {
+  const { recover, hasChanged } = await besideMember([answer]);
+  expect(await recover(["--accept-data-loss"])).toMatchObject({ error: undefined, remarks: [] });
+  expect(hasChanged()).toBe(true);
+});
 
 test.each([
   ["answers only the second time", ["", "Mode: leader\n"], "members are in service: 2"],
-  ["runs, but does not answer", [], "are running, and may be in service: 2"],
+  ["has the same identity", ["Mode: leader\nEnsemble id: ours\n"], "are in service: 2"],
+  ["elects", [`${NOT_SERVING}Volume: complete\n`], "may elect a leader: 2"],
+  ["elects, and reports no disk", [NOT_SERVING], "may elect a leader: 2"],
+  ["is read-only", ["Mode: read-only\n"], "may elect a leader: 2"],
 ])("recover refuses beside a member that %s", async (_, answers, reason) => {
   const { recover, hasChanged } = await besideMember(answers);
   expect((await recover(["--accept-data-loss"], input("y\n"))).error).toMatchObject({
@@ -125,4 +137,26 @@ test.each([
     message: expect.stringContaining(reason),
   });
   expect(hasChanged()).toBe(false);
+});
+
+test("recover names a port that does not answer, and a way out that keeps the data", async () => {
+  const { file, ports, recover, hasChanged } = await besideMember([]);
+  const { message } = (await recover(["--accept-data-loss"])).error as { message: string };
+  expect(message).toContain(`listens at 127.0.0.1:${ports[4]} (server.2), stop it, or give`);
+  expect(message).not.toContain("rejoin");
+  expect(hasChanged()).toBe(false);
+
+  const [quorum, election, client] = await findFreePorts(3);
+  const line = `server.2=127.0.0.1:${quorum}:${election};127.0.0.1:${client}`;
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^server\.2=.*/mu, line));
+  expect((await recover(["--accept-data-loss"])).error).toBeUndefined();
+});
+
+test("another ensemble at a guessed client port does not prove that a member is down", async () => {
+  const { file, ports, recover } = await besideMember([FOREIGN, FOREIGN]);
+  const lines = readFileSync(file, "utf8").replaceAll(/;.*/gu, "");
+  writeFileSync(file, `${lines}clientPort=${ports[5]}\n`);
+  expect((await recover(["--accept-data-loss"])).error).toMatchObject({
+    message: expect.stringContaining("election ports are open: 2"),
+  });
 });

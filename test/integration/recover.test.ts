@@ -12,13 +12,52 @@ import {
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { askServer } from "../../src/admin/index.ts";
 import { parseVolumeRecord, type VolumeRecord } from "../../src/wire/index.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { connect } from "../support/strict-client.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { ENTRY_POINT } from "../support/entry-point.ts";
+import { eventually } from "../support/eventually.ts";
+import { CommandRun } from "./support/command-run.ts";
+
+test("recover refuses beside members without a leader, unless their disks are empty", async () => {
+  const group = await TestEnsemble.start(3);
+  onTestFinished(() => group.dispose());
+  const leader = await group.whenLed();
+  const [one = 0, other = 0] = group.ids.filter((id) => id !== leader);
+  // Only with their client ports can the command ask the others.
+  const { zooCfgPath, folder } = group.member(leader);
+  const settings = readFileSync(zooCfgPath, "utf8").replaceAll(/^server\..*\n/gmu, "");
+  const lines = group.members.map(
+    ({ id, host, ports }) => `${group.serverLine(id).split(";")[0]};${host}:${ports.client}\n`,
+  );
+  writeFileSync(zooCfgPath, settings.replaceAll(/^clientPort.*\n/gmu, "") + lines.join(""));
+  const recover = async (): Promise<string> => {
+    const run = new CommandRun(folder, "recover", zooCfgPath, "--accept-data-loss");
+    await run.exit;
+    return run.output;
+  };
+  await group.kill(leader);
+  expect(await recover()).toMatch(/are in service|may elect a leader/u);
+  await group.kill(one);
+  await eventually("it has no leader", async () => (await group.mode(other)) === undefined);
+  expect(await recover()).toContain(`may elect a leader: ${other}.`);
+
+  await group.kill(other);
+  await group.wipe([one, other]);
+  for (const id of [one, other]) await group.startServer(id);
+  for (const id of [one, other]) {
+    const { host, ports } = group.member(id);
+    await eventually("it reports its disk", async () => {
+      const answer = await askServer({ host, port: ports.client });
+      return answer.ok && answer.value.volumeState === "empty";
+    });
+  }
+  expect(await recover()).toContain("is the only voter now");
+});
 
 describe("ensemble recover", () => {
   let ensemble: TestEnsemble;
@@ -48,11 +87,11 @@ describe("ensemble recover", () => {
     expect(running.stderr).toContain("another server is running on it");
     await ensemble.kill(3);
     await ensemble.whenServing([1, 2]);
-    expect((await recover(3)).stderr).toMatch(/in service: 1, 2\. .* needs no recovery/u);
+    expect((await recover(3)).stderr).toMatch(/are open: 1, 2\. .* needs no recovery/u);
     const config = readFileSync(ensemble.member(3).zooCfgPath);
     expect(await recover(3, "--accept-data-loss")).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining("in service: 1, 2"),
+      stderr: expect.stringContaining("are open: 1, 2"),
     });
     expect(readFileSync(ensemble.member(3).zooCfgPath)).toEqual(config);
     await ensemble.wipe(3);

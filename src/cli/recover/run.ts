@@ -4,7 +4,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { isGeneratedFile } from "../../container/index.ts";
 import { recoverServer, type RecoveryReport, type Written } from "../../server/index.ts";
 import { formatHex, zxidEpoch } from "../../wire/index.ts";
-import { surveyOthers } from "../shared/other-members.ts";
+import { formatSids, surveyOthers, type OtherMember } from "../shared/other-members.ts";
 import type { Output } from "../shared/output/output.ts";
 import { printingLogger } from "../shared/printing-logger.ts";
 
@@ -28,23 +28,46 @@ export async function runRecover(
 /** Observers count too: one that serves has a leader, and may be a voter in a newer membership. */
 async function requireOthersStopped(config: ServerConfig, output: Output): Promise<void> {
   const { file, servers } = config;
-  const { serving, running, unreachable } = await surveyOthers(config, [...servers.values()]);
-  const active = serving ?? running;
-  if (active !== undefined) {
-    const state = serving === undefined ? "are running, and may be" : "are";
-    const message =
-      `Cannot recover ${file}: other members ${state} in service: ${active.join(", ")}. ` +
-      `That would cause ${SPLIT_BRAIN}. A serving ensemble needs no recovery: start this ` +
-      "server as it is. If it has diverged, or another server was recovered, first run " +
-      `'ensemble rejoin ${shellWord(file)} --accept-data-loss'. ` +
-      "To keep this server's data instead of theirs, stop all servers, and repeat the command";
-    throw new EnsembleError("refused", message);
+  const others = await surveyOthers(config, [...servers.values()]);
+  const { serving, electing, silent, unreachable } = others;
+  const refusal = (reason: string) =>
+    new EnsembleError("refused", `Cannot recover ${file}: ${reason}`);
+  if (serving !== undefined) {
+    throw refusal(
+      `other members are in service: ${formatSids(serving)}. That would cause ${SPLIT_BRAIN}. ` +
+        `${adviseOnAddresses(serving)}. Otherwise, a serving ensemble needs no recovery: start ` +
+        "this server as it is. If it has diverged, or another server was recovered, first run " +
+        `'ensemble rejoin ${shellWord(file)} --accept-data-loss'. ` +
+        "To keep this server's data instead of theirs, stop all servers, and repeat the command",
+    );
+  }
+  if (electing !== undefined) {
+    throw refusal(
+      `other members are running, and may elect a leader: ${formatSids(electing)}. That would ` +
+        `cause ${SPLIT_BRAIN}. Stop them, and repeat the command. ${adviseOnAddresses(electing)}`,
+    );
+  }
+  if (silent !== undefined) {
+    throw refusal(
+      `other members do not answer, but their election ports are open: ${formatSids(silent)}. ` +
+        `A recovery beside them would cause ${SPLIT_BRAIN}. A serving ensemble needs no ` +
+        "recovery. If they run and do not serve, stop them. " +
+        adviseOnAddresses(silent),
+    );
   }
   // Lost machines are the usual reason for a recovery, and look the same as a partition.
   if (unreachable === undefined) return;
   output.remark(
-    `warning: Other members are unreachable: ${unreachable.join(", ")}. Make sure that they ` +
+    `warning: Other members are unreachable: ${formatSids(unreachable)}. Make sure that they ` +
       `are down: if they serve, a recovery causes ${SPLIT_BRAIN}`,
+  );
+}
+
+function adviseOnAddresses(members: readonly OtherMember[]): string {
+  const places = members.map(({ sid, address }) => `${address} (server.${sid})`).join(", ");
+  return (
+    `If a proxy or another ensemble listens at ${places}, stop it, or give that member an ` +
+    "unused address in this server's configuration, and repeat the command"
   );
 }
 

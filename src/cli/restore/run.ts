@@ -21,7 +21,7 @@ import { readTarget, type RecoveryTargetFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
 import { formatHistoryOptions, formatOption } from "../shared/history/format-options.ts";
 import { confirm, consentOf, yesOrNo } from "../shared/confirm.ts";
-import { surveyOthers } from "../shared/other-members.ts";
+import { formatSids, surveyOthers } from "../shared/other-members.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { formatJsonLine } from "../shared/output/json-line.ts";
 import { Output } from "../shared/output/output.ts";
@@ -154,11 +154,13 @@ const PUT_BACK =
 
 /** Returns null if no other voter may be serving. Observers may stay up during a restore. */
 async function riskOfServingVoters(config: ServerConfig): Promise<string | null> {
-  const { serving = [], running = [] } = await surveyOthers(config, participantsOf(config));
-  const ids = [...serving, ...running];
-  if (ids.length === 0) return null;
+  const others = await surveyOthers(config, participantsOf(config));
+  const { serving = [], electing = [], silent = [] } = others;
+  const active = [...serving, ...electing, ...silent];
+  if (active.length === 0) return null;
+  const state = active.length === serving.length ? "are" : "are running, and may be";
   return (
-    `Other voters of ${config.file} are in service: ${ids.join(", ")}. ` +
+    `Other voters of ${config.file} ${state} in service: ${formatSids(active)}. ` +
     "One lost disk needs no restore: start its server with empty directories to sync from the " +
     "leader. A restored Ensemble server does not join until a majority has the restored data, " +
     "which then replaces their data. One restored ZooKeeper server can erase their writes"

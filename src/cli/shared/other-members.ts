@@ -1,7 +1,9 @@
 /** Finds out whether the other members of a stopped server's ensemble serve. */
 import { setTimeout as delay } from "node:timers/promises";
-import { isLoopback, isWildcard } from "../../base/index.ts";
+import type { ServerReport } from "../../admin/index.ts";
+import { formatHost, isLoopback, isWildcard } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import { peekVolume } from "../../storage/index.ts";
 import type { ServerSpec } from "../../wire/index.ts";
 import { askOwnServer, ownPortOf, type OwnPort } from "./ask-own-server.ts";
 
@@ -10,42 +12,80 @@ const SECOND_TRY_MS = 500;
 
 /**
  * - `serving`: it is a leader, or has one.
- * - `running`: its election port is open, but its client port is unknown, slow, or rejects us.
+ * - `electing`: it has no leader yet, or is read-only, and its disk counts for a quorum.
+ * - `silent`: its election port is open, but its client port is unknown, slow, or rejects us.
+ *   A proxy or another program at its address looks the same.
  * - `unreachable`: its machine is down, or partitioned from this one.
- * - `idle`: it is stopped, or has no leader.
+ * - `idle`: it is stopped, its disk counts for no quorum, or another ensemble has its address.
  */
-type State = "serving" | "running" | "unreachable" | "idle";
+type State = "serving" | "electing" | "silent" | "unreachable" | "idle";
 
-/** Returns the ids of those `members` that are not the server of `config`, by their state. */
+export interface OtherMember {
+  readonly sid: bigint;
+  readonly state: State;
+  /** The host and port that showed the state; null if none is open. */
+  readonly address: string | null;
+}
+
+/** Returns those `members` that are not the server of `config`, by their state. */
 export async function surveyOthers(
   config: ServerConfig,
   members: readonly ServerSpec[],
-): Promise<Partial<Record<State, bigint[]>>> {
+): Promise<Partial<Record<State, OtherMember[]>>> {
   const others = config.replicated ? members.filter(({ sid }) => sid !== config.myId) : [];
-  const states = await Promise.all(
+  const ensembleId = await ensembleIdOf(config);
+  const found = await Promise.all(
     others.map(async (other) => {
-      const state = await stateOf(config, other);
-      if (state !== "running") return state;
+      const first = await examine(config, ensembleId, other);
+      if (first.state !== "silent") return first;
       // A slow member may answer now, and a restore opens its election port only for a moment.
       await delay(SECOND_TRY_MS);
-      return stateOf(config, other);
+      return examine(config, ensembleId, other);
     }),
   );
-  const ids = others.map(({ sid }) => sid);
-  return Object.groupBy(ids, (_, index) => states[index]!);
+  return Object.groupBy(found, ({ state }) => state);
 }
 
-async function stateOf(config: ServerConfig, other: ServerSpec): Promise<State> {
+export function formatSids(members: readonly OtherMember[]): string {
+  return members.map(({ sid }) => sid).join(", ");
+}
+
+/** Returns null if the identity is not certain. A restore also runs on a damaged disk. */
+async function ensembleIdOf(config: ServerConfig): Promise<string | null> {
+  const volume = await peekVolume(config).catch(() => null);
+  return config.ensembleId ?? (volume?.isIdSettled === true ? volume.ensembleId : null);
+}
+
+async function examine(
+  config: ServerConfig,
+  ensembleId: string | null,
+  other: ServerSpec,
+): Promise<OtherMember> {
+  const { sid, addresses } = other;
   const port = clientPortOf(config, other);
   const answer = port === null ? null : await askOwnServer(config, port, RESPONSE_TIMEOUT_MS);
-  if (answer?.ok === true) {
-    return [null, "read-only"].includes(answer.value.mode) ? "idle" : "serving";
+  if (port !== null && answer?.ok === true) {
+    const address = `${formatHost(port.host)}:${port.port}`;
+    const isForeign = ensembleId !== null && ![null, ensembleId].includes(answer.value.ensembleId);
+    if (!isForeign) return { sid, state: stateOf(answer.value), address };
+    // If the client port is a guess, the member may run beside the other ensemble.
+    const isGiven = (other.clientAddress ?? other.secureClientAddress) !== undefined;
+    if (isGiven) return { sid, state: "idle", address };
   }
   const { probePort } = await import("../../server/index.ts");
-  const probes = other.addresses.map(({ host, electionPort }) => probePort(host, electionPort));
+  const probes = addresses.map(({ host, electionPort }) => probePort(host, electionPort));
   const ports = await Promise.all(probes);
-  if (ports.includes("open")) return "running";
-  return ports.includes("refused") ? "idle" : "unreachable";
+  const open = addresses.find((_, index) => ports[index] === "open");
+  if (open !== undefined) {
+    return { sid, state: "silent", address: `${formatHost(open.host)}:${open.electionPort}` };
+  }
+  return { sid, state: ports.includes("refused") ? "idle" : "unreachable", address: null };
+}
+
+/** ZooKeeper reports no state of its disk, and votes with any. */
+function stateOf({ mode, volumeState }: ServerReport): State {
+  if (mode !== null && mode !== "read-only") return "serving";
+  return (volumeState ?? "complete") === "complete" ? "electing" : "idle";
 }
 
 /** A member whose line has no client port is likely to have the same one as this member. */
