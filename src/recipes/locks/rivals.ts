@@ -3,13 +3,21 @@
  * nodes first, and then looks for those of the others, so of two that race, at least one refuses.
  * Only a child with a telling name costs a request: it may also be a leftover, or a nested path.
  */
-import { ZkError, type EnsembleClient } from "../../client/index.ts";
+import { ZkError, hasCode, type EnsembleClient } from "../../client/index.ts";
 import { baseName, joinPath } from "../../wire/index.ts";
 import { childrenOf } from "../nodes.ts";
 import { inAnySession, requestOptions } from "../retry.ts";
 import { RUN_NODES } from "../run-format.ts";
 import { foreignProblem, isContender } from "./lock-layouts.ts";
 import { KAZOO_PERMIT, PERMIT_NAME, semaphoreLayouts } from "./semaphore-layouts.ts";
+
+/** How many requests may be under way. */
+const REQUESTS_MAX = 100;
+/** For how many paths a client remembers the folders. */
+const PATHS_MAX = 100;
+
+/** By client and path: children that are named like kazoo's permits, but are not ephemeral. */
+const knownFolders = new WeakMap<EnsembleClient, Map<string, ReadonlySet<string>>>();
 
 /** A recipe's path, with the children that it had after the recipe's own write. */
 interface Listing {
@@ -29,13 +37,7 @@ const finders = {
     const permits = baseName(semaphoreLayouts.curator.permits(listing.path));
     return findBelow(listing, permits, (name) => PERMIT_NAME.test(name));
   },
-  kazoo: async ({ client, path, children, signal }) => {
-    const names = children.filter((name) => KAZOO_PERMIT.test(name));
-    const stats = await Promise.all(
-      names.map((name) => client.exists(joinPath(path, name), requestOptions(signal))),
-    );
-    return names.find((_, index) => (stats[index]?.ephemeralOwner ?? 0n) !== 0n);
-  },
+  kazoo: findKazooPermit,
   runOnce: (listing) =>
     listing.children.includes(RUN_NODES.record)
       ? findBelow(listing, RUN_NODES.lock, isContender)
@@ -45,7 +47,8 @@ const finders = {
 /**
  * @param own the caller's kind of recipe; for a semaphore, its layout.
  * @param action completes "Cannot …".
- * @throws ZkError `badArguments` when a recipe of another kind uses the path.
+ * @throws ZkError `badArguments` when a recipe of another kind uses the path; `noAuth` when a
+ *     child that would show this is unreadable.
  */
 export async function refuseRivals(
   own: keyof typeof finders,
@@ -59,9 +62,42 @@ export async function refuseRivals(
       if (found !== undefined) return found;
     }
     return undefined;
+  }).catch((error: unknown) => {
+    if (!(error instanceof ZkError) || !hasCode(error, "noAuth")) throw error;
+    const reason =
+      `this client may not read '${error.path}', which shows whether another recipe uses the ` +
+      "path; grant it read permission there, or use another path";
+    throw ZkError.because("noAuth", action, { path, reason, cause: error });
   });
   if (rival === undefined) return;
   throw ZkError.because("badArguments", action, { path, reason: foreignProblem(rival) });
+}
+
+/** Asks about each folder only once: a permit has a random name, which no folder had before. */
+async function findKazooPermit(listing: Listing): Promise<string | undefined> {
+  const { client, path, children, signal } = listing;
+  const names = children.filter((name) => KAZOO_PERMIT.test(name));
+  if (names.length === 0) return undefined;
+  const byPath = knownFolders.get(client) ?? new Map<string, ReadonlySet<string>>();
+  const folders = new Set(names.filter((name) => byPath.get(path)?.has(name) === true));
+  // The path that was used longest ago comes first.
+  byPath.delete(path);
+  knownFolders.set(client, byPath.set(path, folders));
+  const [oldest = path] = byPath.keys();
+  if (byPath.size > PATHS_MAX) byPath.delete(oldest);
+
+  const isPermit = async (name: string): Promise<boolean> => {
+    const stat = await client.exists(joinPath(path, name), requestOptions(signal));
+    if (stat?.ephemeralOwner === 0n) folders.add(name);
+    return stat !== null && stat.ephemeralOwner !== 0n;
+  };
+  const unknown = names.filter((name) => !folders.has(name));
+  for (let from = 0; from < unknown.length; from += REQUESTS_MAX) {
+    const batch = unknown.slice(from, from + REQUESTS_MAX);
+    const index = (await Promise.all(batch.map(isPermit))).indexOf(true);
+    if (index >= 0) return batch[index];
+  }
+  return undefined;
 }
 
 async function findBelow(

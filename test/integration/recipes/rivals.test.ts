@@ -1,6 +1,6 @@
 /** Recipes that would not wait for each other never hold one path together. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Election, Lock, ReadWriteLock, Semaphore } from "../../../src/index.ts";
+import { Election, Lock, Perms, ReadWriteLock, Semaphore } from "../../../src/index.ts";
 import type { EnsembleClient, Hold } from "../../../src/index.ts";
 import { twoClients } from "../support/two-clients.ts";
 import { connect } from "../../support/strict-client.ts";
@@ -72,6 +72,36 @@ test.for(["leases", "locks", "lock", "ab".repeat(16)])(
     expect([inner.isHeld, outer.isHeld]).toEqual([true, true]);
   },
 );
+
+test("a lock asks about each nested folder once, and about 100 at a time", async () => {
+  await steady.create("/folders");
+  const names = Array.from({ length: 250 }, (_, index) => String(index).padEnd(32, "a"));
+  await steady.multi(names.map((name) => ({ type: "create", path: `/folders/${name}` })));
+  const exists = steady.exists.bind(steady);
+  const counts = { all: 0, open: 0, openMax: 0 };
+  const spy = vi.spyOn(steady, "exists").mockImplementation((path, options) => {
+    if (!names.includes(path.slice("/folders/".length))) return exists(path, options);
+    counts.all += 1;
+    counts.openMax = Math.max(counts.openMax, ++counts.open);
+    return exists(path, options).finally(() => counts.open--);
+  });
+  onTestFinished(() => spy.mockRestore());
+  for (let turn = 0; turn < 3; turn++) await (await locks.lock!(steady, "/folders")).release();
+  expect(counts).toEqual({ all: 250, open: 0, openMax: 100 });
+
+  await steady.create(`/folders/${"f".repeat(32)}`, "", { mode: "ephemeral" });
+  await expect(locks.lock!(steady, "/folders")).rejects.toMatchObject(REFUSAL);
+});
+
+test("a lock says why it needs to read a child", async () => {
+  await steady.create("/hidden");
+  const acl = [{ perms: Perms.all & ~Perms.read, id: { scheme: "world", id: "anyone" } }];
+  await steady.create("/hidden/leases", "", { acl });
+  await expect(new Lock(steady, "/hidden").acquire()).rejects.toMatchObject({
+    code: "noAuth",
+    message: expect.stringMatching(/'\/hidden\/leases', which shows .* grant it read/u),
+  });
+});
 
 test("a free lock lists its path once", async () => {
   const lists = vi.spyOn(steady, "getChildren");
