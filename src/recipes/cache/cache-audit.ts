@@ -5,12 +5,11 @@
 import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";
 import { inAnySession, isRefusal, orNull } from "../retry.ts";
-import { POLL_INTERVAL_MS } from "../wake-up.ts";
 import { isSameVersion, type CachedTree } from "./cached-tree.ts";
 
-/** How many nodes one step covers, if the cache has as many. */
-const STEP_MIN = 100;
-const STEP_MAX = 1000;
+/** These two limit what an idle cache costs, whatever its size and its `checkMs`. */
+const STEP_NODES = 20;
+const STEP_INTERVAL_MS = 5000;
 /** How many requests may be under way. */
 const REQUESTS_MAX = 250;
 
@@ -30,7 +29,7 @@ export class CacheAudit {
   readonly #subject: Subject;
   /** The paths that the steps of the present round have yet to cover. */
   #due: string[] = [];
-  #roundSize = 0;
+  #sinceStepMs = 0;
   #lastPass = Promise.resolve();
   /** A pass that has not begun, and so can serve all callers until then. */
   #nextPass: Promise<void> | null = null;
@@ -48,23 +47,21 @@ export class CacheAudit {
     return this.#nextPass;
   }
 
-  /** Covers the next nodes. Called every `everyMs`, a round takes about the polling interval. */
-  step(everyMs: number): Promise<void> {
-    if (this.#due.length === 0) {
-      this.#due = this.#paths();
-      this.#roundSize = this.#due.length;
-    }
-    const share = Math.ceil((this.#roundSize * everyMs) / POLL_INTERVAL_MS);
-    return this.#compareAll(this.#due.splice(0, Math.min(Math.max(share, STEP_MIN), STEP_MAX)));
+  /** Covers the next nodes, if a step is due. `waitedMs` have passed since the last call. */
+  async step(waitedMs: number): Promise<void> {
+    // No timer takes less than 1 ms.
+    this.#sinceStepMs += Math.max(waitedMs, 1);
+    if (this.#sinceStepMs < STEP_INTERVAL_MS) return;
+    this.#sinceStepMs = 0;
+    if (this.#due.length === 0) this.#due = this.#paths();
+    await this.#compareAll(this.#due.splice(0, STEP_NODES));
   }
 
-  /** Leaves out nodes that are too large: they are reported already, and costly to ask for. */
+  /** Leaves out nodes whose data is too large: they are reported already, and costly to ask for. */
   #paths(): string[] {
     const { root, tree, problems } = this.#subject;
-    const paths = new Set([root, ...tree.paths(), ...problems.keys()]);
-    return [...paths].filter(
-      (path) => path === root || !problems.has(path) || this.#isForbidden(path),
-    );
+    const forbidden = [...problems.keys()].filter((path) => this.#isForbidden(path));
+    return [...new Set([root, ...tree.paths(), ...forbidden])];
   }
 
   async #compareAll(paths: readonly string[]): Promise<void> {
@@ -73,20 +70,27 @@ export class CacheAudit {
     }
   }
 
-  /** Lists the node: unlike `exists`, that needs read permission on every version of ZooKeeper. */
+  /**
+   * Lists the node: unlike `exists`, that needs read permission on every version of ZooKeeper. If
+   * its list is known to be too large, reads its data instead.
+   */
   async #compare(path: string): Promise<void> {
     const { client, root, tree, problems, signal, readAgain } = this.#subject;
-    const list = () => orNull(client.getChildren(path), "noNode");
-    const listed = await inAnySession(client, signal, list).catch((error: unknown) => {
+    const isUnlisted = problems.has(path) && tree.get(path) !== undefined;
+    const list = async () =>
+      isUnlisted ? { ...(await client.getData(path)), children: [] } : client.getChildren(path);
+    let listed;
+    try {
+      listed = await inAnySession(client, signal, () => orNull(list(), "noNode"));
+    } catch (error) {
       if (!isRefusal(client, error)) throw error;
-      return "refused" as const;
-    });
-    if (listed === "refused") {
-      if (path === root || !this.#isForbidden(path)) readAgain(path, true);
+      const isKnown = this.#isForbidden(path) && hasCode(error, "noAuth");
+      if (path === root || !isKnown) readAgain(path, true);
       return;
     }
     if (this.#isForbidden(path) || !isSameVersion(listed?.stat, tree.get(path)?.stat)) {
-      readAgain(path, false);
+      // Without its list, the node would count as free of problems.
+      readAgain(path, isUnlisted);
     }
     // A child that was unreadable at its creation had no event.
     for (const name of listed?.children ?? []) {

@@ -148,8 +148,8 @@ export class TreeCache implements Disposable {
 
   /**
    * How old the cache may be: it has all writes that were committed this many milliseconds ago.
-   * Grows while no server can be reached, and after `close`. Above 100 nodes, a lost read
-   * permission can take longer to show in `problems`.
+   * Grows while no server can be reached, and after `close`. A lost read permission can take
+   * longer to show in `problems`: 5 s for each 20 nodes.
    */
   get ageMs(): number {
     return performance.now() - this.#syncedMs;

@@ -1,10 +1,13 @@
 /** Caches notice changes of permissions, which have no events. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Group, Perms, Services, TreeCache } from "../../../src/index.ts";
+import { CacheAudit } from "../../../src/recipes/cache/cache-audit.ts";
+import { CachedTree } from "../../../src/recipes/cache/cached-tree.ts";
 import { eventually } from "../../support/eventually.ts";
+import { connect } from "../../support/strict-client.ts";
 import { twoClients } from "../support/two-clients.ts";
 
-const { steady } = await twoClients();
+const { steady, servers } = await twoClients();
 
 const aclOf = (perms: number) => [{ perms, id: { scheme: "world", id: "anyone" } }];
 const [OPEN, CLOSED] = [aclOf(Perms.all), aclOf(Perms.all & ~Perms.read)];
@@ -63,23 +66,45 @@ test("a cache fails when its root is no longer readable", async () => {
   await expect(cache.refresh()).rejects.toMatchObject({ code: "noAuth" });
 });
 
-test("a large cache checks all its nodes in the background, a part at a time", async () => {
-  collectReports();
-  await steady.create("/large");
-  const paths = Array.from({ length: 450 }, (_, index) => `/large/${index}`);
+test.for([100, 5000, 60_000])("with checkMs %i, a step covers 20 nodes", async (checkMs) => {
+  const root = await steady.create(`/large-${checkMs}`);
+  const paths = Array.from({ length: 199 }, (_, index) => `${root}/${index}`);
   await steady.multi(paths.map((path) => ({ type: "create", path })));
-  using cache = await TreeCache.open(steady, "/large", { checkMs: 10 });
-  const [lists, syncs] = [vi.spyOn(steady, "getChildren"), vi.spyOn(steady, "sync")];
-  onTestFinished(() => void vi.restoreAllMocks());
-  await eventually("it has made a round", () => lists.mock.calls.length > paths.length);
-  expect(lists.mock.calls.length).toBeLessThanOrEqual(100 * syncs.mock.calls.length);
-
+  const tree = new CachedTree();
+  for (const path of [root, ...paths]) tree.set(path, await steady.getData(path));
   const closed = [paths[0]!, paths.at(-1)!];
   for (const path of closed) await steady.setAcl(path, CLOSED);
-  await eventually("it has noticed", () => closed.every((path) => cache.problems.has(path)));
-  for (const path of closed) await steady.setAcl(path, OPEN);
-  await eventually("they are back", () => cache.size === paths.length + 1);
-  expect(cache.problems.size).toBe(0);
+  const found: string[] = [];
+  const audit = new CacheAudit({
+    client: steady,
+    root,
+    tree,
+    problems: new Map(),
+    signal: new AbortController().signal,
+    readAgain: (path) => found.push(path),
+  });
+  const lists = vi.spyOn(steady, "getChildren");
+  onTestFinished(() => lists.mockRestore());
+  for (let step = 1; step <= 10; step++) {
+    for (let ms = 0; ms < 5000; ms += checkMs) await audit.step(checkMs);
+    expect(lists).toHaveBeenCalledTimes(20 * step);
+  }
+  expect(found).toEqual(closed);
+});
+
+test("a node with too many children to list is checked in the background, too", async () => {
+  const path = await steady.create("/wide/a", "on", { parents });
+  for (const letter of "abc") await steady.create(`${path}/${letter.repeat(1000)}`);
+  await using client = await connect(servers, { replyBytesMax: 2000 });
+  client.onError(() => undefined);
+  using cache = await TreeCache.open(client, "/wide", { checkMs: 1000 });
+  expect([textOf(cache, path), cache.problems.has(path)]).toEqual(["on", true]);
+  await steady.setAcl(path, CLOSED);
+  await eventually("it has noticed", () => cache.get(path) === null);
+  expect(cache.problems.get(path)).toMatchObject({ code: "noAuth" });
+  await steady.setAcl(path, OPEN);
+  await eventually("it is back", () => textOf(cache, path) === "on");
+  expect(cache.problems.has(path)).toBe(true);
 });
 
 test("concurrent refreshes share their requests", async () => {
