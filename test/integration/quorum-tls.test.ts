@@ -8,8 +8,10 @@ import { systemTimers } from "../../src/system/timers.ts";
 import {
   JuteWriter,
   PacketType,
+  PeerState,
   ZAB_PROTOCOL_VERSION,
   encodeElectionGreeting,
+  encodeNotification,
   writeLearnerInfo,
   writeQuorumPacket,
 } from "../../src/wire/index.ts";
@@ -74,7 +76,11 @@ function isAnswered(
     authInfo: null,
   });
   const greeting = encodeElectionGreeting({ sid, address: `${where.host}:${where.port}` });
-  socket.on("error", () => undefined).write(kind === "quorum" ? packet.takeCopy() : greeting);
+  const vote = { leader: sid, zxid: 0n, electionEpoch: 1n, peerEpoch: 0n, config: null };
+  const question = new JuteWriter();
+  question.writeBuffer(encodeNotification({ ...vote, state: PeerState.looking }));
+  const opening = kind === "quorum" ? [packet.takeCopy()] : [greeting, question.takeCopy()];
+  socket.on("error", () => undefined).write(Buffer.concat(opening));
   return new Promise<boolean>((resolve) => {
     socket.once("data", () => resolve(true)).once("close", () => resolve(false));
   }).finally(() => socket.destroy());

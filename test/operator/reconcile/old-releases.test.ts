@@ -44,7 +44,8 @@ async function formWith(image: string, release: string | null, spec: Json = {}) 
       }),
     /** Changes the status, as an earlier operator has written it. */
     record: (change: Json) => {
-      const status = JSON.parse(JSON.stringify({ ...statusOf(""), ...change })) as Json;
+      const fields = Object.entries({ ...statusOf(""), ...change });
+      const status = Object.fromEntries(fields.filter(([, value]) => value !== undefined));
       server.patch("ensembles", world.ensemble(), { status });
     },
     suspend: (suspended: boolean) => {
