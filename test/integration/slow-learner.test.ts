@@ -96,7 +96,8 @@ describe("A snapshot over a slow link", () => {
     expect(latencies).toHaveLength(500);
     await servers.whenServing([away]);
     expect(performance.now() - startMs).toBeGreaterThan(6000);
-    expect(synchronisation(servers, away)?.["method"]).toBe("snap");
+    // An empty disk gets the snapshot as an observer, and then joins again under its own id.
+    expect(synchronisation(servers, away)?.["method"]).toBe("diff");
     const snapshots = servers
       .log(leader)
       .filter(({ message, method }) => message === "Synchronising learner" && method === "snap");
