@@ -361,6 +361,8 @@ export class Faults {
   get #maySpoil(): boolean {
     const { history, options } = this.#world;
     if (options.voters < 3 || history.newestZxid === 0n) return false;
+    // A disk that has never had the data is as good as lost.
+    if (this.#world.servers.some(({ awaitsFirstData }) => awaitsFirstData)) return false;
     if (this.#spoilt === undefined) return true;
     const { server, file } = this.#spoilt;
     return server.isServing && !server.isSkewed && (file === undefined || !server.needs(file));

@@ -49,6 +49,7 @@ export class ServerMachine implements Server {
   /** Whether a bit of its history was changed. */
   #isRotten = false;
   #isDown = false;
+  #hasServed = false;
   #skewed: Replica["tree"] | undefined;
   #skewCount = 0;
 
@@ -65,6 +66,11 @@ export class ServerMachine implements Server {
       // This file lets an empty disk vote at once. The server removes it at its first start.
       this.disk.install(`${dataFolder}initialize`, "");
     }
+  }
+
+  get awaitsFirstData(): boolean {
+    this.#hasServed ||= this.isServing;
+    return !this.#hasServed && firstRoles(this.#world.options).has(this.sid);
   }
 
   get process(): Process | undefined {
@@ -110,6 +116,7 @@ export class ServerMachine implements Server {
   }
 
   crash(isPowerLoss: boolean): void {
+    this.#hasServed ||= this.isServing;
     const process = this.#process;
     if (process === undefined) return;
     this.#world.note(this.sid, isPowerLoss ? "loses its power" : "is killed");

@@ -45,6 +45,8 @@ export interface Server {
   rot(target: RotTarget): SimFile | undefined;
   /** Changes the digest of the tree, as other data would. Returns false if that cannot be now. */
   skew(): boolean;
+  /** Whether it is one of the first members, and has not served yet. Its disk may count as empty. */
+  readonly awaitsFirstData: boolean;
   /** Whether the tree in force has a changed digest. */
   readonly isSkewed: boolean;
   /** Whether `file` is part of the history on the disk, neither moved aside nor removed. */

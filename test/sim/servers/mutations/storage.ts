@@ -198,6 +198,11 @@ export const storageMutations: readonly Mutation[] = [
         find: "load.mayBeginEmpty && !storage.isQuarantined",
         replace: "(load.mayBeginEmpty || storage.isQuarantined)",
       },
+      {
+        file: "src/server/replica/volume.ts",
+        find: "(found.isInitial || !hasOtherVoters(config))",
+        replace: "(found.isInitial || !hasOtherVoters(config) || storage.isQuarantined)",
+      },
     ],
   },
 ];
