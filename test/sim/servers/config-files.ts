@@ -56,6 +56,7 @@ export function configFiles(
     "autopurge.purgeInterval=1",
     "admin.enableServer=false",
     "maxClientCnxns=0",
+    ...(options.isInitialised === true ? ["db.autocreate=false"] : []),
     ...(options.isLinearizable === true ? ["ensemble.reads=linearizable"] : []),
     `observerMasterPort=${options.observerMasters ? 2889 : 0}`,
     ...(isChangeable ? ["reconfigEnabled=true", "standaloneEnabled=false", "skipACL=yes"] : []),

@@ -161,7 +161,7 @@ export interface SimOptions {
   readonly members: MemberOptions;
   /** Whether nothing can keep a server from answering in time. @default false */
   readonly isFaultless?: boolean;
-  /** Whether the first members get the file `initialize`. @default false */
+  /** Whether the bootstrap is explicit, with `initialize` on the first members. @default false */
   readonly isInitialised?: boolean;
   /** Whether servers have `ensemble.reads=linearizable`. @default false */
   readonly isLinearizable?: boolean;
@@ -218,6 +218,9 @@ export function optionsOf(seed: number): SimOptions {
     recoveringClients: seed % 5 === 0 ? 2 : 0,
     network: { ...options.network, splitChance: pick(random, [0, 0, 0.3]) },
     faults: { ...faults, skewEveryMs: isSkewed ? 600 : 0 },
+    // A skew needs all disks complete, which a default bootstrap amid faults reaches late.
+    // Runs that replace disks keep the default, which is what they test.
+    isInitialised: isSkewed && faults.wipeEveryMs === 0,
   };
   if (random.next() < 0.05) return withoutFaults(drawn);
   return { ...drawn, electionTimeoutMs: pick(random, [0, 400, 400, 1_000]) };

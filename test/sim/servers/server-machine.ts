@@ -70,7 +70,8 @@ export class ServerMachine implements Server {
 
   get awaitsFirstData(): boolean {
     this.#hasServed ||= this.isServing;
-    return !this.#hasServed && firstRoles(this.#world.options).has(this.sid);
+    const { options } = this.#world;
+    return !this.#hasServed && options.isInitialised !== true && firstRoles(options).has(this.sid);
   }
 
   get process(): Process | undefined {

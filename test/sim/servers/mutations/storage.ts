@@ -67,7 +67,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "empty-disk-votes",
     defect: "a replaced disk votes at once, and elects a server that lags",
     seenIn: "ZooKeeper, with its default settings",
-    override: lostDiskInLag,
+    override: { ...lostDiskInLag, isInitialised: false },
     edits: [
       {
         file: "src/server/replica/volume.ts",
