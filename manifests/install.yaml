@@ -4299,9 +4299,7 @@ subjects:
   name: ensemble-operator
   namespace: ensemble-system
 ---
-# The leader election lease, in the release's namespace. No other lease can be written. In an
-# upgrade from the first build of 0.1.0, where every release used the lease "ensemble-operator",
-# this ends the old pods' leadership. The new pods read that lease to wait for them.
+# The leader election lease, in the release's namespace. No other lease can be written.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
