@@ -89,10 +89,22 @@ test("a short disk votes only when all voters are present, and no leader is", ()
   const volume = { isIncomplete: true, isShort: true, committedZxid: z(1, 9) };
   const peer = new ScriptedPeer({ volume, currentEpoch: 1, log: [z(1, 1)] });
   const hear = (sid: number, state: PeerState) =>
-    peer.vote(sid, { leader: sid, zxid: 0n, epoch: 0, state }).peer.volumeState !== "complete";
+    peer.vote(sid, { leader: sid, zxid: 0n, epoch: 0, state }).wait(300).peer.volumeState !==
+    "complete";
   const { looking, leading } = PeerState;
   expect([hear(2, looking), hear(3, leading), hear(3, looking)]).toEqual([true, true, false]);
   expect(peer.peer.shortLog).toBe("after 0x100000001 up to 0x100000009");
+});
+
+test("a short disk gives up no commit for a repeated old vote, because the answer follows", () => {
+  const volume = { isIncomplete: true, isShort: true, committedZxid: z(2, 9) };
+  const peer = new ScriptedPeer({ volume, currentEpoch: 2, log: [z(2, 1)] });
+  for (const sid of [2, 3]) peer.vote(sid, { leader: sid, zxid: z(1, 4), epoch: 1 });
+  peer
+    .wait(50)
+    .vote(3, { leader: 3, zxid: z(2, 9), epoch: 2, round: 2 })
+    .wait(300);
+  expect(peer.peer.shortLog).toBeUndefined();
 });
 
 test("a foreign disk proves nothing by an equal epoch number", () => {
@@ -180,7 +192,7 @@ test("a short disk that has seen its commits on a voter elects nobody without th
   const peer = new ScriptedPeer({ volume, currentEpoch: 1, log: [z(1, 5)] });
   const standing = { currentEpoch: 1, lastZxid: z(1, 5) };
   peer.vote(3, { leader: 3, zxid: z(1, 9), epoch: 1 });
-  peer.vote(2, { leader: 2, zxid: -1n, epoch: 0, standing });
+  peer.vote(2, { leader: 2, zxid: -1n, epoch: 0, standing }).wait(300);
   expect(peer.diskOps.at(-1)).toMatchObject({
     record: { isIncomplete: false, committedZxid: z(1, 9) },
   });

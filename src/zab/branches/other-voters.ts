@@ -46,8 +46,8 @@ export class OtherVoters {
   readonly #context: PeerContext;
   readonly #heard = new Map<bigint, Heard>();
   #startedAtMs: number | undefined;
-  /** Since when all voters' votes have shown a new ensemble. */
-  #newSinceMs: number | undefined;
+  /** Since when all voters' votes have allowed this server to regain its own. */
+  #allowedSinceMs: number | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -56,7 +56,7 @@ export class OtherVoters {
   /** Begins again after a role. */
   clear(): void {
     this.#heard.clear();
-    this.#newSinceMs = undefined;
+    this.#allowedSinceMs = undefined;
   }
 
   doubt(sid: bigint): void {
@@ -254,46 +254,61 @@ export class OtherVoters {
    * complete ones cannot restore it.
    */
   #regainVote(): boolean {
-    const { state } = this.#context.volume;
-    return state === "short" ? this.#voteShort() : this.#voteEmpty();
-  }
-
-  #voteEmpty(): boolean {
-    const { volume, nowMs, timing, logger } = this.#context;
-    const isNew = this.mayBeNew && this.absent.length === 0 && !this.#areOthersWhole();
-    this.#newSinceMs = isNew ? (this.#newSinceMs ?? nowMs) : undefined;
+    const { volume, nowMs, timing } = this.#context;
+    const isShort = volume.state === "short";
+    const isAllowed = isShort ? this.#mayVoteShort() : this.#mayVoteEmpty();
+    this.#allowedSinceMs = isAllowed ? (this.#allowedSinceMs ?? nowMs) : undefined;
     // ZooKeeper begins a connection with its last vote, which may be from its first election. So
     // each voter gets the time to answer this server's vote.
-    if (nowMs - (this.#newSinceMs ?? Infinity) < timing.rebroadcastMinMs) return false;
+    if (nowMs - (this.#allowedSinceMs ?? Infinity) < timing.rebroadcastMinMs) return false;
+    if (isShort) this.#voteShort();
+    else this.#voteEmpty();
+    return true;
+  }
+
+  #mayVoteEmpty(): boolean {
+    return this.mayBeNew && this.absent.length === 0 && !this.#areOthersWhole();
+  }
+
+  #voteEmpty(): void {
+    const { volume, logger } = this.#context;
     const heldZxid = longestEnd(this.#holders());
     volume.beginEnsemble(heldZxid > 0n ? heldZxid : undefined);
     logger.info("All voters are present, and none has served in a quorum: beginning an ensemble", {
       zxid: formatHex(heldZxid),
     });
-    return true;
   }
 
   /** The longest short log goes first. */
-  #voteShort(): boolean {
-    const { volume, history, voters, sid, logger } = this.#context;
-    const { lostZxid } = volume;
-    if (lostZxid === undefined) return false;
+  #mayVoteShort(): boolean {
+    const { volume, history, voters, sid } = this.#context;
+    if (volume.lostZxid === undefined) return false;
     const isWaiting = (heard: Heard | undefined): boolean =>
       heard?.state === PeerState.looking &&
       this.#isCompatible(heard) &&
       !(heard.isIncomplete && heard.standing.lastZxid > history.last);
-    const isHeld = voters.sids.some(
-      (one) => (this.#heard.get(one)?.standing.lastZxid ?? 0n) >= lostZxid,
-    );
     const areAllHere = voters.sids.every((one) => one === sid || isWaiting(this.#present(one)));
-    if (!areAllHere || (isHeld && this.#areOthersWhole())) return false;
-    if (isHeld) volume.voteForHolder();
+    return areAllHere && !(this.#isLostCommitHeld() && this.#areOthersWhole());
+  }
+
+  #voteShort(): void {
+    const { volume, logger } = this.#context;
+    if (this.#isLostCommitHeld()) volume.voteForHolder();
     else {
       volume.acceptShortLog();
       const message = "Too few voters have a complete log: voting with the transactions on disk";
       logger.warn(message, { missing: volume.shortLog });
     }
-    return true;
+  }
+
+  /** Whether a voter has the commit that this server's log has lost. */
+  #isLostCommitHeld(): boolean {
+    const { lostZxid } = this.#context.volume;
+    return lostZxid !== undefined && longestEnd(this.#ofVoters()) >= lostZxid;
+  }
+
+  #ofVoters(): Heard[] {
+    return this.#context.voters.sids.flatMap((sid) => this.#heard.get(sid) ?? []);
   }
 
   /** Whether the complete disks of the others are a quorum. */
@@ -303,9 +318,7 @@ export class OtherVoters {
 
   /** The voters that have or once had a history, and the observers that are ahead of them all. */
   #holders(): Heard[] {
-    const { voters } = this.#context;
-    const ofVoters = voters.sids.flatMap((sid) => this.#heard.get(sid) ?? []);
-    const holders = ofVoters.filter(({ standing }) => !isBlank(standing));
+    const holders = this.#ofVoters().filter(({ standing }) => !isBlank(standing));
     const end = longestEnd(holders);
     const ahead = [...this.#heard.values()].filter(({ standing }) => standing.lastZxid > end);
     return [...holders, ...ahead];
