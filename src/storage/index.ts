@@ -17,7 +17,7 @@ export {
 } from "./folders/file-names.ts";
 export { LOCK_GUARD_NAME, serverOnFolder } from "./folders/folder-lock.ts";
 export { Folder } from "./folders/folder.ts";
-export { forgetNewestLog, hasLostLog } from "./folders/lost-log.ts";
+export { forgetNewestLog, hasLostLog, missingLog } from "./folders/lost-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
 export { peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";

@@ -181,3 +181,17 @@ describe("the newest log of a stopped server is deleted", () => {
     expect((await storage.readVolume())?.isIncomplete).toBe(false);
   });
 });
+
+test("the only voter refuses a lost dataLogDir also without a record of its log", async () => {
+  const dataLogDir = path.join(memoryFolder(), "logs");
+  const { folder, storage, at } = await running({ dataLogDir });
+  await storage.close();
+  for (const name of ["newestLog", "currentEpoch", "acceptedEpoch"]) rmSync(at(name));
+  const start = (lostLog: "refuse" | "accept") => recoverFrom(folder, { dataLogDir, lostLog });
+  expect((await start("refuse")).state.lastZxid).toBe(9n);
+  rmSync(dataLogDir, { recursive: true });
+  for (let count = 0; count < 2; count += 1)
+    await expect(start("refuse")).rejects.toThrow(/is lost or not mounted.*initialize/u);
+  await start("accept");
+  expect((await start("refuse")).state.lastZxid).toBe(3n);
+});

@@ -4,10 +4,9 @@
  * servers hear of this one. So a crash half-way through the synchronisation does not make it a
  * voter.
  */
-import { resolve } from "node:path";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { StorageError, type Storage } from "../../storage/index.ts";
+import { StorageError, missingLog, type Storage } from "../../storage/index.ts";
 import { epochsUpTo, formatHex, formatVolumeRecord, plainVolume } from "../../wire/index.ts";
 import { volumeStateOf, withState, zxidEpoch, type VolumeRecord } from "../../wire/index.ts";
 import { assertCommitKept, resolveAdoption } from "../../zab/index.ts";
@@ -130,11 +129,7 @@ function shortLog(config: ServerConfig, loaded: LoadedState, committedZxid: bigi
       ? `ends at ${formatHex(lastZxid)}, but transactions up to ${formatHex(committedZxid)} ` +
         "were acknowledged"
       : `lacks acknowledged transactions before ${formatHex(loaded.gapBeforeZxid ?? lastZxid)}`;
-  const message =
-    `Cannot start: the transaction log in '${dataLogDir}' ${missing}, and no other server has ` +
-    "them. Put the whole log back, or restore a backup. To accept the data loss, create the " +
-    `file '${resolve(dataDir, "initialize")}'`;
-  return new StorageError("missing-log", message, { file: dataLogDir });
+  return missingLog(`in '${dataLogDir}' ${missing}`, dataLogDir, dataDir);
 }
 
 /**

@@ -110,17 +110,15 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
     return nothing;
   }
   const deleted = await findDeletedLog(options);
+  if (options.lostLog === "refuse") {
+    if (deleted !== null) throw missingLog(`'${deleted}' is missing`, deleted, options.dataDir);
+    if (!(await hasLostLog(options))) return nothing;
+    throw missingLog(`in '${logs.path}' is lost or not mounted`, logs.path, options.dataDir);
+  }
   // Without an epoch, the snapshot was put there by hand, and no member has run on it.
   const isLost =
     deleted !== null || (names.includes("currentEpoch") && (await hasLostLog(options)));
   if (!isLost) return nothing;
-  if (options.lostLog === "refuse") {
-    if (deleted !== null) throw missingLog(deleted, options.dataDir);
-    options.logger.warn("The transaction log is lost or not mounted: writes may be missing", {
-      folder: logs.path,
-    });
-    return nothing;
-  }
   options.logger.error("The transaction log is lost or not mounted: no vote until it is replaced", {
     folder: logs.path,
     file: deleted ?? undefined,
@@ -133,11 +131,12 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
   return () => logs.replaceText(LOG_FOLDER_ID_NAME, id);
 }
 
-function missingLog(file: string, dataDir: string): StorageError {
+/** Returns the refusal of the only voter, whose transaction log has this `problem`. */
+export function missingLog(problem: string, file: string, dataDir: string): StorageError {
   const message =
-    `Cannot start: the transaction log '${file}' is missing, and no other server has its data. ` +
-    "Put it back, mount its volume, or restore a backup. To accept the data loss, create " +
-    `the file '${path.resolve(dataDir, "initialize")}'`;
+    `Cannot start: the transaction log ${problem}, and no other server has its data. ` +
+    "Put the whole log back, mount its volume, or restore a backup. To accept the data loss, " +
+    `create the file '${path.resolve(dataDir, "initialize")}'`;
   return new StorageError("missing-log", message, { file });
 }
 
