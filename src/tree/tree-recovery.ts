@@ -23,8 +23,9 @@ export class TreeRecovery {
    */
   mismatchCount = 0;
   /**
-   * The first of these transactions, if it has the first digest of an epoch. Only the digest shows
-   * that the end of the epoch before is missing from the log, because zxids always jump there.
+   * The first of these transactions, if it has the first digest of an epoch that begins a file.
+   * Only the digest shows that the end of the epoch before is missing, because zxids always jump
+   * there. Inside a file nothing can get lost, so a wrong digest there is the leader's.
    */
   gapBeforeZxid: bigint | undefined;
   /** Number of transactions replayed from the log. */
@@ -39,8 +40,9 @@ export class TreeRecovery {
   #settlesAtZxid = 0n;
   /** Whether the log has passed the snapshot's end: a digest matched, or its epoch is over. */
   #isPastSnapshot = true;
-  /** Whether an epoch has begun since the last digest. */
-  #isNewEpoch = false;
+  /** Whether a file has begun with an epoch since the last digest. */
+  #mayFollowGap = false;
+  #isFirstOfLog = false;
   #snapshotZxid = 0n;
   #check: DigestCheck;
   #release: (() => void) | undefined;
@@ -108,6 +110,10 @@ export class TreeRecovery {
     };
   }
 
+  beginLog(): void {
+    this.#isFirstOfLog = true;
+  }
+
   /** Applies the payload `[start, end)` of `bytes`, which may change afterwards. */
   replay(bytes: Buffer, start = 0, end = bytes.length): void {
     const txn = this.#txn.read(bytes, start, end);
@@ -124,11 +130,12 @@ export class TreeRecovery {
     const isProof = this.isSettling || (isRight && txn.type !== OpCode.error);
     const beginsEpoch = zxidCounter(txn.zxid) === 1;
     this.#isPastSnapshot ||= isProof || (this.replayedCount > 1 && beginsEpoch);
-    this.#isNewEpoch ||= beginsEpoch;
+    this.#mayFollowGap ||= beginsEpoch && this.#isFirstOfLog;
+    this.#isFirstOfLog = false;
     if (verdict === undefined) return;
     this.mismatchCount = isRight ? 0 : this.mismatchCount + 1;
     if (isRight) this.gapBeforeZxid = undefined;
-    else if (this.mismatchCount === 1 && this.#isNewEpoch) this.gapBeforeZxid = txn.zxid;
-    this.#isNewEpoch = false;
+    else if (this.mismatchCount === 1 && this.#mayFollowGap) this.gapBeforeZxid = txn.zxid;
+    this.#mayFollowGap = false;
   }
 }

@@ -41,6 +41,8 @@ export interface RecoverySink {
    * @throws WireError when the target does not know the transaction.
    */
   replay(payload: Buffer): void;
+  /** The next transaction is the first one to be replayed from its file. */
+  beginLog?(): void;
 }
 
 /** A transaction from the log. */
@@ -294,6 +296,7 @@ class Replay {
         return true;
       }
       this.#checkContinuity(file, { zxid, offset: end, isFirst });
+      if (isFirst) this.#target.beginLog?.();
       isFirst = false;
       this.#take(zxid, payload, file);
       return true;

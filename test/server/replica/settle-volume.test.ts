@@ -56,10 +56,12 @@ async function diskInEpoch2(startZxid?: bigint) {
 }
 
 test.each([
-  ["means a lost log", undefined, true],
-  ["keeps the vote if the leader sent it that way", 0x200000001n, false],
-])("a digest mismatch at the start of an epoch %s", async (_, wrongDigestZxid, isIncomplete) => {
+  ["means a lost log", true, undefined, true],
+  ["keeps the vote if the leader sent it that way", true, 0x200000001n, false],
+  ["keeps the vote inside a file", false, undefined, false],
+])("a wrong first digest of an epoch %s", async (_, rolls, wrongDigestZxid, isIncomplete) => {
   const { storage, history, restartWith } = await diskInEpoch2();
+  if (rolls) storage.rollLog();
   const payload = history.create("/b", 2);
   storage.append(runOf(payload.fill(1, payload.length - 8)));
   expect((await restartWith({ wrongDigestZxid })).volume).toMatchObject({ isIncomplete });
@@ -71,6 +73,7 @@ async function diskWithGap(kinds: string) {
   const { storage, history } = disk;
   history.create("/lost", 2);
   history.zxid -= 1n;
+  storage.rollLog();
   const fail = () => {
     const header = { clientId: 1n, cxid: 0, zxid: ++history.zxid, timeMs: 0, type: OpCode.error };
     return bodyOf((out) => writeTxn(out, header, { type: OpCode.error, err: -101 }, null));
