@@ -136,6 +136,7 @@ extended pods-tenants "${vitest[@]}" test/cluster/tenants.test.ts
 extended pods-cert-manager "${vitest[@]}" test/cluster/cert-manager.test.ts
 extended pods-adopt "${vitest[@]}" test/cluster/adopt.test.ts
 extended pods-migration "${vitest[@]}" test/cluster/{image-line,import}.test.ts
+extended pods-public-charts "${vitest[@]}" test/cluster/public-charts.test.ts
 release pods-release RELEASE "${vitest[@]}" test/cluster/release.test.ts
 for part in 1 2; do
   search "pods-soak-$part" ENSEMBLE_SEED=SEED ENSEMBLE_SOAK_MINUTES=15 "${vitest[@]}" test/cluster/soak.test.ts
@@ -242,6 +243,7 @@ usual pods-tenants 4m49s
 usual pods-cert-manager 5m13s
 usual pods-adopt 16m51s
 usual pods-migration 11m26s
+usual pods-public-charts not measured
 usual pods-release 4m16s
 usual pods-soak-1 16m47s
 usual pods-soak-2 18m34s
