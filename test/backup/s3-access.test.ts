@@ -1,10 +1,11 @@
 /** The way to a store with S3's protocol: patience, checksums, settings, CAs and proxies. */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect, type AddressInfo } from "node:net";
 import path from "node:path";
+import { externalDataInterceptor } from "@smithy/core/config";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { openStore, type ArchiveStore, type RetryOptions } from "../../src/backup/index.ts";
 import { parseS3Location } from "../../src/backup/stores/bucket-location.ts";
@@ -223,6 +224,25 @@ test.each(["utf8", "utf16le"] as const)(
 
 describe("settings", () => {
   const read = (query = "") => readS3Settings(parseS3Location(`s3://backups${query}`));
+
+  test.each(["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"])(
+    "%s may be missing, but not unreadable",
+    async (variable) => {
+      const folder = temporaryFolder();
+      vi.stubEnv(variable, `${folder}/none`);
+      await read();
+      vi.stubEnv(variable, folder);
+      await expect(read()).rejects.toThrow(`Cannot read ${folder}: it is a directory`);
+    },
+  );
+
+  test("a profile that becomes unreadable stays in force", async () => {
+    const file = fileWith("[default]\nregion = mine");
+    vi.stubEnv("AWS_CONFIG_FILE", file);
+    await read();
+    rmSync(file);
+    await expect(externalDataInterceptor.getFileRecord()[file]).resolves.toContain("mine");
+  });
 
   test("an endpoint of the environment is used like one of the location", async () => {
     vi.stubEnv("AWS_ENDPOINT_URL", s3.endpoint.replace("127.0.0.1", "localhost"));

@@ -6,8 +6,13 @@ import { X509Certificate } from "node:crypto";
 import path from "node:path";
 import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
 import { externalDataInterceptor, getHomeDir, loadConfig } from "@smithy/core/config";
-import { decodeLossy } from "../../base/index.ts";
-import { readUserBytes, readUserText } from "../../system/files/index.ts";
+import { decodeLossy, messageOf } from "../../base/index.ts";
+import {
+  pathExists,
+  readFailureReason,
+  readUserBytes,
+  readUserText,
+} from "../../system/files/index.ts";
 import { readVariable } from "../../system/process/read-variable.ts";
 import { BackupError } from "../backup-error.ts";
 import { isEndpoint, type S3Location } from "./bucket-location.ts";
@@ -23,8 +28,8 @@ type Setting = readonly [source: string, value: string | undefined];
 
 /** @throws BackupError `usage` for a wrong setting. */
 export async function readS3Settings(location: S3Location): Promise<S3Settings> {
-  supplyFile(fileOf("AWS_CONFIG_FILE", "config"));
-  supplyFile(credentialsFile());
+  supplyFile("AWS_CONFIG_FILE", "config");
+  supplyFile("AWS_SHARED_CREDENTIALS_FILE", "credentials");
   const [, ignores] = await readSetting(
     ["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"],
     "ignore_configured_endpoint_urls",
@@ -57,11 +62,29 @@ function fileOf(variable: string, name: string): string {
   return readVariable(variable) ?? path.join(getHomeDir(), ".aws", name);
 }
 
-/** Reads a profile file whenever the SDK needs it. As there, an unreadable one counts as empty. */
-function supplyFile(file: string): void {
+/**
+ * Reads a profile file whenever the SDK needs it. The SDK takes an unreadable one for empty, and
+ * goes on with other credentials or another endpoint. So it gets the last text that could be read.
+ *
+ * @throws BackupError `usage` if the file is unreadable now.
+ */
+function supplyFile(variable: string, name: string): void {
+  const file = fileOf(variable, name);
   // The SDK would take an error for an empty file too, so invalid bytes stay as it decodes them.
   const read = (): string => decodeLossy(readUserBytes(file));
-  const get = () => new Promise((resolve) => resolve(read())).catch(() => "");
+  let text = "";
+  try {
+    text = read();
+  } catch (cause) {
+    // A service may have inherited the home directory of another user.
+    const isAbsent =
+      readVariable(variable) === undefined
+        ? !pathExists(file)
+        : ["ENOENT", "ENOTDIR"].includes(readFailureReason(cause));
+    const advice = `Make it readable, or ignore it with ${variable}=/dev/null`;
+    if (!isAbsent) throw new BackupError("usage", `${messageOf(cause)}. ${advice}`, { cause });
+  }
+  const get = () => new Promise((resolve) => resolve((text = read()))).catch(() => text);
   Object.defineProperty(externalDataInterceptor.getFileRecord(), file, { get, configurable: true });
 }
 
