@@ -12,7 +12,7 @@ const WEB_URL = /https?:\/\/[^\s"\\]+/giu;
 const CLOSING = /[':;,.)]{0,3}$/u;
 /** A setting or an option, as in `-Dssl.keyStore.password=…` or `--password=…`. */
 const ASSIGNMENT =
-  /((?:\.|--)[\w-]{0,20}(?:password|secret|superDigest|operatorDigest)=)([^\s"\\]+)/giu;
+  /((?:\.|--)[\w-]{0,20}(?:password|secret|superDigest|operatorDigest)=|--auth=)([^\s"\\]+)/giu;
 const WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*/gu;
 
 /** Redacts URL credentials and queries, the values of secret settings, and JWTs. */

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
 import { expect, test } from "vitest";
+import { hideSecrets } from "../../src/base/index.ts";
 import { addAccessOptions } from "../../src/cli/shared/access/access-options.ts";
 import type { Environment } from "../../src/system/environment.ts";
 import { readAccess } from "../../src/cli/shared/access/read-access.ts";
@@ -66,4 +67,12 @@ test.each([
 ])("%s is refused, without the content of a file", (line, message) => {
   expect(() => read(line)).toThrow(message);
   expect(() => read(line)).not.toThrow("from a file");
+});
+
+test("an identity in place of its file is refused without being shown", () => {
+  expect(() => read("--to-auth-file digest:u:pw", {}, "to")).toThrow(
+    /^--to-auth-file is an identity: expected a file that holds it, or ENSEMBLE_TO_AUTH$/u,
+  );
+  expect(() => read("--auth-file FILE:none")).toThrow("file:none");
+  expect(hideSecrets("unknown option '--auth=digest:u:pw'")).toBe("unknown option '--auth=***'");
 });

@@ -5,7 +5,7 @@
  */
 import { Option, type Command } from "commander";
 import { EnsembleError } from "../../../base/index.ts";
-import { readUserPassword, readUserPem } from "../../../system/files/index.ts";
+import { pathExists, readUserPassword, readUserPem } from "../../../system/files/index.ts";
 import type { Environment } from "../../../system/index.ts";
 
 /** The value and the description of each option. */
@@ -122,6 +122,11 @@ export class AccessValues {
   password(name: PasswordOption): string | undefined {
     const file = this.text(name);
     if (file === undefined) return this.variable(variableOf(this.flag(name)));
+    // The error of a missing file would show its name, which here is a password.
+    if (name === "auth-file" && /^\w{2,}:./u.test(file) && !pathExists(file)) {
+      const expected = `expected a file that holds it, or ${variableOf(this.flag(name))}`;
+      throw new EnsembleError("usage", `${this.flag(name)} is an identity: ${expected}`);
+    }
     const password = readUserPassword(file);
     // With an empty password, the login would fail or give another identity.
     if (password === "" && MAY_WARN.includes(name)) {
