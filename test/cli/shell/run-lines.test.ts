@@ -78,7 +78,19 @@ describe("runCommand()", () => {
     ]);
   });
 
-  test.each(["-add server.3=c:1:2;3 -remove 1,2 -v 1a", "-members server.1=a:1:2;3"])(
+  test("reconfig removes only members, but sends any id with -server", async () => {
+    const answers = [text("/"), configReply, configReply];
+    const shell = await bench();
+    expect((await run(shell, "reconfig -remove 1,2", ...answers)).at(-1)?.op).toBe(OpCode.reconfig);
+    await expect(run(shell, "reconfig -remove 2,9", ...answers)).rejects.toThrow(
+      "Cannot remove server 9: the members are 1, 2",
+    );
+    const zkCli = await bench({ isZkCli: true });
+    expect((await run(zkCli, "reconfig -remove 9", ...answers)).at(-1)?.op).toBe(OpCode.reconfig);
+    expect(zkCli.told).toEqual(["'9' is ignored: the members are 1, 2"]);
+  });
+
+  test.each(["-add server.3=c:1:2;3 -v 1a", "-members server.1=a:1:2;3"])(
     "reconfig %s",
     async (flags) => {
       const shell = await bench();

@@ -18,7 +18,7 @@ test.each([
   ["ls -s PROD/app /x", "PROD", true],
   ["get /x --server PROD", "PROD", true],
   ["get /x -s true", "USUAL", true],
-  ["create /x -s PROD", "USUAL", true],
+  ["-s USUAL create /x -s PROD", "USUAL", true],
   ["set /x -s prod", "USUAL", true],
   ["-s USUAL get /x -s PROD", "USUAL", true],
   ["-server USUAL get /x -s PROD", "USUAL", true],
@@ -37,8 +37,18 @@ test.each([
 });
 
 test.each([
-  ["a:2181, b:2181", 1],
-  ["::1", 1],
+  ["set", "prod:2181"],
+  ["set", "::1"],
+  ["create", "a:2181, b:2181"],
+])("%s does not write '%s' to the default server", (name, data) => {
+  const chosen = { server: "usual", isDefault: true };
+  expect(() => readTrailingServer([name, "/x", "-s", data], chosen, vi.fn())).toThrow(
+    "may be the server or the data",
+  );
+});
+
+test.each([
+  ["a, b", 1],
   ["two words", 0],
 ])("the data '%s' causes %i warnings", (data, count) => {
   const [words, remark] = [["create", "/x", "-s", data], vi.fn()];

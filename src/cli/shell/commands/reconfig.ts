@@ -1,11 +1,12 @@
 /**
  * `reconfig`: changes the members of the ensemble, by additions and removals or by a complete list.
  */
-import { messageOf } from "../../../base/index.ts";
+import { EnsembleError, messageOf } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../client/index.ts";
 import { readForeignText } from "../../../system/files/index.ts";
 import { statIfWanted } from "../format-stat.ts";
 import { usageError, type ShellArguments, type ShellCommand } from "../shell-command.ts";
+import type { ShellContext } from "../shell-context.ts";
 
 export const reconfig: ShellCommand = {
   name: "reconfig",
@@ -21,9 +22,12 @@ export const reconfig: ShellCommand = {
     { name: "-members", value: "members", text: "all future members, in the form of -add" },
     { name: "-file", value: "path", text: "the same from a file, one per line" },
   ],
-  run: async ({ client, show }, args) => {
+  run: async (context, args) => {
+    const { client, show } = context;
     const fromVersion = fromVersionOf(args);
-    const { version, text, stat } = await client.reconfigure(changeOf(args), { fromVersion });
+    const change = changeOf(args);
+    if ("remove" in change) await requireMembers(context, change.remove?.map(BigInt) ?? []);
+    const { version, text, stat } = await client.reconfigure(change, { fromVersion });
     show({ version, text, stat }, () => [
       "Committed new configuration:",
       text,
@@ -31,6 +35,22 @@ export const reconfig: ShellCommand = {
     ]);
   },
 };
+
+/** The servers ignore an unknown id, so the member that was meant would stay. */
+async function requireMembers(
+  { client, isZkCli, remark }: ShellContext,
+  ids: readonly bigint[],
+): Promise<void> {
+  if (ids.length === 0) return;
+  const [, { text }] = await Promise.all([client.sync(), client.getConfig()]);
+  const members = (text.match(/(?<=^server\.)\d+(?==)/gmu) ?? []).map(BigInt);
+  const unknown = ids.find((id) => !members.includes(id));
+  // A standalone server and a restored ZooKeeper leader list no members.
+  if (unknown === undefined || members.length === 0) return;
+  const reason = `the members are ${members.join(", ")}`;
+  if (!isZkCli) throw new EnsembleError("refused", `Cannot remove server ${unknown}: ${reason}`);
+  remark(`'${unknown}' is ignored: ${reason}`);
+}
 
 function changeOf({ flags }: ShellArguments): MembershipChange {
   const add = flags.get("-add");
