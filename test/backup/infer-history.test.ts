@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { inferHistory } from "../../src/backup/archive/infer-history.ts";
 import type { RecoveryTarget } from "../../src/backup/index.ts";
 import { prepareTree } from "../../src/backup/restore/prepare-tree.ts";
+import { chooseEnsemble } from "../../src/cli/backup/choose-ensemble.ts";
 import { makeZxid } from "../../src/wire/index.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
 
@@ -31,7 +32,9 @@ async function layOut(second: "restored" | "rebuilt" | "elsewhere", from = 12) {
   await next.addBase();
   next.create("/last", 3);
   await next.addSegment(3, 3);
-  return (target: RecoveryTarget, names = ["zk", "zk~2"]) => inferHistory(store, names, target);
+  const infer = (target: RecoveryTarget, names = ["zk", "zk~2"]) =>
+    inferHistory(store, names, target);
+  return Object.assign(infer, { store });
 }
 
 test("after a restore the moment decides, and without one the newest history is meant", async () => {
@@ -63,4 +66,14 @@ test("the user chooses if two histories hold the moment, or the first has gone o
   expect(await (await layOut("rebuilt"))({ kind: "zxid", zxid: makeZxid(1, 3) })).toBeNull();
   const infer = await layOut("restored", 2);
   expect([await infer(minute(3)), await infer(LATEST)]).toEqual([null, null]);
+});
+
+test("a name that two histories share selects the first only for a target in it", async () => {
+  const { store } = await layOut("restored");
+  const choose = (name: string, target?: RecoveryTarget) =>
+    chooseEnsemble(store, name, { remark: () => undefined }, target && { target });
+  for (const target of [undefined, LATEST, minute(12)])
+    await expect(choose("zk", target)).rejects.toThrow("has backups of zk~1, zk~2: select one");
+  const chosen = [choose("zk", minute(3)), choose("zk~1", LATEST), choose("zk~2")];
+  expect(await Promise.all(chosen)).toEqual(["zk", "zk", "zk~2"]);
 });

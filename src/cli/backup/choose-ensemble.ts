@@ -1,4 +1,4 @@
-/** Selects one of an archive's histories. An ambiguous choice is always reported. */
+/** Selects one of an archive's histories. An ambiguous choice is refused. */
 import {
   BackupError,
   familyOf,
@@ -20,8 +20,6 @@ type Remarks = Pick<Output, "remark">;
 interface Choice {
   /** If no history is named, the recovery target selects among those of one ensemble. */
   readonly target?: RecoveryTarget;
-  /** Whether to reject a name that several histories share. @default false */
-  readonly isStrict?: boolean;
 }
 
 /**
@@ -31,7 +29,7 @@ export async function chooseEnsemble(
   store: ArchiveStore,
   wanted: string | undefined,
   output: Remarks,
-  { target, isStrict = false }: Choice = {},
+  { target }: Choice = {},
 ): Promise<string> {
   const all = await listAll(store, output);
   const [only = ""] = all;
@@ -44,12 +42,11 @@ export async function chooseEnsemble(
   }
   const name = folderOf(wanted ?? "");
   if (!all.includes(name)) throw await askForChoice(store, all);
-  const others = membersOfFamily(all, name).slice(1);
-  if (wanted !== familyOf(name) || others.length === 0) return name;
-  if (isStrict) throw await askForChoice(store, [`${name}~1`, ...others]);
-  const later = `The archive also has ${others.join(", ")}`;
-  output.remark(`warning: '${name}' is the first history under this name. ${later}`);
-  return name;
+  const family = membersOfFamily(all, name);
+  if (wanted !== familyOf(name) || family.length === 1) return name;
+  // The name may mean the ensemble or its first history. Only a target can make that the same.
+  if (target && (await inferHistory(store, family, target)) === name) return name;
+  throw await askForChoice(store, [`${name}~1`, ...family.slice(1)]);
 }
 
 /** Returns all histories, or the wanted one. @throws BackupError */
