@@ -180,6 +180,25 @@ test("inspect verify tells an interrupted join from corruption", async () => {
   expect(String((await verify()).error)).toContain("Digest mismatch");
 });
 
+test("logs that end before the recorded commit are not taken for the latest state", async () => {
+  const { server, logs } = threeLogs();
+  const verify = () =>
+    runCommands([registerInspect], ["inspect", "verify", server.data, server.log]);
+  const volume = { ...plainVolume, committedZxid: server.zxid };
+  writeFileSync(volumeFileOf(server.data), formatVolumeRecord(volume));
+  expect(await restored(server)).toMatchObject({ warnings: [] });
+  expect((await verify()).error).toBeUndefined();
+  rmSync(logs[2]!);
+  const loss = /at 0x100000008, but transactions up to 0x10000000c were acknowledged/u;
+  await expect(restored(server)).rejects.toThrow(loss);
+  expect((await verify()).error).toMatchObject({
+    code: "damaged",
+    message: expect.stringMatching(loss),
+  });
+  expect(await restored(server, "--zxid", "0x100000008")).toMatchObject({ warnings: [] });
+  expect((await restored(server, "--force")).warnings).toEqual([expect.stringMatching(loss)]);
+});
+
 test("a snapshot from the start of an epoch has the time of the log that leads to it", async () => {
   const { server } = threeLogs();
   server.tree.lastProcessedZxid = makeZxid(2, 0);

@@ -17,6 +17,7 @@ import {
   registerRestore,
 } from "../../src/cli/index.ts";
 import { loadServerConfig } from "../../src/config/index.ts";
+import { formatVolumeRecord, plainVolume } from "../../src/wire/index.ts";
 import { fixtureFolder, readFixture } from "../storage/support/storage-world.ts";
 import { idOf, writeKeys } from "../support/disk-keys.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -63,6 +64,18 @@ test("decrypt gives back ZooKeeper's bytes from two folders, and overwrites noth
   expect(readFileSync(fileOf(LOG, out))).toEqual(padded.subarray(0, padded.lastIndexOf(0x42) + 1));
   expect(readFileSync(fileOf("acceptedEpoch", out), "utf8")).toBe("7");
   await expect(run("decrypt", data, out, withKeys)).rejects.toThrow("exists: move it away");
+});
+
+test("decrypt makes no copy that lacks acknowledged transactions", async () => {
+  const { folder, data, fileOf, withKeys, out } = layOut();
+  const volume = { ...plainVolume, committedZxid: 0x100000002n };
+  writeFileSync(fileOf("volume.json"), formatVolumeRecord(volume));
+  await run("decrypt", data, join(folder, "whole"), withKeys);
+  renameSync(fileOf(LOG), join(folder, LOG));
+  await expect(run("decrypt", data, out, withKeys)).rejects.toThrow(
+    /acknowledged.*--data-log-dir/u,
+  );
+  expect(existsSync(out)).toBe(false);
 });
 
 test("decrypt leaves out a torn tail", async () => {

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { rejectInterruptedRestore, refuseStrayFiles, type DiskKeys } from "../../storage/index.ts";
-import { readVolumeRecord } from "../../storage/index.ts";
+import { peekVolume, readVolumeRecord } from "../../storage/index.ts";
 import { setHashSecret, type DataTree } from "../../tree/index.ts";
 import { WireError, formatHex, hasNotServed, plainVolume, zxidEpoch } from "../../wire/index.ts";
 import { BackupError } from "../backup-error.ts";
@@ -45,6 +45,8 @@ interface Search {
   /** Whether the logs are known to be all that the server had. */
   readonly hasAllLogs: boolean;
   readonly isSnapshotOnly: boolean;
+  /** The last commit that the server has recorded; 0 if none is known. */
+  readonly committedZxid: bigint;
 }
 
 /** A reason why a tree is not the wanted one. */
@@ -74,11 +76,16 @@ const WRONG_DIGESTS_MAX = 2;
 export async function readServerTree(point: ServerTarget): Promise<ServerTree> {
   const { source, target, keys, isSnapshotOnly = false } = point;
   const aside = readAsideNote(source);
-  const files = await listServerFiles(source, point.logSource ?? aside?.logDir ?? source, keys);
+  const logSource = point.logSource ?? aside?.logDir ?? source;
+  // Read first, because a running server advances it. An unreadable record proves no loss.
+  const volume = await peekVolume({ dataDir: source }).catch(() => null);
+  const files = await listServerFiles(source, logSource, keys);
   await rejectInterruptedRestore(files.logHome);
   setHashSecret(randomBytes(8));
   const hasAllLogs = aside?.lastLogZxid === (files.logs.at(-1)?.zxid ?? null);
-  const search = { source, files, bound: await boundOf(target, files), hasAllLogs, isSnapshotOnly };
+  const bound = await boundOf(target, files);
+  const { committedZxid = 0n } = volume ?? {};
+  const search = { source, files, bound, hasAllLogs, isSnapshotOnly, committedZxid };
   const isForced = target.isForced === true;
   let attempt = await findExact(search);
   if (isForced && attempt?.faults.length !== 0) attempt = await salvage(search);
@@ -227,7 +234,7 @@ async function evaluate(
 
 /** Looks for signs that the server had more than these logs. */
 async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<Fault[]> {
-  const { files, bound, hasAllLogs, isSnapshotOnly } = search;
+  const { files, bound, hasAllLogs, isSnapshotOnly, committedZxid } = search;
   const { zxid, isLeaderTime, losses } = recovery;
   const newest = files.snapshots.at(-1);
   if (bound.upTo === null && newest !== undefined && zxid < newest.zxid && losses.length === 0) {
@@ -242,9 +249,16 @@ async function evaluateEnd(search: Search, recovery: BoundedRecovery): Promise<F
     const clause = `'${folder}' has no transaction log, so writes after the snapshot are unknown`;
     return [{ code: "gap", clause, hint: LOG_HINT }];
   }
-  if (bound.upTo !== null || isLeaderTime || losses.length > 0) return [];
-  const clause = `the logs in '${folder}' end before the snapshot of ${formatHex(zxid)} does`;
-  return [{ code: "gap", clause, hint: LOG_HINT }];
+  if (bound.upTo !== null || losses.length > 0) return [];
+  const at = formatHex(zxid);
+  if (!isLeaderTime) {
+    const clause = `the logs in '${folder}' end before the snapshot of ${at} does`;
+    return [{ code: "gap", clause, hint: LOG_HINT }];
+  }
+  if (committedZxid <= zxid) return [];
+  const committed = `transactions up to ${formatHex(committedZxid)} were acknowledged`;
+  const clause = `the logs in '${folder}' end at ${at}, but ${committed}`;
+  return [{ code: "gap", clause, hint: `To stop there, use --zxid ${at}` }];
 }
 
 function refusal(source: string, { code, clause, hint }: Fault): BackupError {

@@ -23,7 +23,7 @@ export interface VerifiedFolders {
 
 const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg' to get the fix for this server";
 
-/** @throws InspectError `damaged` when a server would refuse the directories. */
+/** @throws InspectError `damaged` when a server would refuse the directories, or they lack commits. */
 export async function verifyData(folders: VerifiedFolders, output: Output): Promise<void> {
   const target = new TreeRecovery();
   const logger = printingLogger(output);
@@ -37,11 +37,6 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
     requireServerData(folders.dataDir);
     throw error;
   });
-  if (committedZxid > state.lastZxid) {
-    logger.warn("The log ends before the last recorded commit, as in a hot copy", {
-      committedZxid: formatHex(committedZxid),
-    });
-  }
   const { tree, mismatchCount } = target;
   const found = {
     snapshot: state.snapshotZxid < 0n ? null : formatHex(state.snapshotZxid),
@@ -56,6 +51,7 @@ export async function verifyData(folders: VerifiedFolders, output: Output): Prom
     Object.entries(found).map(([name, value]) => `${name}: ${value ?? "none"}`),
   );
   const mayBeFuzzy = target.warnIfFuzzy(volume, logger);
+  if (committedZxid > state.lastZxid) throw shortLog(state.lastZxid, committedZxid);
   if (mismatchCount === 0) return;
   const mismatch = `Digest mismatch between the tree and the last ${mismatchCount} transactions`;
   if (mayBeFuzzy) {
@@ -72,6 +68,15 @@ export function requireServerData(dataDir: string): void {
   const meant = findDataFolders(dataDir).map((folder) => `'${folder}'`);
   const hint = meant.length === 0 ? "" : `; did you mean ${meant.join(" or ")}?`;
   throw new InspectError("usage", `No server data in '${dataDir}': no version-2 directory${hint}`);
+}
+
+function shortLog(lastZxid: bigint, committedZxid: bigint): InspectError {
+  const lines = [
+    `The log ends at ${formatHex(lastZxid)}, but transactions up to ${formatHex(committedZxid)} ` +
+      "were acknowledged, as in a hot copy or after the loss of a log",
+    "Next: see 'ensemble docs operate/recovery#a-lost-datalogdir'",
+  ];
+  return new InspectError("damaged", lines.join("\n"));
 }
 
 function isCorruption(error: unknown): error is StorageError {

@@ -13,12 +13,14 @@ import {
   decryptFile,
   isHistoryFile,
   nodeFiles,
+  peekVolume,
   verifyFolders,
   readFileContent,
   type DiskKeys,
 } from "../../storage/index.ts";
 import { PRIVATE_FOLDER_MODE, createFolder, PRIVATE_FILE_MODE } from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
+import { formatHex } from "../../wire/index.ts";
 
 interface Source {
   readonly dataDir: string;
@@ -81,6 +83,7 @@ async function whileLocked<T>(folders: Iterable<string>, use: () => Promise<T>):
 async function copyFolders(source: Source, target: string): Promise<DecryptedFolder> {
   const { dataDir, dataLogDir, keys } = source;
   const { lastZxid } = await verifyFolders(source, new TreeRecovery());
+  await requireAllCommits(source, lastZxid);
   const files: string[] = [];
   const leftOut: string[] = [];
   for (const each of new Set([dataDir, dataLogDir])) {
@@ -98,6 +101,18 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
   });
   const hasLog = files.some((file) => path.basename(file).startsWith("log."));
   return { target, fileCount: files.length, lastZxid, hasLog, leftOut };
+}
+
+/** ZooKeeper ignores the recorded commit, so it would serve a copy that lacks writes. */
+async function requireAllCommits(source: Source, lastZxid: bigint): Promise<void> {
+  const { committedZxid = 0n } = (await peekVolume(source)) ?? {};
+  if (committedZxid <= lastZxid) return;
+  throw new EnsembleError(
+    "refused",
+    `Cannot decrypt '${source.dataDir}': its data ends at ${formatHex(lastZxid)}, but ` +
+      `transactions up to ${formatHex(committedZxid)} were acknowledged. ` +
+      "If the server has a dataLogDir, pass it with --data-log-dir. Otherwise decrypt single files",
+  );
 }
 
 /** Lets `write` create a private temporary file or directory, then renames it to `target`. */
