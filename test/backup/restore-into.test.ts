@@ -176,13 +176,16 @@ test("while another member serves, a terminal is asked, and a script needs --yes
   expect(await again()).toEqual([]);
 });
 
-test("data of another ensemble is a warning", async () => {
-  const { cfg, into } = layOut();
+test("data of another ensemble needs consent", async () => {
+  const { cfg, into, state } = layOut();
   const [source = "", ...flags] = olderSource();
   const volume = { ensembleId: "staging", isIdSettled: true, isIncomplete: false };
   writeFileSync(join(source, "version-2", "volume.json"), formatVolumeRecord(volume));
   appendFileSync(cfg, "ensemble.id=production\n");
-  const { warnings } = await into(source, ...flags);
+  const before = await state();
+  await expect(into(source, ...flags)).rejects.toThrow(/of 'staging', .* add --yes/u);
+  expect(await state()).toEqual(before);
+  const { warnings } = await into(source, ...flags, "--yes");
   expect(warnings).toEqual([expect.stringMatching(/of 'staging', .* ensemble.id=production/u)]);
 });
 

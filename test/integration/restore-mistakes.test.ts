@@ -65,7 +65,7 @@ test("one restored voter does not roll the others back, and its undo lets it joi
   expect(await nodesAt(group, odd)).toEqual(["new", "old"]);
 });
 
-test("the archive of another ensemble on one voter is warned of, and is not served", async () => {
+test("the archive of another ensemble on one voter needs consent, and is not served", async () => {
   const staging = await start(1, { "ensemble.id": "staging" });
   const wrong = await backUp(staging, "/staging");
   await staging.kill();
@@ -73,7 +73,7 @@ test("the archive of another ensemble on one voter is warned of, and is not serv
   const right = await backUp(group, "/production");
   await group.kill();
   await Promise.all([1, 2].map((id) => run(group, ...right, ...into(group, id))));
-  const output = await run(group, ...wrong, ...into(group, 3));
+  const output = await run(group, ...wrong, ...into(group, 3), "--yes");
   expect(output).toContain("the data of 'staging'");
   expect(output).not.toContain("each other voter needs");
   for (const id of [3, 1, 2]) await group.startServer(id);

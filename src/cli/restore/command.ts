@@ -21,7 +21,10 @@ export function registerRestore(program: Command, deps: CommandDeps): void {
     .argument("<archive>", `${ARCHIVE}; or the dataDir of a server`)
     .argument("[dataDir]", "empty dataDir of a new server; or use --into")
     .option("--into <file>", "zoo.cfg of a stopped server: restore in place, keeping the old files")
-    .option("--yes", "with --into, restore even if other voters are serving, without a prompt")
+    .option(
+      "--yes",
+      "with --into, accept serving voters or another ensemble's data, without a prompt",
+    )
     .option(
       "--replaces <dir>",
       "dataDir or dataLogDir whose sequence numbers and epochs must not be reused; repeatable",

@@ -86,6 +86,12 @@ async function runInto(run: Run, file: string): Promise<void> {
   const role = roleOf(config);
   const ports = new PortHold();
   const found = { isUndo: false, isForeign: false, doOthersServe: false, warnings: [] as string[] };
+  const accept = async (risk: string): Promise<void> => {
+    const consent = consentOf(flags, deps, signal);
+    if (consent.isGiven) found.warnings.push(risk);
+    const request = yesOrNo(risk, "Restore this server anyway?");
+    await run.output.progress.suspend(() => confirm(consent, request));
+  };
   const isPlain =
     run.target.kind === "latest" && (flags.replaces ?? flags.dataLogDir) === undefined;
   const restoring = restoreInto({
@@ -111,19 +117,16 @@ async function runInto(run: Run, file: string): Promise<void> {
         flags.dataLogDir ?? ownLogsOf(archive, config),
       );
       found.isUndo = input.isUndo;
-      const warnings = warnOfOtherEnsemble(config, input);
-      found.isForeign = warnings.length > 0;
-      found.warnings.push(...warnings);
+      const risk = riskOfOtherEnsemble(config, input);
+      found.isForeign = risk !== null;
+      if (risk !== null) await accept(risk);
       return input;
     },
     confirm: async () => {
       const risk = await riskOfServingVoters(config);
       if (risk === null) return;
       found.doOthersServe = true;
-      const consent = consentOf(flags, deps, signal);
-      if (consent.isGiven) found.warnings.push(risk);
-      const request = yesOrNo(risk, "Restore this server anyway?");
-      await run.output.progress.suspend(() => confirm(consent, request));
+      await accept(risk);
     },
     keepOthersOut: () => ports.take(config),
   }).finally(() => ports.release());
@@ -137,7 +140,7 @@ async function runInto(run: Run, file: string): Promise<void> {
   // To restore the others as well would lose what they serve, so no command for that is printed.
   if (found.doOthersServe) advice.push(adviseRejoin(file));
   else if (found.isForeign)
-    advice.push(`If you want this data, each voter needs --zxid ${formatHex(done.zxid)}`);
+    advice.push(`If you want this data, each voter needs --zxid ${formatHex(done.zxid)} --yes`);
   else if (role === "voter") {
     advice.push(...adviseOtherVoters(run, file, found.isUndo ? null : done.zxid));
     if (aside !== null && relativeToDataDir(config, archive) === "")
@@ -167,13 +170,10 @@ async function riskOfServingVoters(config: ServerConfig): Promise<string | null>
   );
 }
 
-function warnOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string[] {
-  if (config.ensembleId === null || [null, config.ensembleId].includes(ensembleId)) return [];
-  return [
-    `This is the data of '${ensembleId}', but ${config.file} has ` +
-      `ensemble.id=${config.ensembleId}. ` +
-      "If that is a mistake, restore the right data before you start the server",
-  ];
+function riskOfOtherEnsemble(config: ServerConfig, { ensembleId }: RestoreInput): string | null {
+  const { file, ensembleId: own } = config;
+  if (own === null || [null, own].includes(ensembleId)) return null;
+  return `This is the data of '${ensembleId}', but ${file} has ensemble.id=${own}`;
 }
 
 function adviseRejoin(file: string): string {
