@@ -9,7 +9,7 @@ import { readTreeAt } from "../../src/backup/point-in-time/read-tree.ts";
 import { drill } from "../../src/backup/maintenance/drill.ts";
 import type { Retention } from "../../src/backup/maintenance/plan-pruning.ts";
 import { prune } from "../../src/backup/maintenance/prune.ts";
-import { formatPins } from "../../src/backup/maintenance/pins.ts";
+import { formatPins, listRecordedPins, recordPin } from "../../src/backup/maintenance/pins.ts";
 import { Maintenance } from "../../src/backup/maintenance/maintenance.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { ArchivedHistory, MemoryStore, START_MS } from "./support/archived-history.ts";
@@ -162,6 +162,28 @@ test("a pin keeps a base backup that was marked already, and its history, until 
   const others = formatPins([{ history: "new", zxid }, { sinceMs: START_MS + DAY_MS }]);
   await runWith(others);
   expect(await runWith(others)).toEqual({});
+});
+
+test.each(["its creation", "a pin file"])("a pin from %s holds without the file", async (from) => {
+  const store = new MemoryStore();
+  await archive(store, "old");
+  const pin = { history: "old", zxid: (await openArchive(store, "old")).bases[0]!.exactFrom };
+  const runWith = async (pins: string | null, { keepMs, former } = WEEK) => {
+    const pinFile = pins === null ? undefined : `${temporaryFolder()}/pins`;
+    if (pinFile !== undefined) writeFileSync(pinFile, pins ?? "");
+    const retention = { ...WEEK, keepMs, former, pinFile };
+    await prune(store, "old", { nowMs: START_MS + 99 * DAY_MS, retention, graceMs: 0 });
+    return minutesOf(store);
+  };
+  if (from === "a pin file") await runWith(formatPins([pin]));
+  else await recordPin(store, pin);
+  // A file that lacks the pin as yet does not remove its record.
+  await runWith("", { ...WEEK, keepMs: 100 * DAY_MS });
+  expect(await runWith(null)).toEqual({ old: [1, 1, 4, 6] });
+  const newestOnly = { ...WEEK, keepMs: null, former: [] };
+  expect(await runWith("", newestOnly)).toEqual({ old: [4, 6] });
+  await runWith("", newestOnly);
+  expect(await listRecordedPins(store, "old")).toEqual([]);
 });
 
 test.each([

@@ -281,3 +281,16 @@ test("after a loss of archived transactions, the archive keeps both histories", 
   const { stdout } = await run("backup", "verify", archive);
   expect(stdout).toMatch(/^zookeeper: .*: good\nzookeeper~2: .*: good\n$/u);
 });
+
+test("a base backup with --pin outlives a prune without a pin file", async () => {
+  const create = (...flags: string[]) =>
+    run("backup", "create", "pins", "-s", ensemble.connectString(), "--json", ...flags);
+  const { zxid } = JSON.parse((await create("--pin")).stdout) as { zxid: string };
+  await (await connectToAll()).close();
+  await create();
+  const isKept = async (...flags: string[]) => {
+    await run("backup", "prune", "pins", "--keep-daily", "0", "--grace", "0s", ...flags);
+    return (await run("backup", "list", "pins")).stdout.includes(`(${zxid})`);
+  };
+  expect([await isKept(), await isKept("--pin-file", "/dev/null")]).toEqual([true, false]);
+});

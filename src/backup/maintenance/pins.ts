@@ -2,6 +2,8 @@
  * Pins keep base backups from expiring. A line of a pin file is `<history> <zxid>` for one base
  * backup, or `since <time>` for all that were begun since then. A base backup has the log that it
  * needs, so no segment is pinned.
+ *
+ * A pin file is the whole list. The archive also records pins, for the runs that have no such file.
  */
 import { parseTime } from "../../base/index.ts";
 import { readFailureReason, readUserText } from "../../system/files/index.ts";
@@ -10,9 +12,15 @@ import { folderOf } from "../archive/histories.ts";
 import { beginOf, type Manifest } from "../archive/manifest-format.ts";
 import { usableBases } from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
+import { parsePinnedName, pinnedName } from "../names/object-names-format.ts";
+import { listNames, type ArchiveStore } from "../stores/store.ts";
 
-export type Pin =
-  { readonly history: string; readonly zxid: bigint } | { readonly sinceMs: number };
+export interface BasePin {
+  readonly history: string;
+  readonly zxid: bigint;
+}
+
+export type Pin = BasePin | { readonly sinceMs: number };
 
 export function formatPins(pins: readonly Pin[]): string {
   const lines = pins.map((pin) =>
@@ -55,4 +63,35 @@ export function findPinned(archive: Archive, pins: readonly Pin[]): Manifest[] {
     // An idle ensemble gets ever more base backups of one zxid.
     return good.length === 0 ? all : [...good.slice(0, 1), ...good.slice(-1)];
   });
+}
+
+export async function recordPin(store: ArchiveStore, { history, zxid }: BasePin): Promise<void> {
+  await store.create(pinnedName(history, zxid), [Buffer.from("{}\n")]);
+}
+
+export async function listRecordedPins(store: ArchiveStore, history: string): Promise<BasePin[]> {
+  const zxids = (await listNames(store, `${history}/pinned`)).map(parsePinnedName);
+  return zxids.filter((zxid) => zxid !== null).map((zxid) => ({ history, zxid }));
+}
+
+/**
+ * Records the pins of a file. A record goes only after its base backup, because the file may lag.
+ *
+ * @param recorded was listed before `archive`, so none is of a base backup that it lacks as yet.
+ */
+export async function syncRecordedPins(
+  store: ArchiveStore,
+  { ensemble: history, bases }: Archive,
+  pins: readonly Pin[],
+  recorded: readonly BasePin[],
+): Promise<void> {
+  const stored = new Set(bases.map(({ exactFrom }) => exactFrom));
+  const known = new Set(recorded.map(({ zxid }) => zxid));
+  const wanted = new Set(
+    pins.flatMap((pin) => ("zxid" in pin && folderOf(pin.history) === history ? pin.zxid : [])),
+  );
+  for (const zxid of wanted)
+    if (stored.has(zxid) && !known.has(zxid)) await recordPin(store, { history, zxid });
+  for (const zxid of known)
+    if (!stored.has(zxid) && !wanted.has(zxid)) await store.remove(pinnedName(history, zxid));
 }

@@ -16,7 +16,7 @@ export interface Retention {
   readonly monthly: number;
   /** Histories that are known to have ended. Only these expire. @default none */
   readonly former?: readonly string[];
-  /** The file with the pins, which each run reads again. */
+  /** The file with the pins, which each run reads again. @default those that the archive records */
   readonly pinFile?: string | undefined;
 }
 

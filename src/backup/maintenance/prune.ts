@@ -25,7 +25,7 @@ import {
 import { inBatches } from "../stores/in-batches.ts";
 import { listNames, type ArchiveStore } from "../stores/store.ts";
 import { readMarks, writeMark } from "./marks.ts";
-import { findPinned, readPins, type Pin } from "./pins.ts";
+import { findPinned, listRecordedPins, readPins, syncRecordedPins, type Pin } from "./pins.ts";
 import { isExpired, planPruning, type PruningPlan, type Retention } from "./plan-pruning.ts";
 
 export interface PruneOptions {
@@ -48,6 +48,7 @@ export interface Pruned {
   readonly protectedCount?: number;
 }
 
+type PinnedOptions = PruneOptions & { readonly pins: readonly Pin[] };
 type Packs = ReadonlyMap<string, Segment>;
 type Content = Pick<Archive, "segments"> & { readonly names: readonly string[] };
 
@@ -65,8 +66,13 @@ export async function prune(
   const warn = (error: unknown): void => void warnings.push(toError(error).message);
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
+  const recorded = await listRecordedPins(store, ensemble);
   const archive = await openArchive(store, ensemble);
-  const { isAllExpired, plan } = await decide(store, archive, options, warnings);
+  const { pinFile } = options.retention;
+  // After the listing, so that the pins are no older than any base backup in it.
+  const pins = pinFile === undefined ? recorded : readPins(pinFile, nowMs);
+  await syncRecordedPins(store, archive, pins, recorded).catch(warn);
+  const { isAllExpired, plan } = await decide(store, archive, { ...options, pins }, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
     : await listPlanned(store, archive, plan);
@@ -131,18 +137,16 @@ export async function prune(
 async function decide(
   store: ArchiveStore,
   archive: Archive,
-  options: PruneOptions,
+  options: PinnedOptions,
   warnings: string[],
 ): Promise<{ readonly isAllExpired: boolean; readonly plan: PruningPlan | null }> {
-  const { nowMs, leaderMs = Infinity, retention } = options;
-  // After the listing, so that the pins are no older than any base backup in it.
-  const pins = retention.pinFile === undefined ? [] : readPins(retention.pinFile, nowMs);
+  const { nowMs, leaderMs = Infinity, retention, pins } = options;
   const clocks = { earlierMs: Math.min(nowMs, leaderMs), laterMs: Math.max(nowMs, leaderMs) };
   const isAllExpired =
     isExpired(archive, retention, clocks) &&
     findFork(archive) === null &&
     findPinned(archive, pins).length === 0;
-  const ages = { ...options, nowMs: clocks.earlierMs, pins };
+  const ages = { ...options, nowMs: clocks.earlierMs };
   return {
     isAllExpired,
     plan: isAllExpired ? null : await planSafely(store, archive, ages, warnings),
@@ -153,7 +157,7 @@ async function decide(
 async function planSafely(
   store: ArchiveStore,
   opened: Archive,
-  { retention, nowMs, pins }: PruneOptions & { readonly pins: readonly Pin[] },
+  { retention, nowMs, pins }: PinnedOptions,
   warnings: string[],
 ): Promise<PruningPlan | null> {
   let archive = opened;

@@ -13,6 +13,7 @@
  *     <history>/unneeded/<ms>.json           objects that can be removed some time after this one
  *     <history>/verified/<ms>.json           start time of the last successful restore test
  *     <history>/pruned/<zxid>.json           the zxid from which the log is complete
+ *     <history>/pinned/<zxid>.json           only a run with a pin file may prune this base
  *
  * A point is `<zxid>-<time>`. Zxids have 16 hexadecimal digits, so names sort as history does. The
  * names of segments tell all that a plan needs: holes, overlaps, and clocks that went back.
@@ -60,7 +61,8 @@ export function isHistoryName(folder: string): boolean {
 /** Whether this is a valid directory name in an archive. */
 export function isFolderName(name: string): boolean {
   const [history = "", ...below] = name.split("/");
-  const inner = /^(?:log|seen|restored|unneeded|verified|pruned|base(?:\/[0-9a-f]{16}-[^/]+)?)?$/u;
+  const inner =
+    /^(?:log|seen|restored|unneeded|verified|pruned|pinned|base(?:\/[0-9a-f]{16}-[^/]+)?)?$/u;
   return isHistoryName(history) && inner.test(below.join("/"));
 }
 
@@ -162,8 +164,21 @@ export function prunedName(ensemble: string, zxid: bigint): string {
 
 /** Returns the zxid from which the log is complete; null for any other object. */
 export function parsePrunedName(name: string): bigint | null {
-  const zxid = /^[^/]+\/pruned\/([0-9a-f]{16})\.json$/u.exec(name)?.[1];
-  return zxid === undefined ? null : BigInt(`0x${zxid}`);
+  return parseZxidNote(name, "pruned");
+}
+
+export function pinnedName(ensemble: string, zxid: bigint): string {
+  return `${ensemble}/pinned/${hex(zxid)}.json`;
+}
+
+/** Returns the zxid of a pinned base backup; null for any other object. */
+export function parsePinnedName(name: string): bigint | null {
+  return parseZxidNote(name, "pinned");
+}
+
+function parseZxidNote(name: string, folder: string): bigint | null {
+  const [zxid = "", ...rest] = fieldsOf(name, folder, ".json");
+  return ZXID.test(zxid) && rest.length === 0 ? BigInt(`0x${zxid}`) : null;
 }
 
 const PARSERS = [
@@ -174,6 +189,7 @@ const PARSERS = [
   parseMarkName,
   parseVerifiedName,
   parsePrunedName,
+  parsePinnedName,
 ];
 
 /** Whether this is a valid object name in an archive. */

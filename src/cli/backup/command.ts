@@ -75,6 +75,7 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
         .option("--observer-port <port>", "the members' observerMasterPort, to use a follower"),
     );
   const create = following("create", "take a base backup")
+    .option("--pin", "keep it until it is pruned with a --pin-file that does not list it")
     .option("--report <file>", "write a JSON report to this file")
     .option(
       "--wait <duration>",

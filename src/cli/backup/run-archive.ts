@@ -10,6 +10,7 @@ import {
   drillIntervalMs,
   runArchiver,
   planMaintenance,
+  recordPin,
   type ArchiverEvent,
   type ArchiverOptions,
   type StoreKeys,
@@ -43,6 +44,7 @@ interface FollowFlags extends SourceFlags, StoreKeys, OutputFlags {
 }
 
 export interface CreateFlags extends FollowFlags {
+  readonly pin?: boolean;
   readonly report?: string;
   readonly wait: string;
   readonly stallTimeout?: string;
@@ -74,6 +76,7 @@ export async function runCreate(
   );
   for (const notice of notices) output.remark(`warning: ${notice}`);
   const { exactFrom: zxid, timeMs, nodeCount } = manifest;
+  if (flags.pin === true) await recordPin(options.store, { history: ensemble, zxid });
   const base = { ensemble, ...toShownPoint({ zxid, timeMs }), nodeCount };
   // No write-and-rename: the file may be a mount point, as in a pod.
   if (flags.report !== undefined) await writeFile(flags.report, `${formatJsonLine(base)}\n`);

@@ -221,7 +221,7 @@ export function buildBackupJob(
   const { memberResources } = owner;
   const annotations = memberResources === true ? { [SIZED_BY]: "members" } : {};
   const args = (location: string): string[] => [
-    ...["backup", "create", location, "--server", clientAddress(ensemble)],
+    ...["backup", "create", location, "--pin", "--server", clientAddress(ensemble)],
     ...archiverTlsArgs(ensemble),
     ...REPORT_ARGS,
     // A NetworkPolicy takes a moment to admit a new pod. A permanent failure must still be reported
