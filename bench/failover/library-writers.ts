@@ -1,4 +1,4 @@
-/** Clients of the library with `exactlyOnce` and default timeouts, which begin at the victim. */
+/** Clients of the library with default options, which begin at the victim. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type EnsembleClient } from "../../src/client/index.ts";
 import { PAUSE_MS, STEADY_PER_SERVER, type Impact } from "./writers.ts";
@@ -10,7 +10,7 @@ export async function startLibraryWriters(
 ): Promise<() => Promise<Impact>> {
   const clients: EnsembleClient[] = [];
   while (clients.length < STEADY_PER_SERVER) {
-    const client = await connect(servers.join(), { exactlyOnce: true });
+    const client = await connect(servers.join());
     if (client.server === victim) clients.push(client);
     else await client.close();
   }

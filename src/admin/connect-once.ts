@@ -20,7 +20,8 @@ const BYTES_MAX = 1024 ** 3;
 /** Opens a session that is not renewed. @throws ZkError when it gets none. */
 export async function connectOnce(servers: string, given: ClientOptions): Promise<EnsembleClient> {
   const options = {
-    ...fixedSession,
+    renewSession: false,
+    followMembers: false,
     // The servers' own limit (`jute.maxbuffer`) decides.
     requestBytesMax: BYTES_MAX,
     replyBytesMax: BYTES_MAX,

@@ -437,7 +437,7 @@ function sessionOptionsOf(options: ClientOptions, serverCount: number): SessionO
     readOnly: options.readOnly ?? false,
     renewSession: options.renewSession ?? true,
     // Two rounds, and some more for an address that leads to several servers.
-    recoveryAttemptsMax: options.exactlyOnce ? 2 * serverCount + 3 : undefined,
+    recoveryAttemptsMax: options.exactlyOnce === false ? undefined : 2 * serverCount + 3,
     pace: timingOf(options),
     auth: (options.auth ?? []).map(({ scheme, auth }) => authEntry(scheme, auth)),
     requestBytesMax: options.requestBytesMax ?? clientDefaults.requestBytesMax,

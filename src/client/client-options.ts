@@ -43,9 +43,9 @@ export interface ClientOptions {
   /**
    * Whether writes survive a lost connection: each gets its original result, or is applied then.
    * If no server knows the outcome, as with ZooKeeper, the write still fails with `outcomeUnknown`.
-   * Servers without support cause one warning, except with "ifAvailable".
+   * With `true`, servers without support cause one warning.
    *
-   * @default false
+   * @default "ifAvailable"
    */
   readonly exactlyOnce?: boolean | "ifAvailable";
   /**
@@ -210,8 +210,15 @@ export interface CreateOptions extends CreateOrSetOptions {
   readonly ttlMs?: number;
 }
 
-/** Options of a client that uses only the servers that it was given, and ends with its session. */
-export const fixedSession = { renewSession: false, followMembers: false } as const;
+/**
+ * Options of a client that hides no failure: it uses only the servers that it was given, ends with
+ * its session, and fails a write at once when the connection is lost.
+ */
+export const fixedSession = {
+  renewSession: false,
+  followMembers: false,
+  exactlyOnce: false,
+} as const;
 
 /** Values that the client uses when no option sets them. */
 export const clientDefaults = {

@@ -69,7 +69,7 @@ export abstract class ClientSession implements AsyncDisposable {
     return this.#caller.confirmedMs;
   }
 
-  /** Whether `exactlyOnce` is active on the current or last connection. */
+  /** Whether writes are exactly-once on the current or last connection. */
   get isExactlyOnce(): boolean {
     return this.#caller.session.isExactlyOnce;
   }

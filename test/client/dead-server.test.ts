@@ -1,7 +1,7 @@
 /** How a client leaves a dead server and closes its session, in fake time. */
 import { expect, test, vi } from "vitest";
 import type { ClientOptions } from "../../src/client/index.ts";
-import { ErrorCode, EventType, Keepalive, OpCode, Xid } from "../../src/wire/index.ts";
+import { ErrorCode, EventType, KEY_REQUEST, Keepalive, OpCode, Xid } from "../../src/wire/index.ts";
 import { connectClient, openClient } from "./support/fake-client.ts";
 import { accepted, acceptedWithKey, expired, notification, reply } from "./support/server-bytes.ts";
 
@@ -270,6 +270,8 @@ test.each([
   [true, keyed, true, 0],
   [true, accepted(), false, 1],
   ["ifAvailable", accepted(), false, 0],
+  [undefined, keyed, true, 0],
+  [undefined, accepted(), false, 0],
 ] as const)("reports whether exactlyOnce: %s is active", async (exactlyOnce, answer, ...state) => {
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   const { client, transport, timers } = await openClient("a", { exactlyOnce });
@@ -280,6 +282,18 @@ test.each([
   }
   expect([client.isExactlyOnce, warn.mock.calls.length]).toEqual(state);
   warn.mockRestore();
+});
+
+test.each([
+  [undefined, true],
+  ["ifAvailable", true],
+  [true, true],
+  [false, false],
+] as const)("with exactlyOnce: %s, asking for a key is %s", async (exactlyOnce, asks) => {
+  const { transport } = await openClient("a", { exactlyOnce });
+  const send = vi.spyOn(transport.last, "send");
+  transport.last.handlers.opened();
+  expect(send.mock.calls.map(([bytes]) => bytes.includes(KEY_REQUEST))).toEqual([asks]);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** The option `exactlyOnce` after a rollback to Apache ZooKeeper. */
+/** Exactly-once writes after a rollback to Apache ZooKeeper. */
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/index.ts";
 import { Cable } from "../integration/support/cable.ts";
@@ -9,7 +9,7 @@ test("ZooKeeper takes over a keyed session and its log, and no write is repeated
   onTestFinished(() => ensemble.dispose());
   await ensemble.start("ensemble");
   const cable = new Cable();
-  const options = { exactlyOnce: true, transport: cable, sessionTimeoutMs: 90_000 };
+  const options = { transport: cable, sessionTimeoutMs: 90_000 };
   await using client = await connect(ensemble.connectString(), options);
   const { sessionId } = client;
   await client.create("/items");

@@ -63,7 +63,7 @@ describe("deleteSubtree", () => {
 
   test("goes on after a lost reply, and can keep the root", async () => {
     const cable = new Cable();
-    const client = await open({ transport: cable }, "/kept");
+    const client = await open({ transport: cable, exactlyOnce: false }, "/kept");
     await admin.ensurePath("/kept/a/leaf");
     void cable.loseReplyTo("leaf").then(() => cable.plugIn());
     await client.deleteSubtree("/", { keepRoot: true });

@@ -20,7 +20,7 @@ test("100,000 creates and increments see no error, duplicate or gap", async () =
   const proxies = await Promise.all(
     ensemble.ids.map((id) => lossyProxy(ensemble.clientPort(id), () => ++chunks % 40 === 0)),
   );
-  const options = { exactlyOnce: true, followMembers: false, sessionTimeoutMs: 60_000 };
+  const options = { followMembers: false, sessionTimeoutMs: 60_000 };
   await using client = await connect(proxies.join(), options);
   let losses = 0;
   client.onState((state) => void (losses += Number(state === "disconnected")));

@@ -28,7 +28,7 @@ const countOf = async (path: string) => (await steady.exists(path))?.numChildren
 
 async function shakyClient(options: ClientOptions = {}, servers = ensemble.connectString()) {
   const cable = new Cable();
-  const client = await connect(servers, { exactlyOnce: true, transport: cable, ...options });
+  const client = await connect(servers, { transport: cable, ...options });
   onTestFinished(() => client.close());
   return { client, cable };
 }

@@ -13,6 +13,9 @@ export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
     /^package export \.\/(?:dist\/(?:client|recipes|wire)\/|\* )/u,
     /^EnsembleClient\.connect is gone/u,
   ],
-  "library-calls": [/ without the right\.name was "ZkError", and is "MultiError"/u],
+  "library-calls": [
+    /^isExactlyOnce without the option was false, and is true/u,
+    / without the right\.name was "ZkError", and is "MultiError"/u,
+  ],
   "command-lines": [/backup prune \S+ --keep 60m/u],
 };

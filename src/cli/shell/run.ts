@@ -73,10 +73,7 @@ function connectWith({ words, flags }: ShellCall, { stderr, env }: CommandDeps):
       stderr.write(`No server has accepted a session yet; retrying for ${timeoutMs} ms\n`);
     }, NOTICE_MS);
     try {
-      return await connectByFlags({ ...flags, server }, env, {
-        ...options,
-        exactlyOnce: "ifAvailable",
-      });
+      return await connectByFlags({ ...flags, server }, env, options);
     } finally {
       clearTimeout(notice);
     }

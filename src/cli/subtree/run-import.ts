@@ -42,7 +42,7 @@ export async function runImport(
     keepsCounters: flags.counters,
     raiseMax,
   };
-  const client = await connectByFlags(flags, deps.env, { exactlyOnce: "ifAvailable" });
+  const client = await connectByFlags(flags, deps.env);
   try {
     const call = { client, subtree, options, onCompare: progress.of("Nodes compared") };
     const plan = await compareSubtree({ ...call, onProgress: call.onCompare });

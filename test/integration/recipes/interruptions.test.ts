@@ -73,7 +73,7 @@ test("an update during an outage keeps an instance disabled, and ends with its r
 
 test("a batch of deletions whose reply was lost has an unknown outcome", async () => {
   const cable = new Cable();
-  await using client = await connect(servers, { transport: cable });
+  await using client = await connect(servers, { transport: cable, exactlyOnce: false });
   await client.create("/doomed");
   const lost = cable.loseReplyTo("/doomed");
   const deleting = deleteInBatches(client, ["/doomed"], 1).next();

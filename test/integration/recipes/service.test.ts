@@ -1,4 +1,4 @@
-/** Runs the manual's complete service, and freezes a server under a client with exactlyOnce. */
+/** Runs the manual's complete service, and freezes a server under a client. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -13,6 +13,8 @@ export async function twoClients() {
   const shaky = await connect(ensemble.connectString(), {
     sessionTimeoutMs: 3000,
     transport: cable,
+    // The recipes must resolve lost replies by themselves, as with ZooKeeper's servers.
+    exactlyOnce: false,
   });
   afterAll(async () => {
     await Promise.all([steady.close(), shaky.close()]);

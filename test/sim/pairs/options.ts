@@ -49,7 +49,7 @@ export type OptionName = keyof typeof OPTIONS;
 export const OPTION_NAMES = Object.keys(OPTIONS) as OptionName[];
 
 export function settingsOf(on: readonly OptionName[]): Required<Settings> {
-  const all = { server: { ...OFF }, client: {} };
+  const all = { server: { ...OFF }, client: { exactlyOnce: false } };
   for (const name of on) {
     const { server, client }: Settings = OPTIONS[name];
     Object.assign(all.server, server);
