@@ -25,9 +25,9 @@ import { Lock, readLockOptions, type LockOptions } from "./lock.ts";
 import { readParticipants, type Participants } from "./participants.ts";
 import { refuseRivals } from "./rivals.ts";
 import { runWhileHeld, type HeldWork } from "./run-while-held.ts";
-import { PERMIT_NAME, semaphoreLayouts } from "./semaphore-layouts.ts";
+import { PERMIT_NAME, limitOf, semaphoreLayouts } from "./semaphore-layouts.ts";
 
-/** A semaphore. All who use its path must use the same limit. */
+/** A semaphore. If its holders have different limits, the lowest applies. */
 export class Semaphore {
   readonly #client: EnsembleClient;
   readonly #path: string;
@@ -109,7 +109,7 @@ export class Semaphore {
     const sideFolder = semaphoreLayouts[this.#layout].turns(this.#path);
     const place = { kind: "semaphore", library, folder: this.#permits, sideFolder } as const;
     const participants = await readParticipants(this.#client, place, options);
-    this.#count(await this.#list(this.#permits, options.signal));
+    this.#noteForeign(await this.#list(this.#permits, options.signal));
     return participants;
   }
 
@@ -153,15 +153,20 @@ export class Semaphore {
   }
 
   async #isFree(signal: AbortSignal | undefined): Promise<boolean> {
-    return this.#count(await this.#list(this.#permits, signal)) < this.#limit;
+    return this.#countFree(await this.#list(this.#permits, signal)) > 0;
   }
 
-  /** Curator counts every child as a permit. In kazoo's layout, a foreign one is refused. */
-  #count(taken: readonly string[]): number {
-    if (this.#layout === "curator") {
-      this.#bad.noteForeign(this.#permits, taken, PERMIT_NAME, "takes up a permit");
-    }
-    return taken.length;
+  /** Curator counts every child as a permit. The result is negative if there are too many. */
+  #countFree(taken: readonly string[]): number {
+    this.#noteForeign(taken);
+    const limit = taken.reduce((lowest, name) => Math.min(lowest, limitOf(name)), this.#limit);
+    return limit - taken.length;
+  }
+
+  /** In kazoo's layout, a foreign child is refused instead. */
+  #noteForeign(taken: readonly string[]): void {
+    if (this.#layout !== "curator") return;
+    this.#bad.noteForeign(this.#permits, taken, PERMIT_NAME, "takes up a permit");
   }
 
   /** Waits for a free permit while `turn` is held. */
@@ -171,7 +176,7 @@ export class Semaphore {
     while (turn.isHeld && !isFree) {
       await untilWoken(this.#client, [this.#permits], signal, async (watch) => {
         const taken = await childrenOf(this.#client, this.#permits, { watch });
-        isFree = this.#count(taken) < this.#limit;
+        isFree = this.#countFree(taken) > 0;
         const isMixed = this.#permits === this.#path && taken.some(isForeign);
         return !isFree && !isMixed && turn.isHeld;
       });
@@ -181,7 +186,7 @@ export class Semaphore {
 
   /** Takes a permit with the lock `turn`; returns null when the lock was lost. */
   async #take(turn: Hold, signal: AbortSignal | undefined): Promise<Hold | null> {
-    const name = semaphoreLayouts[this.#layout].nameOf(turn.path);
+    const name = semaphoreLayouts[this.#layout].nameOf(turn.path, this.#limit);
     const path = joinPath(this.#permits, name);
     let permit: Hold | null = null;
     try {
@@ -192,7 +197,7 @@ export class Semaphore {
         this.#refuseOthers(signal),
       ]);
       // A client of another library may have continued after losing its lock.
-      const isValid = taken.length <= this.#limit && taken.includes(name);
+      const isValid = this.#countFree(taken) >= 0 && taken.includes(name);
       permit = node !== null && isValid ? Hold.of(this.#client, node) : null;
       return permit;
     } finally {

@@ -131,6 +131,19 @@ test("a node that is too large costs a cache or a configuration only itself", as
   await eventually("the cache fails", () => reports.includes("quotaExceeded /cached"));
 });
 
+test("a semaphore keeps the lowest limit of its holders, until that holder leaves", async () => {
+  const [low, high] = [new Semaphore(steady, "/limits", 2), new Semaphore(steady, "/limits", 3)];
+  const careful = await low.acquire();
+  await using second = await high.acquire();
+  expect([await high.tryAcquire(), await low.tryAcquire()]).toEqual([null, null]);
+  const waiting = high.acquire();
+  await careful.release();
+  await using third = await waiting;
+  expect(await low.tryAcquire()).toBeNull();
+  await using fourth = await high.tryAcquire();
+  expect([second.isHeld, third.isHeld, fourth?.isHeld]).toEqual([true, true, true]);
+});
+
 test.for([
   ["curator", "kazoo"],
   ["kazoo", "curator"],
