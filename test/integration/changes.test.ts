@@ -126,6 +126,22 @@ describe.each([
   });
 });
 
+test("a reader is told at once that a znode is hidden, and not at each change", async () => {
+  const { address, client } = await start();
+  await using stranger = await connect(address);
+  await client.create("/app/a", "public");
+  const feed = stranger.changes("/app");
+  expect((await feed.next()).value).toMatchObject({ isSnapshot: true, hasHidden: false });
+  await client.setAcl("/app/a", closed);
+  const notice = { zxid: client.lastZxidSeen, hasHidden: true, changes: [] };
+  expect((await feed.next()).value).toMatchObject(notice);
+  const next = feed.next();
+  for (const text of ["one", "two", "three"]) await client.setData("/app/a", text);
+  await client.create("/app/b");
+  expect((await next).value).toMatchObject({ hasHidden: true, changes: [{ path: "/app/b" }] });
+  await feed.return();
+});
+
 test("forgotten ACLs are an error for those whom they may have kept out", async () => {
   const { address, client, start: after } = await start();
   await using stranger = await connect(address);

@@ -17,7 +17,7 @@ export interface ChangeSet {
   readonly zxid: bigint;
   /** The identity of the ensemble's history; null until an Ensemble server has led. */
   readonly history: string | null;
-  /** By the leader's clock, in ms since 1970. It is 0 for a snapshot and for `progressMs`. */
+  /** By the leader's clock, in ms since 1970. It is 0 for a snapshot and without changes. */
   readonly timeMs: number;
   /** True if it creates the whole subtree as it was at `zxid`, parents first. */
   readonly isSnapshot: boolean;
@@ -72,10 +72,13 @@ async function* changeSets(
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options, sink);
+    /** Whether the last entry had `hasHidden`. Further omissions then need no entry of their own. */
+    let isTold = false;
     for (let reportedAtMs = -Infinity, hasHidden = false; ;) {
       const batch = await source.pull();
       const sets = [...batch.txns];
-      if (performance.now() - reportedAtMs >= (progressMs ?? NaN)) {
+      const mustTell = batch.hasHidden && sets.length === 0 && !isTold;
+      if (mustTell || performance.now() - reportedAtMs >= (progressMs ?? NaN)) {
         reportedAtMs = performance.now();
         const isReported = sets.at(-1)?.zxid === batch.position;
         if (!isReported) sets.push({ zxid: batch.position, timeMs: 0, changes: [] });
@@ -85,6 +88,7 @@ async function* changeSets(
         signal?.throwIfAborted();
         yield { ...set, history: batch.history, isSnapshot: false, hasHidden };
       }
+      if (sets.length > 0) isTold = hasHidden;
       hasHidden &&= sets.length === 0;
       await source.sleepAfter(batch, progressMs);
     }
