@@ -70,11 +70,10 @@ test("the service stops at SIGTERM while no server answers", async () => {
 
 test("a client of a frozen server keeps its lock and its watch, and sees no error", async () => {
   const victim = ((await ensemble.whenLed()) % 3) + 1;
-  const options = { exactlyOnce: true };
-  let client = await connect(ensemble.connectString(), options);
+  let client = await connect(ensemble.connectString());
   while (!client.server?.endsWith(`:${ensemble.clientPort(victim)}`)) {
     await client.close();
-    client = await connect(ensemble.connectString(), options);
+    client = await connect(ensemble.connectString());
   }
   onTestFinished(() => client.close());
   const term = await new Election(client, "/frozen").lead();
