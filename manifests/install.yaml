@@ -4509,7 +4509,8 @@ spec:
       'Deletion protection is on. Set spec.deletionProtection of the Ensemble ' +
       params.metadata.name + ' to false to delete its data'
 ---
-# Deleting the CRD deletes all Ensembles without admission checks, so it is protected too.
+# Deleting a CRD deletes all its objects without admission checks: Ensembles stop, archiving ends,
+# named backups lose their pins, and tenants their logins.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -4527,10 +4528,16 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [customresourcedefinitions]
-      resourceNames: [ensembles.ensemble.dev]
+      resourceNames:
+      - ensemblebackups.ensemble.dev
+      - ensemblebackupschedules.ensemble.dev
+      - ensemblebackupstores.ensemble.dev
+      - ensemblerestores.ensemble.dev
+      - ensembles.ensemble.dev
+      - ensembletenants.ensemble.dev
   validations:
   - expression: "false"
-    message: Deleting this CRD would delete every Ensemble. Uninstall the operator first
+    message: Deleting this CRD would delete every object of its kind. Uninstall the operator first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

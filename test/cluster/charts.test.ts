@@ -138,6 +138,7 @@ describe("The charts", () => {
       [`namespace ${namespace}`, "Set spec.deletionProtection of the Ensemble protected"],
       [`pvc --all -n ${namespace}`, "Set spec.deletionProtection of the Ensemble protected"],
       ["crd ensembles.ensemble.dev", "Uninstall the operator first"],
+      ["crd ensemblebackups.ensemble.dev", "Uninstall the operator first"],
     ])("refused: kubectl delete %s", async (what, message) => {
       const { code, stderr } = await tryToDelete(what);
       expect(stderr).toContain(message);

@@ -81,7 +81,8 @@ spec:
   validationActions: [Deny]
 {{- if .Values.crds.keep }}
 ---
-# Deleting the CRD deletes all Ensembles without admission checks, so it is protected too.
+# Deleting a CRD deletes all its objects without admission checks: Ensembles stop, archiving ends,
+# named backups lose their pins, and tenants their logins.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -95,10 +96,13 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [customresourcedefinitions]
-      resourceNames: [ensembles.ensemble.dev]
+      resourceNames:
+      {{- range $path, $_ := .Files.Glob "files/*.yaml" }}
+      - {{ ($.Files.Get $path | fromYaml).metadata.name }}
+      {{- end }}
   validations:
   - expression: "false"
-    message: Deleting this CRD would delete every Ensemble. Uninstall the operator first
+    message: Deleting this CRD would delete every object of its kind. Uninstall the operator first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
