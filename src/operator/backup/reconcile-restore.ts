@@ -32,7 +32,8 @@ import { findPods, isRunning, keepsFailing, problemOf, ranOutOfMemory } from "./
 import { allowsEmpty, bootstrappedBy, isLeftOver } from "./bootstrap-restore.ts";
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
-import { findRefusal, isOutdated, isRefused, refuse, type Attempt } from "./refused-restores.ts";
+import { describeLapse, findRefusal, isOutdated, isRefused, refuse } from "./refused-restores.ts";
+import type { Attempt } from "./refused-restores.ts";
 import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
@@ -106,6 +107,8 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   }
   if (consent === undefined && isFirst && !hasConsent(owner, ensemble))
     return stop("AwaitsConsent", `${title} runs its bootstrap.restore first, then needs consent`);
+  const lapse = describeLapse(object, tools.timers.wallMs());
+  if (lapse !== null) return stop("Refused", lapse);
   checkRecoveryTarget(owner.spec, Date.parse(String(object.metadata["creationTimestamp"])));
   return prepare(owner, { ensemble, object }, tools);
 }
@@ -135,7 +138,7 @@ async function prepare(
   const isOwnOnly = allowsEmpty(spec, ensemble);
   const { digest: keyDigest } = await readSources(tools, namespace, spec.identitySecretName);
   const attempt = { object, store, archive: facts.archive, keyDigest };
-  if (isRefused(attempt, timers.wallMs())) {
+  if (isRefused(attempt)) {
     await withdraw(owner, tools);
     return { report: null, requeueAfterMs: KEY_POLL_MS };
   }

@@ -36,19 +36,36 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
 /** A message lists superseded archives only among the first so many. */
 const LISTED_MAX = 10;
 
+const LAPSED = "After spec.deadlineSeconds, a change of the store or the key causes no retry";
+
 /** Whether this very attempt was refused before. */
-export function isRefused(attempt: Attempt, wallMs: number): boolean {
-  const { phase, refusedFor = "", refusedTime = "" } = readStatus(attempt.object);
-  const keyless = digestOf({ ...attempt, keyDigest: undefined });
-  if (phase !== "Refused" || !refusedFor.startsWith(keyless)) return false;
-  const { spec } = readOwner<RestoreSpec>(attempt.object);
-  const windowMs = spec.deadlineSeconds * 1000;
-  // Up to 0.5.0 there was no such time.
-  const isRecent = Math.abs(wallMs - Date.parse(refusedTime)) <= windowMs;
-  // A key rotation must not let a forgotten or misdated restore replace live data.
-  if (spec.ensembleUid !== undefined && !isRecent) return true;
+export function isRefused(attempt: Attempt): boolean {
+  const { phase, refusedFor } = readStatus(attempt.object);
   // Up to 0.3.0 the digest had no key, and an upgrade must not start a restore.
-  return refusedFor === keyless || refusedFor === digestOf(attempt);
+  const digests = [digestOf({ ...attempt, keyDigest: undefined }), digestOf(attempt)];
+  return phase === "Refused" && digests.some((digest) => digest === refusedFor);
+}
+
+/**
+ * Returns the message of a confirmed restore whose pod refused it more than a deadline ago; null
+ * for any other. An edit of its store or a key rotation must not let it replace live data.
+ */
+export function describeLapse(restore: KubeObject, wallMs: number): string | null {
+  const {
+    phase,
+    observedGeneration,
+    refusedFor,
+    refusedTime = "",
+    conditions,
+  } = readStatus(restore);
+  const { ensembleUid, deadlineSeconds } = readOwner<RestoreSpec>(restore).spec;
+  const isEdited = observedGeneration !== (restore.metadata["generation"] ?? 0);
+  if (phase !== "Refused" || refusedFor === undefined || ensembleUid === undefined) return null;
+  // Up to 0.5.0 there was no such time, and a wrong clock may have written it.
+  const isRecent = Math.abs(wallMs - Date.parse(refusedTime)) <= deadlineSeconds * 1000;
+  if (isRecent || isEdited) return null;
+  const message = conditions?.[0]?.message ?? "";
+  return message.endsWith(LAPSED) ? message : `${message}\n${LAPSED}`;
 }
 
 /**

@@ -226,6 +226,7 @@ test("data is on offer only while its restore, its consent and its Ensemble stay
   await until(() => offerFor("zk") !== null);
   // Another Ensemble of that name gets nothing.
   const namesake = { ...get("ensembles", "zk"), status: {} } as KubeObject;
+  fixture.timers.originMs += 3000;
   expect(await controller.restoreOf(namesake, true)).toBeNull();
   server.patch("ensemblerestores", get("ensemblerestores", "undo"), {
     spec: { ...spec, ensembleUid: "no" },
@@ -1123,6 +1124,45 @@ test.each([
   server.put("secrets", "key", { data: { identity: btoa("right") } });
   await pass(40);
   expect(phaseOf("ensemblerestores", "undo")).toBe(phase);
+});
+
+async function editStoreAfterRefusal(seconds: number, consent: Json): Promise<void> {
+  const server = await open();
+  create("EnsembleRestore", "undo", { ...SPEC, ...consent });
+  await refuse("undo");
+  fixture.timers.originMs += seconds * 1000;
+  const spec = { volume: { claimName: "other" }, recipients: [] };
+  server.patch("ensemblebackupstores", get("ensemblebackupstores", "offsite"), { spec });
+  await pass(20);
+}
+
+test.each([
+  [0, { ensembleUid: "uid-1" }],
+  [61, {}],
+])(
+  "an edit of the store %i s after a refusal retries a restore with %o",
+  async (seconds, consent) => {
+    await editStoreAfterRefusal(seconds, consent);
+    expect(phaseOf("ensemblerestores", "undo")).toBe("Preparing");
+  },
+);
+
+test("after its deadline, only its own edit retries a confirmed restore", async () => {
+  await editStoreAfterRefusal(61, { ensembleUid: "uid-1" });
+  expect(fixture.server.all("deployments")).toEqual([]);
+  expect(String(messageOf("ensemblerestores", "undo")).match(/causes no retry/gu)).toHaveLength(1);
+  const spec = { ...SPEC, ensembleUid: "uid-1", zxid: "0x5" };
+  fixture.server.patch("ensemblerestores", get("ensemblerestores", "undo"), { spec });
+  await until(() => phaseOf("ensemblerestores", "undo") === "Preparing");
+});
+
+test("a confirmed restore fails if its store appears after its deadline", async () => {
+  await open();
+  create("EnsembleRestore", "undo", { ...SPEC, store: "far", ensembleUid: "uid-1" });
+  await until(() => phaseOf("ensemblerestores", "undo") === "Refused");
+  fixture.timers.originMs += 61_000;
+  create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [] });
+  await until(() => phaseOf("ensemblerestores", "undo") === "Failed");
 });
 
 test("a bootstrap restore outlasts its deadline", async () => {
