@@ -124,17 +124,24 @@ test.concurrent.for(STORES)(
       apply({ apiVersion: "v1", kind: "Secret", metadata, stringData: secret(state) });
     const connectToPods = () => connect(ensemble.connectString, { transport: clusterTransport });
 
-    async function install(keyState: string, fields: object): Promise<string | undefined> {
+    const backupStore = { ...store, podTemplate: { env: NO_METADATA } };
+
+    async function prepare(keyState: string): Promise<void> {
       await kubectl(`create namespace ${namespace}`);
       await putKey(keyState);
-      const backupStore = { ...store, podTemplate: { env: NO_METADATA } };
-      const values = JSON.stringify({ spec: { ...SPEC, replicas: 1, ...fields }, backupStore });
+    }
+
+    async function install(fields: object, more = {}): Promise<string | undefined> {
+      const values = JSON.stringify({ spec: { ...SPEC, replicas: 1, ...fields }, ...more });
       const args = ["template", "zk", "charts/ensemble", "-n", namespace, "-f", "-"];
       await kubectl("apply --server-side -f -", await must("helm", args, values));
       return (await ensemble.whenReady()).status?.ensembleUid;
     }
 
-    const archive = await install("revoked", {});
+    await prepare("revoked");
+    // A new Ensemble would wait for a store that cannot be listed.
+    const archive = await install({});
+    await install({}, { backupStore });
     await backups.whenPhase("ensemblebackupstore zk", "NotListed", refusal);
     await kubectl(`wait --for=create --timeout=120s deploy/zk-archiver -n ${namespace}`);
     await putKey("valid");
@@ -146,7 +153,8 @@ test.concurrent.for(STORES)(
     await expect.poll(read, POLL).toContain("/precious");
 
     await kubectl(`delete namespace ${namespace} --timeout=150s`);
-    await install("valid", { bootstrap: { restore: { store: "zk" } } });
+    await prepare("valid");
+    await install({ bootstrap: { restore: { store: "zk" } } }, { backupStore });
     const reader = await connectToPods();
     const { children } = await reader.getChildren("/").finally(() => reader.close());
     expect(children).toContain("precious");

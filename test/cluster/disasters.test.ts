@@ -183,10 +183,15 @@ test("after a second loss, it restores the newer archive", async () => {
 
 let choice: { readonly archive: string | undefined; readonly time: string };
 
-test("an empty start beside an archive is reported", async () => {
+test("an empty start beside an archive needs consent, and is reported", async () => {
   choice = { archive: (await backups.status(SCHEDULE)).archive, time: new Date().toISOString() };
   await write("/mistake");
   await recreate("owner", {});
+  await ensemble.whenReason("Stalled", "RestoreRefused");
+  expect(await ensemble.claims()).toEqual([]);
+  await kubectl(`delete ${SCHEDULE} -n ${NAMESPACE}`);
+  await ensemble.whenReady();
+  await sync({});
   expect(await write("/empty")).toEqual(["empty"]);
   await expect.poll(condition, POLL).toMatchObject({ type: "OrphanedArchive", status: "True" });
 });

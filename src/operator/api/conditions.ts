@@ -106,7 +106,11 @@ const TABLE = {
           "A member runs a release older than the previous one. The operator changes nothing, " +
           "but can hibernate the ensemble; the message names the members and the way on.",
       },
-      RestoreRefused: { status: "False", meaning: "The bootstrap restore must be corrected." },
+      RestoreRefused: {
+        status: "False",
+        meaning:
+          "The bootstrap restore must be corrected, or is missing although the store has data.",
+      },
       SpecRefused: {
         status: "False",
         meaning: "The spec is invalid. The last accepted spec stays in effect.",

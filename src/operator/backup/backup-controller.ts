@@ -18,6 +18,7 @@ import type { BackupTools } from "./backup-context.ts";
 import { readOwner, repeatedReport, withResourceNeeds } from "./backup-object.ts";
 import { askPod } from "./backup-pods.ts";
 import { bootstrappedBy, syncBootstrapRestore } from "./bootstrap-restore.ts";
+import { findEmptyStartProblem, wouldStartEmpty } from "./empty-start.ts";
 import { abandonLostPods, replaceStrandedPods } from "./lost-pods.ts";
 import { reconcileBackup } from "./reconcile-backup.ts";
 import { syncFinalizer, reconcileRestore } from "./reconcile-restore.ts";
@@ -67,21 +68,31 @@ export class BackupController extends ControllerBase {
     this.#tools = { ask: askPod, ...options, ...memory, ageMsOf, cache: this.cache };
   }
 
-  /** Returns the archived data that is ready for an `Ensemble`; null if there is none. */
+  /** Returns the archived data that is ready for an `Ensemble`, or why it must not start. */
   async restoreOf(
     ensemble: KubeObject,
     isFresh: boolean,
   ): Promise<OfferedRestore | RefusedRestore | "empty" | null> {
     const problem = this.#bootstrapProblems.get(keyOf(ensemble.metadata));
     if (problem !== undefined) return problem;
-    if (!isFresh) return findWantedRestore(ensemble, this.cache.all(RESTORE));
     const { namespace = "" } = ensemble.metadata;
+    const wanted = findWantedRestore(ensemble, await this.#list(RESTORE, namespace, isFresh));
+    if (wanted !== null || !wouldStartEmpty(ensemble)) return wanted;
+    const schedules = await this.#list(SCHEDULE, namespace, isFresh);
+    return findEmptyStartProblem(ensemble, schedules, this.#tools);
+  }
+
+  /** The cache may not have synced yet, and never does if a CRD or a permission is missing. */
+  async #list(
+    type: ResourceType,
+    namespace: string,
+    isFresh: boolean,
+  ): Promise<readonly KubeObject[]> {
+    if (!isFresh) return this.cache.all(type);
     try {
-      const { objects } = await this.#options.client.list(RESTORE, { namespace });
-      return findWantedRestore(ensemble, objects);
+      return (await this.#options.client.list(type, { namespace })).objects;
     } catch (error) {
-      if (error instanceof KubeError && ["NOT_FOUND", "FORBIDDEN"].includes(error.code))
-        return null;
+      if (error instanceof KubeError && ["NOT_FOUND", "FORBIDDEN"].includes(error.code)) return [];
       throw error;
     }
   }

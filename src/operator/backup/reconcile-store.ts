@@ -27,8 +27,8 @@ const PAUSE_MS = 10 * 60_000;
 const RETRY_MS = 2 * 60_000;
 const PAUSE_MS_MIN = 10_000;
 
-/** How long the first listing waits for an Ensemble that uses the store. */
-const USERS_MS = 3000;
+/** How long a new object waits for others that may follow it in the same file. */
+export const SAME_FILE_MS = 3000;
 
 /** The time for a kubelet to unmount the volume of a finished pod. No object reports that. */
 const UNMOUNT_MS = 10_000;
@@ -51,10 +51,8 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   // No Job runs before it is certain that its result can be written.
   const listing = { phase: "Listing", message: "The archives are being listed" };
   if (status.phase === undefined) return { report: listing };
-  const users = findUsers(object, tools);
   const user = findUser(object, tools);
-  const triggers = users.flatMap(relistTriggersOf).sort();
-  const digest = hashOf([store.spec, user?.metadata.uid, triggers, owner.memberResources]);
+  const digest = digestOf(object, tools);
   const ensemble = user ? readAccepted(user) : placeholderEnsemble(owner);
   const wanted = buildListingJob(owner, { ensemble, store, image }, digest) as Manifest;
   const job = cache.get(JOB, wanted.metadata);
@@ -62,12 +60,24 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   const pauseMs =
     status.triedFor !== digest ? PAUSE_MS_MIN : status.phase === "Listed" ? PAUSE_MS : RETRY_MS;
   // The users of a new store may be in the same file, and have the settings for its pod.
-  const firstMs = (user === undefined ? USERS_MS : 0) - ageMsOf(createdMsOf(object));
+  const firstMs = (user === undefined ? SAME_FILE_MS : 0) - ageMsOf(createdMsOf(object));
   const waitMs = status.triedTime ? pauseMs - ageMsOf(Date.parse(status.triedTime)) : firstMs;
   const report = status.phase === "Refused" ? listing : null;
   if (waitMs > 0) return { report, requeueAfterMs: waitMs };
   await syncChild(tools, wanted);
   return { report };
+}
+
+/** Whether the last listing has succeeded, and nothing has made another one due early. */
+export function isListingCurrent(store: KubeObject, tools: BackupTools): boolean {
+  const { phase, triedFor }: StoreStatus = readStatus(store);
+  return phase === "Listed" && triedFor === digestOf(store, tools);
+}
+
+function digestOf(store: KubeObject, tools: BackupTools): string {
+  const { spec, memberResources } = readOwner<StoreSpec>(store);
+  const triggers = findUsers(store, tools).flatMap(relistTriggersOf).sort();
+  return hashOf([spec, findUser(store, tools)?.metadata.uid, triggers, memberResources]);
 }
 
 /** A placeholder without user and group ids, so that a listing sets no wrong volume ownership. */

@@ -45,10 +45,11 @@ export function planFirstData(view: EnsembleView): EnsembleStep | null {
   return record(offer.source, data, offer.archiveEnds && { firstSid: firstSidOf(view, offer) });
 }
 
-/** Reports that the first data will not come without the user. */
+/** Reports why there is no first data. */
 export function planRefusal({ wanted: { restore } }: EnsembleView): EnsembleStep | null {
   if (!restore || restore === "awaited" || isOffered(restore)) return null;
-  return { action: { kind: "wait" }, reason: restore.problem, progress: "RestoreRefused" };
+  const progress = restore.isPending === true ? "Forming" : "RestoreRefused";
+  return { action: { kind: "wait" }, reason: restore.problem, progress };
 }
 
 function firstDataOf({ wanted: { restore } }: EnsembleView): OfferedRestore | null {

@@ -35,9 +35,11 @@ export interface OfferedRestore {
   readonly firstSid?: number | undefined;
 }
 
-/** Why a new ensemble gets no first data until the user acts. */
+/** Why a new ensemble gets no first data. */
 export interface RefusedRestore {
   readonly problem: string;
+  /** True if that may end without the user. @default false */
+  readonly isPending?: boolean;
 }
 
 export function isOffered(

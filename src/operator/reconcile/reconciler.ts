@@ -398,8 +398,9 @@ export class Reconciler {
     }
     memory.tlsSecrets.expire();
     const { ensemble, rejection } = memory.gate.choose(now, this.#options.clusterDomain ?? null);
-    const isRestoring = before.restore !== null || ensemble.status?.staging !== undefined;
-    const restore = isRestoring ? ((await this.#options.restoreOf?.(now, true)) ?? null) : null;
+    const { phase, staging } = readRecord(ensemble);
+    const mayRestore = before.restore !== null || staging !== null || phase === null;
+    const restore = mayRestore ? ((await this.#options.restoreOf?.(now, true)) ?? null) : null;
     return this.#withSecrets({ ...before, object: now, ensemble, rejection, restore }, memory);
   }
 

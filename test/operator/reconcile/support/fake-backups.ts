@@ -2,7 +2,7 @@
  * Simulates the Deployments and Jobs of backups, their pods, and a store with at most one archive.
  * The pod of a bootstrap answers with the real `BootstrapOffer`.
  */
-import { BootstrapOffer, fixedOffer } from "../../../../src/backup/index.ts";
+import { BootstrapOffer, fixedOffer, type HistorySummary } from "../../../../src/backup/index.ts";
 import type { KubeObject } from "../../../../src/kube/index.ts";
 import { formatListing } from "../../../../src/operator/backup/store-listing.ts";
 import type { FakeApiServer, Json, Stored } from "../../../kube/support/fake-api-server.ts";
@@ -29,6 +29,8 @@ export class FakeBackups {
   end: string | null = "0x100000010";
   /** The id of the first voter in that archive. */
   firstId = 1;
+  /** The histories in a listing of the store; null while a listing does not end. */
+  listed: HistorySummary[] | null = [];
   /** Whether the archive grows between any two looks at it. */
   isGrowing = false;
   /** Whether members that wait for a restore pod cannot reach it. */
@@ -147,8 +149,8 @@ export class FakeBackups {
     const end = (message: string) => ({
       containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
     });
-    if (command === "summary")
-      return end(formatListing({ histories: [], warnings: [] }, "default"));
+    if (command === "summary" && this.listed !== null)
+      return end(formatListing({ histories: this.listed, warnings: [] }, "default"));
     if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
     const containerStatuses = [
       { name: "backup", state: { running: {} }, lastState: this.lastState },
