@@ -27,7 +27,7 @@ extended node-26 .ci/on-node 26.15.1 node_modules/vitest/vitest.mjs run --projec
 
 # Real servers and commands
 release servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch-up,data-centres,hand-over,ip-families}.test.ts \
-  test/integration/{empty-disks,short-log}.test.ts \
+  test/integration/{empty-disks,missing-data,short-log}.test.ts \
   test/integration/{lagging-follower,members,observer-masters,ordering,read-only-mode,reconfig}.test.ts \
   test/integration/{disk-*,known-vulnerabilities,lost-log,digest-mismatch,graceful-shutdown,recover,slow-learner,write-history}.test.ts
 release servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \

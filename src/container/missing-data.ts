@@ -1,6 +1,6 @@
 /**
- * Detects missing snapshots or transaction logs at startup. A member would recover them from the
- * leader, but a sole voter would serve an empty or stale tree.
+ * Detects missing snapshots or transaction logs at startup. A sole voter would serve an empty or
+ * stale tree. Members that all miss their data, by the same mistake, would begin a new ensemble.
  */
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -22,7 +22,7 @@ export async function checkMissingData(
 ): Promise<ConfigWarning[]> {
   const isAlone = !hasVoterBesides(config, config.myId);
   const remarks = [
-    findDataElsewhere(config, chosen, choice, isAlone),
+    findDataElsewhere(config, chosen, choice),
     isAlone ? await findMissingLog(config, choice.root) : null,
   ];
   return remarks.flatMap((one) => (one === null ? [] : [generalWarning("data_folder", one)]));
@@ -32,7 +32,6 @@ function findDataElsewhere(
   { dataDir }: ServerConfig,
   { image, variables }: ChosenImage,
   { like, root }: ImageChoice,
-  isAlone: boolean,
 ): string | null {
   if (hasSnapshots(dataDir)) return null;
   const usual = image.pathsOf(new Map(), root).dataDir;
@@ -48,7 +47,7 @@ function findDataElsewhere(
   // Choosing an image explicitly rules out the other images' directories.
   const isDecided =
     like !== undefined && found.every((one) => one !== usual && known.includes(one));
-  if (!isAlone || isDecided || existsSync(own)) return `${problem}, which is not used`;
+  if (isDecided || existsSync(own)) return `${problem}, which is not used`;
   throw refusal(
     `${problem}. Correct the variables or the mount path. To start without data, create ` +
       `the directory '${own}'`,

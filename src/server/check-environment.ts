@@ -5,11 +5,18 @@
 import { createServer } from "node:net";
 import { nullLogger, type Clock } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { checkDataFolders, peekVolume, readServerKeys } from "../storage/index.ts";
+import {
+  checkDataFolders,
+  peekVolume,
+  readServerKeys,
+  refuseMissingLog,
+} from "../storage/index.ts";
 import { SessionKeys, checkTokenKeys, openKerberos, openPeerMechanism } from "./auth/index.ts";
 import { RateLimitedLog } from "./limits/index.ts";
+import { lostLogRule } from "./load-from-disk.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
+import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
 import { withId } from "./replica/volume.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
@@ -23,7 +30,9 @@ import { checkWorkers } from "./workers/index.ts";
 export async function checkEnvironment(config: ServerConfig, clock: Clock): Promise<string[]> {
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   const keys = readServerKeys(config.diskEncryption);
+  await refuseOtherWorkingDirectory(config);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
+  if (lostLogRule(config) === "refuse") await refuseMissingLog(config);
   if (config.ensembleId !== null) {
     const volume = await peekVolume(config);
     if (volume !== null) withId(volume, config.ensembleId, dataDir);

@@ -9,6 +9,7 @@ export { findPlainFiles, type PlainFiles } from "./encryption/plain-files.ts";
 export { readEpochs } from "./epoch-files.ts";
 export { readFileContent } from "./file-content.ts";
 export { checkDataFolders } from "./folders/check-data-folders.ts";
+export { holdsHistory } from "./folders/data-elsewhere.ts";
 export {
   VERSION_FOLDER,
   isHistoryFile,
@@ -18,6 +19,7 @@ export {
 export { LOCK_GUARD_NAME, serverOnFolder } from "./folders/folder-lock.ts";
 export { Folder } from "./folders/folder.ts";
 export { forgetNewestLog, hasLostLog, missingLog } from "./folders/lost-log.ts";
+export { refuseMissingLog } from "./folders/missing-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
 export { peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";

@@ -27,8 +27,8 @@ export interface StorageOptions {
   /** Whether missing directories are created, including `version-2`. @default true */
   readonly createFolders?: boolean;
   /**
-   * What follows if logs are lost: the disk counts as incomplete, the start is refused if the loss
-   * is proven, or the files count as the whole history, also after an earlier loss.
+   * What follows if logs are lost: the disk counts as incomplete, the start is refused, or the
+   * files count as the whole history, also after an earlier loss.
    * @default nobody looks for a loss
    */
   readonly lostLog?: "incomplete" | "refuse" | "accept" | undefined;

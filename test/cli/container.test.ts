@@ -335,14 +335,23 @@ describe("data in another folder", () => {
     expect((await prepare({})).said).toContain("'/var/lib/zookeeper', which is not used");
   });
 
+  test("keeps members from beginning a new ensemble, but not from restarting", async () => {
+    const { root, put, prepare } = container({ "data/data/version-2/snapshot.0": "" });
+    const member = { ZOO_SERVERS: THREE, ZOO_MY_ID: "2" };
+    await expect(prepare(member)).rejects.toThrow(`exists in '${root}/data/data'`);
+    put("data/version-2/none", "");
+    expect((await prepare(member)).said).toContain("'/data/data', which is not used");
+  });
+
   test("is found behind a mistyped variable, another image's name and a list", async () => {
     const { root, prepare } = container({ "data/version-2/snapshot.0": "" });
     const ZOO_DATA_DIR = join(root, "dta");
     await expect(prepare({ ZOO_DATA_DIR }, "zookeeper")).rejects.toThrow(
       `exists in '${root}/data'`,
     );
-    const { said } = await prepare({ ZOO_DATA_DIR, ZOO_SERVERS: THREE });
-    expect(said).toContain("exists in '/data', which is not used");
+    await expect(prepare({ ZOO_DATA_DIR, ZOO_SERVERS: THREE })).rejects.toThrow(
+      `exists in '${root}/data'`,
+    );
     expect((await prepare({}, "bitnami")).said).toContain("exists in '/data', which is not used");
   });
 });

@@ -74,7 +74,8 @@ export async function warnOfDataElsewhere(
   }
 }
 
-async function holdsHistory(files: FileOps, folder: string): Promise<boolean> {
+/** Whether a `version-2` directory has a log or a snapshot. */
+export async function holdsHistory(files: FileOps, folder: string): Promise<boolean> {
   const names = await namesIn(files, folder);
   return parseLogNames(names).length + parseSnapshotNames(names).length > 0;
 }

@@ -14,6 +14,7 @@ import { isLeftover, parseLogNames, parseSnapshotNames, VERSION_FOLDER } from ".
 import type { FileOps, HeldLock } from "./file-ops.ts";
 import { Folder } from "./folder.ts";
 import { handleLostLog } from "./lost-log.ts";
+import { refuseMissingLog } from "./missing-log.ts";
 import { nodeFiles } from "./node-files.ts";
 import { refuseStrayFilesBeside } from "./stray-files.ts";
 import { rejectInterruptedRestore } from "./switch-guard.ts";
@@ -53,12 +54,12 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
         await refuseDataBelow(files, folder, given);
       }
       if (options.createFolders === false) await refuseMissing(files, versioned);
-      const finish = folder === dataDir ? null : await handleLostLog(options);
+      const finish = folder === dataDir ? null : await checkLog(options);
       await new Folder(files, versioned).create();
       locks.push(await files.lock(folder));
       await finish?.();
     }
-    if (given.size === 1) await (await handleLostLog(options))();
+    if (given.size === 1) await (await checkLog(options))();
     const { keys = noKeys } = options;
     const keyRing = keys.keyFile === null ? null : new KeyRing(keys, options.logger);
     const folderIn = (parent: string): Folder =>
@@ -78,6 +79,13 @@ export async function openDataFolders(options: StorageOptions): Promise<DataFold
     await unlock();
     throw error;
   }
+}
+
+/** Returns what remains to do once the log's directory is created and locked. */
+async function checkLog(options: StorageOptions): Promise<() => Promise<void>> {
+  const finish = await handleLostLog(options);
+  if (options.lostLog === "refuse") await refuseMissingLog(options);
+  return finish;
 }
 
 function reclaimer(folders: ReadonlySet<Folder>, lockAgain: () => Promise<void>) {
