@@ -154,6 +154,7 @@ test("our compose file backs up, restores, recovers, and gets a fourth member", 
   const lost = ["app_data2", "app_datalog2", "app_data3", "app_datalog3"];
   expect(await podman("volume", "rm", ...lost)).toMatchObject({ exitCode: 0 });
   const said = await once("zk1", "recover zoo.cfg --accept-data-loss");
+  expect(said).toMatch(/^ZOO_SERVERS=/mu);
   await up(text, "zk1");
   await project.shell("zk1", "create /orders/after");
   await up(withServers(/^ZOO_SERVERS=(.*)/mu.exec(said)![1]!));
