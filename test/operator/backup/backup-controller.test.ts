@@ -147,6 +147,7 @@ test("a backup is a Job whose result becomes the status, and never runs again", 
     activeDeadlineSeconds: 60,
   });
   expect(JSON.stringify(get("jobs", "monday-backup"))).not.toContain("--stall-timeout");
+  expect(JSON.stringify(get("jobs", "monday-backup"))).toContain('"--pin"');
   const message = JSON.stringify({ ensemble: "uid-1", zxid: "0x100000004", nodeCount: 7 });
   run("monday-backup", {
     containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
