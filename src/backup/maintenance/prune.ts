@@ -66,12 +66,7 @@ export async function prune(
   const warn = (error: unknown): void => void warnings.push(toError(error).message);
   const leftoverCount =
     (await removeLeftovers(store, ensemble, nowMs - WRITING_MS_MAX, warn).catch(warn)) ?? 0;
-  const recorded = await listRecordedPins(store, ensemble);
-  const archive = await openArchive(store, ensemble);
-  const { pinFile } = options.retention;
-  // After the listing, so that the pins are no older than any base backup in it.
-  const pins = pinFile === undefined ? recorded : readPins(pinFile, nowMs);
-  await syncRecordedPins(store, archive, pins, recorded).catch(warn);
+  const { archive, pins } = await openWithPins(store, ensemble, options, warn);
   const { isAllExpired, plan } = await decide(store, archive, { ...options, pins }, warnings);
   const { names: unneeded, segments } = isAllExpired
     ? await listContent(store, ensemble)
@@ -131,6 +126,22 @@ export async function prune(
   for (const name of removal.kept) dueMarks.delete(due.get(name) ?? "");
   await inBatches([...dueMarks], (mark) => store.remove(mark).catch(warn));
   return finish(left);
+}
+
+/** Opens a history, and reads its pins from the pin file or else from the archive. */
+async function openWithPins(
+  store: ArchiveStore,
+  ensemble: string,
+  { nowMs, retention: { pinFile } }: PruneOptions,
+  warn: (error: unknown) => void,
+): Promise<{ readonly archive: Archive; readonly pins: readonly Pin[] }> {
+  const recorded = await listRecordedPins(store, ensemble);
+  const archive = await openArchive(store, ensemble);
+  if (pinFile === undefined) return { archive, pins: recorded };
+  // After the listing, so that the pins are no older than any base backup in it.
+  const pins = readPins(pinFile, nowMs);
+  await syncRecordedPins(store, archive, pins, recorded).catch(warn);
+  return { archive, pins };
 }
 
 /** Decides whether a whole history goes, and otherwise which of its objects do. */

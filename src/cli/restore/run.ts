@@ -77,7 +77,7 @@ async function runForFolder(run: Run, dataDir: string): Promise<void> {
 }
 
 async function runInto(run: Run, file: string): Promise<void> {
-  const { archive, flags, deps, signal } = run;
+  const { archive, flags, deps } = run;
   const config = loadAsItsServer(file, { env: deps.env, D: flags.D });
   const dataDir = path.resolve(config.dataDir);
   const dataLogDir = path.resolve(config.dataLogDir);
@@ -86,12 +86,6 @@ async function runInto(run: Run, file: string): Promise<void> {
   const role = roleOf(config);
   const ports = new PortHold();
   const found = { isUndo: false, isForeign: false, doOthersServe: false, warnings: [] as string[] };
-  const accept = async (risk: string): Promise<void> => {
-    const consent = consentOf(flags, deps, signal);
-    if (consent.isGiven) found.warnings.push(risk);
-    const request = yesOrNo(risk, "Restore this server anyway?");
-    await run.output.progress.suspend(() => confirm(consent, request));
-  };
   const isPlain =
     run.target.kind === "latest" && (flags.replaces ?? flags.dataLogDir) === undefined;
   const restoring = restoreInto({
@@ -119,14 +113,14 @@ async function runInto(run: Run, file: string): Promise<void> {
       found.isUndo = input.isUndo;
       const risk = riskOfOtherEnsemble(config, input);
       found.isForeign = risk !== null;
-      if (risk !== null) await accept(risk);
+      if (risk !== null) found.warnings.push(...(await acceptRisk(run, risk)));
       return input;
     },
     confirm: async () => {
       const risk = await riskOfServingVoters(config);
       if (risk === null) return;
       found.doOthersServe = true;
-      await accept(risk);
+      found.warnings.push(...(await acceptRisk(run, risk)));
     },
     keepOthersOut: () => ports.take(config),
   }).finally(() => ports.release());
@@ -150,6 +144,14 @@ async function runInto(run: Run, file: string): Promise<void> {
   const warnings = [...found.warnings, ...done.warnings];
   const places = { dataDir, dataLogDir, aside, undo, isPutBack };
   report(run, { ...done, warnings }, places, isPutBack ? [PUT_BACK] : advice);
+}
+
+/** Returns the risk as a warning if no prompt has shown it. @throws EnsembleError */
+async function acceptRisk({ flags, deps, output, signal }: Run, risk: string): Promise<string[]> {
+  const consent = consentOf(flags, deps, signal);
+  const request = yesOrNo(risk, "Restore this server anyway?");
+  await output.progress.suspend(() => confirm(consent, request));
+  return consent.isGiven ? [risk] : [];
 }
 
 const PUT_BACK =
