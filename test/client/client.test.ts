@@ -55,6 +55,27 @@ test("a client with a token pauses when a server closes right after accepting it
   expect(transport.last).not.toBe(first);
 });
 
+test("a client that servers accept but never serve pauses, for less than its timeout", async () => {
+  const { client, transport, timers } = await connectClient();
+  const reconnect = async (): Promise<number> => {
+    const [former, startMs] = [transport.last, timers.monotonicMs()];
+    former.handlers.closed(null);
+    await timers.advance(0);
+    while (transport.last === former) await timers.advance(10);
+    transport.last.accept();
+    return timers.monotonicMs() - startMs;
+  };
+  const pauses: number[] = [];
+  while (pauses.length < 60) pauses.push(await reconnect());
+  expect(pauses.slice(0, 4)).toEqual([0, 0, 100, 200]);
+  expect(Math.max(...pauses)).toBeLessThan(client.sessionTimeoutMs / 5);
+  const read = client.getData("/a");
+  await timers.settle();
+  transport.last.handlers.received(dataReply(1, "x"));
+  await read;
+  expect(await reconnect()).toBe(0);
+});
+
 test("a change of the watched node does not replace `watchSet` for a slow reader", async () => {
   const { client, transport, timers } = await connectClient();
   const events = client.watch("/a");

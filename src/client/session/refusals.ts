@@ -1,6 +1,7 @@
 /**
  * Detects a server that accepts the session, but fails the first request and closes the connection,
- * because authentication is required or a connection quota is exceeded.
+ * because authentication is required or a connection quota is exceeded. A server without memory for
+ * the session or its watches closes the connection without an error.
  */
 import { ErrorCode, Xid, type ReplyHeader } from "../../wire/index.ts";
 
@@ -10,11 +11,15 @@ const refusing: ReadonlySet<number> = new Set([
   ErrorCode.quotaExceeded,
 ]);
 
+/** So many unserved connections in a row are usual while servers fail over. */
+const UNSERVED_USUAL = 2;
+
 /** The refusals that one session has met. */
 export class Refusals {
   /** The result code of the last refusal. */
   lastErr: number = ErrorCode.ok;
   #inARow = 0;
+  #unserved = 0;
   #hasReply = false;
   #err: number | null = null;
 
@@ -23,8 +28,18 @@ export class Refusals {
     return this.#inARow;
   }
 
+  /** How many more connections than usual were accepted since the last answer to a request. */
+  get unserved(): number {
+    return Math.max(0, this.#unserved - UNSERVED_USUAL);
+  }
+
+  accepted(): void {
+    this.#unserved += 1;
+  }
+
   replied({ xid, err }: ReplyHeader): void {
     if (xid === Xid.auth || xid === Xid.notification) return;
+    if (xid !== Xid.setWatches) this.#unserved = 0;
     this.#err = !this.#hasReply && refusing.has(err) ? err : null;
     this.#hasReply = true;
     if (this.#err === null) this.#inARow = 0;

@@ -156,10 +156,15 @@ export class SessionDriver {
     if (session.hasEnded) return;
     const { server, delayMs } = this.#moves.shift() ?? servers.next(left);
     const nowMs = this.#nowMs();
+    // Only the attempts keep a session alive that no server has room for.
+    const unservedMs = Math.min(
+      session.refusals.unserved * REFUSAL_PAUSE_MS,
+      session.timeoutMs / 6,
+    );
     const pauseMs = Math.max(
       // A pause must leave time for the attempts after it.
       Math.min(
-        delayMs,
+        Math.max(delayMs, unservedMs),
         session.isClosing ? CLOSING_PAUSE_MS : session.lease.waitBudgetMs(nowMs) / 4,
       ),
       session.credentials.hasToken ? this.#acceptedAtMs + TOKEN_PAUSE_MS - nowMs : 0,

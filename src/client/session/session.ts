@@ -332,6 +332,7 @@ export class Session {
     this.#emit(outcome);
     this.#steps.end(true);
     this.identity.accepted(response);
+    this.refusals.accepted();
     this.#heartbeat.opened(response.timeoutMs, this.#recovery.isActive);
     this.serverIsReadOnly = response.readOnly ?? false;
     if (this.serverIsReadOnly || this.isClosing) this.lease.ended();
