@@ -1,5 +1,5 @@
 /** Too much data is an error for its writer. The limits come from a key, so nothing is killed. */
-import { appendFile, writeFile } from "node:fs/promises";
+import { appendFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -8,6 +8,7 @@ import { runCommand } from "../support/processes/run-command.ts";
 import { fillMemory } from "./support/fill-memory.ts";
 import { residentBytesOf } from "./support/memory-of.ts";
 import { RawClient, body } from "./support/raw-client.ts";
+import { resizableMemory } from "./support/resizable-memory.ts";
 import { readAnswer } from "../../src/admin/ask-admin.ts";
 import { toMemberState } from "../../src/operator/members/member-state.ts";
 import { OpCode } from "../../src/wire/index.ts";
@@ -191,21 +192,11 @@ test("the smallest heap limits containers and watches, and a full server restart
 
 test("the limit follows a voter whose memory is resized, in both directions", async () => {
   const ensemble = await layOut(3);
-  const fileOf = (id: number) => `${ensemble.folder}/memory-${id}`;
-  const resize = (id: number, mib: number) => writeFile(fileOf(id), String(mib * 2 ** 20));
-  const preload = `${ensemble.folder}/resizable.cjs`;
-  await writeFile(
-    preload,
-    `require("os").totalmem = () => Number(require("fs").readFileSync(process.env.MEMORY));
-    require("module").syncBuiltinESMExports();`,
+  const memories = await Promise.all(
+    ensemble.ids.map((id) => resizableMemory(`${ensemble.folder}/memory-${id}`, 128)),
   );
-  await Promise.all(
-    [1, 2, 3].map(async (id) => {
-      await resize(id, 128);
-      const env = { NODE_OPTIONS: `--require ${preload}`, MEMORY: fileOf(id) };
-      await ensemble.startServer(id, { env });
-    }),
-  );
+  const resize = (id: number, mib: number) => memories[id - 1]!.resize(mib);
+  await Promise.all(memories.map(({ env }, at) => ensemble.startServer(at + 1, { env })));
   const leader = await ensemble.whenLed();
   const follower = (leader % 3) + 1;
   const roomAt = (id: number) => async () =>
