@@ -436,10 +436,10 @@ function createMemoryGuard(
   };
   const clientBytes = () => processor().clientMemory.mostAmong(processor().replica.peer.learners());
   const tree = () => processor().replica.tree;
-  const voterLimits = new VoterLimits(sid, budget, () => processor().replica.peer);
+  const clientRoom = new ClientRoom({ budget, isOn, server: processor, limitedLog });
+  const voterLimits = new VoterLimits(sid, budget, clientRoom, () => processor().replica.peer);
   const shared = { budget, voterLimits, clock, logger, limitedLog };
   const memory = new MemoryGuard({ ...shared, limit, clientBytes, tree });
-  const clientRoom = new ClientRoom({ budget, isOn, server: processor, limitedLog });
   return { memory, clientRoom, voterLimits };
 }
 

@@ -210,7 +210,7 @@ test("a full heap refuses new ACLs and quotas, but no ACL that a node has", () =
   expect(rig.tree.heapBytes).toBe(emptyBytes);
 });
 
-test("locks go on whatever clients take of the heap, until the tree has used its reserve", () => {
+test("locks go on whatever the busiest voter's clients take, until the reserve is used", () => {
   const { rig, memory } = rigWithHeap(100_000);
   const lock = () =>
     rig.code(OpCode.create, createBody("/l", { flags: CreateMode.ephemeralSequential }));
@@ -220,6 +220,24 @@ test("locks go on whatever clients take of the heap, until the tree has used its
   memory.heapBytesMax = rig.tree.heapBytes;
   expect(lock()).toBe(quotaExceeded);
 });
+
+test.each(["footprintBytes", "heapBytes"] as const)(
+  "locks end where a voter's clients begin: %s",
+  (kind) => {
+    const { rig, memory } = rigWithHeap(100_000);
+    const lock = (path: string) =>
+      rig.code(OpCode.create, createBody(path, { flags: CreateMode.ephemeral }));
+    memory.footprintBytesMax = 2 ** 30;
+    expect(lock("/a")).toBe(ok);
+    const treeBytesMax = { footprintBytes: Infinity, heapBytes: Infinity, [kind]: rig.tree[kind] };
+    Object.assign(memory, { treeBytesMax });
+    expect([lock("/b"), rig.code(OpCode.delete, deleteBody("/a")), lock("/b")]).toEqual([
+      quotaExceeded,
+      ok,
+      ok,
+    ]);
+  },
+);
 
 test("the entries on the heap end before V8's tables do, however large the heap is", () => {
   const { rig } = rigWithHeap(2 ** 40);

@@ -25,7 +25,7 @@ interface Chargeable {
 export class Accounts {
   readonly clock: Clock;
   /** The server's limit on the watches of all accounts together. */
-  readonly room: { grantsWatch(path: string): boolean } | undefined;
+  readonly room: { grantsWatch(path: string, isRestored: boolean): boolean } | undefined;
   /** The meters of the open connections that have an account. */
   readonly meters = new Set<Chargeable>();
   readonly #live: Pick<LiveSettings, "identityLimits">;

@@ -6,7 +6,7 @@
 import { assertDefined } from "../../base/index.ts";
 import type { WatchAllowance } from "../../tree/index.ts";
 import { DELAY_FRACTION, OpCode, SYNC_FRACTION_MIN } from "../../wire/index.ts";
-import type { Id, SetWatches } from "../../wire/index.ts";
+import type { Id } from "../../wire/index.ts";
 import type { Account } from "./account.ts";
 import type { Accounts } from "./accounts.ts";
 import { Pacer, type Waiter } from "./pacer.ts";
@@ -102,13 +102,8 @@ export class Meter implements WatchAllowance, Waiter {
   }
 
   /** Exempts as many watches from the limit as the client restores, even after they fire. */
-  restoring(watches: SetWatches): void {
-    this.#restoredWatches +=
-      watches.dataWatches.length +
-      watches.existWatches.length +
-      watches.childWatches.length +
-      watches.persistentWatches.length +
-      watches.persistentRecursiveWatches.length;
+  restoring(count: number): void {
+    this.#restoredWatches += count;
   }
 
   grantReader(): boolean {
@@ -129,9 +124,9 @@ export class Meter implements WatchAllowance, Waiter {
 
   grantWatch(path: string): boolean {
     const account = this.#account;
-    if (this.#watches < this.#restoredWatches) return true;
-    if (account === null || account.hasRoomFor("watches"))
-      return this.#accounts.room?.grantsWatch(path) ?? true;
+    const isRestored = this.#watches < this.#restoredWatches;
+    if (isRestored || account === null || account.hasRoomFor("watches"))
+      return this.#accounts.room?.grantsWatch(path, isRestored) ?? true;
     account.add("refusedWatches", 1);
     this.#accounts.warn(account, "watches");
     return false;

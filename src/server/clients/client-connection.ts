@@ -54,6 +54,8 @@ const NAMED_SCHEMES = ["sasl", "jwt", "ensemble"] as const;
 const noBody = Buffer.alloc(0);
 /** After a read that has looked at more nodes, the next request waits for the next turn. */
 const SHORT_SEARCH_NODES = 1000;
+/** ZooKeeper's clients split their watches into requests of about twice this size. */
+const WATCHES_CHUNK_BYTES_MIN = 64 * 1024;
 const NO_LOGIN = { reason: "request without required authentication" };
 
 /** The server, as its client connections see it. */
@@ -218,7 +220,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.frames.suspendIdleTimeout();
     this.markDirty();
     if (timeoutMs === 0) this.end();
-    else this.frames.release(PauseReason.connecting);
+    else if (!this.#isNewSession && this.#gate.room?.admitsResumedSession() === false)
+      this.#turnAway();
+    // Also after the end: a paused socket would not notice that its client has gone.
+    this.frames.release(PauseReason.connecting);
   }
 
   /** Returns the oldest request, if it waits for this transaction of the session. */
@@ -505,10 +510,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.markDirty();
       this.replies.end(this.replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
-      const watches = readSetWatches(reader, type === OpCode.setWatches2);
-      this.meter.restoring(watches);
-      this.#gate.reads.setWatches(watches, this);
-      this.#reply(xid, this.#gate.lastZxid, ErrorCode.ok);
+      this.#restoreWatches(xid, type, reader);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
       this.#reads.answer(xid, type, reader);
     } else if (type === OpCode.closeSession) {
@@ -525,6 +527,32 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, -1n, ErrorCode.unimplemented);
       this.end();
     }
+  }
+
+  #restoreWatches(xid: number, type: number, reader: JuteReader): void {
+    const mayBeChunk = reader.remaining >= WATCHES_CHUNK_BYTES_MIN;
+    const watches = readSetWatches(reader, type === OpCode.setWatches2);
+    const { relativeZxid, ...lists } = watches;
+    const paths = Object.values(lists).flat();
+    // Most clients ignore an error in the reply, and would take their watches for set.
+    if (this.#gate.room?.admitsWatches(paths) === false) {
+      this.#turnAway();
+      return;
+    }
+    this.meter.restoring(paths.length);
+    this.#gate.reads.setWatches(watches, this);
+    // If the next chunk fails, the client must not ask for its events from a later zxid.
+    const { lastZxid } = this.#gate;
+    this.#reply(xid, mayBeChunk && relativeZxid < lastZxid ? relativeZxid : lastZxid, ErrorCode.ok);
+  }
+
+  /**
+   * Sends a resumed session to another server. The handshake has renewed it, so it lives for as
+   * long as its client tries again, even if no server has room.
+   */
+  #turnAway(): void {
+    this.#noteRejection("limit");
+    this.end();
   }
 
   /** After the reply to closeSession: closes the connection, unless it becomes a feed. */

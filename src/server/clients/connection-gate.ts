@@ -14,6 +14,7 @@ import type { ExternalView } from "./external-view.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { PendingRequest, ReadRound } from "./pending-requests.ts";
 import type { RequestLimits } from "../limits/index.ts";
+import type { ClientRoom } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
 import type { Traffic } from "../traffic/index.ts";
@@ -53,6 +54,8 @@ export interface ConnectionGate<Connection> {
   readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
   /** Undefined on a server whose sessions own nothing. */
   readonly bulk?: Pick<BulkRequests, "admit">;
+  /** @default no limit */
+  readonly room?: Pick<ClientRoom, "admitsWatches" | "admitsResumedSession"> | undefined;
   /** Undefined on a server that takes no writes. */
   readonly results?: WriteResults;
   /** The history id; null under a leader that does not fence a session's earlier connections. */

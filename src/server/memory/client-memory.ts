@@ -7,7 +7,7 @@ import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values
 
 const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
-export const WATCH_BYTES = 100;
+export const WATCH_BYTES = 128;
 /** A session without its connection: its entries in the tree and in the leader's tracker. */
 export const SESSION_BYTES = 256;
 /** Estimates are rounded down to this, so that connection churn does not move the limit. */
@@ -29,11 +29,13 @@ export class ClientMemory {
   }
 
   get ownBytes(): number {
-    const { connections, results } = this.#clients;
-    return connections.size * CONNECTION_BYTES + this.watchBytes + results.footprintBytes;
+    return this.connectionBytes + this.watchBytes + this.#clients.results.footprintBytes;
   }
 
-  /** The part of `ownBytes` that watches take. */
+  get connectionBytes(): number {
+    return this.#clients.connections.size * CONNECTION_BYTES;
+  }
+
   get watchBytes(): number {
     const { watches } = this.#clients;
     return watches.watchCount * WATCH_BYTES + watches.pathBytes;

@@ -1,24 +1,46 @@
 /**
- * Limits the watches and new sessions of one server by its own memory and heap. They may exceed
- * the limits of the data by a reserve, and sessions by twice that, so that somebody can still
- * connect to a full server and delete.
+ * Limits the watches and sessions of one server by its own memory and heap. Clients may take what
+ * the data leaves of its limits, and a number of reserves more that depends on what they ask for.
  */
-import { ENTRIES_MAX, type DataTree, type WatchTable } from "../../tree/index.ts";
+import { ENTRIES_MAX, stringBytes } from "../../tree/index.ts";
+import type { DataTree, TreeBytes, WatchTable } from "../../tree/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { SESSION_BYTES, UNIT_BYTES, WATCH_BYTES, type ClientMemory } from "./client-memory.ts";
 import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
 
-const RESERVE_SHARE = 1 / 8;
-const RESERVE_BYTES_MIN = 4 * MIB;
+/** One reserve, as a share of the data's limit. Twelve fit into what `memory-budget.ts` leaves. */
+const HEAP_RESERVE_SHARE = 1 / 32;
+const MEMORY_RESERVE_SHARE = 1 / 96;
+const MEMORY_RESERVE_BYTES_MIN = 2 * MIB;
+
+/** How many reserves may be in use. What is refused first harms least. */
+const Reserves = {
+  newWatch: 2,
+  /** Watches count only up to `newWatch`, so that somebody can still connect and delete. */
+  newSession: 4,
+  restoredWatch: 6,
+  afterEviction: 8,
+  smallChange: 9,
+  resumedSession: 11,
+  beforeEviction: 12,
+} as const;
+
+const EVICT_EVERY_MS = 100;
+
+interface Evictable {
+  readonly meter: { readonly watchCount: number };
+  destroy(): void;
+}
 
 export interface ClientRoomOptions {
   readonly budget: Pick<MemoryBudget, "limitMiB" | "heapMiB">;
   readonly isOn: () => boolean;
   readonly server: () => {
     readonly replica: { readonly tree: DataTree };
-    readonly watches: Pick<WatchTable, "pathCount">;
+    readonly watches: Pick<WatchTable, "pathCount" | "watchCount">;
+    readonly connections: Iterable<Evictable>;
     readonly sessions: { readonly localCount: number };
-    readonly clientMemory: Pick<ClientMemory, "ownBytes" | "watchBytes">;
+    readonly clientMemory: Pick<ClientMemory, "connectionBytes" | "watchBytes">;
   };
   readonly limitedLog: Pick<RateLimitedLog, "warn">;
 }
@@ -27,28 +49,82 @@ export class ClientRoom {
   readonly #options: ClientRoomOptions;
   /** What watches may take before the usage is calculated again. */
   #grantedBytes = 0;
+  #evictAtMs = 0;
 
   constructor(options: ClientRoomOptions) {
     this.#options = options;
   }
 
-  grantsWatch(path: string): boolean {
+  /** How large small changes may make the tree beside this server's present clients. */
+  get treeBytesMax(): TreeBytes | undefined {
+    const { isOn, budget } = this.#options;
+    if (!isOn()) return undefined;
+    const { memory, heap } = limitsOf(budget);
+    const clientBytes = this.#usedBytes;
+    const maxOf = ({ maxBytes, reserveBytes }: Limit): number =>
+      maxBytes + Reserves.smallChange * reserveBytes - clientBytes;
+    return { footprintBytes: maxOf(memory), heapBytes: maxOf(heap) };
+  }
+
+  /** @param isRestored whether it takes the place of a watch that the client has restored. */
+  grantsWatch(path: string, isRestored: boolean): boolean {
     const bytes = WATCH_BYTES + 2 * path.length;
     if ((this.#grantedBytes -= bytes) >= 0) return true;
-    const { server, limitedLog, budget } = this.#options;
-    const freeBytes = this.#freeBytes(1, server().watches.pathCount) - bytes;
+    const freeBytes = this.#freeForWatches(Reserves.newWatch, 1) - bytes;
     this.#grantedBytes = Math.min(freeBytes, UNIT_BYTES);
     if (freeBytes >= 0) return true;
-    const { limitMiB, heapMiB } = budget;
-    limitedLog.warn("Watch refused: this server's memory is full", { path, limitMiB, heapMiB });
-    return false;
+    if (isRestored && this.#freeForWatches(Reserves.restoredWatch, 1) >= bytes) return true;
+    return this.#refuse("Watch refused: this server's memory is full", { path });
+  }
+
+  /** Decides on a reconnected client's watches as a whole, because none may be left out. */
+  admitsWatches(paths: readonly string[]): boolean {
+    const bytes = paths.reduce((sum, path) => sum + WATCH_BYTES + stringBytes(path), 0);
+    if (bytes === 0 || this.#freeForWatches(Reserves.restoredWatch, paths.length) >= bytes)
+      return true;
+    const message = "Closing client connection: this server has no memory for its watches";
+    return this.#refuse(message, { watches: paths.length });
   }
 
   admitsSession(): boolean {
-    if (this.#freeBytes(2, this.#sessionCount) > 0) return true;
+    const { watchBytes } = this.#options.server().clientMemory;
+    const excessBytes = Math.max(0, watchBytes - this.#roomBytes(Reserves.newWatch));
+    const hasEntry = this.#sessionCount < ENTRIES_MAX || !this.#options.isOn();
+    if (hasEntry && this.#freeBytes(Reserves.newSession) + excessBytes > 0) return true;
+    return this.#refuse("Refusing client: this server's memory is full of sessions and watches");
+  }
+
+  admitsResumedSession(): boolean {
+    if (this.#freeBytes(Reserves.resumedSession) > 0) return true;
+    return this.#refuse("Closing client connection: this server has no memory for it");
+  }
+
+  /**
+   * Closes the connections with the most watches if the data has grown into their memory, or the
+   * limit has shrunk. A leader hears of watches late, and does not consider those of observers.
+   * Call when the watches of closed connections are gone.
+   */
+  evict(nowMs: number): void {
+    if (nowMs < this.#evictAtMs) return;
+    this.#evictAtMs = nowMs + EVICT_EVERY_MS;
+    if (this.#freeBytes(Reserves.beforeEviction) >= 0) return;
+    const { connections, watches, clientMemory } = this.#options.server();
+    const watchesOf = ({ meter }: Evictable): number => meter.watchCount;
+    const watchers = [...connections].filter((connection) => watchesOf(connection) > 0);
+    const bytesPerWatch = clientMemory.watchBytes / watches.watchCount;
+    let freeBytes = this.#freeBytes(Reserves.afterEviction);
+    for (const connection of watchers.sort((left, right) => watchesOf(right) - watchesOf(left))) {
+      if (freeBytes >= 0) return;
+      freeBytes += watchesOf(connection) * bytesPerWatch;
+      const message = "Closing client connection: the data needs the memory of its watches";
+      this.#refuse(message, { watches: watchesOf(connection) });
+      connection.destroy();
+    }
+  }
+
+  #refuse(message: string, fields = {}): false {
     const { limitMiB, heapMiB } = this.#options.budget;
-    const message = "Refusing client: this server's memory is full of sessions and watches";
-    this.#options.limitedLog.warn(message, { limitMiB, heapMiB });
+    this.#options.limitedLog.warn(message, { ...fields, limitMiB, heapMiB });
     return false;
   }
 
@@ -57,26 +133,47 @@ export class ClientRoom {
     return replica.tree.globalSessions.size + sessions.localCount;
   }
 
-  /** Watches above their limit, as after a resize or a failover, leave sessions their reserve. */
-  #freeBytes(reserves: number, entries: number): number {
-    const { isOn, server } = this.#options;
-    if (!isOn()) return Infinity;
-    if (entries >= ENTRIES_MAX) return 0;
-    const { ownBytes, watchBytes } = server().clientMemory;
-    const excessBytes = Math.max(0, watchBytes - this.#roomBytes(1));
-    const usedBytes = ownBytes - excessBytes + this.#sessionCount * SESSION_BYTES;
-    return this.#roomBytes(reserves) - usedBytes;
+  get #usedBytes(): number {
+    const { connectionBytes, watchBytes } = this.#options.server().clientMemory;
+    return connectionBytes + watchBytes + this.#sessionCount * SESSION_BYTES;
   }
 
-  /** Data above its limit takes nothing from the reserves. */
-  #roomBytes(reserves: number): number {
-    const { budget, server } = this.#options;
-    const { tree } = server().replica;
-    const roomOf = (treeBytes: number, max: number): number =>
-      Math.max(0, max - treeBytes) + reserves * Math.max(max * RESERVE_SHARE, RESERVE_BYTES_MIN);
-    return Math.min(
-      roomOf(tree.footprintBytes, footprintBytesMax(budget.limitMiB)),
-      roomOf(tree.heapBytes, heapBytesMax(budget.heapMiB)),
-    );
+  #freeForWatches(reserves: number, count: number): number {
+    const { isOn, server } = this.#options;
+    const hasEntries = server().watches.pathCount + count <= ENTRIES_MAX || !isOn();
+    return hasEntries ? this.#freeBytes(reserves) : 0;
   }
+
+  #freeBytes(reserves: number): number {
+    return this.#roomBytes(reserves) - this.#usedBytes;
+  }
+
+  /** Write results count as data, and data above its limit takes nothing from the reserves. */
+  #roomBytes(reserves: number): number {
+    const { isOn, budget, server } = this.#options;
+    if (!isOn()) return Infinity;
+    const { footprintBytes, heapBytes, results } = server().replica.tree;
+    const { memory, heap } = limitsOf(budget);
+    const roomOf = (treeBytes: number, { maxBytes, reserveBytes }: Limit): number =>
+      Math.max(0, maxBytes - treeBytes - results.footprintBytes) + reserves * reserveBytes;
+    return Math.min(roomOf(footprintBytes, memory), roomOf(heapBytes, heap));
+  }
+}
+
+interface Limit {
+  readonly maxBytes: number;
+  readonly reserveBytes: number;
+}
+
+function limitsOf({ limitMiB, heapMiB }: ClientRoomOptions["budget"]): {
+  memory: Limit;
+  heap: Limit;
+} {
+  const memoryBytes = footprintBytesMax(limitMiB);
+  const heapBytes = heapBytesMax(heapMiB);
+  const reserveBytes = Math.max(memoryBytes * MEMORY_RESERVE_SHARE, MEMORY_RESERVE_BYTES_MIN);
+  return {
+    memory: { maxBytes: memoryBytes, reserveBytes },
+    heap: { maxBytes: heapBytes, reserveBytes: heapBytes * HEAP_RESERVE_SHARE },
+  };
 }

@@ -7,7 +7,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { Clock, Logger } from "../../base/index.ts";
 import { LIMITS, type DataRoom } from "../../health/index.ts";
 import { ENTRIES_MAX, findLargestSubtrees } from "../../tree/index.ts";
-import type { DataTree, FootprintLimitOptions, Subtree } from "../../tree/index.ts";
+import type { DataTree, FootprintLimitOptions, Subtree, TreeBytes } from "../../tree/index.ts";
 import type { MemoryLimit } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { SESSION_BYTES, UNIT_BYTES } from "./client-memory.ts";
@@ -19,7 +19,7 @@ import type { VoterLimits } from "./voter-limits.ts";
 export interface MemoryGuardOptions {
   /** Returns the smallest limit among the voters; undefined unless this server leads and guards. */
   readonly limit: () => MemoryLimit | undefined;
-  readonly voterLimits: Pick<VoterLimits, "leastHeap" | "refresh">;
+  readonly voterLimits: Pick<VoterLimits, "leastHeap" | "treeBytesMax" | "refresh">;
   readonly budget: Pick<MemoryBudget, "limitMiB">;
   /** Returns the memory of connections and watches; on a leader, of the voter that has most. */
   readonly clientBytes: () => number;
@@ -60,6 +60,10 @@ export class MemoryGuard implements FootprintLimitOptions {
   get heapBytesMax(): number {
     const { limit, voterLimits } = this.#options;
     return limit() === undefined ? Infinity : heapBytesMax(voterLimits.leastHeap.mib);
+  }
+
+  get treeBytesMax(): TreeBytes {
+    return this.#options.voterLimits.treeBytesMax;
   }
 
   get usedBytes(): number {

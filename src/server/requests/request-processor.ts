@@ -167,6 +167,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.feeds = new Feeds({ config, replica, logger, limitedLog, audit, catchUp });
   }
 
+  get room(): ClientRoom | undefined {
+    return this.#options.clientRoom;
+  }
+
   get reads(): ReadService {
     return this.#reads;
   }
@@ -424,6 +428,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.bulk.tick();
     if (this.#watches.sweep()) this.replica.schedule();
+    else this.room?.evict(this.turnMs());
     this.#output.flush();
     this.#slow.tick(this.turnMs());
     if (!this.#retention.isOn) this.closer.tick();

@@ -10,6 +10,8 @@ export const PingValue = {
   inheritance: 1n,
   memoryLimit: 2n,
   heapLimit: 3n,
+  treeFootprintMax: 4n,
+  treeHeapMax: 5n,
 } as const;
 
 const ENTRY_BYTES = 12;

@@ -7,6 +7,9 @@
  */
 import { stringBytes } from "../nodes/footprint.ts";
 
+/** The map of a path that has had several watchers, besides its entries. */
+const MAP_BYTES = 128;
+
 interface Counted {
   readonly meter?: { countWatches(change: number): void };
 }
@@ -45,7 +48,7 @@ export class PathWatches<Watcher extends Counted> {
   /** A list stays until `removeWatcher`, because most clients set a fired watch again. */
   readonly #byWatcher = new Map<Watcher, WatchList<Watcher>>();
   count = 0;
-  /** The memory of all watches' paths. */
+  /** The memory of all watches' paths, and of their maps. */
   pathBytes = 0;
 
   get pathCount(): number {
@@ -83,7 +86,10 @@ export class PathWatches<Watcher extends Counted> {
     const watch = this.#link(path, watcher);
     if (present === undefined) this.#byPath.set(path, watch);
     else if (present instanceof Map) present.set(watcher, watch);
-    else this.#byPath.set(path, new Map([[present.list.watcher, present]]).set(watcher, watch));
+    else {
+      this.#byPath.set(path, new Map([[present.list.watcher, present]]).set(watcher, watch));
+      this.pathBytes += MAP_BYTES;
+    }
     return true;
   }
 
@@ -92,7 +98,7 @@ export class PathWatches<Watcher extends Counted> {
     const watch = watchOf(watches, watcher);
     if (watch === undefined) return false;
     if (watches instanceof Map && watches.size > 1) watches.delete(watcher);
-    else this.#byPath.delete(path);
+    else this.#deletePath(path, watches);
     this.#unlink(watch);
     return true;
   }
@@ -110,10 +116,15 @@ export class PathWatches<Watcher extends Counted> {
   take(path: string): Watches<Watcher> {
     const watches = this.get(path);
     if (watches === undefined) return undefined;
-    this.#byPath.delete(path);
+    this.#deletePath(path, watches);
     if (watches instanceof Map) for (const watch of watches.values()) this.#unlink(watch);
     else this.#unlink(watches);
     return watches;
+  }
+
+  #deletePath(path: string, watches: Watches<Watcher>): void {
+    this.#byPath.delete(path);
+    if (watches instanceof Map) this.pathBytes -= MAP_BYTES;
   }
 
   #link(path: string, watcher: Watcher): Watch<Watcher> {

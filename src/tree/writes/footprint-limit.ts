@@ -16,13 +16,17 @@ import { aclFootprint, nodeFootprint, pathHeapBytes } from "../nodes/footprint.t
 import { NodeKind } from "../nodes/node-kind.ts";
 import { PathKey } from "../nodes/path-key.ts";
 
+export type TreeBytes = Pick<DataTree, "footprintBytes" | "heapBytes">;
+
 export interface FootprintLimitOptions {
   /** The most that the footprint may grow to; it may change at any time. */
   readonly footprintBytesMax: number;
   /** The same for the tree's part of the heap. @default no limit, also on its entries */
   readonly heapBytesMax?: number;
-  /** The part used by sessions and watches. It never blocks a small change. */
+  /** The part used by sessions and watches. It does not count against a small change. */
   readonly clientBytes?: number;
+  /** The most that every voter can hold beside its own clients. It also limits small changes. */
+  readonly treeBytesMax?: TreeBytes;
   /** Called for each refused request, with the first path that it would have grown. */
   refused(path: string, growthBytes: number, isOnHeap?: true): void;
 }
@@ -126,7 +130,8 @@ export class FootprintLimit {
     const after = this.#footprintWith(this.#growth, this.#nodes);
     if (after <= before) return true;
     const { footprintBytesMax: max, clientBytes = 0 } = this.#options;
-    if (after <= (this.#isSmall ? max * (1 + RESERVE_SHARE) : max - clientBytes)) return true;
+    const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
+    if (after <= limit) return true;
     this.#options.refused(this.#hasGrown ? this.#grownPath.text : "/", after - before);
     return false;
   }
@@ -168,9 +173,15 @@ export class FootprintLimit {
     if (max === Infinity) return true;
     const bytes = this.#tree.heapBytes + this.#pendingHeapBytes + this.#heapGrowth;
     const entries = this.#tree.heapEntries + this.#pendingEntries + this.#entries;
-    const share = Math.max(bytes / max, entries / ENTRIES_MAX);
-    if (this.#isHeapSmall) return share <= 1 + RESERVE_SHARE;
-    return share <= 1 && bytes + clientBytes <= max;
+    if (!this.#isHeapSmall) return bytes + clientBytes <= max && entries <= ENTRIES_MAX;
+    const hasEntries = entries <= ENTRIES_MAX * (1 + RESERVE_SHARE);
+    return hasEntries && bytes <= this.#withReserve(max, "heapBytes");
+  }
+
+  /** Returns the limit for small changes. */
+  #withReserve(max: number, kind: keyof TreeBytes): number {
+    if (max === Infinity) return max;
+    return Math.min(max * (1 + RESERVE_SHARE), this.#options.treeBytesMax?.[kind] ?? Infinity);
   }
 
   /** Looking an ACL up is slow, so each one counts as new while the heap has ample room. */

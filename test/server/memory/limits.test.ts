@@ -2,7 +2,9 @@
 import { expect, test } from "vitest";
 import { ClientRoom } from "../../../src/server/memory/index.ts";
 import { MIB, oldSpaceMiB } from "../../../src/server/memory/memory-budget.ts";
-import { DataTree, ENTRIES_MAX } from "../../../src/tree/index.ts";
+import { DataTree, ENTRIES_MAX, WatchTable } from "../../../src/tree/index.ts";
+import { WatcherType } from "../../../src/tree/reads/watches.ts";
+import { EventType } from "../../../src/wire/index.ts";
 
 test.each([
   [536, "--max-semi-space-size=8", 512],
@@ -16,9 +18,10 @@ test.each([
 function createRoom(limitMiB: number, heapMiB: number) {
   const server = {
     replica: { tree: new DataTree() },
-    watches: { pathCount: 0 },
+    watches: { pathCount: 0, watchCount: 0 },
+    connections: [] as { meter: { watchCount: number }; destroy(): void }[],
     sessions: { localCount: 0 },
-    clientMemory: { ownBytes: 0, watchBytes: 0 },
+    clientMemory: { connectionBytes: 0, watchBytes: 0 },
     isOn: true,
   };
   const budget = { limitMiB, heapMiB };
@@ -30,51 +33,101 @@ function createRoom(limitMiB: number, heapMiB: number) {
     server: () => server,
   });
   // A path this long is never covered by an earlier grant.
-  const ask = () => [room.grantsWatch("/".padEnd(40_000, "x")), room.admitsSession()];
-  return { server, ask };
+  const path = "/".padEnd(40_000, "x");
+  const ask = () => {
+    const answers = {
+      watch: room.grantsWatch(path, false),
+      session: room.admitsSession(),
+      restore: room.admitsWatches([path]),
+      rewatch: room.grantsWatch(path, true),
+      resume: room.admitsResumedSession(),
+    };
+    return Object.entries(answers).flatMap(([name, isGranted]) => (isGranted ? [] : name));
+  };
+  return { server, room, budget, ask };
 }
 
+// Either limit is 96 MiB.
 test.each([
-  ["heap", 8192, 192],
-  ["memory", 257, 4096],
-])("in a full %s, watches end first and then new sessions", (_, limitMiB, heapMiB) => {
+  ["heap", 8192, 192, 3],
+  ["memory", 257, 4096, 2],
+])("a full %s refuses what harms least first", (_, limitMiB, heapMiB, reserveMiB) => {
   const { server, ask } = createRoom(limitMiB, heapMiB);
-  const askWith = (mib: number) => {
-    server.clientMemory.ownBytes = mib * MIB;
+  const refusedAt = (reserves: number) => {
+    server.clientMemory.connectionBytes = (96 + reserves * reserveMiB) * MIB;
     return ask();
   };
-  expect([107, 109, 121].map(askWith)).toEqual([
-    [true, true],
-    [false, true],
-    [false, false],
+  expect([1.5, 2.5, 4.5, 6.5, 11.5].map(refusedAt)).toEqual([
+    [],
+    ["watch"],
+    ["watch", "session"],
+    ["watch", "session", "restore", "rewatch"],
+    ["watch", "session", "restore", "rewatch", "resume"],
   ]);
   server.isOn = false;
-  expect(ask()).toEqual([true, true]);
+  expect(ask()).toEqual([]);
 });
 
-test("watches far above their limit leave sessions their reserve, and no more", () => {
-  const { server, ask } = createRoom(8192, 192);
-  const askWith = (connectionsMiB: number) => {
-    server.clientMemory = { watchBytes: 500 * MIB, ownBytes: (500 + connectionsMiB) * MIB };
+test("restored watches leave sessions their reserve, and no more", () => {
+  const { server, room, ask } = createRoom(8192, 192);
+  const refusedAt = (connectionsMiB: number) => {
+    server.clientMemory = { watchBytes: 114 * MIB, connectionBytes: connectionsMiB * MIB };
     return ask();
   };
-  expect([0, 11, 13].map(askWith)).toEqual([
-    [false, true],
-    [false, true],
-    [false, false],
-  ]);
+  const watches = ["watch", "restore", "rewatch"];
+  expect([0, 5].map(refusedAt)).toEqual([watches, watches]);
+  expect(room.treeBytesMax?.heapBytes).toBe(4 * MIB);
+  expect(refusedAt(7)).toContain("session");
+  expect(room.admitsWatches([])).toBe(true);
 });
 
-test("data far above its limit leaves room for clients", () => {
+test("data far above its limit, and write results, leave room for clients", () => {
   const { server, ask } = createRoom(256, 256);
-  Object.defineProperty(server.replica.tree, "footprintBytes", { value: 1000 * MIB });
-  expect(ask()).toEqual([true, true]);
+  const { tree } = server.replica;
+  Object.defineProperty(tree, "footprintBytes", { value: 1000 * MIB });
+  Object.defineProperty(tree.results, "footprintBytes", { value: 6 * MIB });
+  expect(ask()).toEqual([]);
 });
 
 test("watched paths and sessions end before V8's tables do", () => {
   const { server, ask } = createRoom(2 ** 20, 2 ** 20);
   server.watches.pathCount = ENTRIES_MAX;
-  expect(ask()).toEqual([false, true]);
+  expect(ask()).toEqual(["watch", "restore", "rewatch"]);
   server.sessions.localCount = ENTRIES_MAX;
-  expect(ask()).toEqual([false, false]);
+  expect(ask()).toEqual(["watch", "session", "restore", "rewatch"]);
+});
+
+test("a limit that shrinks evicts as few connections as it must, and none without watches", () => {
+  const { server, room, budget } = createRoom(1024, 4096);
+  const closed: number[] = [];
+  server.connections = [10, 0, 70, 40, 80].map((watchCount) => ({
+    meter: { watchCount },
+    destroy: () => closed.push(watchCount),
+  }));
+  server.watches.watchCount = 200;
+  server.clientMemory.watchBytes = 200 * MIB;
+  const evictAt = (nowMs: number) => {
+    room.evict(nowMs);
+    return closed.splice(0);
+  };
+  expect(evictAt(0)).toEqual([]);
+  budget.limitMiB = 257;
+  expect(evictAt(1000)).toEqual([80, 70]);
+  server.clientMemory.connectionBytes = 500 * MIB;
+  expect(evictAt(2000)).toEqual([80, 70, 40, 10]);
+  server.isOn = false;
+  expect(evictAt(3000)).toEqual([]);
+});
+
+test("the map of a shared path counts until its last watch is gone", () => {
+  const table = new WatchTable();
+  const [first, second] = [{ process: () => undefined }, { process: () => undefined }];
+  for (const watcher of [first, second])
+    for (const path of ["/a", "/b"]) table.addData(path, watcher);
+  expect(table.pathBytes).toBe(2 * (2 + 2 + 128));
+  table.trigger(EventType.nodeDeleted, "/a", 1n);
+  table.remove("/b", WatcherType.data, first);
+  expect(table.pathBytes).toBe(2 + 128);
+  table.remove("/b", WatcherType.data, second);
+  expect(table.pathBytes).toBe(0);
 });
