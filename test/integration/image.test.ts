@@ -62,6 +62,11 @@ test("the compose file makes three servers, whose health is their own", async ()
   await eventually("it has no quorum", async () => (await root.exec(HEALTHCHECK)).exitCode === 1);
   const alive = await root.exec("/usr/local/bin/ensemble", "container", "--health", "running");
   expect(alive).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("not serving") });
+
+  await members[modes.lastIndexOf("follower")]!.server.stop();
+  const words = ["recover", root.pathOf("/conf/zoo.cfg"), "--accept-data-loss"];
+  const recovered = await root.exec("/usr/local/bin/ensemble-entrypoint", ...words);
+  expect(recovered).toMatchObject({ stdout: expect.stringMatching(/^ZOO_SERVERS=/mu) });
 });
 
 test("Bitnami's chart starts it, and its logins protect the root", async () => {

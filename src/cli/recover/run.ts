@@ -16,8 +16,10 @@ export async function runRecover(
   output: Output,
 ): Promise<void> {
   const check = (): Promise<void> => requireOthersStopped(config, output);
+  // A recovery changes the file.
+  const isGenerated = isGeneratedFile(config.file);
   const report = await recoverServer(config, isAccepted, printingLogger(output), check);
-  output.result(report, () => formatRecovery(report, isGeneratedFile(config.file)));
+  output.result(report, () => formatRecovery(report, isGenerated));
   if (isAccepted) return;
   // The report is always printed, but must not end in advice that would be refused.
   await check();
