@@ -198,7 +198,7 @@ spec:
                 refusedTime:
                   type: string
                   maxLength: 64
-                  description: When that attempt was refused.
+                  description: When that attempt was refused, or the spec was edited since.
                   format: date-time
                 memberResources:
                   type: boolean

@@ -79,7 +79,7 @@ export const RESTORE_STATUS = statusOf(
     archiveEnds: ARCHIVE_ENDS,
     firstId: int64("For a bootstrap: the id of the first voting member in the archive."),
     refusedFor: longLine("A digest of the last attempt that the archive could not satisfy."),
-    refusedTime: time("When that attempt was refused."),
+    refusedTime: time("When that attempt was refused, or the spec was edited since."),
   },
 );
 

@@ -33,7 +33,7 @@ import { allowsEmpty, bootstrappedBy, isLeftOver } from "./bootstrap-restore.ts"
 import { checkRecoveryTarget } from "./check-times.ts";
 import { refusalOfDeployment } from "./pod-refusals.ts";
 import { describeLapse, findRefusal, isOutdated, isRefused, refuse } from "./refused-restores.ts";
-import type { Attempt } from "./refused-restores.ts";
+import { reportEdit, type Attempt } from "./refused-restores.ts";
 import { RESTORE } from "./resources.ts";
 import { hasConsent } from "./wanted-restore.ts";
 
@@ -70,6 +70,8 @@ export async function reconcileRestore(object: KubeObject, tools: BackupTools): 
   const { phase = "" } = readStatus(object);
   // A reconcile on a stale cache may have created the children again.
   if (ENDED.includes(phase)) return withdraw(owner, tools).then(() => ({ report: null }));
+  const edit = reportEdit(object, tools.timers.wallMs());
+  if (edit !== null) return { report: edit };
   const { object: ensembleObject, ensemble } = findEnsemble(tools, owner);
   const { uid } = ensembleObject.metadata;
   const recorded = readRecord(ensemble);

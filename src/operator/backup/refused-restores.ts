@@ -46,24 +46,27 @@ export function isRefused(attempt: Attempt): boolean {
   return phase === "Refused" && digests.some((digest) => digest === refusedFor);
 }
 
+/** Returns the report that begins a new attempt after an edit of a refused restore; else null. */
+export function reportEdit(restore: KubeObject, wallMs: number): Report | null {
+  const { phase, observedGeneration, refusedFor } = readStatus(restore);
+  const isEdited = observedGeneration !== (restore.metadata["generation"] ?? 0);
+  if (phase !== "Refused" || refusedFor === undefined || !isEdited) return null;
+  // The new attempt has a whole deadline, also if it is refused for a moment.
+  const facts = { refusedTime: new Date(wallMs).toISOString() };
+  return { phase: "Preparing", message: "The spec has changed", facts };
+}
+
 /**
  * Returns the message of a confirmed restore whose pod refused it more than a deadline ago; null
  * for any other. An edit of its store or a key rotation must not let it replace live data.
  */
 export function describeLapse(restore: KubeObject, wallMs: number): string | null {
-  const {
-    phase,
-    observedGeneration,
-    refusedFor,
-    refusedTime = "",
-    conditions,
-  } = readStatus(restore);
+  const { phase, refusedFor, refusedTime = "", conditions } = readStatus(restore);
   const { ensembleUid, deadlineSeconds } = readOwner<RestoreSpec>(restore).spec;
-  const isEdited = observedGeneration !== (restore.metadata["generation"] ?? 0);
   if (phase !== "Refused" || refusedFor === undefined || ensembleUid === undefined) return null;
   // Up to 0.5.0 there was no such time, and a wrong clock may have written it.
   const isRecent = Math.abs(wallMs - Date.parse(refusedTime)) <= deadlineSeconds * 1000;
-  if (isRecent || isEdited) return null;
+  if (isRecent) return null;
   const message = conditions?.[0]?.message ?? "";
   return message.endsWith(LAPSED) ? message : `${message}\n${LAPSED}`;
 }

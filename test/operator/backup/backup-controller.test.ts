@@ -1154,7 +1154,16 @@ test("after its deadline, only its own edit retries a confirmed restore", async 
   expect(String(messageOf("ensemblerestores", "undo")).match(/causes no retry/gu)).toHaveLength(1);
   const spec = { ...SPEC, ensembleUid: "uid-1", zxid: "0x5" };
   fixture.server.patch("ensemblerestores", get("ensemblerestores", "undo"), { spec });
-  await until(() => phaseOf("ensemblerestores", "undo") === "Preparing");
+  await until(() => fixture.server.all("deployments").length === 1);
+});
+
+test("a restore that is edited after its deadline waits for its new store", async () => {
+  await editStoreAfterRefusal(61, { ensembleUid: "uid-1" });
+  const spec = { ...SPEC, ensembleUid: "uid-1", store: "far" };
+  fixture.server.patch("ensemblerestores", get("ensemblerestores", "undo"), { spec });
+  await until(() => String(messageOf("ensemblerestores", "undo")).includes("far"));
+  create("EnsembleBackupStore", "far", { s3: { bucket: "b" }, recipients: [] });
+  await until(() => fixture.server.all("deployments").length === 1);
 });
 
 test("a confirmed restore fails if its store appears after its deadline", async () => {
