@@ -53,8 +53,10 @@ function checkStoreOf(schedule: KubeObject, tools: BackupTools): RefusedRestore 
   if (orphans.length === 0) return null;
   const problem =
     `${title} has data of ${namespace}/${spec.ensemble}, so the Ensemble does not start empty. ` +
-    `To restore it, set spec.bootstrap.restore.store to ${spec.store}. To let it expire, add ` +
-    `${orphans.join(", ")} to spec.retention.formerArchives of EnsembleBackupSchedule ${name}`;
+    `To restore it, set spec.bootstrap.restore.store to ${spec.store}. To start empty and keep ` +
+    `${orphans.join(", ")}, delete EnsembleBackupSchedule ${name} until the Ensemble is ready. ` +
+    "To let it expire, list it in the schedule's spec.retention.formerArchives, beside " +
+    "spec.retention.all";
   return { problem };
 }
 

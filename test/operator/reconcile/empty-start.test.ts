@@ -28,7 +28,7 @@ async function expectHeld(rig: BackupWorld): Promise<void> {
   await rig.world.until(() => rig.world.condition("Stalled") === "True/RestoreRefused");
   await rig.pass(2);
   expect(messageOf(rig)).toContain("set spec.bootstrap.restore.store to zk");
-  expect(messageOf(rig)).toContain("add old to spec.retention.formerArchives");
+  expect(messageOf(rig)).toContain("To start empty and keep old, delete");
   expect(rig.server.all("statefulsets")).toEqual([]);
 }
 
@@ -45,7 +45,10 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     const rig = await begin([historyOf("zk")], restarts);
     await expectHeld(rig);
     const schedule = rig.server.get("ensemblebackupschedules", "zk")!;
-    const spec = { ...(schedule["spec"] as object), retention: { formerArchives: ["old"] } };
+    const spec = {
+      ...(schedule["spec"] as object),
+      retention: { all: "7d", formerArchives: ["old"] },
+    };
     rig.server.patch("ensemblebackupschedules", schedule, { spec });
     await rig.whenReady();
     expect(rig.world.members().foundings).toBe(1);
