@@ -65,8 +65,9 @@ export function findPinned(archive: Archive, pins: readonly Pin[]): Manifest[] {
   });
 }
 
+/** The name says all, so no reader needs the content. */
 export async function recordPin(store: ArchiveStore, { history, zxid }: BasePin): Promise<void> {
-  await store.create(pinnedName(history, zxid), [Buffer.from("{}\n")]);
+  await store.create(pinnedName(history, zxid), [Buffer.from('{"version":1}\n')]);
 }
 
 export async function listRecordedPins(store: ArchiveStore, history: string): Promise<BasePin[]> {
