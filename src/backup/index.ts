@@ -1,6 +1,12 @@
 /** Public API of `backup/`: archives of an ensemble's history, and what is restored from them. */
 export { ArchiveReader } from "./archive/archive-reader.ts";
-export { familyOf, folderOf, listHistories, membersOfFamily } from "./archive/histories.ts";
+export {
+  exactNameOf,
+  familyOf,
+  folderOf,
+  listHistories,
+  membersOfFamily,
+} from "./archive/histories.ts";
 export { inferHistory } from "./archive/infer-history.ts";
 export { isKeyMissing } from "./archive/log-content.ts";
 export { listUnfinished, openArchive } from "./archive/open-archive.ts";

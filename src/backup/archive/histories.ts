@@ -59,6 +59,11 @@ export function folderOf(name: string): string {
   return name.replace(/~1$/u, "");
 }
 
+/** Returns the name that means this directory, also once it has later histories. */
+export function exactNameOf(folder: string): string {
+  return folder === familyOf(folder) ? `${folder}~1` : folder;
+}
+
 /** Returns the directories `name`, `name~2` and so on, oldest first. */
 export function membersOfFamily(folders: readonly string[], name: string): string[] {
   return sortHistories(folders.filter((folder) => familyOf(folder) === name));

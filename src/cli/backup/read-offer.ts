@@ -4,7 +4,7 @@ import path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { BackupError, awaitTarget, describeOffer, findKnownEnd } from "../../backup/index.ts";
 import { isPermanent, openArchive, readForRestore, restore } from "../../backup/index.ts";
-import { familyOf, summariseHistories } from "../../backup/index.ts";
+import { exactNameOf, summariseHistories } from "../../backup/index.ts";
 import type { ArchiveStore, Offer, Reading, RecoveryTarget } from "../../backup/index.ts";
 import { VERSION_FOLDER } from "../../storage/index.ts";
 import { formatHex } from "../../wire/index.ts";
@@ -40,10 +40,8 @@ async function choose(
 ): Promise<Choice | null> {
   const { ensemble, namespace, newestOf, ownOnly, supersedes } = flags;
   // Nothing is inferred under the operator. Beside a zxid, a name is that of a directory.
-  const resolve = (name: string | undefined) => {
-    const isFirst = target.kind === "zxid" && name !== undefined && name === familyOf(name);
-    return chooseEnsemble(store, isFirst ? `${name}~1` : name, output);
-  };
+  const resolve = (name: string | undefined) =>
+    chooseEnsemble(store, target.kind === "zxid" ? name && exactNameOf(name) : name, output);
   if (newestOf === undefined) {
     const archive = await resolve(ensemble);
     const end = findKnownEnd(await openArchive(store, archive, { from: { kind: "latest" } }));

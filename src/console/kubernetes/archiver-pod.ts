@@ -3,6 +3,7 @@
  * volume or the keys of the bucket, so the console needs neither.
  */
 import { createInterface } from "node:readline";
+import { exactNameOf } from "../../backup/index.ts";
 import { withContext } from "../../base/index.ts";
 import { POD, type KubeObject } from "../../kube/index.ts";
 import { execInPod, type Cluster } from "../../kube/user/index.ts";
@@ -39,8 +40,9 @@ export async function reachArchive(
   if (schedule === undefined) return unavailable("Reading the archive requires a backup schedule");
   if (spec.recipients.length > 0)
     return unavailable("The archive is encrypted, and no pod has its key");
-  const { archive } = readBackupStatus(schedule);
-  if (archive === undefined) return unavailable("The schedule has archived nothing yet");
+  const { archive: folder } = readBackupStatus(schedule);
+  if (folder === undefined) return unavailable("The schedule has archived nothing yet");
+  const archive = exactNameOf(folder);
   const { namespace } = cluster;
   const exec = { verb: "create", type: POD, subresource: "exec", namespace };
   const refusal = await findDenial(may, exec);
