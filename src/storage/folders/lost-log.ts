@@ -111,9 +111,8 @@ export async function handleLostLog(options: StorageOptions): Promise<() => Prom
   }
   const deleted = await findDeletedLog(options);
   if (options.lostLog === "refuse") {
-    if (deleted !== null) throw missingLog(`'${deleted}' is missing`, deleted, options.dataDir);
-    if (!(await hasLostLog(options))) return nothing;
-    throw missingLog(`in '${logs.path}' is lost or not mounted`, logs.path, options.dataDir);
+    if (deleted === null) return nothing;
+    throw missingLog(`'${deleted}' is missing`, deleted, options.dataDir);
   }
   // Without an epoch, the snapshot was put there by hand, and no member has run on it.
   const isLost =
