@@ -90,25 +90,10 @@ is_healthy() { [ -z "$(trouble)" ]; }
 has_leader() { [ -n "$(leader)" ]; }
 until_healthy() { await is_healthy || require_healthy; }
 
-# Fails if Ensemble on server $1 would log multis that a running ZooKeeper applies only in part.
-require_safe_multis() {
-  local id version setting=ensemble.multiCreate2
-  for id in $servers; do
-    version=$(ask "$id" srvr | sed -nE 's/^Zookeeper version: (3\.[4-6]\.[0-9]+|3\.[78]\.[01])([^0-9].*)?$/\1/p')
-    [ -n "$version" ] || continue
-    on "$1" "grep -Eq '^ *$setting *= *false *\$' $(config_of "$1")" ||
-      fail "Server $id runs ZooKeeper $version, which would lose writes (ZOOKEEPER-4026): add $setting=false to $(config_of "$1") on server $1"
-    return
-  done
-}
-
 check() {
   local id
   require_healthy
-  for id in $servers; do
-    require_safe_multis "$id"
-    on "$id" "ensemble server --check $(config_of "$id")"
-  done
+  for id in $servers; do on "$id" "ensemble server --check $(config_of "$id")"; done
 }
 
 verify() {
@@ -134,7 +119,6 @@ replace() {
   until_healthy
   program=$(program_of "$1")
   if [ "$program" = "$to" ]; then echo "Server $1 runs $to" && return; fi
-  [ "$to" = zookeeper ] || require_safe_multis "$1"
   for folder in $folders; do on "$1" "mkdir -p $folder.from-$from && test -w $folder.from-$from"; done
   stop "$1" "$from"
   unfinished="Server $1 is stopped, and its files are unchanged: start $from there again"
@@ -156,7 +140,6 @@ admin() {
 exchange() {
   local old=$1 new=$2 id members rest=""
   until_healthy
-  [ "$to" = zookeeper ] || require_safe_multis "$new"
   {
     admin config | grep '^server\.'
     echo "server.$new=$(line_of "$new" | sed s/participant/observer/)"

@@ -37,7 +37,7 @@ export type TransactionOp =
 
 /** The result of the operation at the same index. */
 export type TransactionResult =
-  /** `stat` is null when the server sends none, as older ZooKeeper servers do. */
+  /** `stat` is null when a ZooKeeper server sends none: it is old, or its leader is Ensemble. */
   | { readonly type: "create"; readonly path: string; readonly stat: Stat | null }
   | { readonly type: "setData"; readonly stat: Stat }
   | { readonly type: "delete" }

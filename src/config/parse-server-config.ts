@@ -315,7 +315,6 @@ function readNodeKinds(values: ConfigValues) {
      * conclude that the tree is wrong.
      */
     closeSessionTxnEnabled: values.boolean("closeSessionTxn.enabled"),
-    /** Null: a multi's transaction has create2 parts only if other servers send them. */
     multiCreate2: values.boolean("ensemble.multiCreate2"),
     containerCheckIntervalMs: values.integer("znode.container.checkIntervalMs"),
     containerMaxPerMinute: values.integer("znode.container.maxPerMinute"),

@@ -138,6 +138,6 @@ function prepareOptions(config: ServerConfig, reconfig: ReconfigGate): PrepareOp
     extendedTypesEnabled: config.extendedTypesEnabled,
     clickHouse: config.clickHouse,
     listsClosedNodes: config.closeSessionTxnEnabled,
-    multiCreate2: config.multiCreate2 ?? true,
+    multiCreate2: config.multiCreate2,
   };
 }

@@ -1,6 +1,7 @@
 /**
  * ZooKeeper 3.6 stops applying a multi at a create2 (ZOOKEEPER-4026). These tests give it the
- * transactions of an Ensemble leader, as a follower and from the disk.
+ * transactions of an Ensemble leader, as a follower and from the disk. ZooKeeper 3.9 applies a
+ * create2, and answers with a stat only for that record.
  */
 import { expect, onTestFinished, test } from "vitest";
 import { createInMulti } from "../support/clients/create-in-multi.ts";
@@ -9,11 +10,8 @@ import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts"
 import { describeWithPeers } from "./support/real-peers.ts";
 
 await describeWithPeers("A multi with create2", [() => installApacheZooKeeper("3.6")], () => {
-  test.each([
-    { settings: {}, server: 1 },
-    { settings: { "ensemble.multiCreate2": false }, server: 3 },
-  ])("to server $server reaches 3.6 as server 3, with $settings", async ({ settings, server }) => {
-    const group = await layOutSteady(3, settings);
+  test.each([1, 3])("to server %i reaches 3.6 as server 3", async (server) => {
+    const group = await layOutSteady(3);
     onTestFinished(() => group.dispose());
     await group.start("ensemble", [1, 2]);
     await group.start("apache-3.6", 3);
@@ -34,5 +32,27 @@ await describeWithPeers("A multi with create2", [() => installApacheZooKeeper("3
     await group.kill();
     await group.start("apache-3.6");
     expect((await (await group.client()).getChildren("/")).children.toSorted()).toEqual(names);
+  });
+});
+
+await describeWithPeers("A client's multi at ZooKeeper 3.9", [installApacheZooKeeper], () => {
+  test.each([
+    { settings: {}, hasStat: false },
+    { settings: { "ensemble.multiCreate2": true }, hasStat: true },
+  ])("has a stat: $hasStat, with $settings", async ({ settings, hasStat }) => {
+    const group = await layOutSteady(3, settings);
+    onTestFinished(() => group.dispose());
+    await group.start("ensemble", [1, 2]);
+    await group.start("apache", 3);
+    const client = await group.client(3);
+    const results = await client.multi([
+      { type: "create", path: "/n-", mode: "persistentSequential" },
+      { type: "setData", path: "/", data: "changed" },
+    ]);
+    const path = "/n-0000000000";
+    expect(results).toEqual([
+      { type: "create", path, stat: hasStat ? await client.exists(path) : null },
+      { type: "setData", stat: await client.exists("/") },
+    ]);
   });
 });

@@ -106,26 +106,3 @@ test("the copy is made beside a directory whose name ends with a slash", async (
   const { stdout } = await migrate(site, "site.sh replace zookeeper ensemble 2");
   expect(stdout).toContain("ran cp -a /data/. /data.from-zookeeper/");
 });
-
-test.each([
-  ["3.8.0-5a02a05e, built on 2022-02-25", "", false],
-  ["3.7.1", "#ensemble.multiCreate2=false", false],
-  ["3.6.4--1", "ensemble.multiCreate2=true", false],
-  ["3.8.1", "ensemble.multiCreate2 = false", true],
-  ["3.8.2", "", true],
-  ["3.8.10-abc", "", true],
-])("beside ZooKeeper %s, with '%s', Ensemble starts: %s", async (version, line, starts) => {
-  const site = `${HEALTHY}SRVR="Zookeeper version: ${version}"
-echo '${line}' > zoo.cfg
-super=x; line_of() { :; }; members_of() { :; }
-config_of() { echo zoo.cfg; }
-on() { [[ $2 != grep* ]] || sh -c "$2"; }
-`;
-  const refusal = { exitCode: 1, stdout: "", stderr: expect.stringContaining("ZOOKEEPER-4026") };
-  const success = { exitCode: 0, stderr: "" };
-  const commands = ["check", "replace zookeeper ensemble 2"];
-  if (!starts) commands.push("exchange zookeeper ensemble 2:4");
-  for (const words of commands) {
-    expect(await migrate(site, `site.sh ${words}`)).toMatchObject(starts ? success : refusal);
-  }
-});

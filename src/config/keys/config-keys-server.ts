@@ -69,11 +69,10 @@ export const QUORUM_KEYS = [
   {
     name: "ensemble.multiCreate2",
     kind: "boolean",
-    default: null,
+    default: "false",
     doc:
-      "Logs a create2 inside a multi as create2 instead of create. ZooKeeper before 3.7.2, and " +
-      "3.8.0 and 3.8.1, lose such entries. If unset, applies only to clients of ZooKeeper " +
-      "members, which would otherwise get no stat.",
+      "Logs a create2 inside a multi as create2 instead of create, so that clients of ZooKeeper " +
+      "members get its stat. ZooKeeper before 3.7.2, and 3.8.0 and 3.8.1, lose such entries.",
   },
   {
     name: "ensemble.joiners",

@@ -36,9 +36,6 @@ export interface Naming {
 
 const VOTERS_MIN = 3;
 
-/** Versions that silently skip a logged multi with a create2 (ZOOKEEPER-4026). */
-const LOSES_CREATE2 = /^3\.(?:[0-6]\.|[78]\.[01](?!\d))/u;
-
 /** @throws OperatorError if the name is invalid. */
 export function planAdoption(old: OldEnsemble, { name, namespace }: Naming): Adoption {
   const { members, config: membership, more, hasCredentials } = old;
@@ -51,7 +48,6 @@ export function planAdoption(old: OldEnsemble, { name, namespace }: Naming): Ado
   const voters = Math.max(1, lines.length - observers);
   const replicas = Math.max(VOTERS_MIN, voters + 1 - (voters % 2));
   const carried = carrySettings(servers[0]?.settings ?? more);
-  const losesCreate2 = servers.some(({ report }) => LOSES_CREATE2.test(report.version ?? ""));
   const sizes = sizeMembers(servers);
   // Without credentials, a refusal says nothing about the user that the operator will have.
   const refusals = old.refusals.filter(({ about }) => hasCredentials || about !== "NotAllowed");
@@ -69,7 +65,7 @@ export function planAdoption(old: OldEnsemble, { name, namespace }: Naming): Ado
         ...(sizes.hasLogVolume && { logVolume: { size: sizes.volume } }),
       },
       resources: { requests: { memory: sizes.memory } },
-      config: { ...carried.config, ...(losesCreate2 && { "ensemble.multiCreate2": "false" }) },
+      config: carried.config,
       bootstrap: {
         import: {
           servers: members.flatMap((member) => addressForPods(member, membership)),

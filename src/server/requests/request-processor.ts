@@ -274,7 +274,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const { sessionId, authInfo, isLocal } = connection;
     const mayUpgrade = isLocal && localSessionsUpgradingEnabled;
     if (mayUpgrade && createsEphemeral(type, written)) this.sessions.upgrade(connection);
-    const body = plainCreates !== null && multiCreate2 !== true ? withoutCreate2(written) : written;
+    const body = plainCreates !== null && !multiCreate2 ? withoutCreate2(written) : written;
     request.submission = { sessionId, cxid: xid, type, body, authInfo };
     this.#router.route(request.submission);
     request.counted = this.traffic.write(connection, type, body);

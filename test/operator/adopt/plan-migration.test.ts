@@ -232,17 +232,6 @@ test("servers that let everybody reconfigure are not restarted", () => {
   expect(move?.spec).toMatchObject({ config: { skipACL: "yes" } });
 });
 
-test.each([
-  ["3.7.1", "false"],
-  ["3.8.0", "false"],
-  ["3.8.1-74db005", "false"],
-  ["3.7.2", undefined],
-  ["3.8.10", undefined],
-])("with ZooKeeper %s, ensemble.multiCreate2 is %s", (version, value) => {
-  const { config } = plan({ version }).move?.spec as { config: Record<string, string> };
-  expect(config["ensemble.multiCreate2"]).toBe(value);
-});
-
 test("old pods without a NetworkPolicy get none, because it would shut out their clients", () => {
   const { move } = plan();
   expect(Object.keys(move?.policies ?? {})).toEqual(["new-from-old"]);
