@@ -267,7 +267,8 @@ export class EnsembleClient extends ClientSession {
   /**
    * Iterates over the changes of a node and of its list of children; with `recursive`, over the
    * changes of the node and of all descendants. The first event is `watchSet`: read what you need
-   * after it. It comes again after each new connection, because changes meanwhile had no events.
+   * after it. It comes again after each new connection, because changes meanwhile had no events,
+   * and when an ACL change takes or grants the permission to read a watched node.
    * Events that the reader has not taken yet are merged: one for each path. The loop ends with the
    * client, and `state` then tells why.
    */

@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
+import { connect } from "../../src/client/index.ts";
 import { FOUR_LETTER_WORDS, parseServerConfig } from "../../src/config/index.ts";
 import { formatDetails } from "../../src/server/admin/server-details.ts";
 import { TreeServer } from "../../src/server/tree-server.ts";
@@ -130,6 +131,20 @@ test("CVE-2024-23944: a watch event needs READ", async () => {
   );
   expect(new Set(eventsOf(session))).toEqual(new Set(["/shown", "/shown/child"]));
   await expectRestoredWatchCheck(port);
+});
+
+test("an ACL change is announced only if it takes or grants READ", async () => {
+  const { root, port } = await startLocal();
+  await root.create("/hidden", "", { acl: unreadable });
+  await using client = await connect(`${host}:${port}`);
+  const events: string[] = [];
+  await client.addWatch("/", ({ type }) => events.push(type), { recursive: true });
+  await root.setAcl("/hidden", grant(Perms.write));
+  await client.sync();
+  expect(events).toEqual([]);
+  await root.setAcl("/hidden", readable);
+  await client.sync();
+  expect(events).toEqual(["watchSet"]);
 });
 
 test("the read-only server for backups checks sessions and ACLs", async () => {

@@ -72,6 +72,13 @@ export class SessionWatches {
   notified(reader: JuteReader): SessionEffect[] {
     const event = readWatchEvent(reader);
     if (event === undefined) return [];
+    if (event.type === "watchSet") {
+      return [...this.table.covering(event.path)].map(([watcher, path]) => ({
+        type: "watch",
+        watchers: [watcher],
+        event: { ...event, path },
+      }));
+    }
     const watchers = this.table.takeTriggered(event.type, event.path);
     return watchers.length === 0 ? [] : [{ type: "watch", watchers, event }];
   }

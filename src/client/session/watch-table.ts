@@ -23,8 +23,9 @@ export type WatchEventType =
   | "nodeDataChanged"
   | "nodeChildrenChanged"
   /**
-   * Only for persistent watches: the watch is set again, on a new connection. Changes meanwhile had
-   * no events, so read again what you need.
+   * Only for persistent watches: the watch is set again on a new connection, or this client has
+   * lost or gained the permission to read a watched node. Changes meanwhile have no events, so read
+   * again what you need.
    */
   | "watchSet"
   /** The client is closed, so no more events can come. */
@@ -46,7 +47,7 @@ const notifiedOnRemoval = new WeakSet<Watcher>();
 
 /**
  * Makes a watcher get `watchLost` when `removeWatches` ends its watch, so that it can set another.
- * For recipes, whose watches the program does not know of.
+ * For recipes, whose watches the program does not know of. See also `WatchTable.covering`.
  */
 export function tellOfRemoval(watcher: Watcher): void {
   notifiedOnRemoval.add(watcher);
@@ -74,10 +75,12 @@ function watchEventType(wireType: number): WatchEventType | undefined {
  * @throws WireError when it cannot be decoded.
  */
 export function readWatchEvent(reader: JuteReader): WatchEvent | undefined {
-  const type = watchEventType(reader.readInt());
+  const code = reader.readInt();
   // Skips the state field, which carries no information from a connected server.
   reader.readInt();
   const path = reader.readRequiredString("watch event path");
+  // With a path, it is no keepalive: the permission to read that node has changed.
+  const type = code === EventType.none && path !== "" ? "watchSet" : watchEventType(code);
   return type === undefined ? undefined : { type, path };
 }
 
@@ -162,6 +165,20 @@ export class WatchTable {
       }
     }
     return [...triggered];
+  }
+
+  /**
+   * Returns the persistent watchers that cover a node, each with the path to read again: that of
+   * its watch, or for a recipe's watcher only the node.
+   */
+  covering(path: string): Map<Watcher, string> {
+    const { persistent, persistentRecursive } = this.#byKind;
+    const found = new Map([...each(persistent.get(path))].map((watcher) => [watcher, path]));
+    for (const at of pathAndParents(path)) {
+      for (const watcher of each(persistentRecursive.get(at)))
+        found.set(watcher, notifiedOnRemoval.has(watcher) ? path : at);
+    }
+    return found;
   }
 
   /** Returns the paths with persistent watches, each once, with their watchers. */

@@ -1,6 +1,6 @@
 /**
- * Finds what a cache has missed. The change of an ACL has no event, and servers drop the events of
- * a node that the client may not read. Only a request for each node shows that.
+ * Finds what a cache has missed. Servers drop the events of a node that the client may not read,
+ * and in ZooKeeper's protocol the change of an ACL has none. Only a request per node shows that.
  */
 import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { joinPath } from "../../wire/index.ts";

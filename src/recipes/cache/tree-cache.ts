@@ -1,8 +1,8 @@
 /**
  * A node and all its descendants in memory, for reads without a server. A persistent watch names
  * the nodes that have changed, and the cache reads them again. Changes during the loss of a
- * connection have no events, so afterwards it reads everything again. Nor have changes of
- * permissions; `CacheAudit` finds those.
+ * connection have no events, so afterwards it reads everything again. Ensemble also names a node
+ * whose read permission has changed; with other servers, `CacheAudit` finds it.
  */
 import {
   ZkError,
@@ -148,8 +148,8 @@ export class TreeCache implements Disposable {
 
   /**
    * How old the cache may be: it has all writes that were committed this many milliseconds ago.
-   * Grows while no server can be reached, and after `close`. A lost read permission can take
-   * longer to show in `problems`: 5 s for each 20 nodes.
+   * Grows while no server can be reached, and after `close`. With ZooKeeper, a lost read permission
+   * can take longer to show in `problems`: 5 s for each 20 nodes.
    */
   get ageMs(): number {
     return performance.now() - this.#syncedMs;

@@ -10,7 +10,7 @@
 import { SampledTimer } from "../../base/index.ts";
 import type { RejectionReason } from "../../health/index.ts";
 import { CONFIG_PATH, type WaitingRequest } from "../../tree/index.ts";
-import type { ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
+import type { AclChange, ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
 import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
@@ -295,6 +295,13 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
     this.#gate.traffic.event(this, path, this.replies.notify(type, path, zxid));
     this.#gate.hasOutput(this, true);
+  }
+
+  /** Tells the client of a keyed session that a node's events stop or resume. */
+  aclChanged({ path, zxid, before, after }: AclChange): void {
+    if (this.recovery === undefined) return;
+    const mayRead = (acl: readonly Acl[]): boolean => this.#gate.mayRead(acl, this.authInfo);
+    if (mayRead(before) !== mayRead(after)) this.process(EventType.none, path, zxid, []);
   }
 
   /** @param reason a `Keepalive`. */

@@ -115,6 +115,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly treeListener: TreeListener = {
     wants: (type) => this.#watches.hasWatchesFor(type),
     ttlNodeChanged: (change) => (this.metrics.ttlNodes[change] += 1),
+    aclChanged: (change) => this.#watches.aclChanged(change),
     changed: (type, path, zxid, acl) => {
       const before = this.metrics.watchEvents;
       this.#watches.trigger(type, path, zxid, acl);

@@ -33,6 +33,15 @@ export interface TreeListener {
   /** False if nobody needs this event type, which avoids decoding the path. */
   wants?(type: EventType): boolean;
   ttlNodeChanged?(change: "created" | "deleted"): void;
+  aclChanged?(change: AclChange): void;
+}
+
+/** A transaction has replaced the ACL of a node. */
+export interface AclChange {
+  readonly path: string;
+  readonly zxid: bigint;
+  readonly before: readonly Acl[];
+  readonly after: readonly Acl[];
 }
 
 /** The nodes by path, and everything that is derived from them. */
@@ -141,11 +150,13 @@ export class NodeStore {
     const predatesTxn = node !== undefined && node.czxid <= zxid && node.aversion === version - 1;
     this.#noteFormerAcl(path, predatesTxn ? node : undefined, zxid, false);
     if (node === undefined) return ErrorCode.noNode;
+    const before = this.aclOf(node);
     const aclIndex = this.acls.acquire(acl);
     this.acls.release(node.aclIndex);
     node.aclIndex = aclIndex;
     node.aversion = version;
     this.#refreshDigest(node);
+    this.listener?.aclChanged?.({ path: path.text, zxid, before, after: this.aclOf(node) });
     return node;
   }
 

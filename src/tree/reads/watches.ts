@@ -8,6 +8,7 @@
  */
 import { Fifo } from "../../base/index.ts";
 import { EventType, parentPath, type Acl } from "../../wire/index.ts";
+import type { AclChange } from "../nodes/node-store.ts";
 import { PathWatches, watchOf, watchersOf, type Watches } from "./path-watches.ts";
 
 /** Counts and limits the watches of a watcher. */
@@ -28,6 +29,8 @@ export interface Watcher {
    * check is needed. `zxid` is -1 if the event stands for several transactions.
    */
   process(type: EventType, path: string, zxid: bigint, acl: readonly Acl[]): void;
+  /** Receives the change of an ACL that a persistent watch covers. */
+  aclChanged?(change: AclChange): void;
 }
 
 /** Watcher types in the `checkWatches` and `removeWatches` requests. */
@@ -210,6 +213,14 @@ export class WatchTable {
     if (isRecursive) this.#addRecursiveAt(path, matching);
     const found = matching.filter((watches) => watches !== undefined);
     for (const watcher of distinctWatchers(found)) watcher.process(type, path, zxid, acl);
+  }
+
+  /** Tells the persistent watches that cover a node of its new ACL. No watch ends. */
+  aclChanged(change: AclChange): void {
+    const matching = [this.#persistent.get(change.path)];
+    if (this.#recursive.count > 0) this.#addRecursiveAt(change.path, matching);
+    const found = matching.filter((watches) => watches !== undefined);
+    for (const watcher of distinctWatchers(found)) watcher.aclChanged?.(change);
   }
 
   /** Adds the recursive watches on `path` and on all nodes above it, up to the root. */

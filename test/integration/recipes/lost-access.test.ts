@@ -1,13 +1,16 @@
-/** Caches notice changes of permissions, which have no events. */
-import { expect, onTestFinished, test, vi } from "vitest";
-import { Group, Perms, Services, TreeCache } from "../../../src/index.ts";
+/** Caches and watches notice changes of permissions, which have no events in ZooKeeper. */
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { Group, Perms, Services, TreeCache, type WatchEvent } from "../../../src/index.ts";
 import { CacheAudit } from "../../../src/recipes/cache/cache-audit.ts";
 import { CachedTree } from "../../../src/recipes/cache/cached-tree.ts";
 import { eventually } from "../../support/eventually.ts";
 import { connect } from "../../support/strict-client.ts";
 import { twoClients } from "../support/two-clients.ts";
 
-const { steady, servers } = await twoClients();
+const { steady: told, servers } = await twoClients();
+/** Like a client of ZooKeeper, it hears nothing of ACLs. */
+const steady = await connect(servers, { exactlyOnce: false });
+afterAll(() => steady.close());
 
 const aclOf = (perms: number) => [{ perms, id: { scheme: "world", id: "anyone" } }];
 const [OPEN, CLOSED] = [aclOf(Perms.all), aclOf(Perms.all & ~Perms.read)];
@@ -21,6 +24,52 @@ function collectReports(): string[] {
   onTestFinished(steady.onError((_, { path }) => reports.push(String(path))));
   return reports;
 }
+
+test("an idle cache is told of a lost permission, and reads only that node", async () => {
+  for (const name of ["a", "b"]) await steady.create(`/app/told/${name}`, "on", { parents });
+  await using client = await connect(`${servers}/app`, { exactlyOnce: "ifAvailable" });
+  const reports: unknown[] = [];
+  client.onError((_, { path }) => reports.push(path));
+  using cache = await TreeCache.open(client, "/told", NEVER);
+  const reads = vi.spyOn(client, "getData");
+  await steady.setAcl("/app/told/b", aclOf(Perms.read | Perms.admin));
+  await steady.setAcl("/app/told/a", CLOSED);
+  await steady.setData("/app/told/a", "off");
+  await eventually("it has noticed", () => cache.get("/told/a") === null);
+  expect(cache.problems.get("/told/a")).toMatchObject({ code: "noAuth" });
+  await steady.setAcl("/app/told/a", OPEN);
+  await eventually("it is back", () => textOf(cache, "/told/a") === "off");
+  expect(cache.problems.size).toBe(0);
+  expect(reads.mock.calls.map(([path]) => path)).toEqual(["/told/a", "/told/a"]);
+
+  await steady.setAcl("/app/told", CLOSED);
+  await eventually("the cache has failed", () => reports.includes("/told"));
+  expect(() => cache.revision).toThrow("permission denied");
+});
+
+test("a persistent watch gets watchSet only if its client's read permission changes", async () => {
+  const path = await steady.create("/watched/a", "", { parents });
+  await steady.create("/watched/secret", "", { acl: CLOSED });
+  const events: string[] = [];
+  const record = (name: string) => (event: WatchEvent) =>
+    events.push(`${name} ${event.type} ${event.path}`);
+  await told.addWatch("/watched", record("recursive"), { recursive: true });
+  await told.addWatch("/watched", record("parent"));
+  await told.addWatch(path, record("node"));
+  await told.getData(path, { watch: record("once") });
+  await steady.addWatch("/watched", record("plain"), { recursive: true });
+  const eventsOf = async (write: Promise<unknown>): Promise<string[]> => {
+    await write;
+    await told.sync();
+    return events.splice(0).sort();
+  };
+  const both = ["node watchSet /watched/a", "recursive watchSet /watched"];
+  expect(await eventsOf(steady.setAcl("/watched/secret", aclOf(Perms.admin)))).toEqual([]);
+  expect(await eventsOf(steady.setAcl(path, aclOf(Perms.read | Perms.admin)))).toEqual([]);
+  expect(await eventsOf(steady.setAcl(path, CLOSED))).toEqual(both);
+  expect(await eventsOf(steady.setAcl(path, OPEN))).toEqual(both);
+  expect(await eventsOf(steady.setData(path, "x"))).toContain("once nodeDataChanged /watched/a");
+});
 
 test("a refresh drops a node that is no longer readable, and reports it once", async () => {
   const reports = collectReports();
