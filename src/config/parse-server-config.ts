@@ -254,7 +254,7 @@ function readIdentity(values: ConfigValues) {
     throw values.error("ensemble.id", "a UUID, or up to 64 letters, digits and ._-");
   }
   const takesJoiners = values.boolean("ensemble.joiners") || values.boolean("reconfigEnabled");
-  return { bootstrap, ensembleId, takesJoiners };
+  return { bootstrap, ensembleId, takesJoiners, runAlone: values.boolean("ensemble.runAlone") };
 }
 
 function readCompression(values: ConfigValues, warnings: ConfigWarning[]) {

@@ -122,7 +122,7 @@ export async function prepareContainer(
   warnings.push(...traceWarnings(draft, config.warnings).filter((one) => !isExpected(one)));
   warnings.push(...(recovered ?? []), ...checkMember(draft, config, storedId));
   if (isStart) {
-    const isAlone = await checkRunningAlone(config, draft, env);
+    const isAlone = await checkRunningAlone(config, draft);
     warnings.push(...checkVolumes(config, chosen, choice.root));
     warnings.push(...(await checkMissingData(config, chosen, choice)));
     newFiles.set(startNoteFile(dataDir), formatStartNote(isAlone));

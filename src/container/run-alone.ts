@@ -4,32 +4,23 @@ import { parseMembership } from "../admin/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../storage/index.ts";
 import { peekFolders, readEpochs } from "../storage/index.ts";
-import type { Environment } from "../system/index.ts";
 import { hasVoterBesides } from "../wire/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 import { storedFiles } from "./stored-files.ts";
-
-const CONSENT = "ENSEMBLE_RUN_ALONE";
 
 /**
  * Returns whether the server is the only voter.
  *
  * @throws ConfigError if the server would run alone, and seems not meant to.
  */
-export async function checkRunningAlone(
-  config: ServerConfig,
-  draft: Draft,
-  env: Environment,
-): Promise<boolean> {
-  const consent = env[CONSENT] ?? "";
-  if (!/^(?:true|false|)$/u.test(consent)) throw wrongVariable(CONSENT, "true or false", consent);
+export async function checkRunningAlone(config: ServerConfig, draft: Draft): Promise<boolean> {
   const active = parseMembership((await peekFolders(config)).activeConfig ?? "");
   // After a reconfiguration, a server with `standaloneEnabled=false` follows its data's list.
   const isActive = config.replicated && active !== null && active.version >= config.configVersion;
   if (hasVoterBesides(isActive ? active : config, config.myId)) return false;
   // Only a reconfiguration or `ensemble recover` gives a list a version.
   const isDecided = isActive || (config.replicated && config.configVersion > 0n);
-  if (consent !== "true" && !isDecided) refuseUnusedList(config, draft);
+  if (!config.runAlone && !isDecided) refuseUnusedList(config, draft);
   return true;
 }
 
@@ -47,7 +38,7 @@ export async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
 }
 
 function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {
-  const why = `this server would run standalone, which requires ${CONSENT}=true`;
+  const why = `this server would run standalone, which requires ENSEMBLE_RUN_ALONE=true`;
   const listed = [...draft.lines].flatMap(([key, { variable }]) =>
     key.startsWith("server.") && variable !== null ? [variable] : [],
   );

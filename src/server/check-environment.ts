@@ -3,11 +3,17 @@
  * opened, and addresses that this machine does not have. It writes nothing and serves no clients.
  */
 import { createServer } from "node:net";
+import { resolve } from "node:path";
 import { nullLogger, type Clock } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
+  Folder,
+  VERSION_FOLDER,
   checkDataFolders,
+  nodeFiles,
+  peekFolders,
   peekVolume,
+  readEpochs,
   readServerKeys,
   refuseMissingLog,
 } from "../storage/index.ts";
@@ -17,6 +23,8 @@ import { lostLogRule } from "./load-from-disk.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
+import { hasOtherVoters } from "./replica/create-peer.ts";
+import { refuseMemberAlone } from "./replica/refuse-alone.ts";
 import { withId } from "./replica/volume.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
@@ -24,6 +32,7 @@ import { checkWorkers } from "./workers/index.ts";
 /**
  * @returns warnings about certificates, Kerberos, the issuer of tokens, and members without TLS.
  * @throws StorageError when the data directories or their keys cannot be used.
+ * @throws EnsembleError when the server would refuse its data.
  * @throws ConfigError when a key store, trust store or keytab cannot be used.
  * @throws ListenError when this machine cannot listen at a configured address.
  */
@@ -33,10 +42,7 @@ export async function checkEnvironment(config: ServerConfig, clock: Clock): Prom
   await refuseOtherWorkingDirectory(config);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
   if (lostLogRule(config) === "refuse") await refuseMissingLog(config);
-  if (config.ensembleId !== null) {
-    const volume = await peekVolume(config);
-    if (volume !== null) withId(volume, config.ensembleId, dataDir);
-  }
+  await checkVolume(config);
   checkWorkers(config);
   new SessionKeys(config);
   const tls = new ServerTls(config, clock, nullLogger);
@@ -83,6 +89,17 @@ export async function checkRestart(config: ServerConfig, clock: Clock): Promise<
   } finally {
     mechanism.stop?.();
   }
+}
+
+async function checkVolume(config: ServerConfig): Promise<void> {
+  const { dataDir, ensembleId } = config;
+  const volume = await peekVolume(config);
+  if (volume === null) return;
+  if (ensembleId !== null) withId(volume, ensembleId, dataDir);
+  if (hasOtherVoters(config)) return;
+  const { activeConfig } = await peekFolders(config);
+  const epochs = await readEpochs(new Folder(nodeFiles, resolve(dataDir, VERSION_FOLDER)));
+  refuseMemberAlone(config, { volume, activeConfig, currentEpoch: epochs.currentEpoch ?? 0 });
 }
 
 async function checkLogins(config: ServerConfig, clock: Clock, tls: ServerTls): Promise<string[]> {

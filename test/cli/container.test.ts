@@ -209,7 +209,7 @@ test.each<[Texts, RegExp]>([
   ],
   [{ ZOO_SERVER_ID: "2", ZOO_SERVERS: THREE }, /^ZOO_SERVER_ID: expected ZOO_MY_ID in/u],
   [{ ZOO_MY_ID: "2", ZOO_SERVERS: "server.1=a:1:2;2181" }, /^ZOO_MY_ID: .* has a client port/u],
-  [{ ENSEMBLE_RUN_ALONE: "ture" }, /^ENSEMBLE_RUN_ALONE: expected true or false/u],
+  [{ ENSEMBLE_RUN_ALONE: "ture" }, /^ENSEMBLE_RUN_ALONE: .*expected true or false/u],
   [{ ZOO_MY_ID: "1", ZOO_ENABLE_AUTH: "yes" }, /^ZOO_ENABLE_AUTH: cannot apply/u],
   [{ ZOO_ENABLE_AUTH: "on" }, /^ALLOW_ANONYMOUS_LOGIN: expected yes, or ZOO_ENABLE_AUTH=yes/u],
   [{ ALLOW_ANONYMOUS_LOGIN: "no" }, /^ALLOW_ANONYMOUS_LOGIN: expected yes, or/u],
@@ -293,12 +293,19 @@ describe("running alone", () => {
     expect((await prepare({})).like).toBe("bitnami/zookeeper");
   });
 
+  test("has the consent of the setting as well", async () => {
+    const text = "dataDir=ROOT/data\nclientPort=2181\nensemble.runAlone=true";
+    const { config } = await container({ "conf/zoo.cfg": text }).prepare({ ZOO_SERVERS: THREE });
+    expect(config.replicated).toBe(false);
+  });
+
   test("is refused if the user's file lacks the servers of the variable", async () => {
     const { prepare } = container({ "conf/zoo.cfg": "dataDir=ROOT/data\nclientPort=2181" });
     await expect(prepare({ ZOO_SERVERS: THREE })).rejects.toThrow(
       /^ZOO_SERVERS: .*run standalone/u,
     );
-    const { said } = await prepare({ ZOO_SERVERS: THREE, ENSEMBLE_RUN_ALONE: "true" });
+    const { said, config } = await prepare({ ZOO_SERVERS: THREE, ENSEMBLE_RUN_ALONE: "true" });
+    expect(config.runAlone).toBe(true);
     expect(said).toContain("ZOO_SERVERS: has no effect");
   });
 });

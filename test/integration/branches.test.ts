@@ -5,10 +5,12 @@ import { connect } from "node:net";
 import path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { clockEpoch, makeZxid } from "../../src/wire/index.ts";
+import { CommandRun } from "./support/command-run.ts";
 import { connectRequest } from "./support/raw-client.ts";
 import type { ZooCfg } from "../support/ensemble/member-layout.ts";
 import { command, givenUp, homeOf, nodesOn, replaceFolder } from "../support/ensemble/mistakes.ts";
 import { restartLeader, runAlone, whenReported, write } from "../support/ensemble/mistakes.ts";
+import { withoutServers } from "../support/ensemble/mistakes.ts";
 import { layOutReconfigurable, startListing } from "../support/ensemble/reconfiguration.ts";
 import { startWithStaleFile } from "../support/ensemble/stale-file.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
@@ -34,11 +36,47 @@ async function recoverFrom3(group: TestEnsemble): Promise<void> {
   const { stdout } = await command("recover", group.member(3).zooCfgPath, "--accept-data-loss");
   const lines = stdout.match(/^server\..*\n/gmu)!.join("");
   for (const { zooCfgPath } of group.members.slice(0, 2)) {
-    const kept = readFileSync(zooCfgPath, "utf8").replaceAll(/^server\..*\n/gmu, "");
+    const kept = withoutServers(readFileSync(zooCfgPath, "utf8"));
     writeFileSync(zooCfgPath, `${kept}standaloneEnabled=false\n${lines}`);
   }
   await group.start("ensemble");
 }
+
+test("a member that has lost its lines refuses to start, and rejoins with them", async () => {
+  const group = await startWithData();
+  await group.stop(3);
+  const { zooCfgPath, folder } = group.member(3);
+  const text = readFileSync(zooCfgPath, "utf8");
+  const home = homeOf(group, 3);
+  const files = () =>
+    readdirSync(home).map((name) => [name, readFileSync(path.join(home, name), "base64")]);
+  const before = files();
+  writeFileSync(zooCfgPath, withoutServers(text));
+  for (const flags of [["--check"], [], []]) {
+    const run = new CommandRun(folder, "server", ...flags, zooCfgPath);
+    expect(await run.exit, run.output).toBe(1);
+    expect(run.output).toMatch(/member of a quorum.*lines back.*ENSEMBLE_RUN_ALONE=true/u);
+  }
+  expect(files()).toEqual(before);
+
+  await write(group, [1, 2], "/acknowledged");
+  writeFileSync(zooCfgPath, text);
+  await group.start("ensemble", 3);
+  expect(await nodesOn(group, 3)).toEqual(["acknowledged", "before"]);
+});
+
+test("three servers become one with the variable, which later starts do not need", async () => {
+  const group = await startWithData();
+  await group.stop();
+  const { zooCfgPath } = group.member(3);
+  writeFileSync(zooCfgPath, withoutServers(readFileSync(zooCfgPath, "utf8")));
+  await group.startServer(3, { env: { ENSEMBLE_RUN_ALONE: "true" } });
+  await group.whenServing([3]);
+  await group.kill(3);
+  expect((await command("server", "--check", zooCfgPath)).exitCode).toBe(0);
+  await group.start("ensemble", 3);
+  expect(await nodesOn(group, 3)).toEqual(["before"]);
+});
 
 test.each([
   ["as a standalone server", () => ""],

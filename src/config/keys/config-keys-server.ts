@@ -67,6 +67,14 @@ export const QUORUM_KEYS = [
       "writes it on a disk without one.",
   },
   {
+    name: "ensemble.runAlone",
+    kind: "boolean",
+    default: "false",
+    doc:
+      "Lets the disk of a quorum's member start without the other voters, as a separate " +
+      "history. Needed for one start. The variable `ENSEMBLE_RUN_ALONE` sets it too.",
+  },
+  {
     name: "ensemble.multiCreate2",
     kind: "boolean",
     default: "false",

@@ -6,13 +6,13 @@ import { splitWords, type Word } from "../syntax/jvm-flags.ts";
 export const JAVA_FIRST: readonly string[] = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"];
 export const JAVA_LAST = "_JAVA_OPTIONS";
 
-/** A later one wins: Debian's, those of Kafka and Confluent, and those of `zkServer.sh`. */
+/** A later one wins: Debian's, Kafka's and Confluent's, those of `zkServer.sh`, and Ensemble's. */
 export const LAUNCHER_VARIABLES: readonly string[] = [
   "JAVA_OPTS",
   ...["KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS"],
   ...["KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"],
   ...["ZK_SERVER_HEAP", "JMXPORT", "JMX_PORT", "ZOO_DATADIR_AUTOCREATE_DISABLE"],
-  ...["SERVER_JVMFLAGS", "JVMFLAGS"],
+  ...["SERVER_JVMFLAGS", "JVMFLAGS", "ENSEMBLE_RUN_ALONE"],
 ];
 
 /** Variables from whose value a launcher makes a flag. */
@@ -21,6 +21,7 @@ const DERIVED_FLAGS: Readonly<Record<string, (value: string) => string>> = {
   JMXPORT: (value) => `-Dcom.sun.management.jmxremote.port=${value}`,
   JMX_PORT: (value) => `-Dcom.sun.management.jmxremote.port=${value}`,
   ZOO_DATADIR_AUTOCREATE_DISABLE: () => "-Dzookeeper.datadir.autocreate=false",
+  ENSEMBLE_RUN_ALONE: (value) => `-Dzookeeper.ensemble.runAlone=${value}`,
 };
 
 /** Returns the flags that Java gets from a variable. */

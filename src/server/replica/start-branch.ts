@@ -1,6 +1,7 @@
 /**
  * Keeps a server started without its former voters from overriding their history (decision 0032).
- * Such a start begins a branch, which is rolled back if they return before any client has written.
+ * Such a start needs consent. It begins a branch, which is rolled back if they return before any
+ * client has written.
  */
 import { randomUUID } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
@@ -17,6 +18,7 @@ import { decodeTxn, effectiveParts, formatHex, hasVoterBesides } from "../../wir
 import type { BranchOrigin, Standing, VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
 import type { LoadedState } from "./load-state.ts";
+import { hasLeftQuorum, refuseMemberAlone, type DiskRecords } from "./refuse-alone.ts";
 
 export interface Start {
   readonly storage: Storage;
@@ -54,7 +56,11 @@ export async function replaceLostRecord(volume: VolumeRecord, start: Start): Pro
   return { ...volume, historyId: "unknown", branch: { isSettled: true } };
 }
 
-/** Returns the record for a start as the only voter. */
+/**
+ * Returns the record for a start as the only voter.
+ *
+ * @throws EnsembleError `refused` for the disk of a quorum's member, without consent.
+ */
 export async function beginAlone(volume: VolumeRecord, start: Start): Promise<VolumeRecord> {
   const { historyId, branch, committedZxid } = volume;
   if (volume.isIncomplete || branch?.isAlone === true) return volume;
@@ -64,7 +70,9 @@ export async function beginAlone(volume: VolumeRecord, start: Start): Promise<Vo
   if (start.loaded.isEmpty || newOrigin(volume) !== undefined) {
     return { ...volume, branch: { ...alone, before } };
   }
-  if (!(await hadOtherVoters(volume, start))) return { ...volume, branch: alone };
+  const disk = { volume, activeConfig: await start.storage.readActiveConfig(), currentEpoch };
+  refuseMemberAlone(start.config, disk);
+  if (!hadOtherVoters(disk, start)) return { ...volume, branch: alone };
   start.logger.warn(
     "This server runs alone, but its data comes from an ensemble whose other voters may have " +
       "later writes. If this is a mistake, stop it and add their server.N lines: it rejoins " +
@@ -105,12 +113,11 @@ export async function rollBackBranch(
   return before;
 }
 
-async function hadOtherVoters({ branch }: VolumeRecord, start: Start): Promise<boolean> {
-  const { storage, config, loaded } = start;
-  const recorded = await storage.readActiveConfig();
+function hadOtherVoters(disk: DiskRecords, { config, loaded }: Start): boolean {
+  const { volume, activeConfig: recorded } = disk;
   // Only a reconfiguration or a recovery gives a list of members a version.
   if (config.replicated && recorded !== null) return false;
-  if (branch !== undefined) return true;
+  if (volume.branch !== undefined || hasLeftQuorum(config, disk)) return true;
   if (config.replicated && config.configVersion > 0n) return false;
   // The disk is from ZooKeeper or from 0.2.0, or has only followed them.
   const servers = readState(recorded ?? loaded.configText)?.servers;

@@ -16,6 +16,10 @@ import { bodyOf } from "../../tree/support/leader-rig.ts";
 const servers = [1, 2, 3].map((id) => `server.${id}=127.0.0.${id}:2888:3888;2181\n`).join("");
 const text = `dataDir=/data\ninitLimit=5\nsyncLimit=2\n${servers}`;
 const ALONE = "dataDir=/data\nclientPort=2181\n";
+const OWN_LINE = "server.1=127.0.0.1:2888:3888;2181\n";
+const SOLE_VOTER = "dataDir=/data\ninitLimit=5\nsyncLimit=2\nstandaloneEnabled=false\n";
+const CONSENT = "ensemble.runAlone=true\n";
+const REFUSAL = "belongs to a member of a quorum";
 const load = { recentCount: 0, activeConfig: () => null, mayBeginEmpty: true, logger: nullLogger };
 
 /** Returns a disk with one transaction in epoch 1. The next transaction begins epoch 2. */
@@ -47,7 +51,9 @@ async function diskInEpoch2(startZxid?: bigint) {
     };
     return settleVolume(
       storage,
-      parseServerConfig(base + settings, "zoo.cfg", () => "1"),
+      parseServerConfig(base + settings, "zoo.cfg", (path) =>
+        path.includes("dynamic") ? OWN_LINE : "1",
+      ),
       found,
       nullLogger,
     );
@@ -183,7 +189,8 @@ test("a short member that is accepted as a single server begins a branch", async
   const branch = { isSettled: true };
   const record = { historyId: "h", branch, isIncomplete: true, committedZxid: 0x100000009n };
   await expect(restartWith(record, {}, "", ALONE)).rejects.toThrow("up to 0x100000009");
-  const { volume } = await restartWith(record, { isInitial: true }, "", ALONE);
+  await expect(restartWith(record, { isInitial: true }, "", ALONE)).rejects.toThrow(REFUSAL);
+  const { volume } = await restartWith(record, { isInitial: true }, CONSENT, ALONE);
   expect(volume).toMatchObject({ isIncomplete: false, branch: { origin: { cause: "alone" } } });
 });
 
@@ -194,4 +201,54 @@ test("a single server refuses a gap only on a disk that has recorded a commit", 
   await expect(restartWith({ committedZxid: 0x100000001n }, {}, "", ALONE)).rejects.toThrow(
     "lacks acknowledged transactions before 0x200000001",
   );
+});
+
+const member = { historyId: "h", branch: { isSettled: true } };
+
+test.each<[string, Partial<VolumeRecord>, string]>([
+  ["without lines", member, ALONE],
+  ["with only its own line", member, SOLE_VOTER + OWN_LINE],
+  ["that has followed ZooKeeper", { memberLines: `${servers}version=0` }, ALONE],
+])("a member %s needs consent for one start", async (_, record, base) => {
+  const { restartWith } = await diskInEpoch2();
+  await expect(restartWith(record, {}, "", base)).rejects.toThrow(REFUSAL);
+  await expect(restartWith(null, { isInitial: true }, "", base)).rejects.toThrow(REFUSAL);
+  const { volume } = await restartWith(null, {}, CONSENT, base);
+  expect(volume.branch).toMatchObject({ isAlone: true, origin: { cause: "alone" } });
+  expect((await restartWith(null, {}, "", base)).volume.historyId).toBe(volume.historyId);
+  // The rollback ends the consent.
+  await restartWith(null);
+  await expect(restartWith(null, {}, "", base)).rejects.toThrow(REFUSAL);
+});
+
+const restored = { cause: "restore", history: "h", zxid: 1n, epoch: 2, key: "k" } as const;
+
+test.each<[string, Partial<VolumeRecord> | null, string]>([
+  ["of ZooKeeper, with epoch files", null, ALONE],
+  ["that has run alone", { ...member, branch: alone }, ALONE],
+  [
+    "that was restored",
+    { ...member, branch: { isSettled: false, origin: { ...restored, replaces: [] } } },
+    ALONE,
+  ],
+  [
+    "that was recovered",
+    recoveredVolume({ ...plainVolume, ...member }, { name: "new", zxid: 0x100000001n, epoch: 3 }),
+    ALONE,
+  ],
+  [
+    "whose file was reconfigured",
+    member,
+    `${SOLE_VOTER}dynamicConfigFile=zoo.cfg.dynamic.100000001\n`,
+  ],
+])("a disk %s runs alone without consent", async (_, record, base) => {
+  const { restartWith } = await diskInEpoch2();
+  expect((await restartWith(record, {}, "", base)).volume.branch?.isAlone).toBe(true);
+});
+
+test("a disk that has stored its reconfiguration to one voter needs no consent", async () => {
+  const { storage, restartWith } = await diskInEpoch2();
+  await storage.saveActiveConfig(`${OWN_LINE}version=100000001`);
+  const { volume } = await restartWith(member, {}, OWN_LINE, SOLE_VOTER);
+  expect(volume).toMatchObject({ historyId: "h", branch: { isAlone: true } });
 });

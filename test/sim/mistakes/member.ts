@@ -56,6 +56,8 @@ export class Member {
   takesWrites = true;
   /** Whether `configure` sets `reconfigEnabled`. */
   isChangeable = false;
+  /** Whether `configure` sets `ensemble.runAlone`. */
+  mayRunAlone = false;
   /** The error with which the last start has ended. */
   refusal: Error | undefined;
   readonly #stage: Stage;
@@ -103,11 +105,19 @@ export class Member {
       ...{ snapCount, commitLogCount, preAllocSize: 1, maxClientCnxns: 0 },
       "admin.enableServer": false,
       ...(this.isChangeable && { reconfigEnabled: true, skipACL: "yes" }),
+      ...(this.mayRunAlone && { "ensemble.runAlone": true }),
       ...(lines.length > 0 && { standaloneEnabled: false, "ensemble.bootstrap": bootstrap }),
     };
     const text = Object.entries(settings).map(([key, value]) => `${key}=${value}`);
     this.lines = lines;
     this.machine.disk.install(configFile, `${[...text, ...lines].join("\n")}\n`);
+  }
+
+  /** Configures it without the other voters, on purpose. */
+  configureAlone(lines: readonly string[] = []): void {
+    this.mayRunAlone = true;
+    this.configure(lines);
+    this.mayRunAlone = false;
   }
 
   /** Lets an empty disk begin an ensemble. */

@@ -62,7 +62,7 @@ function startAlone(site: Site): Expectation {
   stage.note(member.sid, `ADMIN starts it alone, ${takesWrites ? "with" : "without"} writes`);
   const snapshots = member.historyFiles.filter((path) => path.includes("snapshot."));
   member.takesWrites = takesWrites;
-  member.configure(stage.chance(0.5) ? [] : linesOf([member]));
+  member.configureAlone(stage.chance(0.5) ? [] : linesOf([member]));
   member.release();
   stage.until(() => member.machine.isServing, 500);
   site.writers.visit(member);

@@ -82,7 +82,7 @@ export function cutLog(site: Site): undefined {
   }
   member.putImage({ ...whole, files });
   member.takesWrites = false;
-  member.configure([]);
+  member.configureAlone();
   member.release();
   site.stage.until(() => member.machine.isServing || member.refusal !== undefined, 1_000);
   site.stage.count(`cutLog ${member.refusal === undefined ? "harmless" : "refused"}`);
@@ -158,7 +158,7 @@ function runAlone(
   killChance?: number,
 ): Set<string> {
   member.takesWrites = takesWrites;
-  member.configure([]);
+  member.configureAlone();
   member.release();
   site.stage.until(() => member.machine.isServing, 1_000);
   visit(site, member);

@@ -10,6 +10,7 @@ const FILES = [
   "disjoint with the stored version",
   "disjoint with a newer version",
   "alone",
+  "alone without consent",
 ] as const;
 /** The member lines in `volume.json`. */
 const RECORDS = [
@@ -57,11 +58,11 @@ export const memberCases: readonly StartCase[] = FILES.flatMap((file) =>
 );
 
 export const dataCases: readonly StartCase[] = DATA.flatMap((data) =>
-  (["current", "disjoint", "alone"] as const).flatMap((file) =>
+  (["current", "disjoint", "alone", "alone without consent"] as const).flatMap((file) =>
     (["deleted", "of the members"] as const).flatMap((record) =>
       (["automatic", "explicit"] as const).flatMap((bootstrap) =>
         [true, false].map((isInitial) => {
-          const stored = file === "alone" ? "none" : "reconfigured";
+          const stored = file.startsWith("alone") ? "none" : "reconfigured";
           return { data, file, record, stored, bootstrap, isInitial, reconfigEnabled: true };
         }),
       ),

@@ -47,7 +47,7 @@ function takeImages(): Images {
   const twice = stopped();
   for (const member of members) member.hold(0);
   first.isChangeable = false;
-  first.configure([]);
+  first.configureAlone();
   first.release();
   stage.wait(1_000);
   first.hold(0);
@@ -77,6 +77,7 @@ export function install(member: Member, start: StartCase): void {
   const { disk } = member.machine;
   disk.wipe("/conf/");
   member.isChangeable = start.reconfigEnabled;
+  member.mayRunAlone = start.file === "alone";
   const by = { older: -1n, stored: 0n, newer: 1n << 32n }[
     /(\w+) version/u.exec(start.file)?.[1] ?? ""
   ];
@@ -87,7 +88,7 @@ export function install(member: Member, start: StartCase): void {
 
 function linesOfFile({ file }: StartCase, stored: string[], member: Member): string[] {
   if (file === "current") return stored;
-  if (file === "alone") return linesOf([member]);
+  if (file.startsWith("alone")) return linesOf([member]);
   const elsewhere = (sid: number): string => `server.${sid}=10.0.0.1${sid}:2888:3888;2181`;
   if (file === "outdated") return [...stored.slice(0, 2), elsewhere(3)];
   const host = file === "disjoint with a wildcard" ? "0.0.0.0" : "10.9.0.1";

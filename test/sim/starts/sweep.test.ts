@@ -6,7 +6,11 @@ import { runStarts } from "./run-starts.ts";
 
 test.for([
   ["file, record and stored membership", memberCases, ["unproven", "\nproven", "refuses"]],
-  ["data and bootstrap", dataCases, ["empty", "short", "lost", "discarded", "branch: alone"]],
+  [
+    "data and bootstrap",
+    dataCases,
+    ["empty", "short", "lost", "discarded", "branch: alone", "ensemble.runAlone"],
+  ],
 ] as const)("for each combination of %s", async ([, cases, outcomes]) => {
   const { results, failures } = await runStarts(
     cases.map((start, index) => ({ ...start, failsCalls: index % 13 === 0 })),

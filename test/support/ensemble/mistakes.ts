@@ -29,7 +29,11 @@ export async function nodesOn(group: TestEnsemble, id: number): Promise<string[]
   return children.filter((name) => name !== "zookeeper").sort();
 }
 
-/** Runs a member with only some of its `server.N` lines, and stops it again. */
+export function withoutServers(zooCfg: string): string {
+  return zooCfg.replaceAll(/^server\..*\n/gmu, "");
+}
+
+/** Runs a member with only some of its `server.N` lines and with consent, and stops it again. */
 export async function runAlone(
   group: TestEnsemble,
   id: number,
@@ -39,7 +43,7 @@ export async function runAlone(
   const { zooCfgPath } = group.member(id);
   const text = readFileSync(zooCfgPath, "utf8");
   if (group.isRunning(id)) await group.stop(id);
-  writeFileSync(zooCfgPath, text.replaceAll(/^server\..*\n/gmu, "") + ownLine);
+  writeFileSync(zooCfgPath, `${withoutServers(text)}${ownLine}ensemble.runAlone=true\n`);
   await group.start(program, id);
   await use();
   await group.stop(id);

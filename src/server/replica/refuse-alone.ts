@@ -1,0 +1,41 @@
+/**
+ * Keeps a member that has lost its `server.N` lines from serving beside its quorum (decision 0032).
+ * Only Ensemble's own record counts: a ZooKeeper member's disk looks like that of a server which
+ * was made standalone long ago, epoch files included.
+ */
+import { EnsembleError } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import { hasVoterBesides, newOrigin, type VolumeRecord } from "../../wire/index.ts";
+import { readState } from "../reconfig/index.ts";
+
+export interface DiskRecords {
+  readonly volume: VolumeRecord;
+  readonly activeConfig: string | null;
+  readonly currentEpoch: number;
+}
+
+/** @throws EnsembleError `refused` if the only voter has a member's disk, and no consent. */
+export function refuseMemberAlone(config: ServerConfig, disk: DiskRecords): void {
+  if (config.runAlone || !hasLeftQuorum(config, disk)) return;
+  throw new EnsembleError(
+    "refused",
+    `Cannot start: '${config.dataDir}' belongs to a member of a quorum, but the configuration ` +
+      "names no other voter. If the others still serve, two clients could hold one lock. Put the " +
+      "server.N lines back. To run alone, stop the others, and start once with " +
+      "ensemble.runAlone=true or the variable ENSEMBLE_RUN_ALONE=true",
+  );
+}
+
+/** Whether the disk was last used beside other voters, and nothing has removed them since. */
+export function hasLeftQuorum(config: ServerConfig, disk: DiskRecords): boolean {
+  const { volume, activeConfig, currentEpoch } = disk;
+  // Without an epoch, the server has only waited for the others.
+  if (currentEpoch === 0 || volume.isIncomplete) return false;
+  if (volume.branch?.isAlone === true || newOrigin(volume) !== undefined) return false;
+  // Only a reconfiguration or a recovery gives a list of members a version.
+  if (config.replicated && (activeConfig !== null || config.configVersion > 0n)) return false;
+  if (volume.branch !== undefined) return true;
+  // A ZooKeeper leader names no branch.
+  const last = readState(volume.memberLines ?? "");
+  return last !== undefined && hasVoterBesides(last, config.myId);
+}
