@@ -187,7 +187,15 @@ export class Ledger {
     return this.isQuorum(holders.length === 0 ? unaware : unaware.filter(isOfHolders));
   }
 
-  #mayVote({ volume, historyFiles }: Member): boolean {
-    return !volume.isIncomplete && historyFiles.length > 0;
+  /** Empty disks vote only if no disk shows that a quorum has served, as in a new ensemble. */
+  #mayVote(member: Member): boolean {
+    if (!isEmpty(member)) return !member.volume.isIncomplete;
+    const isNew = (one: Member): boolean =>
+      isEmpty(one) || one.volume.branch?.isAlone === true || newOrigin(one.volume) !== undefined;
+    return this.#stage.settings.bootstrap === "automatic" && this.#members.every(isNew);
   }
+}
+
+function isEmpty({ volume, historyFiles }: Member): boolean {
+  return historyFiles.length === 0 || volume.cause === "empty";
 }

@@ -10,5 +10,5 @@ test.for(defects)("it is noticed when $defect", async ({ edits, override }) => {
   expect(last?.failure).toBeDefined();
   // The seed must fail because of the defect.
   const [intact] = await runMistakes({ seeds: [last?.seed ?? 0], override });
-  expect(intact?.failure).toBeUndefined();
+  expect(intact?.failure, `seed ${last?.seed}`).toBeUndefined();
 });
