@@ -185,7 +185,7 @@ export const defects: readonly Defect[] = [
   {
     name: "unlisted-replaced",
     defect: "a server gives way to a restore that has not replaced its history",
-    override: only("restore", "foreignDisk"),
+    override: { ...only("restore", "foreignDisk"), rounds: 8, faultEveryMs: 0 },
     edits: edit(compare, "return origin.replaces.includes(own.historyId);", "return true;"),
   },
   {
@@ -197,7 +197,7 @@ export const defects: readonly Defect[] = [
   {
     name: "empty-disks-consent",
     defect: "one restored voter and an empty disk count as a restored majority",
-    override: { ...only("restore", "wipe"), inRowMax: 3, bootstrap: "automatic" },
+    override: { ...only("restore", "wipe"), inRowMax: 3, initialisesWiped: true },
     edits: edit(naming, 'context.voters.isQuorum(restored, "epoch")', "true"),
   },
   {
@@ -240,11 +240,7 @@ export const defects: readonly Defect[] = [
   {
     name: "empty-majority-begins",
     defect: "empty disks begin a new ensemble beside a server that has served in a quorum",
-    override: { ...only("wipe"), inRowMax: 3, bootstrap: "automatic" },
-    edits: edit(
-      "src/wire/compare-branches.ts",
-      "return standing.lastZxid === 0n && isBeforeFirstQuorum(standing);",
-      "return true;",
-    ),
+    override: { ...only("wipe"), absenceChance: 1, bootstrap: "automatic" },
+    edits: edit(otherVoters, "areLooking && holders.every(isSeed)", "areLooking"),
   },
 ];

@@ -190,6 +190,7 @@ export class Ledger {
   /** Empty disks vote only if no disk shows that a quorum has served, as in a new ensemble. */
   #mayVote(member: Member): boolean {
     if (!isEmpty(member)) return !member.volume.isIncomplete;
+    if (this.#stage.settings.initialisesWiped) return true;
     const isNew = (one: Member): boolean =>
       isEmpty(one) || one.volume.branch?.isAlone === true || newOrigin(one.volume) !== undefined;
     return this.#stage.settings.bootstrap === "automatic" && this.#members.every(isNew);

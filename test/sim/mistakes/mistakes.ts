@@ -238,6 +238,7 @@ function replaceDisks(
     const image = imageOf(member);
     site.stage.note(member.sid, "ADMIN replaces its disk by that of", image?.takenAtMs ?? "nobody");
     site.ledger.byHand(() => member.putImage(image), image);
+    if (image === undefined && site.stage.settings.initialisesWiped) member.initialize();
   }
   startAll(site, chosen);
   return chosen.length === 1 ? othersServe(chosen) : undefined;

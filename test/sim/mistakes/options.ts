@@ -26,6 +26,8 @@ export interface MistakeOptions {
   readonly voters: number;
   /** The value of `ensemble.bootstrap`. */
   readonly bootstrap: "automatic" | "explicit";
+  /** Whether each wiped disk gets the file `initialize`, so that it votes. @default false */
+  readonly initialisesWiped?: boolean;
   /** The mistakes to draw from. */
   readonly mistakes: readonly MistakeName[];
   /** How often the administrator makes mistakes, and then follows the advice. */

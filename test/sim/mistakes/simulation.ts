@@ -7,6 +7,7 @@
 import { Violation } from "../violation.ts";
 import { followAdvice } from "./advice.ts";
 import { mistakes } from "./mistakes.ts";
+import { writesOf } from "./member.ts";
 import { optionsOf, type MistakeOptions } from "./options.ts";
 import { expectCompleteHistory } from "./procedures.ts";
 import { replaceInPlace } from "./replacement.ts";
@@ -54,6 +55,9 @@ function begin(site: Site): void {
     site.form();
     site.work(2_000);
     site.expectWell("crashes heal");
+    // A disk without a write has nothing to keep, and may follow any ensemble.
+    const haveWrites = () => members.every(({ tree }) => tree && writesOf(tree).size > 0);
+    site.stage.until(haveWrites, 5_000);
     for (const member of members) member.hold();
     site.foreign = members.map((member) => member.takeImage());
     site.writers.pause();
