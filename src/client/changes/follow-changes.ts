@@ -72,7 +72,7 @@ async function* changeSets(
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options, sink);
-    /** Whether the last entry had `hasHidden`. Further omissions then need no entry of their own. */
+    /** Whether the last entry had `hasHidden`. Further omissions then need no entry. */
     let isTold = false;
     for (let reportedAtMs = -Infinity, hasHidden = false; ;) {
       const batch = await source.pull();
