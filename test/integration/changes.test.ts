@@ -372,6 +372,20 @@ test("the command prints a line for each transaction, and goes on after a zxid",
   expect(wrong.output).toMatch(/has no transaction 0x900000001.*without --after/u);
 });
 
+test("the command tells hidden changes from none", async () => {
+  const { address, client } = await start();
+  await client.create("/app/a");
+  const words = ["changes", "/app", "-s", address, "--progress", "100ms"];
+  const run = new CommandRun(temporaryFolder(), ...words);
+  await run.match(/^0x\w+ snapshot$/mu);
+  await client.create("/elsewhere");
+  await run.match(/^0x\w+ no changes$/mu);
+  await client.setAcl("/app/a", closed);
+  await run.match(/^0x\w+ hidden changes$/mu);
+  run.child.kill("SIGTERM");
+  expect(await run.exit).toBe(0);
+});
+
 test("a reader is limited apart from the watches of its identity, and shows in the metrics and in top", async () => {
   // The watch on the member list already reaches the limit.
   const { address, client } = await start(

@@ -75,8 +75,9 @@ function print(set: ChangeSet, changes: Iterable<Change>, output: Output): Promi
   const items = Iterator.from(changes).map((change) =>
     "data" in change ? { ...change, data: change.data && dataToJson(change.data) } : change,
   );
+  const withoutTime = set.hasHidden ? "hidden changes" : "no changes";
   function* toText(): Generator<string> {
-    yield `${formatHex(zxid)} ${set.isSnapshot ? "snapshot" : (time ?? "no changes")}`;
+    yield `${formatHex(zxid)} ${set.isSnapshot ? "snapshot" : (time ?? withoutTime)}`;
     for (const change of items) {
       const value = "data" in change ? { version: change.version, data: change.data } : {};
       const acl = change.type === "setAcl" ? { acl: change.acl } : {};
