@@ -429,15 +429,17 @@ function sessionOptionsOf(options: ClientOptions, serverCount: number): SessionO
   const sessionTimeoutMs = options.sessionTimeoutMs ?? clientDefaults.sessionTimeoutMs;
   const fairShareMs = Math.ceil(sessionTimeoutMs / serverCount);
   const connectTimeoutMs = Math.min(fairShareMs, clientDefaults.connectTimeoutMsMax);
+  // A keyed session is global, and a read-only server resumes only local ones.
+  const { readOnly = false, exactlyOnce = !readOnly } = options;
   return {
     sessionTimeoutMs,
     connectTimeoutMs: options.connectTimeoutMs ?? connectTimeoutMs,
     // A frozen minority must not use up the session. One address may lead to several servers.
     handshakeShare: Math.min(timingOf(options).silence, 1 / Math.max(3, serverCount)),
-    readOnly: options.readOnly ?? false,
+    readOnly,
     renewSession: options.renewSession ?? true,
     // Two rounds, and some more for an address that leads to several servers.
-    recoveryAttemptsMax: options.exactlyOnce === false ? undefined : 2 * serverCount + 3,
+    recoveryAttemptsMax: exactlyOnce === false ? undefined : 2 * serverCount + 3,
     pace: timingOf(options),
     auth: (options.auth ?? []).map(({ scheme, auth }) => authEntry(scheme, auth)),
     requestBytesMax: options.requestBytesMax ?? clientDefaults.requestBytesMax,

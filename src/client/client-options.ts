@@ -45,7 +45,7 @@ export interface ClientOptions {
    * If no server knows the outcome, as with ZooKeeper, the write still fails with `outcomeUnknown`.
    * With `true`, servers without support cause one warning.
    *
-   * @default "ifAvailable"
+   * @default "ifAvailable", or false with `readOnly`
    */
   readonly exactlyOnce?: boolean | "ifAvailable";
   /**

@@ -1,7 +1,7 @@
 /** Tests of the client as users see it, over a fake transport and with fake time. */
 import { describe, expect, test } from "vitest";
 import { MultiError, ZkError, connect } from "../../src/client/index.ts";
-import { ErrorCode, EventType, OpCode } from "../../src/wire/index.ts";
+import { ErrorCode, EventType, KEY_REQUEST, OpCode } from "../../src/wire/index.ts";
 import { connectClient, openClient, reportsOf } from "./support/fake-client.ts";
 import { FakeTimers } from "../support/fake-timers.ts";
 import { FakeTransport } from "./support/fake-transport.ts";
@@ -91,6 +91,17 @@ test("a change of the watched node does not replace `watchSet` for a slow reader
   await timers.settle();
   expect((await events.next()).value).toMatchObject({ type: "watchSet" });
   expect((await events.next()).value).toMatchObject({ type: "nodeDataChanged" });
+});
+
+test.each([
+  [{}, true],
+  [{ readOnly: true }, false],
+  [{ readOnly: true, exactlyOnce: "ifAvailable" }, true],
+  [{ readOnly: true, exactlyOnce: true }, true],
+] as const)("with %o, the client asks for a keyed session: %s", async (options, isAsked) => {
+  const { transport } = await openClient("zk1", options);
+  transport.last.handlers.opened();
+  expect(transport.last.takeSent().includes(KEY_REQUEST)).toBe(isAsked);
 });
 
 test("a client of a read-only server moves to one that accepts writes", async () => {
