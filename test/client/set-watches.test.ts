@@ -1,6 +1,10 @@
 /** Tests of splitting many watches into requests that a server accepts. */
 import { expect, test } from "vitest";
-import { chunkSetWatches, SET_WATCHES_BYTES_MAX } from "../../src/client/session/set-watches.ts";
+import {
+  ChunkLimit,
+  chunkSetWatches,
+  SET_WATCHES_BYTES_MAX,
+} from "../../src/client/session/set-watches.ts";
 import { WatchTable } from "../../src/client/session/watch-table.ts";
 import { JuteWriter, writeSetWatches } from "../../src/wire/index.ts";
 
@@ -38,4 +42,25 @@ test("chunkSetWatches() gives a path above the limit a request of its own", () =
   for (const path of ["/a", long, "/b"]) table.add("data", path, ignore);
   const requests = chunkSetWatches(table, 1n);
   expect(requests.map((request) => request.dataWatches)).toEqual([["/a"], [long], ["/b"]]);
+});
+
+test("requests that shrank while servers lacked memory grow again", () => {
+  const limit = new ChunkLimit();
+  for (let count = 0; count < 10; count++) limit.failed();
+  const sizes = Array.from({ length: 6 }, () => {
+    const { bytes } = limit;
+    limit.succeeded();
+    return bytes / 1024;
+  });
+  expect(sizes).toEqual([0.5, 2, 8, 32, 128, 128]);
+});
+
+test("a low jute.maxbuffer fails ever fewer reconnects", () => {
+  const limit = new ChunkLimit();
+  const failedAt: number[] = [];
+  for (let reconnect = 0; reconnect < 100; reconnect++) {
+    for (; limit.bytes > 10_000; limit.failed()) failedAt.push(reconnect);
+    limit.succeeded();
+  }
+  expect(failedAt).toEqual([0, 0, 1, 5, 21, 85]);
 });

@@ -7,26 +7,22 @@
  */
 import type { JuteReader, SetWatches } from "../../wire/index.ts";
 import type { SessionEffect, SessionRequest } from "./session-request.ts";
-import { SET_WATCHES_BYTES_MAX, chunkSetWatches } from "./set-watches.ts";
+import { ChunkLimit, chunkSetWatches } from "./set-watches.ts";
 import { WatchTable, readWatchEvent } from "./watch-table.ts";
-
-/** A request with this many path bytes fits the lowest possible `jute.maxbuffer`. */
-const SET_WATCHES_BYTES_MIN = 512;
 
 /** Watches, and which of their events the client may have missed. */
 export class SessionWatches {
   readonly table = new WatchTable();
   #caughtUpZxid = 0n;
   #unanswered = 0;
-  #bytesMax = SET_WATCHES_BYTES_MAX;
+  readonly #limit = new ChunkLimit();
 
   get isRestoring(): boolean {
     return this.#unanswered > 0;
   }
 
   disconnected(): void {
-    // The requests may be above the server's limit, and would then end every connection.
-    if (this.#unanswered > 0) this.#bytesMax = Math.max(SET_WATCHES_BYTES_MIN, this.#bytesMax / 4);
+    if (this.#unanswered > 0) this.#limit.failed();
     this.#unanswered = 0;
   }
 
@@ -37,7 +33,7 @@ export class SessionWatches {
 
   /** Returns the requests that register all watches on a new connection. */
   restore(): SetWatches[] {
-    const requests = chunkSetWatches(this.table, this.#caughtUpZxid, this.#bytesMax);
+    const requests = chunkSetWatches(this.table, this.#caughtUpZxid, this.#limit.bytes);
     this.#unanswered = requests.length;
     return requests;
   }
@@ -49,6 +45,7 @@ export class SessionWatches {
   restored(): SessionEffect[] {
     this.#unanswered -= 1;
     if (this.#unanswered > 0) return [];
+    this.#limit.succeeded();
     return [...this.table.persistent()].map(([path, watchers]) => ({
       type: "watch",
       watchers,

@@ -8,6 +8,38 @@ import { watchKinds, type WatchKind, type WatchTable } from "./watch-table.ts";
 
 /** The most path bytes in one request, length prefixes included. */
 export const SET_WATCHES_BYTES_MAX = 128 * 1024;
+/** A request with this many path bytes fits the lowest possible `jute.maxbuffer`. */
+const SET_WATCHES_BYTES_MIN = 512;
+const STEP_FACTOR = 4;
+
+/**
+ * The size of the requests for the next restore. A server gives no reason when it disconnects: they
+ * may be above its `jute.maxbuffer`, or it may lack memory. So the size shrinks after each failure,
+ * and grows after successes. Each growth that fails makes the next one wait longer.
+ */
+export class ChunkLimit {
+  bytes = SET_WATCHES_BYTES_MAX;
+  #successesToGrow = 1;
+  #successes = 0;
+  #hasJustGrown = false;
+
+  failed(): void {
+    this.bytes = Math.max(SET_WATCHES_BYTES_MIN, this.bytes / STEP_FACTOR);
+    if (this.#hasJustGrown) this.#successesToGrow *= STEP_FACTOR;
+    this.#hasJustGrown = false;
+    this.#successes = 0;
+  }
+
+  succeeded(): void {
+    if (this.#hasJustGrown) this.#successesToGrow = 1;
+    this.#successes += 1;
+    this.#hasJustGrown =
+      this.bytes < SET_WATCHES_BYTES_MAX && this.#successes >= this.#successesToGrow;
+    if (!this.#hasJustGrown) return;
+    this.bytes *= STEP_FACTOR;
+    this.#successes = 0;
+  }
+}
 
 /** Returns the requests that register all watches of `table`; none when the table is empty. */
 export function chunkSetWatches(
