@@ -205,6 +205,8 @@ describe("A watch", () => {
       });
       back.write(request(Xid.setWatches, OpCode.setWatches, watches));
       const replies = await back.take(6);
+      // A further chunk may fail, so the client must keep its own zxid.
+      expect(replies.at(-1)).toMatchObject({ xid: Xid.setWatches, zxid: 0n });
       expect(replies.map(eventOf)).toEqual([
         { type: EventType.nodeDataChanged, path: at("data") },
         { type: EventType.nodeDeleted, path: at("gone") },

@@ -54,8 +54,6 @@ const NAMED_SCHEMES = ["sasl", "jwt", "ensemble"] as const;
 const noBody = Buffer.alloc(0);
 /** After a read that has looked at more nodes, the next request waits for the next turn. */
 const SHORT_SEARCH_NODES = 1000;
-/** ZooKeeper's clients split their watches into requests of about twice this size. */
-const WATCHES_CHUNK_BYTES_MIN = 64 * 1024;
 const NO_LOGIN = { reason: "request without required authentication" };
 
 /** The server, as its client connections see it. */
@@ -537,10 +535,8 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   #restoreWatches(xid: number, type: number, reader: JuteReader): void {
-    const mayBeChunk = reader.remaining >= WATCHES_CHUNK_BYTES_MIN;
     const watches = readSetWatches(reader, type === OpCode.setWatches2);
-    const { relativeZxid, ...lists } = watches;
-    const paths = Object.values(lists).flat();
+    const paths = Object.values({ ...watches, relativeZxid: [] }).flat();
     // Most clients ignore an error in the reply, and would take their watches for set.
     if (this.#gate.room?.admitsWatches(paths) === false) {
       this.#turnAway();
@@ -548,9 +544,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
     this.meter.restoring(paths.length);
     this.#gate.reads.setWatches(watches, this);
-    // If the next chunk fails, the client must not ask for its events from a later zxid.
-    const { lastZxid } = this.#gate;
-    this.#reply(xid, mayBeChunk && relativeZxid < lastZxid ? relativeZxid : lastZxid, ErrorCode.ok);
+    // Clients adopt any positive zxid. A later one would skip the events of a further chunk that
+    // fails, and `relativeZxid` may be older than a reply that the client has seen since.
+    this.#reply(xid, 0n, ErrorCode.ok);
   }
 
   /**

@@ -23,7 +23,9 @@ const SHORT_DATA_BYTES = 200;
  */
 export function readableReply(type: number, frame: RawReply | null, view: ServerView): string {
   if (frame === null) return "closed";
-  const head = `xid ${frame.xid}, zxid ${zxid(frame.zxid, view)}, err ${frame.err}`;
+  // A documented difference: Ensemble's reply to setWatches has no zxid.
+  const isRestore = type === OpCode.setWatches || type === OpCode.setWatches2;
+  const head = `xid ${frame.xid}, zxid ${zxid(isRestore ? 0n : frame.zxid, view)}, err ${frame.err}`;
   if (frame.body.length === 0) return head;
   const reader = new JuteReader(frame.body);
   let body: unknown;

@@ -49,6 +49,8 @@ interface Connection {
   isOpen: boolean;
   /** Whether the server knows all watches. */
   isWatching: boolean;
+  /** Whether setWatches is answered, and no later frame has shown at which zxid. */
+  isRearming?: boolean;
   /** xid of the last write sent on this connection; 0 before the first. */
   lastWriteXid: number;
   hasTimedOut?: boolean;
@@ -306,6 +308,11 @@ export class SimClient {
       body: reader,
     };
     this.#world.history.shown(reply.zxid, `client ${this.#id}`);
+    if (connection.isRearming === true && reply.zxid >= 0n) {
+      this.watches.rearmed(reply.xid === Xid.notification ? reply.zxid - 1n : reply.zxid);
+      connection.isRearming = false;
+      connection.isWatching = true;
+    }
     if (reply.xid === Xid.notification) {
       this.watches.told(
         reader.readInt() as EventType,
@@ -315,15 +322,15 @@ export class SimClient {
       );
       return;
     }
-    this.#seen(reply.zxid);
     this.#checkLease(connection, reply.xid);
     if (reply.xid === Xid.setWatches) {
-      this.watches.rearmed(reply.zxid);
-      connection.isWatching = true;
+      connection.isRearming = true;
+      return;
     }
+    this.#seen(reply.zxid);
     if (connection.isWatching) this.watches.shown(reply.zxid, this.#world.history.model);
     if (reply.xid === Xid.ping) connection.pings.shift();
-    else if (reply.xid !== Xid.setWatches) this.#answered(connection, reply);
+    else this.#answered(connection, reply);
   }
 
   #checkLease({ expiry, pings, host }: Connection, xid: number): void {
@@ -353,9 +360,13 @@ export class SimClient {
     this.#world.note(0n, `client ${this.#id} has session`, sessionId, "at", connection.host);
     const { isPersistent } = this.watches;
     const type = isPersistent ? OpCode.setWatches2 : OpCode.setWatches;
-    this.#send(connection, Xid.setWatches, type, (writer) => {
+    const restore = requestFrame(Xid.setWatches, type, (writer) => {
       writeSetWatches(writer, this.watches.request(this.#lastZxid), isPersistent);
     });
+    // Only the reply to the ping has the zxid at which the watches were set.
+    connection.lastSentMs = this.#world.scheduler.nowMs;
+    connection.pings.push(connection.lastSentMs);
+    connection.socket.write(Buffer.concat([restore, requestFrame(Xid.ping, OpCode.ping)]));
   }
 
   #answered(connection: Connection, reply: Reply & { readonly xid: number }): void {
@@ -435,12 +446,8 @@ export class SimClient {
     type: number,
     write: (writer: JuteWriter) => void,
   ): void {
-    const writer = new JuteWriter(64);
-    writer.writeInt(xid);
-    writer.writeInt(type);
-    write(writer);
     connection.lastSentMs = this.#world.scheduler.nowMs;
-    connection.socket.write(framed(writer.take()));
+    connection.socket.write(requestFrame(xid, type, write));
   }
 }
 
@@ -448,4 +455,12 @@ function framed(payload: Buffer): Buffer {
   const length = Buffer.alloc(4);
   length.writeInt32BE(payload.length);
   return Buffer.concat([length, payload]);
+}
+
+function requestFrame(xid: number, type: number, write?: (writer: JuteWriter) => void): Buffer {
+  const writer = new JuteWriter(64);
+  writer.writeInt(xid);
+  writer.writeInt(type);
+  write?.(writer);
+  return framed(writer.take());
 }
