@@ -94,9 +94,7 @@ async function measure(side: Side, options: Options): Promise<boolean> {
 
 async function openSessions(side: Side, options: Options): Promise<EnsembleClient[]> {
   const startedMs = performance.now();
-  // Both sides get the same requests and pings.
-  const plain = { exactlyOnce: false, firstConnectTimeoutMs: 60_000 };
-  const settings = { ...plain, sessionTimeoutMs: options.timeoutMs };
+  const settings = { sessionTimeoutMs: options.timeoutMs, firstConnectTimeoutMs: 60_000 };
   const clients: EnsembleClient[] = [];
   const first = await connect(side.connectString, settings);
   await first.create(PARENT);

@@ -47,6 +47,7 @@ import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
 import type { Replica } from "./replica/replica.ts";
 import { NodeReaper } from "./requests/node-reaper.ts";
 import { RequestProcessor, type RequestProcessorOptions } from "./requests/request-processor.ts";
+import { pooledKeyHasher } from "./sessions/keyed-session-id.ts";
 import { ActiveSettings, type Reloaded } from "./active-settings.ts";
 import { TenantKeeper } from "./tenants/index.ts";
 import { ServerTls } from "./tls/index.ts";
@@ -60,6 +61,8 @@ export interface StartServerOptions {
   readonly lookup?: LookupFunction | undefined;
   /** Whether to try the ports of the other voters from time to time. @default true */
   readonly triesPeers?: boolean;
+  /** Whether the keys of sessions are hashed in Node's thread pool. @default true */
+  readonly hashesInPool?: boolean;
   /** Reads the configuration again. @default loads the file that it came from */
   readonly readConfig?: (() => ServerConfig) | undefined;
   /** Returns what `member_state` reports of restored data on the volume. @default nothing */
@@ -286,7 +289,7 @@ function controlsOf(
 }
 
 async function processorOptions(
-  { config, logger, clock, sid, facts, words, audit, budget }: MemberContext,
+  { config, logger, clock, sid, facts, words, audit, budget, hashesInPool }: MemberContext,
   parts: Pick<RequestProcessorOptions, "limitedLog" | "metrics" | "failed">,
 ): Promise<RequestProcessorOptions> {
   return {
@@ -299,6 +302,7 @@ async function processorOptions(
     requestBytesMax: budget.requestBytes,
     audit,
     sessionKeys: facts.settings.sessionKeys,
+    keyHasher: hashesInPool === false ? undefined : pooledKeyHasher(),
     kerberos: await openKerberos(config.auth, clock, parts.limitedLog),
     tokens: await openTokens(config.auth, clock, logger),
     fourLetterWord: (connection, word, rest) => words.answer(connection, word, rest),

@@ -37,6 +37,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { AppliedTxn } from "../replica/replicated-tree.ts";
 import { Inheritance } from "../safety/index.ts";
 import { closingCost } from "../sessions/closing-cost.ts";
+import type { KeyHasher } from "../sessions/keyed-session-id.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import { MOVE_CXID, SessionService } from "../sessions/session-service.ts";
 import { Traffic } from "../traffic/index.ts";
@@ -66,6 +67,8 @@ export interface RequestProcessorOptions extends Logins {
   /** Limits watches and new sessions. @default no limit */
   readonly clientRoom?: ClientRoom;
   readonly voterLimits?: VoterLimits;
+  /** @default keys are hashed on this thread */
+  readonly keyHasher?: KeyHasher | undefined;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
@@ -250,7 +253,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     // A serving server has everything before its epoch, even if no transaction shows that yet.
     const epochStart = isReadOnly ? 0n : makeZxid(this.replica.peer.currentEpoch, 0);
     const lastZxid = this.lastZxid > epochStart ? this.lastZxid : epochStart;
-    const state = { isServing: this.#isRoleReady && this.#mayServe(), isReadOnly, lastZxid };
+    const state = { isServing: this.#takesClients(), isReadOnly, lastZxid };
     if (this.drain.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
@@ -480,6 +483,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
   }
 
+  #takesClients(): boolean {
+    return this.#isRoleReady && this.#mayServe();
+  }
+
   /** Whether this server accepts clients in its current role. */
   #mayServe(): boolean {
     const { replicated, leaderServes } = this.#options.config;
@@ -495,6 +502,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       { ...config, ...this.#options, timeouts: config.live, audit: this.audit, sessionKeys },
       {
         contact: this.replica.peer.contact,
+        takesClients: () => this.#takesClients(),
         newestZxid: () => this.replica.peer.newestZxid,
         globalSessions: () => this.replica.tree.globalSessions,
         submitSession: (sessionId, type, body) => {

@@ -18,7 +18,7 @@ import {
   formatHex,
   isKeyedSession,
 } from "../../wire/index.ts";
-import type { ConnectRequest, QuorumPacket } from "../../wire/index.ts";
+import type { ConnectRequest, QuorumPacket, RecoveryRequest } from "../../wire/index.ts";
 import type { QuorumContact } from "../../zab/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
 import type { SessionKeys } from "../auth/index.ts";
@@ -31,7 +31,7 @@ import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
 import { SessionClock } from "./session-clock.ts";
 import { SessionIds, isIssuedBy } from "./session-ids.ts";
-import { isKeyOf, newKeyedSession } from "./keyed-session-id.ts";
+import { KEY_BYTES, hashKey, keyedSessionId, newKey, type KeyHasher } from "./keyed-session-id.ts";
 import { SessionTouches } from "./session-touches.ts";
 
 /** A packet without identities. */
@@ -40,6 +40,8 @@ export type PlainPacket = Pick<QuorumPacket, "type" | "zxid" | "data">;
 /** Callbacks of the session service. */
 export interface SessionHost {
   readonly contact: Readonly<QuorumContact>;
+  /** Whether this server accepts clients with full service. */
+  takesClients(): boolean;
   /** Returns the newest zxid that this server has heard of, decided or not. */
   newestZxid(): bigint;
   /** Returns the sessions that all servers know, with the timeouts that a new leader grants. */
@@ -72,6 +74,7 @@ export interface SessionServiceOptions {
   readonly audit: AccessAudit | undefined;
   readonly metrics: ServerMetrics;
   readonly sessionKeys: SessionKeys;
+  readonly keyHasher?: KeyHasher | undefined;
 }
 
 /** Owner of sessions whose clients are connected to this server. */
@@ -231,24 +234,26 @@ export class SessionService {
       return;
     }
     if (request.sessionId !== 0n) {
-      this.#reopen(connection, request);
+      this.#verify(connection, request);
       return;
     }
     const { sid, localSessionsEnabled, localSessionsUpgradingEnabled } = this.#options;
     const mayBeGlobal =
       !this.#isReadOnly && (!localSessionsEnabled || localSessionsUpgradingEnabled);
     const wantsKey = request.password?.equals(KEY_REQUEST) === true;
-    const keyed = wantsKey && mayBeGlobal ? newKeyedSession(sid) : undefined;
-    connection.sessionId = keyed?.sessionId ?? this.#ids.next();
-    if (keyed !== undefined) {
-      connection.recovery = { key: keyed.key, afterZxid: this.#host.newestZxid() };
+    if (wantsKey && mayBeGlobal) {
+      const key = newKey();
+      this.#withIdOf(connection, { sid, key }, (sessionId) => {
+        connection.recovery = { key, afterZxid: this.#host.newestZxid() };
+        this.#open(connection, sessionId);
+      });
     } else if (localSessionsEnabled || this.#isReadOnly) {
+      connection.sessionId = this.#ids.next();
       this.#local.open(connection.sessionId, timeoutMs);
       this.#serveLocal(connection);
-      return;
+    } else {
+      this.#open(connection, this.#ids.next());
     }
-    this.#opening.set(connection.sessionId, connection);
-    this.#submitCreation(connection);
   }
 
   /** Makes a local session global, before any later request of its client. */
@@ -441,23 +446,67 @@ export class SessionService {
     }
   }
 
-  #reopen(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
-    const hasWrongKey = recovery !== undefined && !isKeyOf(sessionId, recovery.key);
+  #open(connection: ClientConnection, sessionId: bigint): void {
+    connection.sessionId = sessionId;
+    this.#opening.set(sessionId, connection);
+    this.#submitCreation(connection);
+  }
+
+  /** Calls `use` with the id that server `sid` gives a key, if the handshake can still go on. */
+  #withIdOf(
+    connection: ClientConnection,
+    { sid, key }: { readonly sid: bigint; readonly key: Buffer },
+    use: (sessionId: bigint) => void,
+  ): void {
+    const { keyHasher = hashKey } = this.#options;
+    const { frames } = connection;
+    frames.after(
+      keyHasher(key, () => !frames.isEnded),
+      (hash) => {
+        if (!this.#host.takesClients()) connection.destroy();
+        else if (this.#host.contact.isStale) this.#evict(connection);
+        else use(keyedSessionId(sid, hash));
+      },
+    );
+  }
+
+  #verify(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
     const { sessionKeys } = this.#options;
-    if (!sessionKeys.accepts(sessionId, password) || hasWrongKey) {
-      this.#options.limitedLog.warn("Refusing session: wrong password", {
-        session: formatHex(sessionId),
-        remote: connection.remoteAddress,
-      });
-      const reason = `wrong password for session ${formatHex(sessionId)}`;
-      this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
-      this.#options.metrics.noteRejection("session", connection.remoteAddress);
-      const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasPeerFile;
-      if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
-      else connection.sendConnectResponse(0n, 0);
+    const isMalformed = recovery !== undefined && recovery.key.length !== KEY_BYTES;
+    if (!sessionKeys.accepts(sessionId, password) || isMalformed) {
+      this.#refuse(connection, sessionId);
       return;
     }
+    // The password suffices for a closeSession whose client leaves while its key is hashed.
     connection.sessionId = sessionId;
+    if (recovery === undefined) {
+      this.#reopen(connection, undefined);
+      return;
+    }
+    this.#withIdOf(connection, { sid: sessionId >> 56n, key: recovery.key }, (keyedId) => {
+      const hasWrongKey = keyedId !== sessionId;
+      if (hasWrongKey) this.#refuse(connection, sessionId);
+      else this.#reopen(connection, recovery);
+    });
+  }
+
+  #refuse(connection: ClientConnection, sessionId: bigint): void {
+    const { sessionKeys } = this.#options;
+    connection.sessionId = 0n;
+    this.#options.limitedLog.warn("Refusing session: wrong password", {
+      session: formatHex(sessionId),
+      remote: connection.remoteAddress,
+    });
+    const reason = `wrong password for session ${formatHex(sessionId)}`;
+    this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
+    this.#options.metrics.noteRejection("session", connection.remoteAddress);
+    const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasPeerFile;
+    if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
+    else connection.sendConnectResponse(0n, 0);
+  }
+
+  #reopen(connection: ClientConnection, recovery: RecoveryRequest | undefined): void {
+    const { sessionId } = connection;
     connection.recovery = recovery;
     connection.lacksKey = recovery === undefined && isKeyedSession(sessionId);
     if (this.#local.touch(sessionId, connection.timeoutMs)) {

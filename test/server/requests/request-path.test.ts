@@ -2,7 +2,7 @@
  * The path of requests through a learner: who waits for whom, and what clients get in which order.
  */
 import { expect, test } from "vitest";
-import { newKeyedSession } from "../../../src/server/sessions/keyed-session-id.ts";
+import { hashKey, keyedSessionId, newKey } from "../../../src/server/sessions/keyed-session-id.ts";
 import {
   ErrorCode,
   KEY_REQUEST,
@@ -83,7 +83,8 @@ test.each([
   ["resumes at once without", NOTHING_IN_DOUBT, ["session"]],
 ])("a keyed session %s writes in doubt", (_, afterZxid, received) => {
   const server = new ScriptedServer();
-  const { sessionId, key } = newKeyedSession(1n);
+  const key = newKey();
+  const sessionId = keyedSessionId(1n, hashKey(key));
   const client = server.client();
   client.connect(sessionId, undefined, undefined, { key, afterZxid });
   server.answerRevalidation(sessionId, true);

@@ -63,7 +63,11 @@ export class ScriptedServer {
    * @param monotonicMs - the clock; by default it stands still.
    * @param lines - further lines of the configuration.
    */
-  constructor(monotonicMs?: () => number, lines = "") {
+  constructor(
+    monotonicMs?: () => number,
+    lines = "",
+    keyHasher?: RequestProcessorOptions["keyHasher"],
+  ) {
     const clock = { monotonicMs: monotonicMs ?? (() => this.#nowMs), wallMs: () => this.#nowMs };
     const config = parseServerConfig(`${CONFIG}${SUPER}\n${lines}`, "zoo.cfg", () => "2");
     this.#live = config.live;
@@ -76,6 +80,7 @@ export class ScriptedServer {
       limitedLog: new RateLimitedLog(nullLogger, clock),
       metrics: new ServerMetrics(clock.monotonicMs()),
       audit: undefined,
+      keyHasher,
       fourLetterWord: () => "frame",
       failed: (error) => {
         throw error;

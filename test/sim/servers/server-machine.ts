@@ -284,7 +284,8 @@ export class ServerMachine implements Server {
     const logger = this.#world.loggerOf(this.sid);
     // Only Ensemble's own files may have limits as small as the simulation needs.
     const config = loadServerConfig(configFile, { isOwnFile: true });
-    startServer({ config, logger, clock: process.clock, triesPeers: false }).then(
+    const deterministic = { clock: process.clock, triesPeers: false, hashesInPool: false };
+    startServer({ config, logger, ...deterministic }).then(
       (server) => {
         this.#stop = () => {
           server.stop().catch((error: unknown) => this.#giveUp(process, error));
