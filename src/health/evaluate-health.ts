@@ -5,7 +5,7 @@
 import { formatBytes, formatCount, formatDuration } from "../base/index.ts";
 import type { AlertName, ALERT_CATALOG } from "./alert-catalog.ts";
 import { LIMITS } from "./limits.ts";
-import { REJECTIONS, type Counts, type Tally, type Vitals } from "./vitals.ts";
+import { REJECTIONS, isServerLimit, type Counts, type Tally, type Vitals } from "./vitals.ts";
 
 /** An active alert. */
 export interface ActiveAlert {
@@ -157,7 +157,7 @@ function evaluateFlaps(subject: Subject): ReturnType<Rule> {
 
 function evaluateRejections(subject: Subject): ReturnType<Rule> {
   const found = tallyGrowth(subject, (vitals) => vitals.rejections, LIMITS.refusalMinutes)
-    .filter(({ key, count }) => count > (key === "limit" ? 0 : LIMITS.rejections))
+    .filter(({ key, count }) => count > (isServerLimit(key) ? 0 : LIMITS.rejections))
     .map(({ key, count, last }) => `${REJECTIONS[key]}: ${formatCount(count)}, last from ${last}`);
   const what = inLastMinutes("it rejected clients", LIMITS.refusalMinutes);
   return found.length > 0 && `${what} (${found.join("; ")})`;

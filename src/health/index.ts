@@ -4,4 +4,4 @@ export { ALERT_CATALOG, describeFix, findAlertEntry, type AlertName } from "./al
 export type { DataRoom } from "./data-room.ts";
 export { findIdle, planShedding, totalClients } from "./balance.ts";
 export { LIMITS } from "./limits.ts";
-export { REJECTIONS, type RejectionReason, type Vitals } from "./vitals.ts";
+export { REJECTIONS, isServerLimit, type RejectionReason, type Vitals } from "./vitals.ts";

@@ -3,6 +3,7 @@
 /** Why clients are rejected. Unauthenticated callers see these texts, so they are constant. */
 export const REJECTIONS = {
   limit: "a connection limit was reached, such as maxClientCnxns",
+  memory: "the server has no memory for more sessions or watches",
   identity_limit: "an identity reached ensemble.limits.connections",
   sasl: "SASL authentication failed",
   digest: "a digest password does not match the ACLs",
@@ -15,6 +16,11 @@ export const REJECTIONS = {
 } as const;
 
 export type RejectionReason = keyof typeof REJECTIONS;
+
+/** Whether the server itself is full. Then a single rejection raises the alert. */
+export function isServerLimit(reason: RejectionReason): boolean {
+  return reason === "limit" || reason === "memory";
+}
 
 /** Event counts since the start of the server, each with a detail of its last event. */
 export type Tally<Key> = ReadonlyMap<Key, { readonly count: number; readonly last: string }>;

@@ -73,7 +73,6 @@ function readGauges(parts: ServerParts): ServerGauges {
     largeReplies: statistics.longReplies,
     largeRequestsRefused: limits.largeRefusedCount,
     requestsHeld: limits.heldCount,
-    connectionsThrottled: statistics.throttledConnections,
     fileDescriptors: readFileDescriptors(),
     uptimeMs: processor.nowMs() - processor.metrics.startedAtMs,
     nodes: tree.nodeCount,

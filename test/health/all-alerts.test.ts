@@ -92,6 +92,7 @@ const ON_A_MEMBER: Record<string, readonly Case[]> = {
   EnsembleSessionsExpire: [["well", counted({ expiredSessions: 21 })]],
   EnsembleConnectionsRefused: [
     ["well", { rejections: new Map([["limit", { count: 1, last: "10.0.0.7" }]]) }],
+    ["well", { rejections: new Map([["memory", { count: 1, last: "10.0.0.7" }]]) }],
     ["well", { rejections: new Map([["sasl", { count: 9, last: "10.0.0.7" }]]) }, ago(HOUR_MS)],
   ],
   EnsembleRequestsTooLarge: [["well", counted({ tooLarge: 1 })]],

@@ -156,6 +156,7 @@ test.each([1, 2])(
     await expect(restore()).rejects.toThrow("The server closed the connection");
     await (await ensemble.client()).create("/alive");
     expect(countLogged(ensemble, 1, "no memory for its watches")).toBe(1);
+    expect(await metricOf(ensemble, 1, "connection_rejected")).toBe(1);
   },
 );
 

@@ -111,11 +111,15 @@ const connectionsRefused: Alert = {
   summary: "Member $member of $ensemble is rejecting clients",
   meaning:
     "Clients keep failing authentication, or have seen a later zxid. Or the member is at " +
-    "`maxClientCnxns`, `maxCnxns`, its file descriptor limit, or the connection throttle.",
+    "`maxClientCnxns`, `maxCnxns`, its file descriptor limit, or the connection throttle. Or it " +
+    "has no memory for their sessions and watches.",
   impact: "These clients cannot use this member. Other clients are not affected.",
   diagnosis: [
     { text: "Find the reason and the last client address.", ...status },
-    { text: "Find details.", ...searchLog("Too many|Refusing|authentication failed|handshake") },
+    {
+      text: "Find details.",
+      ...searchLog("Too many|Refusing|memory|authentication failed|handshake"),
+    },
     { text: "See who is connected.", ...top },
   ],
   mitigation: [
@@ -128,6 +132,7 @@ const connectionsRefused: Alert = {
         "configuration of each member, and apply it without a restart.",
       ...setLive("maxClientCnxns", 300),
     },
+    { text: "The member has no memory for clients: add memory, or delete znodes." },
     { text: "File descriptors are running out: follow the EnsembleFilesRunOut runbook." },
   ],
   pages: ["security/limits.md", "reference/configuration.md"],

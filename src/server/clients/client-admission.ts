@@ -8,7 +8,6 @@ import type { ClientConnection } from "./client-connection.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { ConnectionThrottle, type RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
-import type { ConnectionStatistics } from "../metrics/statistics.ts";
 
 export interface ClientAdmissionOptions {
   readonly config: ServerConfig;
@@ -33,15 +32,13 @@ const CATCH_UP_MS = 3000;
 
 export class ClientAdmission {
   readonly #options: ClientAdmissionOptions;
-  readonly #statistics: ConnectionStatistics;
   readonly #throttle: ConnectionThrottle;
   readonly #hasWrongDigest = new WeakMap<readonly Id[], boolean>();
   /** Rejections for a later zxid. They count unless this server reaches the first one's zxid. */
   #ahead: { zxid: bigint; sinceMs: number; count: number; address: string } | undefined;
 
-  constructor(options: ClientAdmissionOptions, statistics: ConnectionStatistics) {
+  constructor(options: ClientAdmissionOptions) {
     this.#options = options;
-    this.#statistics = statistics;
     const { config, clock } = options;
     this.#throttle = new ConnectionThrottle(
       config.live,
@@ -73,7 +70,7 @@ export class ClientAdmission {
       return false;
     }
     if (request.sessionId === 0n && this.#options.clientRoom?.admitsSession() === false) {
-      metrics.noteRejection("limit", connection.remoteAddress);
+      metrics.noteRejection("memory", connection.remoteAddress);
       return false;
     }
     const isLocal = state.isReadOnly || config.localSessionsEnabled;
@@ -84,7 +81,6 @@ export class ClientAdmission {
       metrics.tokenDeficit.add(this.#throttle.deficit);
       return true;
     }
-    this.#statistics.throttledConnections += 1;
     metrics.noteRejection("limit", connection.remoteAddress);
     limitedLog.warn("Refusing client: connection_throttle_tokens exhausted", {
       remote: connection.remoteAddress,

@@ -554,7 +554,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    * long as its client tries again, even if no server has room.
    */
   #turnAway(): void {
-    this.#noteRejection("limit");
+    this.#noteRejection("memory");
     this.end();
   }
 

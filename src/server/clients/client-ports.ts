@@ -138,7 +138,6 @@ export class ClientPorts {
     const pauseOnConnect = this.#config.clientWorkers > 0;
     const admit = (socket: ClientSocket): boolean => {
       if (this.#reserve.admit(socket) && this.#isWithin(count, socket)) return true;
-      this.#gate.metrics.connectionsRejected += 1;
       this.#gate.metrics.noteRejection("limit", peerAddress(socket));
       return false;
     };

@@ -5,7 +5,7 @@
 import type { WatchTable } from "../../tree/index.ts";
 import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values.ts";
 
-const CONNECTION_BYTES = 6 * 1024;
+export const CONNECTION_BYTES = 6 * 1024;
 /** A watch besides its path. */
 export const WATCH_BYTES = 128;
 /** A session without its connection: its entries in the tree and in the leader's tracker. */

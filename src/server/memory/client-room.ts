@@ -5,7 +5,9 @@
 import { ENTRIES_MAX, stringBytes } from "../../tree/index.ts";
 import type { DataTree, TreeBytes, WatchTable } from "../../tree/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
-import { SESSION_BYTES, UNIT_BYTES, WATCH_BYTES, type ClientMemory } from "./client-memory.ts";
+import type { ServerMetrics } from "../metrics/index.ts";
+import { CONNECTION_BYTES, SESSION_BYTES, UNIT_BYTES, WATCH_BYTES } from "./client-memory.ts";
+import type { ClientMemory } from "./client-memory.ts";
 import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
 
 /** One reserve, as a share of the data's limit. Twelve fit into what `memory-budget.ts` leaves. */
@@ -29,6 +31,8 @@ const EVICT_EVERY_MS = 100;
 
 interface Evictable {
   readonly meter: { readonly watchCount: number };
+  readonly remoteAddress: string;
+  readonly canResume: boolean;
   destroy(): void;
 }
 
@@ -41,6 +45,7 @@ export interface ClientRoomOptions {
     readonly connections: Iterable<Evictable>;
     readonly sessions: { readonly localCount: number };
     readonly clientMemory: Pick<ClientMemory, "connectionBytes" | "watchBytes">;
+    readonly metrics: Pick<ServerMetrics, "noteRejection">;
   };
   readonly limitedLog: Pick<RateLimitedLog, "warn">;
 }
@@ -68,7 +73,7 @@ export class ClientRoom {
 
   /** @param isRestored whether it takes the place of a watch that the client has restored. */
   grantsWatch(path: string, isRestored: boolean): boolean {
-    const bytes = WATCH_BYTES + 2 * path.length;
+    const bytes = watchBytesOf(path);
     if ((this.#grantedBytes -= bytes) >= 0) return true;
     const freeBytes = this.#freeForWatches(Reserves.newWatch, 1) - bytes;
     this.#grantedBytes = Math.min(freeBytes, UNIT_BYTES);
@@ -79,7 +84,7 @@ export class ClientRoom {
 
   /** Decides on a reconnected client's watches as a whole, because none may be left out. */
   admitsWatches(paths: readonly string[]): boolean {
-    const bytes = paths.reduce((sum, path) => sum + WATCH_BYTES + stringBytes(path), 0);
+    const bytes = paths.reduce((sum, path) => sum + watchBytesOf(path), 0);
     if (bytes === 0 || this.#freeForWatches(Reserves.restoredWatch, paths.length) >= bytes)
       return true;
     const message = "Closing client connection: this server has no memory for its watches";
@@ -102,22 +107,28 @@ export class ClientRoom {
   /**
    * Closes the connections with the most watches if the data has grown into their memory, or the
    * limit has shrunk. A leader hears of watches late, and does not consider those of observers.
-   * Call when the watches of closed connections are gone.
+   * Those that would lose their session go last. Call when the watches of closed connections are
+   * gone.
    */
   evict(nowMs: number): void {
     if (nowMs < this.#evictAtMs) return;
     this.#evictAtMs = nowMs + EVICT_EVERY_MS;
     if (this.#freeBytes(Reserves.beforeEviction) >= 0) return;
-    const { connections, watches, clientMemory } = this.#options.server();
+    const { connections, watches, clientMemory, metrics } = this.#options.server();
     const watchesOf = ({ meter }: Evictable): number => meter.watchCount;
     const watchers = [...connections].filter((connection) => watchesOf(connection) > 0);
+    watchers.sort(
+      (left, right) =>
+        Number(right.canResume) - Number(left.canResume) || watchesOf(right) - watchesOf(left),
+    );
     const bytesPerWatch = clientMemory.watchBytes / watches.watchCount;
     let freeBytes = this.#freeBytes(Reserves.afterEviction);
-    for (const connection of watchers.sort((left, right) => watchesOf(right) - watchesOf(left))) {
+    for (const connection of watchers) {
       if (freeBytes >= 0) return;
-      freeBytes += watchesOf(connection) * bytesPerWatch;
+      freeBytes += CONNECTION_BYTES + watchesOf(connection) * bytesPerWatch;
       const message = "Closing client connection: the data needs the memory of its watches";
       this.#refuse(message, { watches: watchesOf(connection) });
+      metrics.noteRejection("memory", connection.remoteAddress);
       connection.destroy();
     }
   }
@@ -158,6 +169,10 @@ export class ClientRoom {
       Math.max(0, maxBytes - treeBytes - results.footprintBytes) + reserves * reserveBytes;
     return Math.min(roomOf(footprintBytes, memory), roomOf(heapBytes, heap));
   }
+}
+
+function watchBytesOf(path: string): number {
+  return WATCH_BYTES + stringBytes(path);
 }
 
 interface Limit {

@@ -72,8 +72,8 @@ export const clientRows: readonly MetricRow[] = [
   ),
   counter(
     "connection_rejected",
-    "Connections rejected by a connection limit or the throttle",
-    (at) => at.counters.connectionsRejected + at.gauges.connectionsThrottled,
+    "Connections rejected by a connection limit or the throttle, or for lack of memory",
+    (at) => at.counters.connectionsRejected,
   ),
   counter(
     "unsuccessful_handshake",

@@ -40,8 +40,6 @@ export interface ServerGauges {
   readonly largeRequestsRefused: number;
   /** Requests held back because too many were under way. */
   readonly requestsHeld: number;
-  /** Sessions that the connection throttle refused. */
-  readonly connectionsThrottled: number;
   readonly changeReaders: number;
   readonly fileDescriptors: FileDescriptors | null;
   readonly uptimeMs: number;

@@ -7,7 +7,7 @@
  * here but are in `ServerGauges`.
  */
 import { Summary } from "../../base/index.ts";
-import type { RejectionReason } from "../../health/index.ts";
+import { isServerLimit, type RejectionReason } from "../../health/index.ts";
 import { NamespaceLoad } from "../../tree/index.ts";
 import { EventType } from "../../wire/index.ts";
 import { Flaps } from "./flaps.ts";
@@ -29,7 +29,7 @@ export class ServerMetrics {
   connectionRequests = 0;
   /** ConnectRequests that resume an earlier session. */
   connectionRevalidations = 0;
-  /** Connections refused because there are too many. */
+  /** Connections refused or closed because this server is at one of its limits. */
   connectionsRejected = 0;
   /** TLS handshakes that failed, including those without a valid certificate. */
   failedHandshakes = 0;
@@ -140,6 +140,7 @@ export class ServerMetrics {
   noteRejection(reason: RejectionReason, address: string, times = 1): void {
     const count = (this.rejections.get(reason)?.count ?? 0) + times;
     this.rejections.set(reason, { count, last: address });
+    if (isServerLimit(reason)) this.connectionsRejected += times;
   }
 
   noteError(code: number): void {

@@ -66,8 +66,6 @@ export class ConnectionStatistics {
   longReplies = 0;
   /** Requests of sessions that were refused for a length, as above `jute.maxbuffer`. */
   longRequests = 0;
-  /** Sessions that the connection throttle refused. */
-  throttledConnections = 0;
   readonly latency = new LatencySummary();
 
   reset(): void {

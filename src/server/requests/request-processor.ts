@@ -144,7 +144,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     );
     this.accounts = new Accounts(config.live, clock, limitedLog, options.clientRoom);
     this.traffic = new Traffic(clock);
-    this.#admission = new ClientAdmission(options, this.statistics);
+    this.#admission = new ClientAdmission(options);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(config.auth, logger, options);
     this.replica = createReplica(this);

@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { ClientAdmission } from "../../../src/server/clients/client-admission.ts";
 import type { ClientConnection } from "../../../src/server/clients/client-connection.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
-import { ConnectionStatistics } from "../../../src/server/metrics/statistics.ts";
 
 test.each([
   ["this server is not serving", { isServing: false, isReadOnly: false }],
@@ -20,7 +19,7 @@ test.each([
   const connection = Object.create(null) as ClientConnection;
   const request = { sessionId: 0n, lastZxidSeen: 9n };
   expect(
-    new ClientAdmission(options, new ConnectionStatistics()).admits(connection, request, {
+    new ClientAdmission(options).admits(connection, request, {
       ...state,
       lastZxid: 5n,
     }),
@@ -42,7 +41,7 @@ test.each([
     metrics: new ServerMetrics(0),
     limitedLog: { warn: () => undefined },
   };
-  const admission = new ClientAdmission(options, new ConnectionStatistics());
+  const admission = new ClientAdmission(options);
   for (; nowMs < 2000; nowMs += 100) {
     admission.admits({} as never, { sessionId: 0n, lastZxidSeen: 9n }, { isServing, lastZxid: 5n });
     admission.tick({ isServing, tree: { lastProcessedZxid: 5n } as never });

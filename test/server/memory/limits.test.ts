@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { ClientRoom } from "../../../src/server/memory/index.ts";
 import { MIB, oldSpaceMiB } from "../../../src/server/memory/memory-budget.ts";
+import { ServerMetrics } from "../../../src/server/metrics/index.ts";
 import { DataTree, ENTRIES_MAX, WatchTable } from "../../../src/tree/index.ts";
 import { WatcherType } from "../../../src/tree/reads/watches.ts";
 import { EventType } from "../../../src/wire/index.ts";
@@ -15,11 +16,17 @@ test.each([
   expect(oldSpaceMiB(totalMiB, flags)).toBe(expected);
 });
 
+function watcherOf(watchCount: number, closed: number[], canResume = true) {
+  const destroy = () => closed.push(watchCount);
+  return { meter: { watchCount }, remoteAddress: "10.0.0.7", canResume, destroy };
+}
+
 function createRoom(limitMiB: number, heapMiB: number) {
   const server = {
     replica: { tree: new DataTree() },
     watches: { pathCount: 0, watchCount: 0 },
-    connections: [] as { meter: { watchCount: number }; destroy(): void }[],
+    connections: [] as ReturnType<typeof watcherOf>[],
+    metrics: new ServerMetrics(0),
     sessions: { localCount: 0 },
     clientMemory: { connectionBytes: 0, watchBytes: 0 },
     isOn: true,
@@ -100,10 +107,7 @@ test("watched paths and sessions end before V8's tables do", () => {
 test("a limit that shrinks evicts as few connections as it must, and none without watches", () => {
   const { server, room, budget } = createRoom(1024, 4096);
   const closed: number[] = [];
-  server.connections = [10, 0, 70, 40, 80].map((watchCount) => ({
-    meter: { watchCount },
-    destroy: () => closed.push(watchCount),
-  }));
+  server.connections = [10, 0, 70, 40, 80].map((watchCount) => watcherOf(watchCount, closed));
   server.watches.watchCount = 200;
   server.clientMemory.watchBytes = 200 * MIB;
   const evictAt = (nowMs: number) => {
@@ -117,6 +121,37 @@ test("a limit that shrinks evicts as few connections as it must, and none withou
   expect(evictAt(2000)).toEqual([80, 70, 40, 10]);
   server.isOn = false;
   expect(evictAt(3000)).toEqual([]);
+});
+
+test("an eviction counts the connection's memory too, and spares those that cannot resume", () => {
+  const { server, room } = createRoom(257, 4096);
+  const closed: number[] = [];
+  const small = Array.from({ length: 10_000 }, () => watcherOf(1, closed));
+  server.connections = [watcherOf(5, closed, false), ...small];
+  server.watches.watchCount = 10_005;
+  // About 12 MiB above what may remain, and each connection frees 6 KiB and 128 bytes.
+  const watchBytes = 10_005 * 128;
+  server.clientMemory = { watchBytes, connectionBytes: 124 * MIB - watchBytes };
+  room.evict(0);
+  expect(closed).not.toContain(5);
+  expect((closed.length * (6144 + 128)) / MIB).toBeCloseTo(12, 0);
+  expect(server.metrics.connectionsRejected).toBe(closed.length);
+  server.clientMemory.connectionBytes = 500 * MIB;
+  room.evict(1000);
+  expect(closed.at(-1)).toBe(5);
+});
+
+test("a watch costs the same whether it is new or restored", () => {
+  const { server, room } = createRoom(257, 4096);
+  const path = "/".padEnd(400_000, "x");
+  // Restored watches may use four reserves more.
+  const ask = (freeBytes: number) => {
+    server.clientMemory.connectionBytes = 100 * MIB - freeBytes;
+    const isGranted = room.grantsWatch(path, false);
+    server.clientMemory.connectionBytes += 8 * MIB;
+    return [isGranted, room.admitsWatches([path])];
+  };
+  expect([500_000, 300_000].flatMap(ask)).toEqual([true, true, false, false]);
 });
 
 test("the map of a shared path counts until its last watch is gone", () => {

@@ -25,7 +25,6 @@ function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
       longRequests: 0,
       largeRequestsRefused: 0,
       requestsHeld: 0,
-      connectionsThrottled: 0,
       changeReaders: 0,
       fileDescriptors: null,
       uptimeMs: 0,
