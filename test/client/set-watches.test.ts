@@ -59,7 +59,10 @@ test("a low jute.maxbuffer fails ever fewer reconnects", () => {
   const limit = new ChunkLimit();
   const failedAt: number[] = [];
   for (let reconnect = 0; reconnect < 100; reconnect++) {
-    for (; limit.bytes > 10_000; limit.failed()) failedAt.push(reconnect);
+    while (limit.bytes > 10_000) {
+      failedAt.push(reconnect);
+      limit.failed();
+    }
     limit.succeeded();
   }
   expect(failedAt).toEqual([0, 0, 1, 5, 21, 85]);

@@ -28,8 +28,9 @@ export function pooledKeyHasher(): KeyHasher {
   const waiting: { isWanted(): boolean; start(): void }[] = [];
   let pooledCount = 0;
   const fill = (): void => {
-    while (pooledCount < POOLED_MAX && waiting.length > 0) {
-      const job = waiting.shift()!;
+    while (pooledCount < POOLED_MAX) {
+      const job = waiting.shift();
+      if (job === undefined) return;
       if (job.isWanted()) job.start();
     }
   };
