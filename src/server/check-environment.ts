@@ -3,17 +3,11 @@
  * opened, and addresses that this machine does not have. It writes nothing and serves no clients.
  */
 import { createServer } from "node:net";
-import { resolve } from "node:path";
 import { nullLogger, type Clock } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
-  Folder,
-  VERSION_FOLDER,
   checkDataFolders,
-  nodeFiles,
-  peekFolders,
   peekVolume,
-  readEpochs,
   readServerKeys,
   refuseMissingLog,
 } from "../storage/index.ts";
@@ -23,8 +17,7 @@ import { lostLogRule } from "./load-from-disk.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
-import { hasOtherVoters } from "./replica/create-peer.ts";
-import { refuseMemberAlone } from "./replica/refuse-alone.ts";
+import { refuseMemberFolders } from "./replica/refuse-alone.ts";
 import { withId } from "./replica/volume.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
@@ -40,6 +33,7 @@ export async function checkEnvironment(config: ServerConfig, clock: Clock): Prom
   const { dataDir, dataLogDir, dataDirAutocreate: createFolders } = config;
   const keys = readServerKeys(config.diskEncryption);
   await refuseOtherWorkingDirectory(config);
+  await refuseMemberFolders(config);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
   if (lostLogRule(config) === "refuse") await refuseMissingLog(config);
   await checkVolume(config);
@@ -94,12 +88,7 @@ export async function checkRestart(config: ServerConfig, clock: Clock): Promise<
 async function checkVolume(config: ServerConfig): Promise<void> {
   const { dataDir, ensembleId } = config;
   const volume = await peekVolume(config);
-  if (volume === null) return;
-  if (ensembleId !== null) withId(volume, ensembleId, dataDir);
-  if (hasOtherVoters(config)) return;
-  const { activeConfig } = await peekFolders(config);
-  const epochs = await readEpochs(new Folder(nodeFiles, resolve(dataDir, VERSION_FOLDER)));
-  refuseMemberAlone(config, { volume, activeConfig, currentEpoch: epochs.currentEpoch ?? 0 });
+  if (volume !== null && ensembleId !== null) withId(volume, ensembleId, dataDir);
 }
 
 async function checkLogins(config: ServerConfig, clock: Clock, tls: ServerTls): Promise<string[]> {

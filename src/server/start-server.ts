@@ -44,6 +44,7 @@ import { findMembers, type Members } from "./reconfig/find-members.ts";
 import { bindEndpoint, listenHost } from "./reconfig/index.ts";
 import { recordHistory } from "./record-history.ts";
 import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
+import { refuseMemberFolders } from "./replica/refuse-alone.ts";
 import type { Replica } from "./replica/replica.ts";
 import { NodeReaper } from "./requests/node-reaper.ts";
 import { RequestProcessor, type RequestProcessorOptions } from "./requests/request-processor.ts";
@@ -163,6 +164,7 @@ interface StartContext extends StartServerOptions {
 async function openAndStart(context: StartContext): Promise<RunningServer> {
   const { config, logger } = context;
   await refuseOtherWorkingDirectory(config);
+  await refuseMemberFolders(config);
   const storage = await Storage.open({
     dataDir: config.dataDir,
     dataLogDir: config.dataLogDir,

@@ -16,6 +16,8 @@ import { parseVolumeRecord } from "../../src/wire/index.ts";
 import { whenReported } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
+import { ENTRY_POINT } from "../support/entry-point.ts";
+import { runCommand } from "../support/processes/run-command.ts";
 
 async function start() {
   const group = await TestEnsemble.layOut(3);
@@ -196,4 +198,20 @@ test("running members replace deleted and emptied files, and survive a kill", as
     expect(await client.exists("/after")).not.toBeNull();
   }
   expect(group.ids.map(losses)).toEqual([0, 0, 0]);
+});
+
+test("a member without its lines and its log is told to put the lines back", async () => {
+  const { group, logsOf } = await start();
+  await (await group.client(1)).create("/kept", "");
+  await group.stop();
+  rmSync(logsOf(1), { recursive: true });
+  const { zooCfgPath, ports } = group.member(1);
+  const text = readFileSync(zooCfgPath, "utf8").replaceAll(/^(?:server\.|clientPort=).*\n/gmu, "");
+  writeFileSync(zooCfgPath, `${text}clientPort=${ports.client}\n`);
+  for (const flags of [["--check"], []]) {
+    const args = [ENTRY_POINT, "server", ...flags, zooCfgPath];
+    const { stdout, stderr } = await runCommand(process.execPath, args, { allowFailure: true });
+    expect(stdout + stderr).toContain("Put the server.N lines back");
+    expect(stdout + stderr).not.toContain("initialize");
+  }
 });

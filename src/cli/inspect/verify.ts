@@ -23,7 +23,7 @@ export interface VerifiedFolders {
 
 const NEXT_STEP = "Next: run 'ensemble doctor zoo.cfg' to get the fix for this server";
 
-/** @throws InspectError `damaged` if a server would refuse the directories, or they lack commits. */
+/** @throws InspectError `damaged` if a server would refuse the files, or they lack commits. */
 export async function verifyData(folders: VerifiedFolders, output: Output): Promise<void> {
   const target = new TreeRecovery();
   const logger = printingLogger(output);

@@ -3,10 +3,14 @@
  * Only Ensemble's own record counts: a ZooKeeper member's disk looks like that of a server which
  * was made standalone long ago, epoch files included.
  */
+import { resolve } from "node:path";
 import { EnsembleError } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
+import { peekFolders, peekVolume, readEpochs } from "../../storage/index.ts";
 import { hasVoterBesides, newOrigin, type VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
+import { hasOtherVoters } from "./create-peer.ts";
 
 export interface DiskRecords {
   readonly volume: VolumeRecord;
@@ -26,11 +30,35 @@ export function refuseMemberAlone(config: ServerConfig, disk: DiskRecords): void
   );
 }
 
+/**
+ * The same for directories that are not open yet. It comes before every refusal that advises the
+ * file `initialize`, which would stay and let a short log vote once the lines are back.
+ *
+ * @throws EnsembleError `refused`.
+ */
+export async function refuseMemberFolders(config: ServerConfig): Promise<void> {
+  if (hasOtherVoters(config)) return;
+  const disk = await peekRecords(config).catch((error: unknown) => {
+    // Opening the directories explains what is wrong with them.
+    if (error instanceof StorageError) return null;
+    throw error;
+  });
+  if (disk !== null) refuseMemberAlone(config, disk);
+}
+
+async function peekRecords(config: ServerConfig): Promise<DiskRecords | null> {
+  const volume = await peekVolume(config);
+  if (volume === null) return null;
+  const { activeConfig } = await peekFolders(config);
+  const epochs = await readEpochs(new Folder(nodeFiles, resolve(config.dataDir, VERSION_FOLDER)));
+  return { volume, activeConfig, currentEpoch: epochs.currentEpoch ?? 0 };
+}
+
 /** Whether the disk was last used beside other voters, and nothing has removed them since. */
 export function hasLeftQuorum(config: ServerConfig, disk: DiskRecords): boolean {
   const { volume, activeConfig, currentEpoch } = disk;
   // Without an epoch, the server has only waited for the others.
-  if (currentEpoch === 0 || volume.isIncomplete) return false;
+  if (currentEpoch === 0) return false;
   if (volume.branch?.isAlone === true || newOrigin(volume) !== undefined) return false;
   // Only a reconfiguration or a recovery gives a list of members a version.
   if (config.replicated && (activeConfig !== null || config.configVersion > 0n)) return false;
