@@ -105,6 +105,8 @@ test("an archiver proves its archive by itself, and goes on archiving meanwhile"
   await eventually("the last node is archived", async () => {
     return Date.parse((await status()).to ?? "") >= mtimeMs;
   });
+  // The status follows once the archive has been listed again.
+  await eventually("it shows the test", async () => (await status()).lastVerifiedTime !== null);
   const after = await status();
   expect(Date.parse(after.lastVerifiedTime ?? "")).toBeGreaterThan(Date.parse(lastBaseTime ?? ""));
   expect(after).toMatchObject({ following: true, gaps: [], lastError: null });

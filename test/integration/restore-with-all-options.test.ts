@@ -30,6 +30,7 @@ import { findViolations } from "./support/write-history.ts";
 const OFF: Readonly<Record<string, string>> = {
   skipACL: "It disables the ACL checks.",
   "ensemble.encryption.decryptOnly": "It disables encryption.",
+  "ensemble.runAlone": "It is the consent for one start without the other voters.",
   "admin.portUnification": "It is the alternative to admin.forceHttps.",
   "ensemble.ssl.required": "It is the alternative to client.portUnification.",
   portUnification: "It would accept plaintext between servers.",
