@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { RawClient, body } from "./support/raw-client.ts";
-import type { EnsembleClient } from "../../src/client/index.ts";
+import { connect, type EnsembleClient } from "../../src/index.ts";
 import { OpCode, Xid, type ConnectResponse } from "../../src/wire/index.ts";
 
 const refusal = { code: "quotaExceeded" };
@@ -188,4 +188,13 @@ test("a resumed session without room is renewed and disconnected, until there is
   expect(served.length).toBeLessThan(3925);
   await served[0]!.destroy();
   await expect.poll(() => resume(sessions.at(-1)!)).toBe(true);
+});
+
+test("the results of exactly-once writes take little of a small heap", async () => {
+  const countWith = async (exactlyOnce: boolean): Promise<number> => {
+    const ensemble = await start([96]);
+    await using client = await connect(ensemble.connectString(), { exactlyOnce });
+    return await fillWithContainers(client);
+  };
+  expect(await countWith(true)).toBeGreaterThan(0.85 * (await countWith(false)));
 });

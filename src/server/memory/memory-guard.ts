@@ -116,7 +116,7 @@ export class MemoryGuard implements FootprintLimitOptions {
   async check(): Promise<void> {
     const { clock, logger, tree, clientBytes, budget, voterLimits } = this.#options;
     voterLimits.refresh();
-    tree().results.fitTo(footprintBytesMax(budget.limitMiB));
+    tree().results.fitTo(Math.min(footprintBytesMax(budget.limitMiB), this.heapBytesMax));
     const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
     this.clientBytes = bytes - (bytes % UNIT_BYTES);
     const { droppedBytes } = tree().table.memory;
