@@ -292,5 +292,9 @@ test("a base backup with --pin outlives a prune without a pin file", async () =>
     await run("backup", "prune", "pins", "--keep-daily", "0", "--grace", "0s", ...flags);
     return (await run("backup", "list", "pins")).stdout.includes(`(${zxid})`);
   };
+  for (const line of [`zookeper ${zxid}`, `zookeeper ${zxid}0`, `zookeeper ${zxid}`]) {
+    writeFileSync(path.join(folder, "pin-list"), line);
+    expect(await isKept("--pin-file", "pin-list"), line).toBe(true);
+  }
   expect([await isKept(), await isKept("--pin-file", "/dev/null")]).toEqual([true, false]);
 });

@@ -8,8 +8,9 @@
 import { parseTime } from "../../base/index.ts";
 import { readFailureReason, readUserText } from "../../system/files/index.ts";
 import type { Archive } from "../archive/archive.ts";
-import { folderOf } from "../archive/histories.ts";
+import { folderOf, listHistories } from "../archive/histories.ts";
 import { beginOf, type Manifest } from "../archive/manifest-format.ts";
+import { openArchive } from "../archive/open-archive.ts";
 import { usableBases } from "../archive/recovery-ranges.ts";
 import { BackupError } from "../backup-error.ts";
 import { parsePinnedName, pinnedName } from "../names/object-names-format.ts";
@@ -50,6 +51,25 @@ export function readPins(file: string, nowMs: number): Pin[] {
     if ("timeMs" in since) return [{ sinceMs: Number(since.timeMs) }];
     throw refuse(`is invalid in line ${index + 1}: expected '<history> <zxid>' or 'since <time>'`);
   });
+}
+
+/**
+ * Checks a pin file that a person has written. An archiver's may name the backups of other stores.
+ *
+ * @throws BackupError if a line names no base backup, because the one that is meant would expire.
+ */
+export async function checkPins(store: ArchiveStore, file: string, nowMs: number): Promise<void> {
+  const pins = readPins(file, nowMs).filter((pin) => "zxid" in pin);
+  const { names } = await listHistories(store);
+  const pinned = names.filter((name) => pins.some(({ history }) => folderOf(history) === name));
+  const archives = await Promise.all(pinned.map((name) => openArchive(store, name)));
+  const unknown = pins.filter((pin) =>
+    archives.every((one) => findPinned(one, [pin]).length === 0),
+  );
+  if (unknown.length === 0) return;
+  const problem = `the pin file '${file}' names base backups that the archive lacks`;
+  const lines = formatPins(unknown).trimEnd();
+  throw new BackupError("usage", `Nothing is pruned, because ${problem}:\n${lines}`);
 }
 
 /** Returns the base backups of a history that must stay. */

@@ -1,5 +1,5 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
-import { BackupError, drill, prune, type ArchiveStore } from "../../backup/index.ts";
+import { BackupError, checkPins, drill, prune, type ArchiveStore } from "../../backup/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { chooseEnsembles } from "./choose-ensemble.ts";
@@ -45,6 +45,8 @@ export async function runPrune(
   }
   const graceMs = readPeriod("--grace", flags.grace);
   const store = await openArchiveStore(archive, {}, output);
+  const { pinFile } = retention;
+  if (pinFile !== undefined) await checkPins(store, pinFile, deps.clock.wallMs());
   await forEachHistory(store, flags, output, async (ensemble) => {
     const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
     const { warnings, refusal, ...counts } = await prune(store, ensemble, options);
