@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import type { Clock, Logger } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { Folder, nodeFiles, type Storage, type StorageOptions } from "../storage/index.ts";
+import { formatHex } from "../wire/index.ts";
 import type { MemoryBudget } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
 import { overrideCopiedMembers } from "./reconfig/find-members.ts";
@@ -49,6 +50,11 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   // The file is valid for one start only: if the disk is lost later, the server must not start
   // another ensemble. So it is removed durably, as soon as the record has its effect.
   if (isInitial) await dataFolder.removeInOrder([INITIALISE_NAME]);
+  if (isInitial && !loaded.isEmpty) {
+    logger.warn("The file 'initialize' accepts the data as it is, also if writes are missing", {
+      lastZxid: formatHex(loaded.recovered.lastZxid),
+    });
+  }
   if (isTruncated) {
     const shownEpoch = loaded.recovered.acceptedEpoch;
     loaded = { ...(await loadState(storage, load)), shownEpoch };

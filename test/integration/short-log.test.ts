@@ -58,6 +58,7 @@ test.for(Object.entries(DAMAGES))(
     await group.initialize();
     const left = await countOn(group);
     expect(left).toBeLessThan(COUNT);
+    expect(group.logText(1)).toContain("'initialize' accepts the data as it is");
     await group.stop();
     expect(await countOn(group)).toBe(left);
   },

@@ -101,7 +101,7 @@ function formatWritten(server: string, { file, backup, membership }: Written): s
     "Its server.N lines are now in the file named by dynamicConfigFile.",
     `Server ${server} is the only voter now, and will lead when it is started. On every other`,
     "server, run 'ensemble rejoin zoo.cfg --accept-data-loss' if it still has data. Then start it",
-    "as an observer, with ensemble.bootstrap=explicit, standaloneEnabled=false and these lines:",
+    "as an observer, with standaloneEnabled=false and these lines:",
     "",
     ...membership,
     "",
