@@ -158,7 +158,8 @@ await describeWithPeers("Archives in MinIO", [installMinio], () => {
     await client.close();
     await expect.poll(async () => (await fetch(readyz)).status).toBe(503);
     archiver.child.kill("SIGTERM");
-    expect(await archiver.exit).toBe(0);
+    // The session's transactions could not be stored.
+    expect(await archiver.exit).toBe(1);
     await startMinio();
     expect(await listing).toEqual(folders);
   });
