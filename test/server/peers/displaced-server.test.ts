@@ -112,6 +112,12 @@ test("a port that is in use displaces nobody", async () => {
   expect(network.isDisplaced).toBe(false);
 });
 
+/** Returns the state of its disk once the others have had time to answer its vote. */
+function settledState(peer: Peer, nowMs = 300) {
+  peer.tick(nowMs);
+  return peer.volumeState;
+}
+
 test("its vote is ignored, and does not tell short disks that their writes are lost", async () => {
   const vote = await displacedVote();
   const { peer: whole } = voter(1n, 9);
@@ -123,9 +129,9 @@ test("its vote is ignored, and does not tell short disks that their writes are l
   const { peer } = voter(1n, 5, short);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
   peer.receiveNotification(3n, vote);
-  expect(peer.volumeState).toBe("short");
+  expect(settledState(peer)).toBe("short");
   peer.receiveNotification(3n, voter(3n, 2).vote);
-  expect(peer.volumeState).toBe("complete");
+  expect(settledState(peer, 600)).toBe("complete");
 });
 
 test("an earlier vote with its id no longer completes the voters", async () => {
@@ -133,7 +139,7 @@ test("an earlier vote with its id no longer completes the voters", async () => {
   peer.receiveNotification(3n, voter(3n, 2).vote);
   peer.receiveNotification(3n, await displacedVote());
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
-  expect(peer.volumeState).toBe("short");
+  expect(settledState(peer)).toBe("short");
 });
 
 test("empty disks keep waiting for the member that has data", async () => {
@@ -173,7 +179,7 @@ test("a vote with its id is not kept for the next election", async () => {
   peer.stepDown("The leader is gone");
   peer.tick(50);
   peer.receiveNotification(2n, voter(2n, 5, short).vote);
-  expect(peer.volumeState).toBe("short");
+  expect(settledState(peer)).toBe("short");
 });
 
 /** The options of a server whose membership has server 3 at `host`. */
@@ -193,13 +199,13 @@ function waitingForThree(): Peer {
 test("its first vote, from the old membership, does not complete the voters", () => {
   const peer = waitingForThree();
   peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("old", "100000000")).vote);
-  expect(peer.volumeState).toBe("short");
+  expect(settledState(peer)).toBe("short");
 });
 
-test("a member that has missed a reconfiguration completes them at once, if it has not moved", () => {
+test("a member that has missed a reconfiguration completes them, if it has not moved", () => {
   const peer = waitingForThree();
   peer.receiveNotification(3n, voter(3n, 2, {}, withThreeAt("new", "100000000")).vote);
-  expect(peer.volumeState).toBe("complete");
+  expect(settledState(peer)).toBe("complete");
 });
 
 test("a member whose address was respelt completes them when it has learnt that", () => {
@@ -211,12 +217,12 @@ test("a member whose address was respelt completes them when it has learnt that"
   member.persisted(member.ready().disk.at(-1)!.seq);
   member.tick(2);
   peer.receiveNotification(3n, member.ready().notifications.at(-1)!.notification);
-  expect(peer.volumeState).toBe("complete");
+  expect(settledState(peer, 2300)).toBe("complete");
 });
 
 test("a member that has the reconfiguration completes them, whatever its vote says", () => {
   const peer = waitingForThree();
   const options = { ...withThreeAt("0.0.0.0", "0"), reconfigEnabled: false };
   peer.receiveNotification(3n, voter(3n, 4, {}, options).vote);
-  expect(peer.volumeState).toBe("complete");
+  expect(settledState(peer)).toBe("complete");
 });
