@@ -24,7 +24,8 @@ export async function startInProcess(
   mkdirSync(join(folder, "data"));
   writeFileSync(join(folder, "data", "myid"), "1\n");
   // It votes even if the settings name other voters, which a test only plays.
-  writeFileSync(join(folder, "data", "initialize"), "");
+  if (!settings.includes("ensemble.bootstrap=explicit"))
+    writeFileSync(join(folder, "data", "initialize"), "");
   const file = join(folder, "zoo.cfg");
   writeFileSync(
     file,
