@@ -16,7 +16,7 @@ describe.skipIf(!HAS_PODS)("A new StatefulSet begins by itself, and refills a ne
     const objects = JSON.stringify(shape(namespace, 3))
       .replace(OLD_IMAGE, IMAGE)
       .replace("Parallel", policy);
-    await release.install(JSON.parse(objects));
+    await release.install(JSON.parse(objects) as object[]);
 
     await release.during("a new disk", async () => {
       const claims = (await kubectl(`get pvc -n ${namespace} -o name`)).split("\n");
