@@ -74,7 +74,10 @@ export interface VolumeFacts {
    * The history whose snapshot is being installed. It replaces the three above at its `lastZxid`.
    */
   readonly adopting?: Standing | undefined;
-  /** A committed transaction that has been on the disk, as have all before it. */
+  /**
+   * A committed transaction that has been on the disk, as have all before it. It is 0 once the file
+   * `initialize` has given an empty disk its vote.
+   */
   readonly committedZxid?: bigint | undefined;
   /**
    * From this transaction on, the digests in the log were wrong already when they were applied. So

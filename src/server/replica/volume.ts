@@ -57,9 +57,10 @@ export async function settleVolume(
   // A start saves an empty snapshot, so a later one knows such a disk only by its epoch.
   const hasSnapshot = former !== undefined || beginsByItself(config);
   const { lastZxid, currentEpoch } = former ?? loaded.recovered;
-  if (loaded.isEmpty || (hasSnapshot && lastZxid === 0n && currentEpoch === 0))
-    volume = checkEmptyDisk(volume, found, start);
+  const isBlank = loaded.isEmpty || (hasSnapshot && lastZxid === 0n && currentEpoch === 0);
+  if (isBlank && !wasInitialised(volume, loaded)) volume = checkEmptyDisk(volume, found, start);
   volume = checkLog(volume, lastZxid, found, start);
+  if (isBlank && found.isInitial) volume = noteInitialised(volume, config);
   if (!hasOtherVoters(config)) volume = await beginAlone(volume, start);
   // `memberLines` supersedes `owner`.
   if (found.memberRecord) volume = { ...volume, ...found.memberRecord, owner: undefined };
@@ -69,6 +70,18 @@ export async function settleVolume(
   const isChanged = before === null || formatVolumeRecord(volume) !== formatVolumeRecord(before);
   if (isChanged) await storage.saveVolume(volume);
   return { volume, isTruncated: former !== undefined };
+}
+
+/** Keeps the effect of the file `initialize` on a blank disk, which each start examines. */
+function noteInitialised(volume: VolumeRecord, config: ServerConfig): VolumeRecord {
+  const isNeeded = !volume.isIncomplete && beginsByItself(config) && hasOtherVoters(config);
+  return isNeeded ? { ...volume, committedZxid: 0n } : volume;
+}
+
+/** The note lasts until a leader names the history, or the files are deleted. */
+function wasInitialised(volume: VolumeRecord, loaded: LoadedState): boolean {
+  const { committedZxid, historyId, isIncomplete } = volume;
+  return committedZxid === 0n && historyId === undefined && !isIncomplete && !loaded.isEmpty;
 }
 
 /** Takes the vote from a disk without a history, which may have replaced that of a voter. */
