@@ -119,6 +119,10 @@ export class PeerGate implements PeerTransport {
     return hosts.length === 0 || this.#demandName(socket, hosts, `the host of server.${sid}`);
   }
 
+  isAuthenticated(socket: Socket): boolean {
+    return (this.#open.get(socket)?.certificate ?? null) !== null;
+  }
+
   admitted(socket: Socket, sid: bigint, user?: string): void {
     const member = this.#describe(socket);
     this.#tls.audit.memberAdmitted({ ...member, server: sid, user: user ?? member.user });

@@ -24,6 +24,8 @@ export interface PeerTransport {
   guard(kind: PeerPortKind, take: SocketTaker): SocketTaker;
   /** Whether the other end of an accepted socket may have this id. If not, it is closed. */
   confirm(socket: Socket, sid: bigint): boolean;
+  /** Whether the other end of an accepted socket has shown a certificate, or has logged in. */
+  isAuthenticated?(socket: Socket): boolean;
   /** Records that an accepted socket is now used as server `sid`; `user` is its SASL name. */
   admitted?(socket: Socket, sid: bigint, user?: string): void;
 }

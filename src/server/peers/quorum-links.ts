@@ -245,6 +245,12 @@ export class QuorumLinks {
     };
   }
 
+  /** Whether the learner of a link has shown a certificate, or has logged in. */
+  isAuthenticated(id: LinkId): boolean {
+    const link = this.#links.get(id);
+    return link !== undefined && this.transport.isAuthenticated?.(link.socket) === true;
+  }
+
   /** Records that the core has admitted the learner of a link. */
   admitted(id: LinkId, sid: bigint): void {
     const link = this.#links.get(id);

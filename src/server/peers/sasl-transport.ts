@@ -94,6 +94,10 @@ export class SaslTransport implements PeerTransport {
     return false;
   }
 
+  isAuthenticated(socket: Socket): boolean {
+    return this.#users.has(socket) || this.#parts.gate.isAuthenticated?.(socket) === true;
+  }
+
   admitted(socket: Socket, sid: bigint): void {
     this.#parts.gate.admitted?.(socket, sid, this.#users.get(socket));
   }
