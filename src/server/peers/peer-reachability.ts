@@ -56,6 +56,7 @@ export class PeerReachability {
       dial: (kind, to, connected) => this.#dial(inner, kind, to, connected),
       guard: (kind, take) => inner.guard(kind, take),
       confirm: (socket, sid) => inner.confirm(socket, sid),
+      isAuthenticated: (socket) => inner.isAuthenticated?.(socket) === true,
       admitted: (socket, sid, user) => inner.admitted?.(socket, sid, user),
     };
     options.view.onChange(() => {
