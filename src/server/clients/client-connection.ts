@@ -8,38 +8,32 @@
  * whose answer comes from elsewhere (a write, a sync), or a read that waits for its round.
  */
 import { SampledTimer } from "../../base/index.ts";
-import type { RejectionReason } from "../../health/index.ts";
-import { CONFIG_PATH, type WaitingRequest } from "../../tree/index.ts";
+import type { WaitingRequest } from "../../tree/index.ts";
 import type { AclChange, ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
 import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
-import {
-  EventType,
-  PROBE_XID_MAX,
-  RESULT_OP,
-  isKeeperProbe,
-  readSetWatches,
-} from "../../wire/index.ts";
+import { EventType, PROBE_XID_MAX, RESULT_OP, isKeeperProbe } from "../../wire/index.ts";
 import type { Acl, Id, RecoveryRequest, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
-import type { Identity, AuthReply } from "../auth/index.ts";
+import type { Identity } from "../auth/index.ts";
 import { RequestWait, type LimitedConnection } from "../limits/index.ts";
 import type { ConnectionActivity } from "../metrics/statistics.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import { ConnectionLease } from "../sessions/connection-lease.ts";
-import { pathOfRequest } from "../traffic/traffic-paths.ts";
 import { ClickHouseRequests } from "./clickhouse-requests.ts";
 import type { AcceptedClient, ConnectionGate } from "./connection-gate.ts";
 import type { ExternalView } from "./external-view.ts";
 import { FramedSocket, PauseReason } from "./framed-socket.ts";
 import type { FrameReceiver, WordOutcome } from "./framed-socket.ts";
+import { answerLogin, reportMissingLogin } from "./login-replies.ts";
 import { PendingRequests, type PendingRequest } from "./pending-requests.ts";
 import { ReadReplies } from "./read-replies.ts";
 import { recoveryOf, writeRecordedResult } from "./recorded-results.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
+import { RESTORED_ZXID, restoreWatches } from "./restore-watches.ts";
 
 /**
  * - `write`: it becomes a transaction.
@@ -49,12 +43,9 @@ import { RequestCount } from "./request-count.ts";
  */
 type RequestRoute = "write" | "sync" | "round" | "local";
 
-const OTHER_ENSEMBLE = { scheme: "ensemble", reason: "the client expects a different ensemble" };
-const NAMED_SCHEMES = ["sasl", "jwt", "ensemble"] as const;
 const noBody = Buffer.alloc(0);
 /** After a read that has looked at more nodes, the next request waits for the next turn. */
 const SHORT_SEARCH_NODES = 1000;
-const NO_LOGIN = { reason: "request without required authentication" };
 
 /** The server, as its client connections see it. */
 export type ClientGate = ConnectionGate<ClientConnection>;
@@ -412,23 +403,17 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const sizeErr = this.#clickHouse?.check(type, end - offset) ?? ErrorCode.ok;
     let isQueued = false;
     if (sizeErr === ErrorCode.ok && (type === OpCode.auth || type === OpCode.sasl)) {
-      const { length } = this.identity.tenants;
-      this.frames.after(this.identity.answer(type, reader), (reply) => {
-        if (this.identity.tenants.length > length) this.meter.recount();
-        this.#answerLogin(xid, reply);
-      });
+      answerLogin(this, this.#gate, xid, type, reader);
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
-      this.#gate.audit?.loginRefused("client", this, NO_LOGIN);
-      const lacksToken = this.identity.refusalError !== ErrorCode.sessionClosedRequireSaslAuth;
-      if (!isProbe(type, reader)) this.#noteRejection(lacksToken ? "jwt" : "auth");
+      reportMissingLogin(this, this.#gate, type, reader);
     } else if (!this.meter.countConnection(this.#isNewSession && !this.isMovedAway)) {
       // The session is new. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
       this.end();
-      this.#noteRejection("identity_limit");
+      this.#gate.metrics.noteRejection("identity_limit", this.remoteAddress);
     } else if (this.#wait.isTooLong(type)) {
       this.#refuse(xid, type, ErrorCode.throttledOp);
     } else if (this.lacksKey && isWriteOp(type, true) && type !== OpCode.closeSession) {
@@ -451,29 +436,6 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   #refuse(xid: number, type: number, err: number): void {
     if (this.#pending.length === 0) this.#reply(xid, this.#gate.lastZxid, err);
     else this.#pending.add({ xid, type, body: noBody, bytes: 0, err });
-  }
-
-  /** Answers `auth` or `sasl`. Without an answer, the connection is closed at once. */
-  #answerLogin(xid: number, answer: AuthReply | null): void {
-    const refusal = answer === null ? OTHER_ENSEMBLE : answer.refusal;
-    if (answer?.isLast !== false) {
-      this.#gate.metrics.authFailures += 1;
-      this.#noteRejection(NAMED_SCHEMES.find((scheme) => scheme === refusal?.scheme) ?? "auth");
-    }
-    if (refusal !== undefined) this.#gate.audit?.loginRefused("client", this, refusal);
-    if (answer === null) {
-      this.destroy();
-      return;
-    }
-    const frame = this.replies.begin(xid, 0n, answer.err);
-    if (answer.token !== undefined) this.replies.out.writeBuffer(answer.token);
-    this.markDirty();
-    this.replies.end(frame);
-    if (answer.isLast) this.end();
-  }
-
-  #noteRejection(reason: RejectionReason): void {
-    this.#gate.metrics.noteRejection(reason, this.remoteAddress);
   }
 
   #routeOf(type: number): RequestRoute {
@@ -515,7 +477,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.markDirty();
       this.replies.end(this.replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
-      this.#restoreWatches(xid, type, reader);
+      // Most clients ignore an error in the reply, and would take their watches for set.
+      if (!restoreWatches(this, this.#gate, type, reader)) this.#turnAway();
+      else this.#reply(xid, RESTORED_ZXID, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
       this.#reads.answer(xid, type, reader);
     } else if (type === OpCode.closeSession) {
@@ -534,27 +498,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     }
   }
 
-  #restoreWatches(xid: number, type: number, reader: JuteReader): void {
-    const watches = readSetWatches(reader, type === OpCode.setWatches2);
-    const paths = Object.values({ ...watches, relativeZxid: [] }).flat();
-    // Most clients ignore an error in the reply, and would take their watches for set.
-    if (this.#gate.room?.admitsWatches(paths) === false) {
-      this.#turnAway();
-      return;
-    }
-    this.meter.restoring(paths.length);
-    this.#gate.reads.setWatches(watches, this);
-    // Clients adopt any positive zxid. A later one would skip the events of a further chunk that
-    // fails, and `relativeZxid` may be older than a reply that the client has seen since.
-    this.#reply(xid, 0n, ErrorCode.ok);
-  }
-
   /**
    * Sends a resumed session to another server. The handshake has renewed it, so it lives for as
    * long as its client tries again, even if no server has room.
    */
   #turnAway(): void {
-    this.#noteRejection("memory");
+    this.#gate.metrics.noteRejection("memory", this.remoteAddress);
     this.end();
   }
 
@@ -608,10 +557,4 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.isDirty = true;
     this.#gate.hasOutput(this);
   }
-}
-
-/** Health checks such as `status` close their session at once, or read the members unwatched. */
-function isProbe(type: number, body: JuteReader): boolean {
-  if (type !== OpCode.getData) return type === OpCode.closeSession;
-  return pathOfRequest(type, body) === CONFIG_PATH && body.remaining > 0 && !body.readBool();
 }
