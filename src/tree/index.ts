@@ -32,7 +32,7 @@ export { TreeRecovery } from "./tree-recovery.ts";
 export { isEphemeral, multiCreateType } from "./writes/create-mode.ts";
 export { isDue, isTtlNode } from "./writes/due-nodes.ts";
 export type { QuotaExcess } from "./writes/limits.ts";
-export { ENTRIES_MAX, stringBytes } from "./nodes/footprint.ts";
+export { ENTRIES_MAX, textHeapBytes } from "./nodes/footprint.ts";
 export type { FootprintLimitOptions, TreeBytes } from "./writes/footprint-limit.ts";
 export type { PrepareOptions, PrepareRequest, ReconfigGate } from "./writes/prepare-request.ts";
 export { Preparer } from "./writes/prepare.ts";

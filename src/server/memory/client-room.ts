@@ -2,7 +2,7 @@
  * Limits the watches and sessions of one server by its own memory and heap. Clients may take what
  * the data leaves of its limits, and a number of reserves more that depends on what they ask for.
  */
-import { ENTRIES_MAX, stringBytes } from "../../tree/index.ts";
+import { ENTRIES_MAX, textHeapBytes } from "../../tree/index.ts";
 import type { DataTree, TreeBytes, WatchTable } from "../../tree/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
@@ -172,7 +172,7 @@ export class ClientRoom {
 }
 
 function watchBytesOf(path: string): number {
-  return WATCH_BYTES + stringBytes(path);
+  return WATCH_BYTES + textHeapBytes(path);
 }
 
 interface Limit {

@@ -22,13 +22,13 @@ export const ENTRIES_MAX = 8_000_000;
 export const EPHEMERAL_HEAP_BYTES = 96;
 
 /** V8 may store all characters of a string in two bytes if one of them is not ASCII. */
-export function stringBytes(text: string): number {
-  return /[^\0-\x7f]/u.test(text) ? 2 * text.length : text.length;
+export function textHeapBytes(text: string): number {
+  return Buffer.byteLength(text) > text.length ? 2 * text.length : text.length;
 }
 
 /** A path in a set on the heap, as that of a container, a TTL node or a quota. */
 export function pathHeapBytes(path: string): number {
-  return 128 + stringBytes(path);
+  return 128 + textHeapBytes(path);
 }
 
 export function nodeFootprint(pathUnits: number, dataLength: number, hasOwner: boolean): number {
@@ -46,7 +46,7 @@ export function aclFootprint(acl: readonly Acl[]): number {
   let width = 1;
   for (const { id } of acl) {
     units += id.scheme.length + id.id.length;
-    if (stringBytes(id.id) > id.id.length) width = 2;
+    if (textHeapBytes(id.id) > id.id.length) width = 2;
   }
   return 384 + 192 * acl.length + 2 * width * units;
 }

@@ -5,7 +5,7 @@
  *
  * Invariant: a watch is under its path if and only if it is in its watcher's list.
  */
-import { stringBytes } from "../nodes/footprint.ts";
+import { textHeapBytes } from "../nodes/footprint.ts";
 
 /** The map of a path that has had several watchers, besides its entries. */
 const MAP_BYTES = 128;
@@ -138,7 +138,7 @@ export class PathWatches<Watcher extends Counted> {
     else list.last.next = watch;
     list.last = watch;
     this.count += 1;
-    this.pathBytes += stringBytes(path);
+    this.pathBytes += textHeapBytes(path);
     watcher.meter?.countWatches(1);
     return watch;
   }
@@ -152,7 +152,7 @@ export class PathWatches<Watcher extends Counted> {
     // An old watch that is garbage must not keep young ones alive.
     watch.previous = watch.next = null;
     this.count -= 1;
-    this.pathBytes -= stringBytes(watch.path);
+    this.pathBytes -= textHeapBytes(watch.path);
     list.watcher.meter?.countWatches(-1);
   }
 }
