@@ -3,6 +3,7 @@
  * without any state that ZooKeeper's logs and snapshots could not hold.
  */
 import { pbkdf2, pbkdf2Sync } from "node:crypto";
+import { Fifo } from "../../base/index.ts";
 import { KEYED_MARK, KEY_HASH_BITS } from "../../wire/index.ts";
 
 export const KEY_BYTES = 16;
@@ -25,7 +26,7 @@ export function hashKey(key: Buffer): Buffer {
 
 /** Hashes in Node's thread pool, oldest first. */
 export function pooledKeyHasher(): KeyHasher {
-  const waiting: { isWanted(): boolean; start(): void }[] = [];
+  const waiting = new Fifo<{ isWanted(): boolean; start(): void }>();
   let pooledCount = 0;
   const fill = (): void => {
     while (pooledCount < POOLED_MAX) {
