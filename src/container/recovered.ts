@@ -24,7 +24,8 @@ export async function findRecovered(config: ServerConfig, text: string): Promise
   const { isAlone, origin } = (await peekVolume(config).catch(ignoreStorageError))?.branch ?? {};
   if (isAlone !== true || origin?.cause !== "recovery") return null;
   if (sid === null || servers.get(sid)?.role !== "participant") return null;
-  const isOpen = origin.replaces.length > 0 || (await readEpochsOf(config)).current < origin.epoch;
+  const isOpen =
+    origin.replaces.length > 0 || (await readEpochsOf(dataDir)).currentEpoch < origin.epoch;
   const note = join(dataDir, "recovery-in-variables");
   const key = `${origin.key}\n`;
   const overrules = hasVoterBesides(config, sid);

@@ -1,9 +1,7 @@
 /** Keeps a server from running alone although its variables name other servers. */
-import { join } from "node:path";
 import { parseMembership } from "../admin/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../storage/index.ts";
-import { peekFolders, readEpochs } from "../storage/index.ts";
+import { StorageError, peekEpochs, peekFolders, type Epochs } from "../storage/index.ts";
 import { hasVoterBesides } from "../wire/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 import { storedFiles } from "./stored-files.ts";
@@ -26,15 +24,14 @@ export async function checkRunningAlone(config: ServerConfig, draft: Draft): Pro
 
 /** Whether a server has promised or stored anything, so that its id must stay. */
 export async function hasTakenPart(dataDir: string): Promise<boolean> {
-  const { accepted, current } = await readEpochsOf({ dataDir });
+  const { acceptedEpoch, currentEpoch } = await readEpochsOf(dataDir);
   const { snapshots, logs } = storedFiles(dataDir);
-  return accepted + current + logs.length > 0 || snapshots.some((zxid) => zxid !== 0n);
+  return acceptedEpoch + currentEpoch + logs.length > 0 || snapshots.some((zxid) => zxid !== 0n);
 }
 
-export async function readEpochsOf({ dataDir }: Pick<ServerConfig, "dataDir">) {
-  const folder = new Folder(nodeFiles, join(dataDir, VERSION_FOLDER));
-  const epochs = await readEpochs(folder).catch(ignoreStorageError);
-  return { accepted: epochs?.acceptedEpoch ?? 0, current: epochs?.currentEpoch ?? 0 };
+export async function readEpochsOf(dataDir: string): Promise<Epochs> {
+  const epochs = await peekEpochs({ dataDir }).catch(ignoreStorageError);
+  return epochs ?? { acceptedEpoch: 0, currentEpoch: 0 };
 }
 
 function refuseUnusedList({ file, servers }: ServerConfig, draft: Draft): void {

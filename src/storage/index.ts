@@ -6,7 +6,7 @@ export { parseSessionKeys, readSessionKeys, type SessionKey } from "./encryption
 export { parseKeys, readKeyFile, readServerKeys } from "./encryption/key-file.ts";
 export { findNeededKeys, listNeededKeys } from "./encryption/needed-keys.ts";
 export { findPlainFiles, type PlainFiles } from "./encryption/plain-files.ts";
-export { readEpochs } from "./epoch-files.ts";
+export { readEpochs, type Epochs } from "./epoch-files.ts";
 export { readFileContent } from "./file-content.ts";
 export { checkDataFolders } from "./folders/check-data-folders.ts";
 export { holdsHistory } from "./folders/data-elsewhere.ts";
@@ -21,7 +21,7 @@ export { Folder } from "./folders/folder.ts";
 export { forgetNewestLog, hasLostLog, missingLog } from "./folders/lost-log.ts";
 export { refuseMissingLog } from "./folders/missing-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
-export { peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
+export { peekEpochs, peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
 export { SWITCH_GUARD_NAME, rejectInterruptedRestore } from "./folders/switch-guard.ts";
 export { scanLogFile } from "./log/log-file-reader.ts";

@@ -3,11 +3,9 @@
  * Only Ensemble's own record counts: a ZooKeeper member's disk looks like that of a server which
  * was made standalone long ago, epoch files included.
  */
-import { resolve } from "node:path";
 import { EnsembleError } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { Folder, StorageError, VERSION_FOLDER, nodeFiles } from "../../storage/index.ts";
-import { peekFolders, peekVolume, readEpochs } from "../../storage/index.ts";
+import { StorageError, peekEpochs, peekFolders, peekVolume } from "../../storage/index.ts";
 import { hasVoterBesides, newOrigin, type VolumeRecord } from "../../wire/index.ts";
 import { readState } from "../reconfig/index.ts";
 import { hasOtherVoters } from "./create-peer.ts";
@@ -50,8 +48,8 @@ async function peekRecords(config: ServerConfig): Promise<DiskRecords | null> {
   const volume = await peekVolume(config);
   if (volume === null) return null;
   const { activeConfig } = await peekFolders(config);
-  const epochs = await readEpochs(new Folder(nodeFiles, resolve(config.dataDir, VERSION_FOLDER)));
-  return { volume, activeConfig, currentEpoch: epochs.currentEpoch ?? 0 };
+  const { currentEpoch } = await peekEpochs(config);
+  return { volume, activeConfig, currentEpoch };
 }
 
 /** Whether the disk was last used beside other voters, and nothing has removed them since. */

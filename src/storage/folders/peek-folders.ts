@@ -5,6 +5,7 @@
 import path from "node:path";
 import type { VolumeRecord } from "../../wire/index.ts";
 import { readActiveConfig } from "../config-file.ts";
+import { readEpochs, type Epochs } from "../epoch-files.ts";
 import type { StorageOptions } from "../storage-options.ts";
 import { VOLUME_NAME, readVolumeRecord } from "../volume-file.ts";
 import { isLeftover, VERSION_FOLDER } from "./file-names.ts";
@@ -44,6 +45,12 @@ export function peekVolume({
   dataDir,
 }: Pick<StorageOptions, "dataDir">): Promise<VolumeRecord | null> {
   return readVolumeRecord(new Folder(nodeFiles, path.resolve(dataDir, VERSION_FOLDER)));
+}
+
+/** Returns the epochs, and 0 for a missing file. @throws StorageError */
+export async function peekEpochs({ dataDir }: Pick<StorageOptions, "dataDir">): Promise<Epochs> {
+  const found = await readEpochs(new Folder(nodeFiles, path.resolve(dataDir, VERSION_FOLDER)));
+  return { acceptedEpoch: found.acceptedEpoch ?? 0, currentEpoch: found.currentEpoch ?? 0 };
 }
 
 /** Returns the path of the file that `peekVolume` reads. */
