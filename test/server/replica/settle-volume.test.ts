@@ -1,4 +1,5 @@
 /** What a voter concludes from its log and its volume record at startup. */
+import { globSync, rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
@@ -251,4 +252,22 @@ test("a disk that has stored its reconfiguration to one voter needs no consent",
   await storage.saveActiveConfig(`${OWN_LINE}version=100000001`);
   const { volume } = await restartWith(member, {}, OWN_LINE, SOLE_VOTER);
   expect(volume).toMatchObject({ historyId: "h", branch: { isAlone: true } });
+});
+
+test("a blank disk keeps the vote that `initialize` gave it, until its files are lost", async () => {
+  const folder = temporaryFolder();
+  const config = parseServerConfig(text, "zoo.cfg", () => "1");
+  const votesAfterStart = async (isInitial: boolean) => {
+    const storage = await openStorage(folder, { keepsFiles: true });
+    const found = { loaded: await loadState(storage, load), mayBeginEmpty: isInitial, isInitial };
+    const { volume } = await settleVolume(storage, config, found, nullLogger);
+    await storage.close();
+    return !volume.isIncomplete;
+  };
+  expect(await votesAfterStart(false)).toBe(false);
+  expect(await votesAfterStart(false)).toBe(false);
+  expect(await votesAfterStart(true)).toBe(true);
+  expect(await votesAfterStart(false)).toBe(true);
+  for (const snapshot of globSync(`${folder}/**/snapshot.*`)) rmSync(snapshot);
+  expect(await votesAfterStart(false)).toBe(false);
 });
