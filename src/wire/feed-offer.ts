@@ -21,6 +21,8 @@ export interface FeedOffer {
   readonly needsLogin: boolean;
   /** Distinguishes a standalone server from a copy of its disk; empty for a member. */
   readonly place: readonly string[];
+  /** Whether the server encrypts its files. 0.6.0 does not say. */
+  readonly encryptsAtRest: boolean;
 }
 
 export function writeFeedOffer(writer: JuteWriter, offer: FeedOffer): void {
@@ -31,6 +33,7 @@ export function writeFeedOffer(writer: JuteWriter, offer: FeedOffer): void {
   writer.writeBool(offer.needsTls);
   writer.writeBool(offer.needsLogin);
   writer.writeString(offer.place.join("\n"));
+  writer.writeBool(offer.encryptsAtRest);
 }
 
 /** @throws WireError */
@@ -43,5 +46,6 @@ export function readFeedOffer(reader: JuteReader): FeedOffer {
     needsTls: reader.readBool(),
     needsLogin: reader.readBool(),
     place: (reader.readString() ?? "").split("\n").filter((line) => line !== ""),
+    encryptsAtRest: reader.remaining > 0 && reader.readBool(),
   };
 }

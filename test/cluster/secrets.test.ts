@@ -113,7 +113,7 @@ beforeAll(async () => {
   await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
   await ensemble.want(PLAIN);
   await ensemble.whenReady();
-  await backups.storeOnVolume("near");
+  await backups.storeOnVolume("near", { allowPlaintext: true });
   await backups.apply("EnsembleBackupSchedule", "three", { ensemble: "three", store: "near" });
 });
 

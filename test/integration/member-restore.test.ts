@@ -32,7 +32,7 @@ async function prepare(settings: Record<string, string> = {}, footprintBytes = 0
   await client.create("/value", "earlier");
   const folder = temporaryFolder();
   for (const words of [
-    ["backup", "create", "archive", "-s", pods.connectString()],
+    ["backup", "create", "archive", "--allow-plaintext", "-s", pods.connectString()],
     ["restore", "archive", "restored"],
   ]) {
     const run = new CommandRun(folder, ...words);

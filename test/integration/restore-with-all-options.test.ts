@@ -235,7 +235,8 @@ test("no write is lost in a failover, a leadership transfer, a backup and a rest
   await load.progress(WRITES_PER_STEP);
 
   // The base backup is taken under load, and the archived log must supply the rest.
-  const archiver = new CommandRun(group.folder, ...`backup archive archive ${access}`.split(" "));
+  const archiving = `backup archive archive --allow-plaintext ${access}`;
+  const archiver = new CommandRun(group.folder, ...archiving.split(" "));
   await archiver.match(/^Archiving /mu);
   await load.progress(WRITES_PER_STEP);
   const history = await load.finish();

@@ -123,10 +123,10 @@ async function backUp(tools: Tools): Promise<void> {
   const stores = formatZooCfg({ sslQuorum: true, ...site.stores("ssl.quorum", "guest") });
   writeFileSync(site.file("guest.cfg"), login + stores);
   const guest = `${access.replace("admin.pem", "guest.pem")} --quorum-config guest.cfg`;
-  await tools.run(`backup create once ${guest} --wait 2m`);
+  await tools.run(`backup create once --allow-plaintext ${guest} --wait 2m`);
   await tools.run(`export /app --exact ${guest}`, "value");
-  await tools.run(`backup create archive ${access} --wait 2m`);
-  const archiver = tools.start(`backup archive archive ${access}`);
+  await tools.run(`backup create archive --allow-plaintext ${access} --wait 2m`);
+  const archiver = tools.start(`backup archive archive --allow-plaintext ${access}`);
   await archiver.match(/^Archiving /mu);
   await tools.run(`shell ${access} ${PATIENT} delete /imported`);
   const blame = () => tools.start("blame archive /imported").exit;

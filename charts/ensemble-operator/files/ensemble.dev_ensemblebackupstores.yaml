@@ -518,6 +518,11 @@ spec:
                     encrypted.
                   x-kubernetes-list-type: atomic
                   default: []
+                allowPlaintext:
+                  type: boolean
+                  description: >-
+                    Whether an Ensemble that is encrypted at rest may be archived without
+                    recipients.
               description: 'The storage location: exactly one of s3, gcs, azure, volume and nfs.'
               x-kubernetes-validations:
                 - rule: >-

@@ -48,6 +48,7 @@ export function createSource(options: SourceOptions): EnsembleSource {
 }
 
 class Source implements EnsembleSource {
+  encryptsAtRest = false;
   readonly #options: SourceOptions;
   /** Whether the quorum port did not answer the last time. Then the feed comes first. */
   #isQuorumSilent = false;
@@ -115,6 +116,7 @@ class Source implements EnsembleSource {
     failures: Failures,
   ): Promise<OpenTail | undefined> {
     const offer = await session.askForFeed();
+    this.encryptsAtRest = offer.encryptsAtRest;
     const found = findMembers(offer.configText);
     const members = { ...found, names: [...found.names, ...offer.place] };
     const hasPorts = members.ports.length > 0;

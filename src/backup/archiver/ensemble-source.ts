@@ -30,6 +30,8 @@ export interface OpenTail {
 }
 
 export interface EnsembleSource {
+  /** Whether the server that `open` last asked encrypts its files. */
+  readonly encryptsAtRest?: boolean;
   /** @throws BackupError `refused` when no server lets an archiver follow; ZkError. */
   open(): Promise<OpenTail>;
   /** Opens and closes a session, so that the leader sends a transaction with its time. */

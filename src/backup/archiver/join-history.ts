@@ -6,7 +6,7 @@ import {
   type Archive,
   type BadObject,
 } from "../archive/archive.ts";
-import { claimHistory, membersOfFamily } from "../archive/histories.ts";
+import { claimHistory, familyOf, membersOfFamily } from "../archive/histories.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { scanArchive } from "../archive/open-archive.ts";
@@ -37,6 +37,8 @@ export interface ArchiverOptions {
   readonly continues?: readonly string[] | undefined;
   /** The last transaction that some of those had when they were restored. */
   readonly restoredTo?: Succession["ends"];
+  /** Whether an ensemble that is encrypted at rest may get a plaintext archive. @default false */
+  readonly allowsPlaintext?: boolean | undefined;
 }
 
 export interface Joined {
@@ -73,6 +75,9 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   const connections = new Connections(source, how.signal);
   // The leader would time out during a long listing, so each query uses a new connection.
   const leader = await connections.findLeader();
+  const name = leader.ensembleId ?? options.name;
+  const family = membersOfFamily(folders, name);
+  const warnings = checkPlaintext(options, folders, leader);
   const open = (): Promise<OpenTail> => connections.open();
   const follow = async (
     place: Omit<ArchivePosition, "store">,
@@ -81,10 +86,8 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     notices.push(...(await recordLineage(options, place.ensemble)));
     const tools = { clock, touch: () => source.touch(), onBaseReceived: how.onBaseReceived };
     const link = new ArchiveLink(await open(), { store, ...place }, tools);
-    return { link, base: await link.ready, notices };
+    return { link, base: await link.ready, notices: [...warnings, ...notices] };
   };
-  const name = leader.ensembleId ?? options.name;
-  const family = membersOfFamily(folders, name);
   const { candidates, taken, failure } = await readCandidates(store, family, leader);
   const reasons: string[] = [];
   for (const candidate of candidates) {
@@ -133,6 +136,29 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     { ensemble, lastZxid: null, lineage: { origin, follows: 0n, latestMs: 0 } },
     notices,
   );
+}
+
+/**
+ * An ensemble that is encrypted at rest gets no new plaintext archive without consent. One that it
+ * has already goes on, also after a restore or with a new id, because a refusal would leave a gap.
+ *
+ * @returns a warning in that case.
+ */
+function checkPlaintext(
+  { store, source, allowsPlaintext, name, continues = [] }: ArchiverOptions,
+  folders: readonly string[],
+  { ensembleId }: Leader,
+): string[] {
+  if (source.encryptsAtRest !== true || store.encrypts === true || allowsPlaintext === true)
+    return [];
+  const problem =
+    `The ensemble is encrypted at rest, but the archive ${store.title} is not. ` +
+    "Give --recipient or --allow-plaintext; on Kubernetes, set spec.recipients or " +
+    "spec.allowPlaintext in the EnsembleBackupStore";
+  const families = new Set(folders.map(familyOf));
+  const own = [ensembleId ?? name, name, ...continues];
+  if (own.some((history) => families.has(familyOf(history)))) return [problem];
+  throw new BackupError("usage", problem);
 }
 
 /** Records what a history continues. Returns a warning if that fails. */

@@ -67,6 +67,7 @@ function registerFollowing(backup: Command, deps: CommandDeps): void {
   const following = (name: string, description: string): Command =>
     withQuorumAccess(
       withRecipient(onArchive(backup, name, description))
+        .option("--allow-plaintext", "do not encrypt, although the servers are encrypted at rest")
         .addOption(serverOption("host:port,host:port of members"))
         .option("--name <name>", "name in the archive, for servers without an ensemble id", UNNAMED)
         .option("--continues <new=old,...>", "record which earlier histories a history continues")

@@ -41,6 +41,7 @@ interface FollowFlags extends SourceFlags, StoreKeys, OutputFlags {
   readonly name: string;
   readonly continues?: string;
   readonly restoredTo?: string;
+  readonly allowPlaintext?: boolean;
 }
 
 export interface CreateFlags extends FollowFlags {
@@ -195,5 +196,6 @@ async function readOptions(
   const source = await readSource(flags, deps, output);
   const store = await openArchiveStore(archive, flags, output, waiting);
   const lineage = { continues: continues?.split(/[=,]/u), restoredTo: Object.fromEntries(ends) };
-  return { store, name, source, clock: deps.clock, ...lineage };
+  const allowsPlaintext = flags.allowPlaintext;
+  return { store, name, source, clock: deps.clock, allowsPlaintext, ...lineage };
 }

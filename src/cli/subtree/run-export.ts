@@ -119,7 +119,7 @@ async function readExact(root: string, flags: ExportFlags, deps: CommandDeps): P
   const sid = id === undefined ? undefined : BigInt(id);
   const source = createSource({ servers: server, access: () => access, sid, dialler });
   const store = createScratchStore();
-  const receiving = createBase({ store, name: "live", clock, source });
+  const receiving = createBase({ store, name: "live", clock, source, allowsPlaintext: true });
   const { ensemble } = await output.progress.during("Receiving the snapshot", receiving);
   const place = root === "/" ? chroot || "/" : chroot + root;
   const loading = exportFromArchive(store, ensemble, place, { kind: "latest" });

@@ -163,6 +163,9 @@ const STORE_SPEC = strictObject(
       text("A public key from `ensemble backup keygen`.", 512),
       20,
     ),
+    allowPlaintext: flag(
+      "Whether an Ensemble that is encrypted at rest may be archived without recipients.",
+    ),
   },
   [
     {

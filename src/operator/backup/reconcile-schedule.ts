@@ -14,9 +14,11 @@ import {
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { findRetentionProblem, isPruning } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
-import { BACKUP_CONTAINER, PIN_OPTION } from "../desired/backup-pods.ts";
+import { BACKUP_CONTAINER, PIN_OPTION, encryptionArgs } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isOldImage } from "../image-tags.ts";
+import { KEY_FILE_KEY } from "../login-settings.ts";
+import { isYes, readSettings } from "../member-settings.ts";
 import { annotationsOf, createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
@@ -150,7 +152,19 @@ export async function reconcileSchedule(
   if (report.isWarning === true) distrustPins(schedule, tools);
   const message = report.message + describeRetention(spec, kept.keptArgs);
   const full = withWarning({ ...report, message, condition }, pinsFailure);
-  return { report: full, requeueAfterMs: POLL_MS };
+  return { report: withWarning(full, findPlaintext(context)), requeueAfterMs: POLL_MS };
+}
+
+/** The archiver continues a plaintext archive that exists, and warns only in its log. */
+function findPlaintext({ ensemble, store }: BackupContext): string | null {
+  const settings = readSettings(ensemble.spec.config);
+  const isEncrypted =
+    KEY_FILE_KEY in settings && !isYes(settings["ensemble.encryption.decryptOnly"]);
+  if (!isEncrypted || encryptionArgs(store.spec).length > 0) return null;
+  return (
+    "The Ensemble is encrypted at rest, but its archive is not: " +
+    "set spec.recipients or spec.allowPlaintext in the EnsembleBackupStore"
+  );
 }
 
 function withWarning(report: Report, warning: string | null): Report {

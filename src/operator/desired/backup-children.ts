@@ -23,7 +23,7 @@ import {
   backupLabels,
   buildBackupPod,
   identityArgs,
-  recipientArgs,
+  encryptionArgs,
 } from "./backup-pods.ts";
 import { childMetadata, type Labels, type Parent } from "./child.ts";
 import { LOCAL_VOLUMES } from "./pod-template.ts";
@@ -143,7 +143,7 @@ export function buildArchiver(
     ...(isPruning(spec) ? retentionArgs(spec, ensemble) : []),
     ...(hasPins ? PIN_ARGS : []),
     ...continues,
-    ...recipientArgs(store.spec),
+    ...encryptionArgs(store.spec),
   ];
   const args = keptArgs === undefined ? wantedArgs : () => [...keptArgs];
   const given = spec.resources ?? store.spec.resources;
@@ -229,7 +229,7 @@ export function buildBackupJob(
     ...["--wait", `${Math.min(BACKUP_WAIT_SECONDS_MAX, Math.floor(deadlineSeconds / 2))}s`],
     ...stallArgs(owner.spec),
     ...continues,
-    ...recipientArgs(store.spec),
+    ...encryptionArgs(store.spec),
   ];
   const pod = { ensemble, image, instance, store, args, resources, ...accessOf(ensemble) };
   return {

@@ -245,8 +245,9 @@ export function identityArgs(secretName: string | undefined): string[] {
   return secretName === undefined ? [] : ["--identity", `${IDENTITY_FOLDER}/identity`];
 }
 
-/** Returns the options with the public keys for which new objects are encrypted. */
-export function recipientArgs({ recipients }: StoreSpec): string[] {
+/** Returns the options that say whether new objects are encrypted, and for which public keys. */
+export function encryptionArgs({ recipients, allowPlaintext }: StoreSpec): string[] {
+  if (recipients.length === 0 && allowPlaintext === true) return ["--allow-plaintext"];
   return recipients.flatMap((recipient) => ["--recipient", recipient]);
 }
 

@@ -62,6 +62,7 @@ export class Feeds implements FeedHost {
       needsTls: live.quorumTls?.takesPlain === false,
       needsLogin: quorumSasl?.isRequired === true,
       place: replicated ? [] : placeOf(this.config),
+      encryptsAtRest: this.config.diskEncryption?.isDecryptOnly === false,
     });
   }
 

@@ -28,11 +28,11 @@ export class BackupObjects {
   }
 
   /** Creates a store with a new volume. Both get this name. */
-  async storeOnVolume(name: string): Promise<void> {
+  async storeOnVolume(name: string, fields: object = {}): Promise<void> {
     const metadata = { name, namespace: this.#namespace };
     const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
     await apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec });
-    await this.apply("EnsembleBackupStore", name, { volume: { claimName: name } });
+    await this.apply("EnsembleBackupStore", name, { volume: { claimName: name }, ...fields });
   }
 
   /** Reads an object such as "ensemblebackup daily". Polling with kubectl would take half a core. */

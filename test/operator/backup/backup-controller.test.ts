@@ -589,6 +589,23 @@ test("an archiver waits while a listing without a group has the volume", async (
   await until(() => server.get("deployments", "zk-archiver") !== undefined);
 });
 
+test("a schedule warns of an encrypted Ensemble's plaintext archive until its store allows it", async () => {
+  const server = await open();
+  const config = { "ensemble.encryption.keyFile": "/etc/ensemble-secrets/disk/keys" };
+  const podTemplate = { secrets: [{ name: "disk" }] };
+  server.patch("ensembles", get("ensembles", "zk"), { spec: { config, podTemplate } });
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  const has = (plural: string, name: string, text: string): boolean =>
+    JSON.stringify(server.get(plural, name) ?? {}).includes(text);
+  await until(() => has("ensemblebackupschedules", "zk", "spec.allowPlaintext"));
+  expect(has("deployments", "zk-archiver", "--allow-plaintext")).toBe(false);
+  const store = get("ensemblebackupstores", "offsite");
+  const spec = { ...(store["spec"] as Json), allowPlaintext: true };
+  server.patch("ensemblebackupstores", store, { spec });
+  await until(() => has("deployments", "zk-archiver", "--allow-plaintext"));
+  await until(() => !has("ensemblebackupschedules", "zk", "spec.allowPlaintext"));
+});
+
 test("a store gives its settings to a listing, and adds them to an ensemble's", async () => {
   const server = await open();
   const podTemplate = {
