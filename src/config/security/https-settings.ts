@@ -1,16 +1,13 @@
 /**
  * HTTPS settings of the admin server and of the port for Prometheus. As in ZooKeeper, the admin
- * server uses the stores of `ssl.quorum`. Nothing here opens a store.
+ * server uses the stores, versions and cipher suites of `ssl.quorum`. Nothing here opens a store.
  */
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { HttpsSettings } from "./port-tls.ts";
-import { parseVersions, readCiphers, readCrlFile, readStores } from "./tls-settings.ts";
+import { parseVersions, readCiphers, readCrlFile, readProtocols, readStores } from "./tls-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
 const DEFAULTS = {
-  minVersion: "TLSv1.2",
-  maxVersion: "TLSv1.3",
-  ciphers: null,
   crlFile: null,
   clientHostCheck: "nothing",
   handshakeTimeoutMs: 10_000,
@@ -36,6 +33,7 @@ export function readAdminHttps(
   return {
     ...DEFAULTS,
     ...readStores(values, "ssl.quorum", needsCertificate ? "need" : "none"),
+    ...readProtocols(values, "ssl.quorum"),
     crlFile: readCrlFile(values, "ssl.quorum"),
     takesPlain,
   };

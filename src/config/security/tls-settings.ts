@@ -36,22 +36,31 @@ export function readTlsSettings(values: ConfigValues): TlsSettings | null {
 
 /** Reads the keys that the ports for clients and for servers have in common. @throws ConfigError */
 export function readPortTls(values: ConfigValues, prefix: "ssl" | "ssl.quorum"): TlsSettings {
-  const settings: TlsSettings = {
+  return {
     ...readStores(values, prefix, values.choice(`${prefix}.clientAuth`)),
     crlFile: readCrlFile(values, prefix),
-    ...readVersions(values, prefix, values.textOrDefault(`${prefix}.protocol`)),
-    ciphers: readCiphers(values, prefix),
+    ...readProtocols(values, prefix),
     clientHostCheck: "nothing",
     handshakeTimeoutMs: values.integer(`${prefix}.handshakeDetectionTimeoutMillis`),
   };
-  return prefix === "ssl.quorum" ? fitVersionsToSuites(values, settings) : settings;
+}
+
+type Protocols = VersionRange & Pick<TlsSettings, "ciphers">;
+
+/** Reads the TLS versions and cipher suites. @throws ConfigError */
+export function readProtocols(values: ConfigValues, prefix: "ssl" | "ssl.quorum"): Protocols {
+  const protocols = {
+    ...readVersions(values, prefix, values.textOrDefault(`${prefix}.protocol`)),
+    ciphers: readCiphers(values, prefix),
+  };
+  return prefix === "ssl.quorum" ? fitVersionsToSuites(values, protocols) : protocols;
 }
 
 /**
  * With a list that has no suite of TLS 1.3, ZooKeeper servers speak TLS 1.2 to each other. OpenSSL
  * would ignore the list, and take its own suites of TLS 1.3.
  */
-function fitVersionsToSuites(values: ConfigValues, settings: TlsSettings): TlsSettings {
+function fitVersionsToSuites(values: ConfigValues, settings: Protocols): Protocols {
   const { ciphers, minVersion } = settings;
   if (ciphers === null || ciphers.includes("TLS_")) return settings;
   const key = "ssl.quorum.enabledProtocols";

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
+import type { ConnectionOptions } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nullLogger as logger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
@@ -53,7 +54,7 @@ async function listen(server: ReturnType<typeof createServer>): Promise<number> 
   return (server.address() as AddressInfo).port;
 }
 
-type Caller = Partial<Credentials> | "plaintext";
+type Caller = Partial<Credentials> | ConnectionOptions | "plaintext";
 
 function isServed(port: number, caller: Caller): Promise<boolean> {
   const ca = authority.credentials.cert;
@@ -203,4 +204,21 @@ test("admin.forceHttps refuses plaintext, and admin.needClientAuth an anonymous 
   const port = await listen(server);
   for (const caller of [own, {}, "plaintext"] as const)
     expect(await isServed(port, caller)).toBe(caller === own);
+});
+
+test.for<[string, ConnectionOptions, ConnectionOptions]>([
+  ["enabledProtocols=TLSv1.3", { minVersion: "TLSv1.3" }, { maxVersion: "TLSv1.2" }],
+  ["enabledProtocols=TLSv1.2", { maxVersion: "TLSv1.2" }, { minVersion: "TLSv1.3" }],
+  [
+    "ciphersuites=TLS_AES_256_GCM_SHA384",
+    { ciphers: "TLS_AES_256_GCM_SHA384" },
+    { ciphers: "TLS_AES_128_GCM_SHA256", minVersion: "TLSv1.3" },
+  ],
+  ["ciphersuites=TLS_AES_256_GCM_SHA384", {}, { maxVersion: "TLSv1.2" }],
+])("admin HTTPS obeys ssl.quorum.%s", async ([line, allowed, refused]) => {
+  const { tls } = configure(`admin.forceHttps=true\nssl.quorum.${line}`);
+  const server = createServer((socket) => socket.on("error", () => undefined).end("imok"));
+  serveHttps(server as never, tls, "admin");
+  const port = await listen(server);
+  expect([await isServed(port, allowed), await isServed(port, refused)]).toEqual([true, false]);
 });
