@@ -12,20 +12,17 @@ import { ANSWER_BYTES_MAX } from "../system/index.ts";
 import { matchEnsemble } from "../wire/index.ts";
 import { ADMIN_COMMANDS, type AdminName, type AdminAnswer } from "./commands.ts";
 import { RESPONSE_TIMEOUT_MS, failure, failureOfError, failureOfTimeout } from "./member.ts";
-import type { AdminAddress, Answer, AskOptions, Member } from "./member.ts";
+import type { AdminAddress, AdminBody, Answer, AskOptions, Member } from "./member.ts";
 import type { ServerReport } from "./parse-words.ts";
-import type { RootLogin } from "./root-login.ts";
 import { describeOldRelease, stepForOldRelease } from "./versions.ts";
-
-export type AdminBody = Readonly<Record<string, unknown>>;
 
 export interface AdminOptions extends AskOptions {
   /** @default GET */
   readonly method?: "GET" | "POST";
-  /** For commands that require all permissions on `/`. */
-  readonly login?: RootLogin;
+  /** Whether `login` must be accepted. @default true for POST */
+  readonly needsLogin?: boolean;
   /** The header of one known login, such as `digest user:password`. */
-  readonly authorization?: string;
+  readonly authorization?: string | undefined;
   readonly parameters?: Readonly<Record<string, string>>;
   /** Sent as JSON. */
   readonly body?: AdminBody | undefined;
@@ -120,9 +117,9 @@ export async function askCommand(
   { login, ...options }: AdminOptions,
 ): Promise<Answer<AdminBody>> {
   if (login !== undefined) {
-    return login.try(admin, (authorization) => {
-      return askCommand(admin, name, { ...options, authorization });
-    });
+    const { method, needsLogin = method === "POST" } = options;
+    const ask = (authorization?: string) => askCommand(admin, name, { ...options, authorization });
+    return needsLogin ? login.try(admin, ask) : login.reveal(admin, ask);
   }
   const confirmed = await confirmPort(admin, options);
   if (confirmed?.ok === false) return confirmed;

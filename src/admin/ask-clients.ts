@@ -10,15 +10,22 @@ import type { AdminAnswer } from "./commands.ts";
 /** Paths by the id of their session, in hexadecimal with `0x`. */
 export type Ephemerals = ReadonlyMap<string, readonly string[]>;
 
+/** Whether the answer to `cons` lacks session ids, which the admin port gives after a login. */
+export function hidesSessions(text: string): boolean {
+  return text.includes(",sid=0x0,");
+}
+
+/** A session that the caller may not see has the id 0. */
 export async function askConnections(
   address: ServerAddress,
   admin: AdminAddress | null,
   options: AskOptions,
 ): Promise<Answer<readonly Connection[]>> {
   const word = await askWord(address, "cons", options);
-  if (word.ok) return { ok: true, value: parseCons(word.value) };
-  const answer = admin === null ? word : await askAdmin(admin, "connections", options);
-  return answer.ok ? { ok: true, value: parseConnections(answer.value) } : word;
+  const isWhole = word.ok && !hidesSessions(word.value);
+  const answer = isWhole || admin === null ? null : await askAdmin(admin, "connections", options);
+  if (answer?.ok === true) return { ok: true, value: parseConnections(answer.value) };
+  return word.ok ? { ok: true, value: parseCons(word.value) } : word;
 }
 
 export async function askEphemerals(
@@ -53,19 +60,21 @@ export function parseConnections(
   answer: AdminAnswer<"connections">,
 ): (Connection & { readonly sinceMs: number; readonly askedMs: number | undefined })[] {
   const rows = [...answer.connections, ...answer.secure_connections];
-  return rows.flatMap(({ session_id: id, established, ...row }) => {
-    if (typeof id === "number" && !(Number.isSafeInteger(id) && id !== 0)) return [];
-    const since = String(established);
-    return {
-      address: row.remote_socket_address,
-      session: BigInt.asUintN(64, BigInt(id)),
-      timeoutMs: row.session_timeout,
-      askedMs: row.asked_timeout,
-      lastOperation: row.last_operation,
-      received: row.packets_received,
-      sent: row.packets_sent,
-      queued: row.outstanding_requests,
-      sinceMs: /^\d+$/u.test(since) ? Number(since) : Date.parse(since),
-    };
-  });
+  return rows.flatMap(
+    ({ session_id: id, session_hidden: isHidden = false, established, ...row }) => {
+      if (id === 0 ? !isHidden : typeof id === "number" && !Number.isSafeInteger(id)) return [];
+      const since = String(established);
+      return {
+        address: row.remote_socket_address,
+        session: BigInt.asUintN(64, BigInt(id)),
+        timeoutMs: row.session_timeout,
+        askedMs: row.asked_timeout,
+        lastOperation: row.last_operation,
+        received: row.packets_received,
+        sent: row.packets_sent,
+        queued: row.outstanding_requests,
+        sinceMs: /^\d+$/u.test(since) ? Number(since) : Date.parse(since),
+      };
+    },
+  );
 }

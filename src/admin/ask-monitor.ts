@@ -1,8 +1,8 @@
 /** Reads a server's metrics: with `mntr` or, if that word is not allowed, from the admin server. */
 import type { ServerAddress } from "../client/index.ts";
-import { askAdmin, type AdminBody } from "./ask-admin.ts";
+import { askAdmin } from "./ask-admin.ts";
 import { askWord } from "./ask-word.ts";
-import type { AdminAddress, Answer, AskOptions } from "./member.ts";
+import type { AdminAddress, AdminBody, Answer, AskOptions } from "./member.ts";
 import { numberOf, parseMntr } from "./parse-words.ts";
 
 /** Values by their names, without the prefix `zk_`. */

@@ -14,6 +14,8 @@ import { memberState } from "./member-facts.ts";
 const anyFields = v.looseObject({});
 const texts = v.array(text);
 const samples = v.array(v.nullable(number));
+/** How many paths, session ids and settings the caller may not see; absent if none. */
+const hidden = v.optional(number);
 const counts = {
   reads: number,
   writes: number,
@@ -29,6 +31,7 @@ const connections = v.optional(
     v.object({
       remote_socket_address: v.fallback(text, ""),
       session_id: v.fallback(v.union([v.number(), v.bigint()]), 0),
+      session_hidden: v.optional(flag),
       session_timeout: v.fallback(number, 0),
       asked_timeout: v.optional(number),
       established: v.fallback(v.union([text, number]), ""),
@@ -96,6 +99,7 @@ export const ADMIN_COMMANDS = {
     outstanding: samples,
   }),
   sessions: v.object({
+    hidden,
     global_sessions: number,
     connected: number,
     local: number,
@@ -120,7 +124,12 @@ export const ADMIN_COMMANDS = {
       v.object({ session_timeout: number, ephemerals: number, session_ids_hex: texts }),
     ),
   }),
-  "sessions?session": v.object({ known: flag, ephemerals: number, ephemeral_paths: texts }),
+  "sessions?session": v.object({
+    known: flag,
+    connected: v.optional(flag),
+    ephemerals: number,
+    ephemeral_paths: texts,
+  }),
   settings: v.object({
     settings: v.array(
       v.object({
@@ -141,6 +150,7 @@ export const ADMIN_COMMANDS = {
   traffic: v.looseObject({
     /** The time that the counts cover; 0 if the counting has just begun. */
     seconds: number,
+    hidden,
     exact: flag,
     total: v.object(counts),
     paths: v.array(v.object({ ...counts, path: text })),

@@ -1,6 +1,12 @@
 /** Public API of `admin/`: asks servers by four-letter words and admin commands. */
 export { adminOf, askAdmin, askCommand, askPage, type AdminOptions } from "./ask-admin.ts";
-export { askConnections, askEphemerals, parseConnections, type Ephemerals } from "./ask-clients.ts";
+export {
+  askConnections,
+  askEphemerals,
+  hidesSessions,
+  parseConnections,
+  type Ephemerals,
+} from "./ask-clients.ts";
 export { askMember } from "./ask-member.ts";
 export { askMonitor, p99Of, textsOf, totalsOf, type Monitor } from "./ask-monitor.ts";
 export { MUTATION_OPTIONS, askOwnAdmin } from "./ask-own-admin.ts";

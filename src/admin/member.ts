@@ -47,7 +47,25 @@ export interface AskOptions {
   readonly tls?: TlsOptions | undefined;
   /** Timeout for one request, including the whole response. @default 2000 */
   readonly timeoutMs?: number | undefined;
+  /** For admin commands that need a login, and for reports that hide something without one. */
+  readonly login?: AdminLogin | undefined;
 }
+
+/** Both methods call `ask` with one `Authorization` header after the other. */
+export interface AdminLogin {
+  /** Stops at the first login that is accepted. A failure lists why each was rejected. */
+  try<Value>(
+    admin: AdminAddress,
+    ask: (authorization: string) => Promise<Answer<Value>>,
+  ): Promise<Answer<Value>>;
+  /** Returns the answer that hides least. It begins without a header. */
+  reveal(
+    admin: AdminAddress,
+    ask: (authorization?: string) => Promise<Answer<AdminBody>>,
+  ): Promise<Answer<AdminBody>>;
+}
+
+export type AdminBody = Readonly<Record<string, unknown>>;
 
 export const RESPONSE_TIMEOUT_MS = 2000;
 

@@ -5,7 +5,8 @@
 import { isLoopback, messageOf } from "../base/index.ts";
 import { negotiatorOf, type Access, type Negotiator } from "../client/index.ts";
 import { readUserText } from "../system/files/index.ts";
-import { failure, type AdminAddress, type Answer } from "./member.ts";
+import { failure } from "./member.ts";
+import type { AdminAddress, AdminBody, AdminLogin, Answer } from "./member.ts";
 
 /** The certificate is not among them: it comes with the address. */
 export type AdminLogins = Omit<Access, "tls">;
@@ -20,19 +21,17 @@ interface Login {
 const SENT_IN_CLEAR = new Set(["ip", "digest"]);
 const BY_ADDRESS: Login = { scheme: "ip" };
 
-/** Authenticates for commands that require all permissions on `/`. */
-export class RootLogin {
+export class RootLogin implements AdminLogin {
   readonly #logins: () => AdminLogins | Promise<AdminLogins>;
   #negotiator: Negotiator | undefined;
   /** Index of the last accepted login. It is tried first, because every failure is audited. */
   #lastAccepted = 0;
 
-  /** @param logins - called only when the own address is refused. */
+  /** @param logins - called only when the own address is not enough. */
   constructor(logins: () => AdminLogins | Promise<AdminLogins>) {
     this.#logins = logins;
   }
 
-  /** Tries each login until one is accepted. A failure lists why each was rejected. */
   async try<Value>(
     admin: AdminAddress,
     ask: (authorization: string) => Promise<Answer<Value>>,
@@ -48,6 +47,23 @@ export class RootLogin {
       refusals.push(`${login.scheme}: ${answer.message}`);
     }
     return failure("notAllowed", refusals.join("; "));
+  }
+
+  async reveal(
+    admin: AdminAddress,
+    ask: (authorization?: string) => Promise<Answer<AdminBody>>,
+  ): Promise<Answer<AdminBody>> {
+    let best = await ask();
+    if (withheldBy(best) === 0) return best;
+    for await (const [, login] of this.#inTurn(admin)) {
+      // Every caller has its address.
+      if (login === BY_ADDRESS) continue;
+      const header = await headerOf(login, admin);
+      const answer = header.ok ? await ask(header.value) : header;
+      if (answer.ok && withheldBy(answer) < withheldBy(best)) best = answer;
+      if (withheldBy(best) === 0) break;
+    }
+    return best;
   }
 
   async *#inTurn(admin: AdminAddress): AsyncGenerator<readonly [number, Login]> {
@@ -76,6 +92,13 @@ export class RootLogin {
     }
     return logins;
   }
+}
+
+/** Returns how much of an answer another login might reveal. */
+function withheldBy(answer: Answer<AdminBody>): number {
+  if (!answer.ok) return answer.code === "notAllowed" ? Infinity : 0;
+  const { hidden } = answer.value;
+  return typeof hidden === "number" ? hidden : 0;
 }
 
 async function headerOf(

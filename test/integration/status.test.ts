@@ -206,7 +206,7 @@ test("transfer-leader moves the leadership, with a login where the root needs on
   const [leader, [target]] = [await ensemble.whenLed(), await ensemble.followers()];
   expect((await administer("transfer-leader")).error).toMatchObject({
     exitCode: 6,
-    message: expect.stringContaining("The command needs all permissions on the root znode"),
+    message: expect.stringContaining("The command must log in as an administrator"),
   });
   const file = join(temporaryFolder(), "ada.auth");
   await appendFile(file, "digest:ada:blue\n");

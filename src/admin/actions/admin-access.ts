@@ -1,4 +1,4 @@
-/** Runs admin commands that require all permissions on `/`, with the program's credentials. */
+/** Runs admin commands that need an administrator, with the program's credentials. */
 import { formatAddress } from "../../base/index.ts";
 import { askAdmin, MUTATION_OPTIONS } from "../index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer, AdminOptions } from "../index.ts";
@@ -8,7 +8,9 @@ export const ZOOKEEPER_TRANSFER_UNSUPPORTED =
   "Apache ZooKeeper does not support leadership transfer. Restart the leader instead; clients " +
   "must then reconnect";
 
-const ROOT_FIX = "Authenticate with --tls-cert, --auth-file or another access option";
+const ROOT_FIX =
+  "Use --auth-file, --tls-cert or another access option. " +
+  "Under 'ensemble up', pass --auth-file with superuser.auth in its data directory";
 
 const codesByStatus: Readonly<Record<number, ActionError["code"]>> = {
   400: "badInput",
@@ -39,7 +41,7 @@ export async function postAdmin<Name extends AdminName>(
 /** Returns the reason for a refusal of the admin server, with the fix. */
 export function needsRoot({ options }: AdminContext): string {
   const { program = "console", rootFix = ROOT_FIX } = options;
-  return `The ${program} needs all permissions on the root znode for this. ${rootFix}`;
+  return `The ${program} must log in as an administrator for this. ${rootFix}`;
 }
 
 function explainFailure(failure: Failure, admin: AdminAddress): ActionError {

@@ -1,6 +1,6 @@
 /** The context in which a command or the console uses an ensemble's admin ports. */
 import { CodedError, type Clock } from "../../base/index.ts";
-import { RootLogin, type AdminLogins, type TargetEnsemble } from "../index.ts";
+import { RootLogin, type AdminLogins, type AskOptions, type TargetEnsemble } from "../index.ts";
 
 export class ActionError extends CodedError<
   "badInput" | "notAllowed" | "notFound" | "conflict" | "notServing" | "failed"
@@ -33,6 +33,11 @@ export class AdminContext<Options extends AdminContextOptions = AdminContextOpti
   constructor(options: Options) {
     this.options = options;
     this.rootLogin = new RootLogin(options.adminLogins ?? (() => ({ auth: [] })));
+  }
+
+  /** The target's options, with the program's login. */
+  get askOptions(): AskOptions {
+    return { ...this.options.target.options, login: this.rootLogin };
   }
 
   /** Returns state that calls share, and creates it on first use. */

@@ -5,6 +5,7 @@
 import { nextRate, type Rate } from "../../base/index.ts";
 import { formatHex, matchesFilter, type ListedSession } from "../../wire/index.ts";
 import { askConnections, askEphemerals, type Answer, type Ephemerals } from "../index.ts";
+import { needsRoot } from "./admin-access.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { ResponseCache } from "./response-cache.ts";
 import type { Server } from "./reach-servers.ts";
@@ -14,6 +15,8 @@ interface Listing {
   readonly sessions: Answer<readonly ListedSession[]>;
   readonly ephemerals: Answer<Ephemerals>;
 }
+
+const HIDDEN_ID = formatHex(0n);
 
 /** The last readings of each server's sessions. */
 class Rates {
@@ -31,14 +34,18 @@ export async function askByWords(
   const pick = (all: readonly ListedSession[], text: string): ListedSession[] => {
     return all.filter((one) => matchesFilter(one, text, () => owners?.get(one.id) ?? []));
   };
-  const connectedIds = new Set(sessions.value.map(({ id }) => id));
+  const shown = sessions.value.filter(({ id }) => id !== HIDDEN_ID);
+  const hiddenCount = sessions.value.length - shown.length;
+  const connectedIds = new Set(shown.map(({ id }) => id));
   const others = [...(owners ?? [])]
-    .filter(([id]) => !connectedIds.has(id))
+    .filter(([id]) => !connectedIds.has(id) && id !== HIDDEN_ID)
     .map(([id, paths]) => ({ ...bareSession(id), ephemerals: paths.length }));
-  const matching = pick(sessions.value, filter);
+  const matching = pick(shown, filter);
+  const hidesPaths = filter !== "" && [...(owners?.values() ?? [])].flat().some(isHiddenPath);
+  const hidesSome = hiddenCount > 0 || hidesPaths;
   const share: ServerSessions = {
     sessions: matching,
-    connected: connectedIds.size,
+    connected: connectedIds.size + hiddenCount,
     matching: matching.length,
     manyWatches: 0,
     otherCount: null,
@@ -46,10 +53,18 @@ export async function askByWords(
     listOthers: async (text) => owners && pick(others, text),
     connectedIds,
     hasEphemeralPaths: ephemerals.ok,
+    hidesSome,
     canEnd: false,
-    lacks: ephemerals.ok ? [] : [`Ephemeral znodes are unknown: ${ephemerals.message}.`],
+    lacks: [
+      ...(ephemerals.ok ? [] : [`Ephemeral znodes are unknown: ${ephemerals.message}.`]),
+      ...(hidesSome ? [`Some sessions or paths are hidden. ${needsRoot(ensemble)}`] : []),
+    ],
   };
   return { ok: true, value: share };
+}
+
+function isHiddenPath(path: string): boolean {
+  return path.endsWith("/*");
 }
 
 export function readListing(ensemble: AdminContext, server: Server): Promise<Listing> {

@@ -34,6 +34,7 @@ export async function askSessions(
     lastOperation: row.last_operation,
     isLocal: row.local,
   }));
+  const hidesSome = value.hidden !== undefined;
   const share: ServerSessions = {
     sessions,
     connected: value.connected,
@@ -44,13 +45,24 @@ export async function askSessions(
     listOthers: (filter) => {
       return ensemble
         .part(ResponseCache)
-        .get(["others", server.name, filter], () => askOthers(server, filter));
+        .get(["others", server.name, filter], () => askOthers(server, filter, isAnonymous));
     },
     hasEphemeralPaths: true,
+    hidesSome,
     canEnd: !isAnonymous,
-    lacks: isAnonymous ? [`Identities are hidden. ${needsRoot(ensemble)}`] : [],
+    lacks: describeHidden(ensemble, isAnonymous, hidesSome),
   };
   return { ok: true, value: share };
+}
+
+function describeHidden(
+  ensemble: AdminContext,
+  isAnonymous: boolean,
+  hidesSome: boolean,
+): string[] {
+  if (!isAnonymous) return hidesSome ? ["The paths of closed subtrees are not searched."] : [];
+  const what = hidesSome ? "Identities, and the sessions of others," : "Identities";
+  return [`${what} are hidden. ${needsRoot(ensemble)}`];
 }
 
 /** Asks whether a server knows a session, and for its first ephemeral nodes. */
@@ -63,16 +75,24 @@ async function askPage(ensemble: AdminContext, server: Server, query: SessionQue
   const anonymous = ensemble.part(Anonymous);
   const nowMs = ensemble.options.clock.monotonicMs();
   if (nowMs >= anonymous.untilMs) {
-    const answer = await askEnsemble(server, "sessions", { parameters, login: ensemble.rootLogin });
+    const answer = await askEnsemble(server, "sessions", { parameters, needsLogin: true });
     if (answer.ok || answer.code !== "notAllowed") return { answer, isAnonymous: false };
     anonymous.untilMs = nowMs + ANONYMOUS_MS;
   }
-  return { answer: await askEnsemble(server, "sessions", { parameters }), isAnonymous: true };
+  const answer = await askEnsemble(server, "sessions", { parameters, login: undefined });
+  return { answer, isAnonymous: true };
 }
 
-async function askOthers(server: Server, filter: string): Promise<ListedSession[] | null> {
+async function askOthers(
+  server: Server,
+  filter: string,
+  isAnonymous: boolean,
+): Promise<ListedSession[] | null> {
   const parameters = { others: "true", filter };
-  const answer = await askEnsemble(server, "sessions?others", { parameters });
+  const answer = await askEnsemble(server, "sessions?others", {
+    parameters,
+    ...(isAnonymous && { login: undefined }),
+  });
   if (!answer.ok) return null;
   return answer.value.others.flatMap(({ session_timeout, ephemerals, session_ids_hex }) =>
     session_ids_hex.map((id) => ({ ...bareSession(id), timeoutMs: session_timeout, ephemerals })),

@@ -47,6 +47,7 @@ export async function listClients(
   const page = new SessionPage({ ...query, limit: pageSize });
   for (const session of new Map(all.map((one) => [one.id, one])).values()) page.add(session);
   const isSearched = filter === "" || shares.every(({ hasEphemeralPaths }) => hasEphemeralPaths);
+  const isWhole = shares.length === serving.length && !shares.some(({ hidesSome }) => hidesSome);
   return {
     sessions: page.sessions,
     next: page.next,
@@ -54,7 +55,7 @@ export async function listClients(
     total: sumOf(shares, "connected") + unconnected.length,
     matching: sumOf(shares, "matching") + found.length,
     unconnected: unconnected.length,
-    isComplete: !reached.mayBeIncomplete && shares.length === serving.length && isSearched,
+    isComplete: !reached.mayBeIncomplete && isWhole && isSearched,
     manyWatches: { above: MANY_WATCHES, sessions: sumOf(shares, "manyWatches") },
     gaps: gapsOf(lacks),
     cannotEnd: whyCannotEnd(ensemble, shares),

@@ -44,7 +44,7 @@ export async function reachServers(ensemble: AdminContext): Promise<Reached> {
   const lacks: UnavailableServer[] = [];
   let mayBeIncomplete = false;
   const asked = members.map(async (member) => {
-    const ask = () => reach(member, memberOptions(member, target.options));
+    const ask = () => reach(member, memberOptions(member, ensemble.askOptions));
     return [
       nameOf(member),
       await ensemble.part(ResponseCache).get(["reach", member.name], ask),

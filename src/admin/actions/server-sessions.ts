@@ -16,6 +16,8 @@ export interface ServerSessions {
   readonly connectedIds?: ReadonlySet<string>;
   /** Whether the filter was also matched against ephemeral znode paths. */
   readonly hasEphemeralPaths: boolean;
+  /** Whether sessions, or paths that the filter might match, are hidden from this program. */
+  readonly hidesSome: boolean;
   readonly canEnd: boolean;
   /** Messages that explain missing data. */
   readonly lacks: readonly string[];

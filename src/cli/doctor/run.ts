@@ -1,4 +1,5 @@
 /** Runs `ensemble doctor`: gathers the facts, evaluates them, and prints the report. */
+import { RootLogin } from "../../admin/index.ts";
 import { findTargets, gatherEnsemble, gatherFile, evaluate } from "../../diagnose/doctor/index.ts";
 import type { Facts, GatherOptions, Report } from "../../diagnose/doctor/index.ts";
 import { isCallerRejected } from "../../diagnose/index.ts";
@@ -23,8 +24,13 @@ export async function runDoctor(
 ): Promise<void> {
   const { env, clock } = deps;
   const output = new Output(flags, deps);
+  const access = accessOf(flags, env);
   const options: GatherOptions = {
-    access: { ...accessOf(flags, env), timeoutMs: readMs("--timeout", flags.timeout) },
+    access: {
+      ...access,
+      login: new RootLogin(() => access),
+      timeoutMs: readMs("--timeout", flags.timeout),
+    },
     checks: chosenChecks(flags),
     nodesMax: readCount("--max-nodes", flags.maxNodes),
     clock,

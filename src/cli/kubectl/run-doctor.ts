@@ -21,6 +21,7 @@ import { readAccess } from "../shared/access/read-access.ts";
 import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
+import { operatorLogin } from "./operator-login.ts";
 
 type Tools = CommandDeps & { readonly output: Output; readonly unavailable: UnavailableList };
 
@@ -65,7 +66,7 @@ async function gatherFacts(
   });
   const facts = await gatherEnsemble(members, {
     ...scope,
-    access,
+    access: { ...access, login: operatorLogin(target, access) },
     clock,
     progress: output.progress,
   });

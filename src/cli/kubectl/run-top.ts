@@ -13,6 +13,7 @@ import {
 import { readAccess } from "../shared/access/read-access.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { showTop, type TopFlags } from "../top/run.ts";
+import { operatorLogin } from "./operator-login.ts";
 
 export async function runTop(
   name: string | undefined,
@@ -28,7 +29,8 @@ export async function runTop(
     if (!(current instanceof EnsembleError)) pods = current;
     return { members: await ports.reach(pods.filter(({ isRunning }) => isRunning)), config: null };
   };
-  const options = await chooseOptions(target, readAccess(flags, deps.env));
+  const access = await chooseOptions(target, readAccess(flags, deps.env));
+  const options = { ...access, login: operatorLogin(target, access) };
   const doctor = withContext("kubectl ensemble doctor", flags);
   await showTop({ find, options, doctor }, flags, deps);
 }

@@ -4,20 +4,20 @@
  */
 import { askAdmin, RootLogin, MUTATION_OPTIONS } from "../../admin/index.ts";
 import { formatDuration, EnsembleError } from "../../base/index.ts";
-import { SECRET, type ClusterFlags } from "../../kube/index.ts";
-import { MEMBER_PORTS, adminSecretName, operatorCredentials } from "../../operator/index.ts";
+import type { ClusterFlags } from "../../kube/index.ts";
+import { MEMBER_PORTS } from "../../operator/index.ts";
 import {
   findEnsemble,
   choosePod,
   listMemberPods,
   MemberPorts,
   requireRunning,
-  secretEntry,
 } from "../../operator/inspect/index.ts";
 import type { ClusterEnsemble, MemberPod } from "../../operator/inspect/index.ts";
 import { escapeLine } from "../../system/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
+import { operatorAuth } from "./operator-login.ts";
 
 export interface TransferFlags extends ClusterFlags, OutputFlags {
   readonly to?: string;
@@ -85,13 +85,8 @@ async function findLeader(
   throw new EnsembleError("notServing", message);
 }
 
-/** Uses the operator's password only if the access list of the root node requires a login. */
-function handOver({ cluster, ensemble }: ClusterEnsemble, port: number, to: number | undefined) {
-  const login = new RootLogin(async () => {
-    const secret = await cluster.get(SECRET, adminSecretName(ensemble));
-    const auth = operatorCredentials(secretEntry(secret, "password"));
-    return { auth: [{ scheme: "digest", auth }] };
-  });
+function handOver(target: ClusterEnsemble, port: number, to: number | undefined) {
+  const login = new RootLogin(async () => ({ auth: [await operatorAuth(target)] }));
   const parameters = to === undefined ? {} : { target: String(to) };
   const options = { ...MUTATION_OPTIONS, parameters, login };
   return askAdmin({ host: "127.0.0.1", port }, "transfer_leadership", options);

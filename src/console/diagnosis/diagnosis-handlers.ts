@@ -24,19 +24,19 @@ export const diagnosisHandlers: Handlers<typeof diagnosisCalls> = {
     return ensemble.part(ResponseCache).get(["checks"], async () => {
       // Loaded lazily: only the checks need the server's code.
       const { runChecks } = await import("./run-checks.ts");
-      return runChecks(ensemble.options);
+      return runChecks(ensemble);
     });
   },
 };
 
 class LoadMeter {
-  readonly #options: EnsembleContext["options"];
+  readonly #ensemble: EnsembleContext;
   #last: Awaited<ReturnType<typeof sampleLoad>> = [];
   #lastMs = -Infinity;
   #measuring: Promise<Load> | undefined;
 
   constructor(ensemble: EnsembleContext) {
-    this.#options = ensemble.options;
+    this.#ensemble = ensemble;
   }
 
   /** Waits a second, and returns the load in it. */
@@ -45,7 +45,8 @@ class LoadMeter {
   }
 
   async #measure(): Promise<Load> {
-    if (this.#options.clock.monotonicMs() - this.#lastMs > SAMPLE_AGE_MS_MAX) await this.#sample();
+    if (this.#ensemble.options.clock.monotonicMs() - this.#lastMs > SAMPLE_AGE_MS_MAX)
+      await this.#sample();
     const earlier = this.#last;
     await delay(PERIOD_MS);
     await this.#sample();
@@ -53,8 +54,13 @@ class LoadMeter {
   }
 
   async #sample(): Promise<void> {
-    const { target, clock } = this.#options;
-    this.#last = await sampleLoad(await target.find(), target.options, clock, this.#last);
+    const { target, clock } = this.#ensemble.options;
+    this.#last = await sampleLoad(
+      await target.find(),
+      this.#ensemble.askOptions,
+      clock,
+      this.#last,
+    );
     this.#lastMs = clock.monotonicMs();
   }
 }

@@ -3,16 +3,16 @@ import { RESPONSE_TIMEOUT_MS } from "../../admin/index.ts";
 import { CHECK_NAMES, NODES_MAX } from "../../diagnose/doctor/check-names.ts";
 import { evaluate, gatherEnsemble } from "../../diagnose/doctor/index.ts";
 import type { ChecksView } from "../api/diagnosis.ts";
-import type { EnsembleContextOptions } from "../ensemble-context.ts";
+import type { EnsembleContext } from "../ensemble-context.ts";
 
-export async function runChecks(options: EnsembleContextOptions): Promise<ChecksView> {
+export async function runChecks({ options, askOptions }: EnsembleContext): Promise<ChecksView> {
   const { target, clock, nodeOf, checksAs } = options;
   const { timeoutMs = RESPONSE_TIMEOUT_MS } = target.options;
   const placed = (await target.find()).members.map(async (member) => {
     return { ...member, placement: nodeOf && { node: await nodeOf(member) } };
   });
   const facts = await gatherEnsemble(await Promise.all(placed), {
-    access: { ...target.options, ...checksAs, timeoutMs },
+    access: { ...askOptions, ...checksAs, timeoutMs },
     checks: CHECK_NAMES,
     nodesMax: NODES_MAX,
     clock,

@@ -6,6 +6,7 @@ import type { LoadSample } from "./sample-load.ts";
 const ROWS_MAX = 100;
 /** For the order of rows, so many bytes weigh as much as one request. */
 const BYTES_PER_REQUEST = 4096;
+const HIDDEN = "they belong to closed subtrees; log in as a superuser to see them";
 
 export function sumLoad(earlier: readonly LoadSample[], samples: readonly LoadSample[]): Load {
   const intervals = samples.flatMap(({ member, counters }): Interval | [] => {
@@ -86,9 +87,13 @@ function listUnknown(samples: readonly LoadSample[]): string[] {
     if (!counters.ok) return { name, what: "the load", why: counters.message };
     const { traffic, connections, monitor } = counters.value;
     const answers = { paths: traffic, clients: connections, latencies: monitor };
-    return Object.entries(answers).flatMap(([what, answer]) =>
+    const failed = Object.entries(answers).flatMap(([what, answer]) =>
       answer?.ok === false ? { name, what, why: answer.message } : [],
     );
+    const hidesIds =
+      connections?.ok === true && connections.value.some((one) => one.session === 0n);
+    const hides = hidesIds || (traffic.ok && traffic.value.hidden !== undefined);
+    return hides ? [...failed, { name, what: "some paths and session ids", why: HIDDEN }] : failed;
   });
   return [...Map.groupBy(gaps, ({ what, why }) => what + why).values()].map((same) => {
     const names = same.map(({ name }) => name).join(", ");

@@ -1,4 +1,5 @@
 /** Chooses the settings of the old servers that the Ensemble gets, and explains the others. */
+import { HIDDEN } from "../../base/index.ts";
 import { isSecretSetting, findSettingProblems } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
 import { findKeyProblems, isOperatorKey } from "../api/member-keys.ts";
@@ -91,7 +92,7 @@ function evaluate(key: string, value: string): "carry" | "drop" | Finding {
   if (known?.support === "noEffect") {
     return finding("differs", key, `Omitted because it has no effect: ${known.reason ?? ""}`);
   }
-  if (isSecretSetting(key, value)) {
+  if (isSecretSetting(key, value) || value === HIDDEN) {
     const fix = "Copy it into spec.config if you need it.";
     return finding("differs", key, "Omitted because it is a secret", fix);
   }

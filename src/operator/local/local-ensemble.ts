@@ -155,6 +155,7 @@ export class LocalEnsemble {
    */
   async run(): Promise<void> {
     try {
+      this.#folder.saveLogin(this.operatorLogin);
       while (!this.#isStopping) {
         // A new one for each pass, because derived signals would accumulate on a long-lived one.
         this.#passAbort = new AbortController();

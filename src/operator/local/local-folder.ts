@@ -9,7 +9,7 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assertDefined, errnoOf } from "../../base/index.ts";
 import { FileError, FolderInUseError, createFolder, lockFolder } from "../../system/files/index.ts";
-import type { FolderLock } from "../../system/files/index.ts";
+import { PRIVATE_FILE_MODE, writeAtomically, type FolderLock } from "../../system/files/index.ts";
 import { LOCAL_HOST, PortClaims, choosePorts, renewPorts } from "../../system/ports/index.ts";
 import type { MemberPorts, PortBases, RecordedPorts } from "../../system/ports/index.ts";
 import type { Ensemble } from "../api/index.ts";
@@ -41,6 +41,7 @@ export interface LocalFolderOptions {
 }
 
 const STATE_FILE = "ensemble.json";
+const LOGIN_FILE = "superuser.auth";
 
 export class LocalFolder {
   readonly #options: LocalFolderOptions;
@@ -101,6 +102,12 @@ export class LocalFolder {
   /** The recorded state. */
   get state(): EnsembleState {
     return this.#state;
+  }
+
+  /** Writes the superuser's `user:password` as a file for `--auth-file`. @throws FileError */
+  saveLogin(credentials: string): void {
+    const file = join(this.#options.folder, LOGIN_FILE);
+    writeAtomically(file, `digest:${credentials}\n`, { mode: PRIVATE_FILE_MODE });
   }
 
   /** Records the changed fields. @throws FileError */

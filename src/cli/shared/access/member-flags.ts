@@ -1,5 +1,5 @@
 /** Resolves a command's options to the servers that it queries. */
-import { findMembers } from "../../../admin/index.ts";
+import { RootLogin, findMembers } from "../../../admin/index.ts";
 import type { Member, Members, TargetEnsemble } from "../../../admin/index.ts";
 import { wrongValue, EnsembleError, parsePort } from "../../../base/index.ts";
 import { ZkError, parseConnectString } from "../../../client/index.ts";
@@ -22,8 +22,9 @@ export function targetByFlags(
 ): TargetEnsemble {
   checkServers(flags.server);
   const adminPort = flags.adminPort === undefined ? null : readAdminPort(flags.adminPort);
+  const access = readAccess(flags, env);
   const options = {
-    ...readAccess(flags, env),
+    ...access,
     timeoutMs: readMs("--timeout", flags.timeout),
     sessionTimeoutMs: readMs("--session-timeout", flags.sessionTimeout),
   };
@@ -44,7 +45,8 @@ export function targetByFlags(
     nextMs = clock.monotonicMs() + DISCOVERY_INTERVAL_MS;
     return known;
   };
-  return { find, options, doctor: `ensemble doctor -s ${flags.server}` };
+  const login = new RootLogin(() => access);
+  return { find, options: { ...options, login }, doctor: `ensemble doctor -s ${flags.server}` };
 }
 
 /** A usage error must not exit with 1, which `status` uses for a degraded ensemble. */

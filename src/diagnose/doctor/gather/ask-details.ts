@@ -54,8 +54,9 @@ export async function askEnsembleDetails(
       new UnavailableFact("the server has no admin port", "set admin.enableServer=true"),
     );
   }
+  const timeoutMs = access.timeoutMs + PROBES_MS_MAX;
   const sentMs = clock.wallMs();
-  const body = await askAdmin(admin, "host", { timeoutMs: access.timeoutMs + PROBES_MS_MAX });
+  const body = await askAdmin(admin, "host", { timeoutMs, login: access.login });
   const receivedMs = clock.wallMs();
   if (!body.ok) return without(unreachable(body));
   const answer = body.value;

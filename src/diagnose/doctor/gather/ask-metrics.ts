@@ -82,7 +82,10 @@ export function askClock(queries: ServerQueries, { clock }: GatherOptions) {
       return { minMs: own.sinceMs - afterMs, maxMs: own.sinceMs - beforeMs };
     }
     const reason = "the server does not list the doctor's session";
-    return new UnavailableFact(reason, "name the servers themselves, not a load balancer");
+    const remedy = clients.some(({ session }) => session === formatHex(0n))
+      ? "run the doctor where it reaches the admin port"
+      : "name the servers themselves, not a load balancer";
+    return new UnavailableFact(reason, remedy);
   });
 }
 

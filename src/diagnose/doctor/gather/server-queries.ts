@@ -2,7 +2,7 @@
  * Queries one reachable server. A disabled four-letter word falls back to the admin port. If both
  * fail, the result is an `UnavailableFact` that says how to enable the word.
  */
-import { askAdmin, askWord } from "../../../admin/index.ts";
+import { askAdmin, askWord, hidesSessions } from "../../../admin/index.ts";
 import type { AdminAddress, Failure, AdminName, AdminAnswer } from "../../../admin/index.ts";
 import type { ServerAddress } from "../../../client/index.ts";
 import { UnavailableFact, type Known } from "../facts.ts";
@@ -27,7 +27,7 @@ export class ServerQueries {
     return answer.ok ? answer.value : missingOf(answer, `the admin command '${command}'`);
   }
 
-  /** Asks with a word, or else with an admin command. */
+  /** Asks with a word, or with an admin command if the word is disabled or hides sessions. */
   async word<Fact, Name extends AdminName>(
     [question, command]: readonly [string, Name],
     fromText: (text: string) => Fact,
@@ -35,9 +35,10 @@ export class ServerQueries {
   ): Promise<Known<Fact>> {
     const answer = await askWord(this.address, question, this.access);
     const word = question.slice(0, 4);
-    if (answer.ok) return fromText(answer.value);
-    const body = answer.code === "notAllowed" ? await this.admin(command) : null;
+    const isWithheld = answer.ok ? hidesSessions(answer.value) : answer.code === "notAllowed";
+    const body = isWithheld ? await this.admin(command) : null;
     if (body !== null && !(body instanceof UnavailableFact)) return fromAdmin(body);
+    if (answer.ok) return fromText(answer.value);
     if (body === NOT_SERVING) return NOT_SERVING;
     if (answer.code !== "notAllowed") return missingOf(answer, `'${word}'`);
     const remedy = `add ${word} to 4lw.commands.whitelist, or give --admin-port`;
