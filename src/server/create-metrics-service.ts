@@ -7,6 +7,7 @@ import type { ServerConfig } from "../config/index.ts";
 import type { Storage } from "../storage/index.ts";
 import { participantsOf } from "../wire/index.ts";
 import type { Learner } from "../zab/index.ts";
+import { rightsOf } from "./admin/caller-of.ts";
 import { readFindings } from "./admin/commands/safety-commands.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { MemoryGuard } from "./memory/index.ts";
@@ -18,7 +19,7 @@ import type { EnsembleView } from "./reconfig/index.ts";
 import type { Replica } from "./replica/replica.ts";
 import type { RequestProcessor } from "./requests/request-processor.ts";
 import type { FileWatch } from "./safety/index.ts";
-import { hideTenantRows, reportTenants } from "./tenants/index.ts";
+import { reportTenants } from "./tenants/index.ts";
 import type { ServerTls } from "./tls/index.ts";
 
 /** The parts of a server from which its metrics are read. */
@@ -46,7 +47,12 @@ export function createMetricsService(parts: ServerParts): MetricsService {
   const folders = new Map([["data", config.dataDir]]);
   if (config.dataLogDir !== config.dataDir) folders.set("log", config.dataLogDir);
   const disk = { folders, recount: () => storage.recountQuarantines() };
-  const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges, disk };
+  const server = {
+    config,
+    parts: { replica: parts.replica, ensemble: parts.view, clients: processor },
+  };
+  const pathsFor = (remoteAddress: string) => rightsOf(server, remoteAddress).showPath;
+  const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges, disk, pathsFor };
   return new MetricsService(config.metrics, sources, logger, parts.tls);
 }
 
@@ -58,7 +64,6 @@ function readGauges(parts: ServerParts): ServerGauges {
   for (const connection of connections) outstandingRequests += connection.pendingCount;
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
-  const { tenancy } = config.auth;
   const { room } = memory;
   const tenants = reportTenants(config, tree, processor);
   return {
@@ -90,10 +95,10 @@ function readGauges(parts: ServerParts): ServerGauges {
       : null,
     leader: config.replicated ? readLeaderGauges(parts) : null,
     usageByRule: processor.accounts.usageByRule,
-    busyParents: hideTenantRows(tree.busyParents, tenancy),
+    busyParents: tree.busyParents,
     memory: {
       usedBytes: memory.usedBytes,
-      room: room && { ...room, largest: hideTenantRows(room.largest, tenancy) },
+      room,
       refusedCount: memory.refusedCount,
     },
     quotas: readQuotaGauges(tree, tenants),

@@ -14,13 +14,14 @@ import { startInProcess } from "./support/in-process-server.ts";
 const SHOP = { auth: [{ scheme: "digest", auth: "shop:secret" }] };
 const shop = [digestAcl("shop", "secret")];
 
-const reload = (port: number) =>
-  askAdmin(port, "/commands/reload", { method: "POST", headers: { authorization: "ip" } });
+const headers = { authorization: "digest shop:secret" };
+const reload = (port: number) => askAdmin(port, "/commands/reload", { method: "POST", headers });
 const messageOf = (findings: readonly Finding[], code: string) =>
   findings.find((finding) => finding.code === code)?.message;
 const reported = async (port: number, code: string) =>
   messageOf(
-    ((await askAdminJson(port, "/commands/safety")) as { findings: Finding[] }).findings,
+    ((await askAdminJson(port, "/commands/safety", { headers })) as { findings: Finding[] })
+      .findings,
     code,
   );
 

@@ -136,11 +136,14 @@ test("a standalone server warns early, names the subtree, and can do without the
   const dataRoom = state.ok ? toMemberState(state.value).dataRoom : undefined;
   expect([dataRoom?.state, dataRoom?.largest[0]?.path]).toEqual(["full", "/app/jobs"]);
 
-  await client.setAcl("/app", [{ perms: 31, id: { scheme: "digest", id: "bob:x" } }]);
-  expect(await ask("srvr more")).not.toContain("/app/jobs");
+  await client.addAuth("digest", "bob:x");
+  await client.setAcl("/app", [{ perms: 31, id: { scheme: "auth", id: "" } }]);
+  expect(await ask("srvr more")).toMatch(/^(?!.*jobs).*^Subtree: \d+ \d+ \/app\/\*$/msu);
+  const hidden = await fetch(`http://127.0.0.1:${port}/commands/member_state`);
+  expect(await hidden.text()).not.toContain("/app/jobs");
 
   await addLine(ensemble, 1, "ensemble.memoryGuard=false");
-  const reload = { method: "POST", headers: { Authorization: "ip" } };
+  const reload = { method: "POST", headers: { Authorization: "digest bob:x" } };
   expect((await fetch(`http://127.0.0.1:${port}/commands/reload`, reload)).status).toBe(200);
   await client.create("/more", data);
   expect(await ask("srvr more")).not.toContain("Data room");

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
 import { connect } from "../../src/client/index.ts";
 import { FOUR_LETTER_WORDS, parseServerConfig } from "../../src/config/index.ts";
+import { rightsOfWord } from "../../src/server/admin/caller-of.ts";
 import { formatDetails } from "../../src/server/admin/server-details.ts";
 import { TreeServer } from "../../src/server/tree-server.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
@@ -303,7 +304,10 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
   };
   const mentions = (isAdmitted: boolean) => {
     const caller = { identity: { isAdmitted }, authInfo: [] };
-    return formatDetails(facts as never, [], caller as never).split("secret").length - 1;
+    const rights = rightsOfWord(facts as never, caller as never);
+    return (
+      formatDetails(facts as never, [], rights, { isSecure: false }).split("secret").length - 1
+    );
   };
   expect([mentions(true), mentions(false)]).toEqual([2, 0]);
   rig.run(OpCode.setACL, setAclBody("/", unreadable));

@@ -87,7 +87,7 @@ test("reports hide a tenant's names, and only a superuser gets a snapshot", asyn
   await shop.getData("/shop/the secret", { watch: () => undefined });
   const ask = async (name: string, headers = {}) =>
     await askAdmin(adminPort, `/commands/${name}`, { headers });
-  for (const name of ["dump", "watches", "watches_by_path", session])
+  for (const name of ["dump", "watches", "watches_by_path"])
     expect(String((await ask(name)).body), name).toMatch(/^(?!.*secret).*"\/shop\/\*"/su);
   for (const word of ["dump", "wchc", "wchp"])
     expect(await askFourLetterWord("127.0.0.1", port, word), word).toMatch(
@@ -96,7 +96,9 @@ test("reports hide a tenant's names, and only a superuser gets a snapshot", asyn
   const login = (credentials: string) => ({ authorization: `digest ${credentials}` });
   for (const name of ["dump", session])
     expect(String((await ask(name, login(SUPER))).body)).toContain("secret");
-  expect(String((await ask("dump", login("shop:one"))).body)).toContain("/shop/*");
+  expect((await ask(session)).statusCode).toBe(403);
+  expect(String((await ask("dump", login("shop:one"))).body)).toContain("secret");
+  expect(String((await ask("dump", login("shop:wrong"))).body)).toContain("/shop/*");
   await (await open(digest("shop:one"))).exists("/shop/other", { watch: () => undefined });
   const watchers = (await askAdminJson(adminPort, "/commands/wchp")).path_to_session_ids as Record<
     string,

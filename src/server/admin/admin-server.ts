@@ -1,7 +1,7 @@
 /**
  * The admin server: ZooKeeper's commands and Ensemble's probes over HTTP(S), on a port of its
- * own. By default it listens on loopback only, because anybody who reaches it may transfer the
- * leadership, unless the root node's ACL forbids it.
+ * own. By default it listens on loopback only, because on an open tree anybody who reaches it may
+ * transfer the leadership.
  *
  * The admin server must never disturb the main server. If its port is taken, it logs a warning; if
  * a request fails, it answers 500.

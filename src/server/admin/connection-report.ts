@@ -2,7 +2,14 @@
 import { formatHex, shortOpName } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { formatSocketAddress } from "../net/socket-address.ts";
+import type { CallerRights } from "./caller-rights.ts";
 import type { ServerFacts } from "./server-facts.ts";
+
+/** What the long form needs. */
+interface Detailed {
+  readonly facts: ServerFacts;
+  readonly rights: CallerRights;
+}
 
 /** Bits of Java's `SelectionKey`: the events that a server waits for on a connection. */
 const WAITS_TO_READ = 1;
@@ -22,23 +29,26 @@ function isTimeoutCapped({ askedTimeoutMs, timeoutMs }: ClientConnection): boole
 export function* withCappedTimeouts(
   lines: Iterable<string>,
   connections: Iterable<ClientConnection>,
+  { showSession }: CallerRights,
 ): Generator<string> {
   yield* lines;
   for (const one of connections) {
-    if (isTimeoutCapped(one)) yield `Asked: ${formatHex(one.sessionId)} ${one.askedTimeoutMs}\n`;
+    if (!isTimeoutCapped(one)) continue;
+    yield `Asked: ${formatHex(showSession(one.sessionId))} ${one.askedTimeoutMs}\n`;
   }
 }
 
-/** Returns one line without its line end; without `facts`, the short form of `stat`. */
-export function formatConnection(connection: ClientConnection, facts?: ServerFacts): string {
+/** Returns one line without its line end; without `detailed`, the short form of `stat`. */
+export function formatConnection(connection: ClientConnection, detailed?: Detailed): string {
   const { activity, socket, pendingCount } = connection;
   const counts = `queued=${pendingCount},recved=${activity.received},sent=${activity.sent}`;
   const ops = interestOps(connection).toString(16);
   const start = ` /${formatSocketAddress(socket)}[${ops}](${counts}`;
-  if (facts === undefined || connection.sessionId === 0n) return `${start})`;
+  if (detailed === undefined || connection.sessionId === 0n) return `${start})`;
+  const { facts, rights } = detailed;
   const { lastXid, lastZxid, latency } = activity;
   const details = [
-    `sid=${formatHex(connection.sessionId)}`,
+    `sid=${formatHex(rights.showSession(connection.sessionId))}`,
     `lop=${shortOpName(activity.lastType)}`,
     `est=${facts.wallTimeOf(connection.connectedAtMs)}`,
     `to=${connection.timeoutMs}`,
@@ -54,12 +64,12 @@ export function formatConnection(connection: ClientConnection, facts?: ServerFac
 }
 
 /**
- * Returns the same facts as an object for JSON; without `facts`, the short form. Ids are also there
+ * Returns the same facts as an object for JSON; without `detailed`, the short form. Ids are also there
  * as text, because JavaScript and other languages round 64-bit numbers.
  */
 export function describeConnection(
   connection: ClientConnection,
-  facts?: ServerFacts,
+  detailed?: Detailed,
 ): Record<string, unknown> {
   const { activity } = connection;
   const counts = {
@@ -69,12 +79,15 @@ export function describeConnection(
     packets_received: activity.received,
     packets_sent: activity.sent,
   };
-  if (facts === undefined) return counts;
+  if (detailed === undefined) return counts;
+  const { facts, rights } = detailed;
+  const sessionId = rights.showSession(connection.sessionId);
   const { latency } = activity;
   return {
     ...counts,
-    session_id: connection.sessionId,
-    session_id_hex: formatHex(connection.sessionId),
+    session_id: sessionId,
+    session_id_hex: formatHex(sessionId),
+    ...(sessionId !== connection.sessionId && { session_hidden: true }),
     last_operation: shortOpName(activity.lastType),
     established: facts.wallTimeOf(connection.connectedAtMs),
     session_timeout: connection.timeoutMs,

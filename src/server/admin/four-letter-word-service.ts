@@ -10,7 +10,7 @@ import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
-import { hideTenantLines } from "../tenants/index.ts";
+import { rightsOfWord } from "./caller-of.ts";
 import { withCappedTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
@@ -82,18 +82,20 @@ export class FourLetterWordService {
       return String(this.#traceMask.value);
     }
     if (word === "srvr" && asksForDetails(rest)) return this.#askForDetails(caller, rest);
-    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
+    const rights = rightsOfWord(this.#facts, caller);
+    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, rights, caller);
     const hasMore = word === "cons" && asksForDetails(rest) && this.#facts.mode !== null;
     if (!hasMore || answer instanceof Promise) return answer;
-    return withCappedTimeouts(answer, this.#facts.connectionsAt(caller));
+    return withCappedTimeouts(answer, this.#facts.connectionsAt(caller), rights);
   }
 
   async #askForDetails(caller: ClientConnection, rest: Buffer): Promise<string> {
     await this.#facts.health?.measure();
-    const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, caller);
+    const rights = rightsOfWord(this.#facts, caller);
+    const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, rights, caller);
     assert(typeof answer === "string", "The answer to srvr comes at once");
-    const details = formatDetails(this.#facts, this.#readiness.causes(), caller);
-    return answer + details + formatTenants(this.#facts, rest, caller);
+    const details = formatDetails(this.#facts, this.#readiness.causes(), rights, caller);
+    return answer + details + formatTenants(this.#facts, rest, rights);
   }
 
   async #send(socket: ClientSocket, word: string, ask: () => WordAnswer): Promise<void> {
@@ -107,8 +109,7 @@ export class FourLetterWordService {
     } else {
       this.#longAnswers += 1;
       try {
-        const { tenancy } = this.#facts.config.auth;
-        await sendInChunks(socket, tenancy ? hideTenantLines(answer, tenancy) : answer);
+        await sendInChunks(socket, answer);
       } finally {
         this.#longAnswers -= 1;
       }

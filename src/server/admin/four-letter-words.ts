@@ -5,6 +5,7 @@
  */
 import { formatHex, formatQuorumConfig } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import type { CallerRights } from "./caller-rights.ts";
 import { formatConnection } from "./connection-report.ts";
 import { describeEnvironment } from "./environment.ts";
 import { folderBytes } from "./folder-size.ts";
@@ -26,6 +27,7 @@ export function answerFourLetterWord(
   word: string,
   facts: ServerFacts,
   traceMask: TraceMask,
+  rights: CallerRights,
   port: PortKind,
 ): WordAnswer {
   const isServing = facts.mode !== null;
@@ -34,15 +36,15 @@ export function answerFourLetterWord(
   if (word === "envi") return formatEnvironment();
   if (word === "isro") return facts.mode === "read-only" ? "ro" : isServing ? "rw" : "null";
   if (!isServing) return word === "hash" ? NOT_SERVING : `${NOT_SERVING}\n`;
-  return answers[word]?.(facts, port) ?? "";
+  return answers[word]?.(facts, rights, port) ?? "";
 }
 
-type Answerer = (facts: ServerFacts, port: PortKind) => WordAnswer;
+type Answerer = (facts: ServerFacts, rights: CallerRights, port: PortKind) => WordAnswer;
 
 const answers: Readonly<Record<string, Answerer>> = {
-  conf: formatConfiguration,
+  conf: (facts, _rights, port) => formatConfiguration(facts, port),
   cons: formatConnections,
-  crst: (facts, port) => {
+  crst: (facts, _rights, port) => {
     resetConnections(facts.connectionsAt(port));
     return "Connection stats reset.\n";
   },
@@ -56,7 +58,7 @@ const answers: Readonly<Record<string, Answerer>> = {
     return "Server stats reset.\n";
   },
   srvr: (facts) => `${formatVersion(facts)}${formatServer(facts)}`,
-  stat: formatStatus,
+  stat: (facts, _rights, port) => formatStatus(facts, port),
   wchc: formatPathsBySession,
   wchp: formatSessionsByPath,
   wchs: formatWatchSummary,
@@ -110,9 +112,13 @@ function* formatStatus(facts: ServerFacts, port: PortKind): Generator<string> {
   yield `\n${formatServer(facts)}`;
 }
 
-function* formatConnections(facts: ServerFacts, port: PortKind): Generator<string> {
+function* formatConnections(
+  facts: ServerFacts,
+  rights: CallerRights,
+  port: PortKind,
+): Generator<string> {
   for (const connection of facts.connectionsAt(port)) {
-    yield `${formatConnection(connection, facts)}\n`;
+    yield `${formatConnection(connection, { facts, rights })}\n`;
   }
   yield "\n";
 }
@@ -163,8 +169,8 @@ function formatDigests({ replica }: ServerFacts): string {
     .join("");
 }
 
-function formatMonitor(facts: ServerFacts): string {
-  const values = monitorValues(facts);
+function formatMonitor(facts: ServerFacts, rights: CallerRights): string {
+  const values = monitorValues(facts, rights);
   // Collectors split a line at its first blank, and the label of a name may have one.
   return values
     .map(([name, value]) => `zk_${name.replaceAll(/\s/gu, "_20_")}\t${String(value)}\n`)

@@ -2,6 +2,7 @@
  * The admin server's home page: the server's state and its commands. Links are read-only. Resets
  * are buttons, so that no crawler or preview triggers them.
  */
+import { COMMAND_ACCESS, needsLogin } from "./command-access.ts";
 import type { AdminCommand } from "./commands/admin-command.ts";
 import type { ProbeAnswer } from "./probes.ts";
 import type { ServerFacts } from "./server-facts.ts";
@@ -16,7 +17,9 @@ export function formatHomePage(
   const urlOf = (name: string): string => escapeHtml(`${config.admin.commandUrl}/${name}`);
   const namesOf = (method: AdminCommand["method"]): string[] =>
     commands
-      .filter((command) => command.method === method && command.needsRoot !== true)
+      .filter(
+        (command) => command.method === method && !needsLogin(COMMAND_ACCESS[command.names[0]]),
+      )
       .map(({ names }) => names[0])
       .sort();
   const button = (name: string): string =>

@@ -3,11 +3,12 @@
  * its metrics in the format of the configured provider. Numbers that are floating-point in Java are
  * `Double` here, so that they are printed as such.
  */
+import type { CallerRights } from "./caller-rights.ts";
 import { Double } from "./java-text.ts";
 import { VERSION_TEXT, type MonitorValue, type ServerFacts } from "./server-facts.ts";
 
 /** Returns all values of a server that serves clients; the version and the state come first. */
-export function monitorValues(facts: ServerFacts): MonitorValue[] {
+export function monitorValues(facts: ServerFacts, rights: CallerRights): MonitorValue[] {
   const values: MonitorValue[] = [
     ["version", VERSION_TEXT],
     ["server_state", facts.mode ?? "unknown"],
@@ -15,7 +16,7 @@ export function monitorValues(facts: ServerFacts): MonitorValue[] {
   ];
   if (facts.adminPort !== null) values.push(["ensemble_admin_port", facts.adminPort]);
   const names = new Set(values.map(([name]) => name));
-  for (const [name, value, isDecimal] of facts.metrics.metricPairs()) {
+  for (const [name, value, isDecimal] of facts.metrics.metricPairs(rights.showPath)) {
     if (!names.has(name)) values.push([name, isDecimal ? new Double(value) : value]);
   }
   return values;

@@ -6,19 +6,19 @@
 import { DETAIL_LINES, TENANT_LINES, formatLines } from "../../admin/index.ts";
 import { describeStreak, hashText, isLoopback } from "../../base/index.ts";
 import { describeIgnored } from "../../config/index.ts";
-import { CONFIG_PATH, isAllowed } from "../../tree/index.ts";
+import { CONFIG_PATH } from "../../tree/index.ts";
 import {
   Perms,
   formatHex,
   formatQuorumConfig,
   formatStanding,
-  parentPath,
   participantsOf,
 } from "../../wire/index.ts";
-import type { ClientConnection } from "../clients/client-connection.ts";
+import { showPaths } from "../metrics/index.ts";
 import { reportTenants } from "../tenants/index.ts";
+import type { CallerRights } from "./caller-rights.ts";
 import type { ReadinessCause } from "./readiness.ts";
-import type { ServerFacts } from "./server-facts.ts";
+import type { PortKind, ServerFacts } from "./server-facts.ts";
 
 /** Whether the bytes after `srvr` or `cons` ask for the details. */
 export function asksForDetails(rest: Buffer): boolean {
@@ -28,17 +28,18 @@ export function asksForDetails(rest: Buffer): boolean {
 export function formatDetails(
   facts: ServerFacts,
   causes: readonly ReadinessCause[],
-  caller: ClientConnection,
+  rights: CallerRights,
+  port: PortKind,
 ): string {
   const { adminPort, config, parts, settings } = facts;
   const peer = parts?.replica.peer;
   const { room, clientBytes = 0 } = parts?.memory ?? {};
-  const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, caller);
+  const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, rights);
   const usesMajority = config.replicated && parts !== undefined && facts.members.groups.size === 0;
   const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
   const timing = Object.entries(showsMembers ? { tickTime, initLimit, syncLimit } : {});
   const alerts = facts.health?.activeAlerts((path) =>
-    mayFind(facts, path, caller) ? path : "a znode",
+    rights.showPath(path) === path ? path : "a znode",
   );
   const scheme = facts.tls.admin === null ? "http" : "https";
   return formatLines(DETAIL_LINES, {
@@ -74,17 +75,17 @@ export function formatDetails(
     roomUse: room,
     fullHeapBytes: room?.heapBytes,
     clientBytes: room !== undefined && clientBytes > 0 ? clientBytes : null,
-    largest: room?.largest.filter(({ path }) => mayFind(facts, path, caller)),
+    largest: room && showPaths(room.largest, rights.showPath),
     alertCount: alerts?.length,
     alerts: alerts?.map((one) => ({ ...one, weight: one.isFault ? "fault" : "warning" })),
     sessionKeys: settings.sessionKeys.ids,
     voterCount: usesMajority ? participantsOf(facts.members).length : null,
-    members: showsMembers ? formatQuorumConfig(facts.membersAt(caller)).split("\n") : [],
+    members: showsMembers ? formatQuorumConfig(facts.membersAt(port)).split("\n") : [],
   });
 }
 
 /** Only for `srvr more tenants`: clients send `srvr more`, and this visits every connection. */
-export function formatTenants(facts: ServerFacts, rest: Buffer, caller: ClientConnection): string {
+export function formatTenants(facts: ServerFacts, rest: Buffer, rights: CallerRights): string {
   const { config } = facts;
   const { tenancy } = config.auth;
   if (!tenancy || facts.mode === null || rest.toString("latin1", 5, 13) !== " tenants") return "";
@@ -94,9 +95,9 @@ export function formatTenants(facts: ServerFacts, rest: Buffer, caller: ClientCo
   );
   const digest = hashText(`${tenancy.closeRoot}${grants.sort().join()}`);
   const tenants = reportTenants(config, facts.tree, facts.clients).map((tenant, at) => {
-    const maySee = config.live.fourLetterWords.has("conf") || mayRead(facts, "/", caller);
+    const maySee = config.live.fourLetterWords.has("conf") || rights.may(Perms.read, "/");
     const hidden = !maySee && { name: `#${at + 1}`, path: "hidden", revision: null };
-    return JSON.stringify({ ...tenant, ...hidden });
+    return JSON.stringify({ ...tenant, path: rights.showPath(tenant.path), ...hidden });
   });
   const root = tenancy.closeRoot ? "closed" : "open";
   return formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants });
@@ -109,22 +110,7 @@ function describeReloads({ settings: { failedReloads }, config }: ServerFacts): 
   return describeStreak({ ...failedReloads, ...error }, performance.now());
 }
 
-/** Whether the caller may list all nodes above a path. */
-function mayFind(facts: ServerFacts, path: string, caller: ClientConnection): boolean {
-  for (let above = path; above.length > 1;) {
-    above = parentPath(above);
-    if (!mayRead(facts, above, caller)) return false;
-  }
-  return true;
-}
-
 /** Whether the caller could read the members anyway: with `conf`, or in a session without login. */
-function maySeeMembers(facts: ServerFacts, caller: ClientConnection): boolean {
-  return facts.config.live.fourLetterWords.has("conf") || mayRead(facts, CONFIG_PATH, caller);
-}
-
-function mayRead({ config, tree }: ServerFacts, path: string, caller: ClientConnection): boolean {
-  const node = tree.getNode(path);
-  if (node === undefined || !caller.identity.isAdmitted) return false;
-  return config.skipAcl || isAllowed(tree.aclOf(node), Perms.read, caller.authInfo);
+function maySeeMembers({ config }: ServerFacts, rights: CallerRights): boolean {
+  return config.live.fourLetterWords.has("conf") || rights.may(Perms.read, CONFIG_PATH);
 }

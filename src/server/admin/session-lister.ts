@@ -9,6 +9,7 @@ import { shortOpName, type Id, type ListedSession, type SessionQuery } from "../
 import { digestIds } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { formatSocketAddress } from "../net/socket-address.ts";
+import type { CallerRights } from "./caller-rights.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
 export interface SessionCounts {
@@ -40,35 +41,41 @@ export class SessionLister {
     this.#facts = facts;
   }
 
-  /** Returns a page of the sessions that are connected here. */
+  /** Returns a page of the sessions that are connected here. All count, also hidden ones. */
   async list(
     query: SessionQuery,
+    rights: CallerRights,
     showsIdentities: boolean,
   ): Promise<{ readonly page: SessionPage; readonly counts: SessionCounts }> {
     const page = new SessionPage(query);
     const counts = { connected: 0, local: 0, manyWatches: 0, matching: 0 };
     await this.#inTurns([...this.#facts.clients.connections], (connection) => {
       if (this.#connectionOf(connection.sessionId) !== connection) return;
-      const session = this.#describe(connection, showsIdentities);
       counts.connected += 1;
       if (connection.isLocal) counts.local += 1;
       if (connection.meter.watchCount > MANY_WATCHES) counts.manyWatches += 1;
-      if (!this.#matches(connection.sessionId, session, query.filter)) return;
+      if (rights.showSession(connection.sessionId) === 0n) return;
+      const session = this.#describe(connection, showsIdentities);
+      if (!this.#matches(connection.sessionId, session, query.filter, rights)) return;
       counts.matching += 1;
       page.add(session);
     });
+    // The caller must also learn that `listOthers` would be incomplete.
+    if (!rights.seesAllSessions) await this.listOthers("", rights);
     return { page, counts };
   }
 
   /** Returns the ensemble's sessions that are not connected here. */
-  async listOthers(filter: string): Promise<SessionGroup[]> {
+  async listOthers(filter: string, rights: CallerRights): Promise<SessionGroup[]> {
     const { tree } = this.#facts;
     const groups = new Map<string, SessionGroup>();
     await this.#inTurns([...tree.globalSessions.keys()], (sessionId) => {
       const timeoutMs = tree.globalSessions.get(sessionId);
       if (timeoutMs === undefined || this.#connectionOf(sessionId) !== undefined) return;
+      if (rights.showSession(sessionId) === 0n) return;
       const id = formatHex(sessionId);
-      if (!this.#matches(sessionId, { id, address: null, identities: null }, filter)) return;
+      if (!this.#matches(sessionId, { id, address: null, identities: null }, filter, rights))
+        return;
       const ephemerals = tree.ephemeralCountOf(sessionId);
       const key = `${timeoutMs} ${ephemerals}`;
       const group = groups.get(key) ?? { timeoutMs, ephemerals, ids: [] };
@@ -84,8 +91,13 @@ export class SessionLister {
     return connection?.isOpen === true && !connection.isMovedAway ? connection : undefined;
   }
 
-  #matches(id: bigint, session: Parameters<typeof matchesFilter>[0], filter: string): boolean {
-    return matchesFilter(session, filter, () => this.#facts.tree.ephemeralsOf(id));
+  #matches(
+    id: bigint,
+    session: Parameters<typeof matchesFilter>[0],
+    filter: string,
+    { showPath }: CallerRights,
+  ): boolean {
+    return matchesFilter(session, filter, () => this.#facts.tree.ephemeralsOf(id).map(showPath));
   }
 
   #describe(connection: ClientConnection, showsIdentities: boolean): ListedSession {

@@ -6,6 +6,7 @@
 import type { Watcher } from "../../tree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { ClientConnection } from "../clients/client-connection.ts";
+import type { CallerRights } from "./caller-rights.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
 /** Maximum number of watches that one report names. */
@@ -18,55 +19,62 @@ export function formatWatchSummary({ clients }: ServerFacts): string {
 }
 
 /** Returns the text of `wchc`: the paths of each session. */
-export function* formatPathsBySession({ clients }: ServerFacts): Generator<string> {
+export function* formatPathsBySession(
+  { clients }: ServerFacts,
+  rights: CallerRights,
+): Generator<string> {
   let left = REPORTED_WATCHES_MAX;
   for (const [watcher, paths] of clients.watches.pathsByWatcher()) {
-    yield `${formatHex(sessionOf(watcher))}\n`;
+    yield `${formatHex(sessionOf(watcher, rights))}\n`;
     for (const path of paths) {
       if (left === 0) {
         yield formatRest(clients.watches.nodeWatches.count);
         return;
       }
       left -= 1;
-      yield `\t${path}\n`;
+      yield `\t${rights.showPath(path)}\n`;
     }
   }
   yield "\n";
 }
 
 /** Returns the text of `wchp`: the sessions of each path. */
-export function* formatSessionsByPath({ clients }: ServerFacts): Generator<string> {
+export function* formatSessionsByPath(
+  { clients }: ServerFacts,
+  rights: CallerRights,
+): Generator<string> {
   let left = REPORTED_WATCHES_MAX;
   for (const [path, watchers] of clients.watches.watchersByPath()) {
-    yield `${path}\n`;
+    yield `${rights.showPath(path)}\n`;
     for (const watcher of watchers) {
       if (left === 0) {
         yield formatRest(clients.watches.nodeWatches.count);
         return;
       }
       left -= 1;
-      yield `\t${formatHex(sessionOf(watcher))}\n`;
+      yield `\t${formatHex(sessionOf(watcher, rights))}\n`;
     }
   }
   yield "\n";
 }
 
 /** Returns the session id and the path of each watch. */
-export function* eachWatch({
-  clients,
-}: ServerFacts): Generator<readonly [sessionId: bigint, path: string]> {
+export function* eachWatch(
+  { clients }: ServerFacts,
+  rights: CallerRights,
+): Generator<readonly [sessionId: bigint, path: string]> {
   let left = REPORTED_WATCHES_MAX;
   for (const [watcher, paths] of clients.watches.pathsByWatcher()) {
     for (const path of paths) {
       if (left === 0) return;
       left -= 1;
-      yield [sessionOf(watcher), path];
+      yield [sessionOf(watcher, rights), rights.showPath(path)];
     }
   }
 }
 
-function sessionOf(watcher: Watcher): bigint {
-  return watcher instanceof ClientConnection ? watcher.sessionId : 0n;
+function sessionOf(watcher: Watcher, { showSession }: CallerRights): bigint {
+  return watcher instanceof ClientConnection ? showSession(watcher.sessionId) : 0n;
 }
 
 function formatRest(count: number): string {

@@ -4,13 +4,16 @@
  * of the server.
  */
 import type { Summary } from "../../base/index.ts";
+import type { NamespaceRow } from "./hide-names.ts";
 import type { MachineGauges, ServerGauges } from "./server-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 
 /** The measurements of a server at one moment. */
 export interface Reading {
   readonly counters: ServerMetrics;
+  /** The names of znodes in these two are those that the caller may see. */
   readonly gauges: ServerGauges;
+  readonly namespaces: readonly NamespaceRow[];
   /** Only the Prometheus provider reads these. */
   readonly machine?: MachineGauges | undefined;
   readonly syncMs: Summary;

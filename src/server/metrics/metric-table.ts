@@ -13,6 +13,7 @@ import { accountRows } from "./account-metric-rows.ts";
 import { tenantRows } from "./tenant-metric-rows.ts";
 import { clientRows } from "./client-metric-rows.ts";
 import { counterRows } from "./counter-metric-rows.ts";
+import { firstByPath, namespaceOf } from "./hide-names.ts";
 import { machineRows } from "./machine-metric-rows.ts";
 import { memoryRows } from "./memory-metric-rows.ts";
 import { counter, detailed, gauge, summary } from "./metric-row.ts";
@@ -190,7 +191,7 @@ function quotaGauge(
     label: "key",
     readAll: ({ gauges }: Reading) =>
       Array.from(
-        Map.groupBy(gauges.quotas, ({ path }) => path.split("/", 2)[1] ?? ""),
+        Map.groupBy(gauges.quotas, ({ path }) => namespaceOf(path)),
         ([key, quotas]) => [key, quotas.reduce((sum, quota) => sum + quota[field], 0)] as const,
       ),
   };
@@ -216,7 +217,7 @@ const quotaRows: readonly LabelledRow[] = [
     help: `Used share of the ${QUOTAS_MAX} fullest ${kind} quotas; only with Prometheus`,
     label: "path",
     readAll: ({ gauges, machine }: Reading) =>
-      fullestQuotas(machine === undefined ? [] : gauges.quotas, kind)
+      firstByPath(fullestQuotas(machine === undefined ? [] : gauges.quotas, kind))
         .slice(0, QUOTAS_MAX)
         .map(({ path, share }) => [path, share] as const),
   })),

@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import type { Logger } from "../../base/index.ts";
 import { withoutBody } from "../../system/http/index.ts";
 import { listen } from "../net/endpoint.ts";
+import { peerAddress } from "../net/socket-address.ts";
 import { serveHttps, type ServerTls } from "../tls/index.ts";
 
 export interface MetricsEndpointOptions {
@@ -17,7 +18,7 @@ export interface MetricsEndpointOptions {
   readonly tls: ServerTls | null;
   readonly logger: Logger;
   /** Returns the metrics as text; `contentType` is the MIME type of this text. */
-  readonly scrape: () => Promise<string>;
+  readonly scrape: (remoteAddress: string) => Promise<string>;
   readonly contentType: string;
 }
 
@@ -58,14 +59,14 @@ export class MetricsEndpoint {
     this.#server.closeAllConnections();
   }
 
-  #answer({ method, url = "" }: IncomingMessage, response: ServerResponse): void {
+  #answer({ method, socket, url = "" }: IncomingMessage, response: ServerResponse): void {
     if (url.split("?", 1)[0] !== "/metrics") {
       response.writeHead(404).end();
     } else if (method !== "GET" && method !== "HEAD") {
       response.writeHead(method === "OPTIONS" ? 200 : 405, { allow: "GET, HEAD, OPTIONS" }).end();
     } else {
       const { scrape, contentType, logger } = this.#options;
-      scrape().then(
+      scrape(peerAddress(socket)).then(
         (text) => {
           response.writeHead(200, { "content-type": contentType }).end(text);
         },

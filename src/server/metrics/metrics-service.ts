@@ -7,6 +7,7 @@
 import type { Logger, Summary } from "../../base/index.ts";
 import type { MetricsConfig } from "../../config/index.ts";
 import type { ServerTls } from "../tls/index.ts";
+import { hideInGauges, hideNamespaces, type ShowPath } from "./hide-names.ts";
 import type { MachineProbe } from "./machine-probe.ts";
 import { formatMetricPairs, type MetricPair } from "./metric-pairs.ts";
 import type { Reading } from "./metric-row.ts";
@@ -17,6 +18,9 @@ import type { MetricSources } from "./server-gauges.ts";
 
 /** Half of the longest time that quantiles cover, in ms (60 s, as in ZooKeeper). */
 const ROTATE_EVERY_MS = 60_000;
+
+const showAll: ShowPath = (path) => path;
+const showNone: ShowPath = () => "/*";
 
 export class MetricsService {
   readonly #config: MetricsConfig;
@@ -37,7 +41,7 @@ export class MetricsService {
     this.#config = config;
     this.#sources = sources;
     this.#logger = logger;
-    this.#reading = this.#read();
+    this.#reading = this.#read(showNone);
   }
 
   /**
@@ -65,8 +69,8 @@ export class MetricsService {
   }
 
   /** Returns what `mntr` shows besides version and role, without the prefix `zk_`. */
-  metricPairs(): MetricPair[] {
-    const pairs = formatMetricPairs(METRIC_ROWS, this.#read(), this.#config.mntrFormat);
+  metricPairs(show: ShowPath): MetricPair[] {
+    const pairs = formatMetricPairs(METRIC_ROWS, this.#read(show), this.#config.mntrFormat);
     if (this.#before.size === 0) return pairs;
     return pairs.map(([name, value, isDecimal]) => {
       return [name, value - (this.#before.get(name) ?? 0), isDecimal];
@@ -80,13 +84,16 @@ export class MetricsService {
   reset(): void {
     const { mntrFormat } = this.#config;
     if (mntrFormat === "prometheus" || mntrFormat === "none") return;
-    const reading = this.#read();
+    // Callers see either the names of the top-level znodes, or their total.
+    const readings = [showAll, showNone].map((show) => this.#read(show));
     const counters = METRIC_ROWS.filter(({ type }) => type === "counter");
     this.#before = new Map(
-      formatMetricPairs(counters, reading, "default").map(([name, value]) => [name, value]),
+      readings
+        .flatMap((reading) => formatMetricPairs(counters, reading, "default"))
+        .map(([name, value]) => [name, value]),
     );
     const totals = METRIC_ROWS.filter(({ type }) => type === "summary" || type === "histogram")
-      .flatMap((row) => samplesOf(row, reading))
+      .flatMap((row) => readings.flatMap((reading) => samplesOf(row, reading)))
       .filter(({ labels }) => !("quantile" in labels));
     const carried = (this.#carried ??= new Map<string, number>());
     for (const total of totals) carried.set(seriesOf(total), total.value);
@@ -101,9 +108,10 @@ export class MetricsService {
     const { MachineProbe } = await import("./machine-probe.ts");
     const machine = new MachineProbe(this.#sources.disk, this.#logger);
     this.#machine = machine;
-    const scrape = async (): Promise<string> => {
+    const scrape = async (remoteAddress: string): Promise<string> => {
       await machine.refresh();
-      this.#reading = this.#read();
+      // The registry reads all rows before it first waits, so no other scrape comes between.
+      this.#reading = this.#read(this.#sources.pathsFor(remoteAddress));
       return registry.metrics();
     };
     const { contentType } = registry;
@@ -113,10 +121,12 @@ export class MetricsService {
     return [...at(port, null), ...at(httpsPort, this.#tls)];
   }
 
-  #read(): Reading {
+  #read(show: ShowPath): Reading {
     const machine = this.#machine?.last;
     const carried = this.#carried;
-    return { ...this.#sources, gauges: this.#sources.gauges(), machine, carried };
+    const gauges = hideInGauges(this.#sources.gauges(), show);
+    const namespaces = hideNamespaces(this.#sources.counters.namespaces.all, show);
+    return { ...this.#sources, gauges, namespaces, machine, carried };
   }
 
   #rotate(): void {

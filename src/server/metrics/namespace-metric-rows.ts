@@ -2,10 +2,8 @@
 import type { MetricRow, SummarySetRow } from "./metric-row.ts";
 
 function byNamespace(name: string, kind: "reads" | "writes", help: string): SummarySetRow {
-  const readAll: SummarySetRow["readAll"] = ({ counters }) =>
-    counters.namespaces.all.flatMap((one) =>
-      one[kind].count === 0 ? [] : [[one.name, one[kind]]],
-    );
+  const readAll: SummarySetRow["readAll"] = ({ namespaces }) =>
+    namespaces.flatMap((one) => (one[kind].count === 0 ? [] : [[one.name, one[kind]]]));
   return { type: "summary", name, help, label: "key", readAll };
 }
 

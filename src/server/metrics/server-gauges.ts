@@ -8,6 +8,7 @@ import type { BusyParent } from "../../tree/index.ts";
 import type { Usage } from "../accounts/index.ts";
 import type { DataRoom } from "../../health/index.ts";
 import type { FileDescriptors } from "./file-descriptors.ts";
+import type { ShowPath } from "./hide-names.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 import type { TlsGauges } from "./tls-gauges.ts";
@@ -119,4 +120,6 @@ export interface MetricSources {
   readonly syncMs: Summary;
   readonly snapshotMs: Summary;
   gauges(): ServerGauges;
+  /** Returns how an anonymous caller at an address may see paths. */
+  pathsFor(remoteAddress: string): ShowPath;
 }

@@ -13,8 +13,7 @@ export const DATA_RULES: readonly SafetyRule[] = [
     find: ({ openNodes, config: { auth } }) =>
       openNodes?.isRootOpen === true &&
       auth.tenancy?.closeRoot !== true &&
-      "Anyone can administer the root znode, " +
-        (auth.tenancy ? "because closeRoot is off" : "whose ACL protects the admin commands"),
+      `Anyone can administer the root znode${auth.tenancy ? ", because closeRoot is off" : ""}`,
     advice: ({ config }) =>
       config.auth.tenancy
         ? "Set closeRoot in the file of tenants, or in spec.tenancy"

@@ -7,7 +7,7 @@ import {
 } from "../../config/index.ts";
 import type { SafetyFacts, SafetyRule } from "./safety-rule.ts";
 
-/** Four-letter words that list sessions, and paths whatever their ACLs. */
+/** Four-letter words that list sessions. */
 const REVEALING_WORDS = ["cons", "dump", "wchc", "wchp"];
 
 export const PORT_RULES: readonly SafetyRule[] = [
@@ -42,7 +42,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
       const isOpen = words.length > 0 && admitsWithoutCertificate(accessOf(facts));
       return isOpen && `Anyone can list sessions with ${words.join(", ")}`;
     },
-    advice: "Remove these words from 4lw.commands.whitelist to hide clients and paths",
+    advice: "Remove these words from 4lw.commands.whitelist to hide the clients",
   },
   {
     code: "open_sessions",
@@ -82,7 +82,7 @@ export const PORT_RULES: readonly SafetyRule[] = [
       return (
         hasOpenAdminPort(facts) &&
         !isGuarded &&
-        "Anyone can list sessions and paths at the admin port"
+        "Anyone can read settings and client addresses at the admin port"
       );
     },
     advice: "Set admin.forceHttps and admin.needClientAuth, or bind the port to loopback",
@@ -103,11 +103,18 @@ function isReachable(host: string | null): boolean {
   return host === null || !isLoopback(host);
 }
 
-function hasPlainClients(facts: SafetyFacts): boolean {
+type ClientPorts = Pick<SafetyFacts, "config" | "own">;
+
+/** Whether other machines reach the client ports only with a certificate. */
+export function needsCertificate(facts: ClientPorts): boolean {
+  return facts.config.tls?.clientAuth === "need" && !hasPlainClients(facts);
+}
+
+function hasPlainClients(facts: ClientPorts): boolean {
   return hasOpenClientPort(facts) && !facts.config.isClientTlsRequired;
 }
 
-function hasOpenClientPort({ config, own }: SafetyFacts): boolean {
+function hasOpenClientPort({ config, own }: ClientPorts): boolean {
   const wasOpen = config.clientPort !== null && isReachable(config.clientPortAddress);
   if (own?.clientAddress === undefined) return wasOpen;
   // A reconfiguration may have moved the port since the start. The external port stays.

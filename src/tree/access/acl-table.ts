@@ -48,6 +48,13 @@ export class AclTable {
     return this.#indexes.has(keyOf(acl));
   }
 
+  /** Whether all ACLs pass a test. That of the number `skipped` need not, if one node has it. */
+  every(test: (acl: readonly Acl[]) => boolean, skipped?: number): boolean {
+    return this.#entries
+      .entries()
+      .every(([index, { acl, uses }]) => (index === skipped && uses === 1) || test(acl));
+  }
+
   /** Whether ACLs name the last digest user of `ids`, but only with other passwords. */
   hasOtherDigest(ids: readonly Id[]): boolean {
     const own = ids.findLast(({ scheme }) => scheme === "digest")?.id;

@@ -91,6 +91,16 @@ export class FormerAcls {
     return found.map(({ acl }) => acl);
   }
 
+  get isEmpty(): boolean {
+    return this.#byPath.size === 0;
+  }
+
+  /** Returns the ACL with which the last node at `path` was deleted, unless it was open. */
+  lastOf(path: string): readonly Acl[] | undefined {
+    const entry = this.#byPath.get(path)?.at(-1);
+    return entry?.isLast === true ? entry.acl : undefined;
+  }
+
   /** Returns the ACLs that `of` may miss for nodes at or below `path`, from `zxid` on. */
   missedFrom(path: string, zxid: bigint): AnyAcl[] {
     if (zxid < this.knownFromZxid) return [null];

@@ -28,6 +28,10 @@ export class ClosedNodes {
   #unreadable = 0;
   #unwritable = 0;
 
+  get hasUnreadable(): boolean {
+    return this.#unreadable > 0;
+  }
+
   /** Adds or subtracts a node with these public permissions. */
   add(perms: number, count: 1 | -1): void {
     if ((perms & Perms.read) === 0) this.#unreadable += count;

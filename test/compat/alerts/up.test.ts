@@ -94,7 +94,9 @@ describeWithPrometheus("The shipped files", () => {
       const recording = await Recording.start(targets, { ignored: [] });
       const leader = members.find(({ role }) => role === "leader")!;
       const handOver = `http://127.0.0.1:${leader.adminPort}/commands/transfer_leadership`;
-      const answer = await fetch(handOver, { method: "POST", headers: { authorization: "ip" } });
+      const login = readFileSync(path.join(folder, "data/default/e/superuser.auth"), "utf8");
+      const authorization = login.trim().replace(":", " ");
+      const answer = await fetch(handOver, { method: "POST", headers: { authorization } });
       expect(answer.status).toBe(200);
       for (let round = 0; round < 5; round++) {
         await work();

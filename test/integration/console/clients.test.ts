@@ -201,9 +201,8 @@ describeInBrowser("clients", () => {
   test("identities need the rights of the root node, and no answer has a secret", async () => {
     const client = await join(2, "hush8");
     const open = await admin(2, "sessions");
-    expect(open["sessions"]).toContainEqual(
-      expect.objectContaining({ session_id_hex: idOf(client), identities: null }),
-    );
+    expect(open["hidden"]).toBeGreaterThan(0);
+    expect(JSON.stringify(open)).not.toContain(idOf(client));
     expect(await admin(2, "sessions?filter=digest:root")).toMatchObject({ matching: 0 });
     const named = JSON.stringify(await admin(2, "sessions", AS_ROOT));
     expect(named).toContain('"identities":["digest:root"]');
@@ -215,7 +214,7 @@ describeInBrowser("clients", () => {
     const stranger = await ConsoleProcess.start(ensemble.connectString());
     onTestFinished(() => stranger.stop());
     const view = await stranger.call("clients", { ...firstPage, filter: idOf(client) });
-    expect(view.sessions).toMatchObject([{ identities: null, watches: 0 }]);
+    expect(view).toMatchObject({ sessions: [], isComplete: false });
     expect(view.cannotEnd).toContain("--auth-file");
     const ending = stranger.call("endSession", { session: idOf(client) });
     await expect(ending).rejects.toMatchObject({ code: "notAllowed" });

@@ -63,7 +63,7 @@ async function writeFolder(version: Version, folder: string, options: ServerOpti
 }
 
 export async function takeSnapshot({ adminUrl }: Server): Promise<void> {
-  const headers = { Authorization: "digest user:password" };
+  const headers = { Authorization: "digest alice:secret" };
   const snapshot = await fetch(`${adminUrl}/commands/snapshot?streaming=false`, { headers });
   ok(snapshot.ok, await snapshot.text());
 }

@@ -9,8 +9,12 @@ import { ServerMetrics } from "../../../src/server/metrics/server-metrics.ts";
 import { ErrorCode, OpCode, KeeperOpCode } from "../../../src/wire/index.ts";
 
 function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
+  const counters = new ServerMetrics(0);
   return {
-    counters: new ServerMetrics(0),
+    counters,
+    get namespaces() {
+      return counters.namespaces.all;
+    },
     syncMs: new Summary(),
     snapshotMs: new Summary(),
     gauges: {

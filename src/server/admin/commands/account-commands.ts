@@ -15,7 +15,7 @@ const metrics: ReadonlyMap<string, keyof Usage> = new Map([
 ]);
 
 export const accountCommands: readonly AdminCommand[] = [
-  { names: ["accounts"], needsRoot: true, isStatusTrusted: true, run: listAccounts },
+  { names: ["accounts"], isStatusTrusted: true, run: listAccounts },
 ];
 
 function listAccounts({ facts, parameters }: CommandContext): CommandResult {

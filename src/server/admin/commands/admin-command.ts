@@ -1,5 +1,7 @@
-/** The type of an admin command: its names, who may run it and when, and its result. */
+/** The type of an admin command: its names, when it runs, and its result. */
 import type { AdminName, AdminFields } from "../../../admin/index.ts";
+import type { CallerRights } from "../caller-rights.ts";
+import type { CommandName } from "../command-access.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import type { TraceMask } from "../trace-mask.ts";
 
@@ -10,10 +12,9 @@ export interface CommandContext {
   readonly parameters: ReadonlyMap<string, string>;
   /** The body of the request. */
   readonly body: Promise<string>;
-  /** True if the caller has proved every permission on the root node. See `needsRoot`. */
-  readonly isRoot: boolean;
-  /** True if the caller has logged in as a super user, such as the operator. */
-  readonly isSuper: boolean;
+  readonly rights: CallerRights;
+  /** Whether the request has an `Authorization` header. */
+  readonly hasLogin: boolean;
 }
 
 /**
@@ -32,8 +33,8 @@ export interface CommandResult<Name extends AdminName = "ruok"> {
   readonly file?: import("node:fs/promises").FileHandle;
 }
 
-/** A command of the table in `admin/commands.ts`. */
-export type AdminCommand = { [Name in AdminName]: Command<Name> }[AdminName];
+/** A command of the table in `admin/commands.ts`. `command-access.ts` says who may run it. */
+export type AdminCommand = { [Name in CommandName]: Command<Name> }[CommandName];
 
 interface Command<Name extends AdminName> {
   /** The command's main name, then its short names. */
@@ -47,13 +48,6 @@ interface Command<Name extends AdminName> {
   readonly method?: "POST" | "any";
   /** Whether the server must be serving clients. @default true */
   readonly needsServer?: boolean;
-  /**
-   * True if the caller needs every permission on the root node. With `optional`, only a caller
-   * who sends credentials needs them.
-   *
-   * @default false
-   */
-  readonly needsRoot?: boolean | "optional";
   /**
    * Whether a server that is not serving clients answers with status 503. Otherwise it answers 200
    * with the error only in the text, as ZooKeeper does. This is for commands whose callers request
@@ -72,4 +66,9 @@ export function refuseParameter(
   found: string,
 ): CommandResult<never> {
   return { statusCode: 400, data: { error: `${name}: expected ${expected}, found '${found}'` } };
+}
+
+/** Returns the answer to a caller who may run the command, but not on this data. */
+export function refuseCaller(reason: string): CommandResult<never> {
+  return { statusCode: 403, data: { error: "Not authorized", reason } };
 }

@@ -3,13 +3,14 @@
  * command runs, the state of the server and the caller's permissions are checked.
  */
 import { hideSecrets, type Logger } from "../../../base/index.ts";
-import { evaluateCaller, type Verdict } from "../admin-access.ts";
+import { evaluateCaller, type Refusal, type Verdict } from "../admin-access.ts";
 import type { Caller } from "../admin-logins.ts";
 import type { Method } from "../allowed-methods.ts";
+import { rightsOf } from "../caller-of.ts";
+import { COMMAND_ACCESS, needsLogin } from "../command-access.ts";
 import { formatHomePage } from "../home-page.ts";
 import type { ProbeAnswer } from "../probes.ts";
 import { NOT_SERVING, type ServerFacts } from "../server-facts.ts";
-import { hideTenantPaths } from "../../tenants/index.ts";
 import type { TraceMask } from "../trace-mask.ts";
 import { accountCommands } from "./account-commands.ts";
 import type { AdminCommand, CommandResult } from "./admin-command.ts";
@@ -97,10 +98,9 @@ export class AdminCommands {
     if (command === undefined) return answer(name, { data: { error: `Unknown command: ${name}` } });
     const facts = this.#facts;
     const [mainName] = command.names;
-    const { authInfo, refusal } = await this.#evaluate(command, request);
-    const isRoot = isGuarded(command, request);
-    const isSuper = authInfo.some(({ scheme }) => scheme === "super");
-    const context = { facts, traceMask: this.#traceMask, parameters, body, isRoot, isSuper };
+    const { rights, authInfo, refusal } = await this.#evaluate(command, request);
+    const hasLogin = request.authorization !== undefined;
+    const context = { facts, traceMask: this.#traceMask, parameters, body, rights, hasLogin };
     const result: CommandResult =
       refusal === undefined
         ? await command.run(context)
@@ -118,47 +118,35 @@ export class AdminCommands {
       };
       facts.tls.audit.adminChanged({ remoteAddress, authInfo }, change);
     }
-    const data = isSuper ? result.data : hideTenantPaths(result.data, facts.config.auth.tenancy);
-    return answer(refusal === undefined ? mainName : name, { ...result, ...(data && { data }) });
+    const data = { ...result.data, hidden: rights.hiddenCount || undefined };
+    return answer(refusal === undefined ? mainName : name, { ...result, data });
   }
 
   async #evaluate(command: AdminCommand, request: CommandRequest): Promise<Verdict> {
     const { remoteAddress } = request;
     const facts = this.#facts;
     const unavailable = this.#checkServing(command);
-    if (unavailable !== undefined) return unavailable;
-    if (!isGuarded(command, request)) {
-      // A superuser's reports show the paths of tenants. A wrong login is ignored, as without them.
-      const logsIn =
-        facts.config.auth.tenancy && facts.parts && request.authorization !== undefined;
-      const verdict = logsIn ? await evaluateCaller(facts, request) : undefined;
-      return (
-        this.#checkServing(command) ?? {
-          authInfo: verdict?.refusal ? [] : (verdict?.authInfo ?? []),
-        }
-      );
+    if (unavailable !== undefined) {
+      return { rights: rightsOf(facts, remoteAddress), authInfo: [], refusal: unavailable };
     }
-    const verdict = await evaluateCaller(facts, request);
+    const verdict = await evaluateCaller(facts, request, COMMAND_ACCESS[command.names[0]]);
     const { authInfo, refusal } = verdict;
     if (refusal !== undefined) {
       const reason = `${command.names[0]}: ${refusal.error}`;
       facts.tls.audit.loginRefused("admin", { remoteAddress, authInfo }, { reason });
     }
     // Verifying a token can take seconds, in which the server may have dropped its tree.
-    return this.#checkServing(command) ?? verdict;
+    const lost = this.#checkServing(command);
+    return lost === undefined ? verdict : { ...verdict, refusal: lost };
   }
 
-  #checkServing(command: AdminCommand): Verdict | undefined {
+  #checkServing(command: AdminCommand): Refusal | undefined {
     const { parts, mode } = this.#facts;
-    const lacksTree = command.needsRoot === true && parts === undefined;
+    const access = COMMAND_ACCESS[command.names[0]];
+    const lacksTree = (needsLogin(access) || access === "reset") && parts === undefined;
     if (!lacksTree && (mode !== null || command.needsServer === false)) return undefined;
-    const statusCode = command.isStatusTrusted === true ? 503 : 200;
-    return { authInfo: [], refusal: { statusCode, error: NOT_SERVING } };
+    return { statusCode: command.isStatusTrusted === true ? 503 : 200, error: NOT_SERVING };
   }
-}
-
-function isGuarded({ needsRoot }: AdminCommand, { authorization }: CommandRequest): boolean {
-  return needsRoot === "optional" ? authorization !== undefined : needsRoot === true;
 }
 
 function answer(command: string, result: CommandResult): CommandAnswer {

@@ -11,15 +11,13 @@ export const fenceCommands: readonly AdminCommand[] = [
   {
     names: ["fence"],
     method: "POST",
-    needsRoot: true,
     needsServer: false,
     isStatusTrusted: true,
     run: fence,
   },
 ];
 
-function fence({ facts, parameters, isSuper }: CommandContext): CommandResult {
-  if (!isSuper) return { statusCode: 403, data: { error: "Only a super user may fence a server" } };
+function fence({ facts, parameters }: CommandContext): CommandResult {
   const target = parameters.get("target") ?? "";
   if (!isEnsembleId(target)) return refuseParameter("target", "the uid of a pod", target);
   const { replica } = facts;

@@ -7,15 +7,16 @@ import { toSnakeCase, type HostReport, type HostAnswer } from "../../../admin/in
 import { generalWarning, mayProtect, quorumConfigOf, showEntry } from "../../../config/index.ts";
 import { formatQuorumConfig } from "../../../wire/index.ts";
 import { PauseMonitor, readHost, residentBytes } from "../../host/index.ts";
+import { showPaths } from "../../metrics/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
-import type { AdminCommand, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export function createHostCommands(facts: ServerFacts): AdminCommand[] {
   const { clock } = facts;
   const watch = PauseMonitor.start(clock, () => facts.mode !== null);
   // Callers at the same time share one round of lookups and probes.
   let reading: Promise<HostReport> | undefined;
-  const run = async (): Promise<CommandResult> => {
+  const run = async ({ rights }: CommandContext): Promise<CommandResult> => {
     const askedAtMs = clock.wallMs();
     const { config, sid, settings } = facts;
     const members = config.replicated
@@ -37,11 +38,13 @@ export function createHostCommands(facts: ServerFacts): AdminCommand[] {
       members: members && formatQuorumConfig(members),
       settings: [...settings.texts].map(([key, value]) => ({
         key,
-        value: showEntry({ key, value, line: 0 })[1],
+        value: rights.showSetting(...showEntry({ key, value, line: 0 })),
       })),
       warnings: warnings.map(({ message }) => message),
       codedWarnings: warnings,
-      ...(facts.mode !== null && { busyParents: facts.tree.busyParents }),
+      ...(facts.mode !== null && {
+        busyParents: showPaths(facts.tree.busyParents, rights.showPath),
+      }),
     };
     return { data: toSnakeCase(answer) };
   };

@@ -12,7 +12,6 @@ export const leadershipCommands: readonly AdminCommand[] = [
   {
     names: ["transfer_leadership"],
     method: "POST",
-    needsRoot: true,
     isStatusTrusted: true,
     run: transferLeadership,
   },

@@ -7,6 +7,7 @@
 import { toSnakeCase } from "../../../admin/index.ts";
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
+import { showPaths } from "../../metrics/index.ts";
 import { reportTenants } from "../../tenants/index.ts";
 import type { ServerFacts, ServerParts } from "../server-facts.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
@@ -16,7 +17,7 @@ export const memberCommands: readonly AdminCommand[] = [
   { names: ["member_state"], needsServer: false, run: memberState },
 ];
 
-function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
+function memberState({ facts, rights }: CommandContext): CommandResult<"member_state"> {
   const { parts } = facts;
   const settings = settingsOf(facts);
   const logins = {
@@ -49,11 +50,14 @@ function memberState({ facts }: CommandContext): CommandResult<"member_state"> {
       ...logins,
       disk_keys: parts.storage.keysInUse,
       learners: learnersOf(parts),
-      data_room: room === undefined ? null : toSnakeCase(room),
+      data_room:
+        room === undefined
+          ? null
+          : toSnakeCase({ ...room, largest: showPaths(room.largest, rights.showPath) }),
       alerts: alertsOf(facts),
       load: loadOf(facts),
       ...(facts.config.auth.tenancy && {
-        tenants: reportTenants(facts.config, facts.tree, facts.clients),
+        tenants: showPaths(reportTenants(facts.config, facts.tree, facts.clients), rights.showPath),
       }),
       ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
     },

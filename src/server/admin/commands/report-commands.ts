@@ -28,7 +28,7 @@ export const reportCommands: readonly AdminCommand[] = [
       return none;
     },
   },
-  { names: ["connections", "cons"], run: ({ facts }) => data(connections(facts, "long")) },
+  { names: ["connections", "cons"], run: (context) => data(connections(context, "long")) },
   { names: ["dirs"], run: dirs },
   { names: ["dump"], run: dump },
   {
@@ -44,8 +44,10 @@ export const reportCommands: readonly AdminCommand[] = [
   { names: ["hash"], run: digests },
   {
     names: ["initial_configuration", "icfg"],
-    run: ({ facts }) => {
-      const lines = facts.config.shownEntries.map(([key, value]) => `${key}=${value}\n`);
+    run: ({ facts, rights }) => {
+      const lines = facts.config.shownEntries.map(
+        ([key, value]) => `${key}=${rights.showSetting(key, value)}\n`,
+      );
       return data({ initial_configuration: lines.join("") });
     },
   },
@@ -56,15 +58,15 @@ export const reportCommands: readonly AdminCommand[] = [
   { names: ["last_snapshot", "lsnp"], run: lastSnapshot },
   {
     names: ["monitor", "mntr"],
-    run: ({ facts }) => data(Object.fromEntries(monitorValues(facts))),
+    run: ({ facts, rights }) => data(Object.fromEntries(monitorValues(facts, rights))),
   },
   { names: ["ruok"], run: () => none },
   { names: ["server_stats", "srvr"], run: async ({ facts }) => data(await serverStats(facts)) },
   { names: ["set_trace_mask", "stmk"], needsServer: false, run: setTraceMask },
   {
     names: ["stats", "stat"],
-    run: async ({ facts }) =>
-      data({ ...(await serverStats(facts)), ...connections(facts, "short") }),
+    run: async (context) =>
+      data({ ...(await serverStats(context.facts)), ...connections(context, "short") }),
   },
   {
     names: ["stat_reset", "srst"],
@@ -99,13 +101,13 @@ function configuration(facts: ServerFacts): Record<string, unknown> {
   };
 }
 
-function connections(facts: ServerFacts, form: "long" | "short"): Record<string, unknown> {
+function connections(context: CommandContext, form: "long" | "short"): Record<string, unknown> {
   const listAt = (port: PortKind): Record<string, unknown>[] =>
-    facts
+    context.facts
       .connectionsAt(port)
       // A connection that has sent a four-letter word is not a client.
       .filter(({ frames }) => !frames.isEnded)
-      .map((connection) => describeConnection(connection, form === "long" ? facts : undefined));
+      .map((connection) => describeConnection(connection, form === "long" ? context : undefined));
   return {
     connections: listAt({ isSecure: false }),
     secure_connections: listAt({ isSecure: true }),
@@ -120,16 +122,18 @@ async function dirs({ facts }: CommandContext): Promise<CommandResult> {
   });
 }
 
-function dump({ facts }: CommandContext): CommandResult {
+function dump({ facts, rights }: CommandContext): CommandResult {
   const { tree } = facts;
-  const deadlines = sessionDeadlines(facts);
+  const deadlines = sessionDeadlines(facts, rights);
+  const owners = Map.groupBy(tree.ephemeralOwners(), rights.showSession);
+  const pathsOf = (owner: bigint): string[] => tree.ephemeralsOf(owner).map(rights.showPath);
   return data({
     expiry_time_to_session_ids: Object.fromEntries(deadlines),
     expiry_time_to_session_ids_hex: Object.fromEntries(
       deadlines.map(([deadlineMs, ids]) => [deadlineMs, ids.map(formatHex)]),
     ),
     session_id_to_ephemeral_paths: Object.fromEntries(
-      Array.from(tree.ephemeralOwners(), (owner) => [String(owner), tree.ephemeralsOf(owner)]),
+      Array.from(owners, ([shown, ids]) => [String(shown), ids.flatMap(pathsOf)]),
     ),
   });
 }
@@ -208,10 +212,12 @@ function setTraceMask({ parameters, traceMask }: CommandContext): CommandResult 
 }
 
 /** Returns the settings that are system properties in ZooKeeper, because Node.js has none. */
-function systemProperties({ facts }: CommandContext): CommandResult {
+function systemProperties({ facts, rights }: CommandContext): CommandResult {
   const properties = [
     ...describeEnvironment().filter(([name]) => /^(?:java|os|user)\./u.test(name)),
-    ...facts.config.shownProperties,
+    ...facts.config.shownProperties.map(
+      ([key, value]) => [key, rights.showSetting(key, value)] as const,
+    ),
   ];
   return data(Object.fromEntries(properties.sort(([left], [right]) => (left < right ? -1 : 1))));
 }
@@ -221,13 +227,13 @@ function watchSummary({ facts }: CommandContext): CommandResult {
   return data({ num_connections: watchers, num_paths: paths, num_total_watches: count });
 }
 
-async function watches({ facts }: CommandContext): Promise<CommandResult> {
-  const sessions = await gather(facts, (sessionId, path) => [String(sessionId), path]);
+async function watches(context: CommandContext): Promise<CommandResult> {
+  const sessions = await gather(context, (sessionId, path) => [String(sessionId), path]);
   return data({ session_id_to_watched_paths: sessions });
 }
 
-async function watchesByPath({ facts }: CommandContext): Promise<CommandResult> {
-  const paths = await gather(facts, (sessionId, path) => [path, sessionId]);
+async function watchesByPath(context: CommandContext): Promise<CommandResult> {
+  const paths = await gather(context, (sessionId, path) => [path, sessionId]);
   const texts = Object.entries(paths).map(([path, ids]) => [path, ids.map(formatHex)] as const);
   return data({ path_to_session_ids: paths, path_to_session_ids_hex: Object.fromEntries(texts) });
 }
@@ -237,12 +243,12 @@ const WATCHES_PER_TURN = 5000;
 
 /** Groups the reported watches by session or by path. */
 async function gather<T>(
-  facts: ServerFacts,
+  { facts, rights }: CommandContext,
   entryOf: (sessionId: bigint, path: string) => readonly [key: string, value: T],
 ): Promise<Record<string, T[]>> {
   const lists = new Map<string, T[]>();
   let count = 0;
-  for (const [sessionId, path] of eachWatch(facts)) {
+  for (const [sessionId, path] of eachWatch(facts, rights)) {
     const [key, value] = entryOf(sessionId, path);
     const list = lists.get(key);
     if (list === undefined) lists.set(key, [value]);

@@ -17,14 +17,16 @@ export function readFindings(
     fileWatch,
   }: Pick<ServerFacts, "config" | "tls" | "gate" | "clock" | "fileWatch">,
   { replica, ensemble, clients }: Pick<ServerParts, "replica" | "ensemble" | "clients">,
+  showPath = (path: string): string => path,
 ): Finding[] {
+  const { count, paths, missing } = clients.inheritance.openHeirs.latest();
   return findRisks({
     config,
     own: ensemble.own,
     tls,
     nowMs: clock.wallMs(),
     openNodes: replica.tree.openNodes,
-    openHeirs: clients.inheritance.openHeirs.latest(),
+    openHeirs: { count, paths: paths.map(showPath), missing: new Set([...missing].map(showPath)) },
     votersWithoutInheritance: clients.inheritance.votersWithout,
     ...fileWatch.latest(),
     hasGuessableSessions: clients.authenticator.sessionKeys.isGuessable,
@@ -33,9 +35,10 @@ export function readFindings(
   });
 }
 
-async function reportSafety({ facts }: CommandContext): Promise<CommandResult<"safety">> {
+async function reportSafety({ facts, rights }: CommandContext): Promise<CommandResult<"safety">> {
   await facts.fileWatch.search();
   await facts.parts?.clients.inheritance.openHeirs.search();
-  if (facts.parts !== undefined) return { data: { findings: readFindings(facts, facts.parts) } };
+  if (facts.parts !== undefined)
+    return { data: { findings: readFindings(facts, facts.parts, rights.showPath) } };
   return { statusCode: 503, data: { error: "The server is still loading its data" } };
 }

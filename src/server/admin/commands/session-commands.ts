@@ -1,13 +1,9 @@
-/**
- * The admin commands `sessions` and `POST end_session`, which ZooKeeper lacks. Like `connections`
- * and `dump`, `sessions` shows ids, addresses and ephemeral paths to any caller. Like `accounts`,
- * it shows identities only to a caller with all permissions on `/`.
- */
+/** The admin commands `sessions` and `POST end_session`, which ZooKeeper lacks. */
 import { setTimeout as delay } from "node:timers/promises";
 import { SESSION_ORDERS, formatHex, type ListedSession } from "../../../wire/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import { SessionLister } from "../session-lister.ts";
-import { refuseParameter } from "./admin-command.ts";
+import { refuseCaller, refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 const LIMIT_MAX = 500;
@@ -28,8 +24,8 @@ export function createSessionCommands(facts: ServerFacts): AdminCommand[] {
       : list(lister, context);
   };
   return [
-    { names: ["sessions"], needsRoot: "optional", run: report },
-    { names: ["end_session"], method: "POST", needsRoot: true, isStatusTrusted: true, run: end },
+    { names: ["sessions"], run: report },
+    { names: ["end_session"], method: "POST", isStatusTrusted: true, run: end },
   ];
 }
 
@@ -37,7 +33,7 @@ async function list(
   lister: SessionLister,
   context: CommandContext,
 ): Promise<CommandResult<"sessions">> {
-  const { facts, parameters, isRoot } = context;
+  const { facts, parameters, rights, hasLogin } = context;
   const {
     filter = "",
     after = "",
@@ -50,7 +46,7 @@ async function list(
     return refuseParameter("limit", `a whole number from 1 to ${LIMIT_MAX}`, limit);
   }
   const query = { filter, after, sort: order, limit: Number(limit) };
-  const { page, counts } = await lister.list(query, isRoot);
+  const { page, counts } = await lister.list(query, rights, hasLogin);
   return {
     data: {
       server_id: facts.reportedId,
@@ -83,32 +79,45 @@ async function listOthers(
   lister: SessionLister,
   context: CommandContext,
 ): Promise<CommandResult<"sessions">> {
-  const groups = await lister.listOthers(context.parameters.get("filter") ?? "");
+  const groups = await lister.listOthers(context.parameters.get("filter") ?? "", context.rights);
   const others = groups.map(({ timeoutMs, ephemerals, ids }) => {
     return { session_timeout: timeoutMs, ephemerals, session_ids_hex: ids };
   });
   return { data: { server_id: context.facts.reportedId, others } };
 }
 
-function describeOne({ facts, parameters }: CommandContext): CommandResult<"sessions"> {
+function describeOne({ facts, parameters, rights }: CommandContext): CommandResult<"sessions"> {
   const text = parameters.get("session") ?? "";
   const id = parseSessionId(text);
   if (id === null) return refuseParameter("session", AN_ID, text);
+  // Ids are consecutive, so an unknown session gets the same answer as a hidden one.
+  if (!rights.seesSession(id))
+    return refuseCaller("only an administrator sees the sessions of others");
   const paths = facts.tree.ephemeralsOf(id);
   return {
     data: {
       server_id: facts.reportedId,
       known: facts.clients.sessions.knows(id),
+      connected: facts.clients.sessions.connectionOf(id)?.isMovedAway === false,
       ephemerals: paths.length,
-      ephemeral_paths: paths.slice(0, PATHS_MAX),
+      ephemeral_paths: paths.slice(0, PATHS_MAX).map(rights.showPath),
     },
   };
 }
 
-async function end({ facts, parameters }: CommandContext): Promise<CommandResult<"end_session">> {
+async function end({
+  facts,
+  parameters,
+  rights,
+}: CommandContext): Promise<CommandResult<"end_session">> {
   const text = parameters.get("target") ?? "";
   const id = parseSessionId(text);
   if (id === null) return refuseParameter("target", AN_ID, text);
+  if (facts.clients.sessions.knows(id) && !rights.mayDeleteEphemerals(id)) {
+    return refuseCaller(
+      "the session has, or could create, ephemeral znodes that the caller may not delete",
+    );
+  }
   return endSession(facts, id, text);
 }
 

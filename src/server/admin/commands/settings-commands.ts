@@ -2,15 +2,17 @@
 import { ConfigError, showEntry, seriousWarnings } from "../../../config/index.ts";
 import { CONFIG_KEYS, findConfigKey } from "../../../config/keys/index.ts";
 import type { ActiveSettings } from "../../active-settings.ts";
+import type { CallerRights } from "../caller-rights.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const settingsCommands: readonly AdminCommand[] = [
   { names: ["settings"], needsServer: false, run: listSettings },
-  { names: ["reload"], method: "POST", needsRoot: true, isStatusTrusted: true, run: reload },
+  { names: ["reload"], method: "POST", isStatusTrusted: true, run: reload },
 ];
 
 function listSettings({
   facts: { settings, reportedId },
+  rights,
 }: CommandContext): CommandResult<"settings"> {
   const used = CONFIG_KEYS.filter(({ name, support }) => !support && !name.endsWith(".*"));
   const names = new Set([
@@ -22,18 +24,18 @@ function listSettings({
   return {
     data: {
       server_id: reportedId,
-      settings: [...names].sort().map((name) => describe(name, settings)),
+      settings: [...names].sort().map((name) => describe(name, settings, rights)),
       warnings: warnings.map(({ message }) => message),
       coded_warnings: warnings,
     },
   };
 }
 
-function describe(key: string, settings: ActiveSettings) {
+function describe(key: string, settings: ActiveSettings, rights: CallerRights) {
   const { texts, newest, awaitingRestart } = settings;
   const row = findConfigKey(key);
   const show = (value: string | undefined): string | null => {
-    return value === undefined ? null : showEntry({ key, value, line: 0 })[1];
+    return value === undefined ? null : rights.showSetting(...showEntry({ key, value, line: 0 }));
   };
   const isWaiting = awaitingRestart.includes(key);
   return {

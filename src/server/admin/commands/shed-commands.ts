@@ -11,7 +11,6 @@ export const shedCommands: readonly AdminCommand[] = [
   {
     names: ["shed_connections", "shed"],
     method: "POST",
-    needsRoot: true,
     isStatusTrusted: true,
     run: shed,
   },

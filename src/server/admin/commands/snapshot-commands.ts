@@ -8,8 +8,14 @@ import path from "node:path";
 import type { Clock, Logger } from "../../../base/index.ts";
 import type { AdminConfig } from "../../../config/index.ts";
 import { formatHex } from "../../../wire/index.ts";
+import { FeedAccess } from "../../feeds/feed-access.ts";
 import { RateLimiter } from "../rate-limiter.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import {
+  refuseCaller,
+  type AdminCommand,
+  type CommandContext,
+  type CommandResult,
+} from "./admin-command.ts";
 
 export const NO_RESTORE =
   "Cannot restore a snapshot into a running server: stop all servers of the ensemble, and use " +
@@ -39,19 +45,29 @@ export function createSnapshotCommands(
     }
   };
   return [
-    { names: ["snapshot", "snap"], needsRoot: true, isStatusTrusted: true, run: snapshot },
+    { names: ["snapshot", "snap"], isStatusTrusted: true, run: snapshot },
     {
       names: ["restore", "rest"],
       method: "any",
-      needsRoot: true,
       isStatusTrusted: true,
       run: () => ({ statusCode: config.isRestoreEnabled ? 501 : 503, data: { error: NO_RESTORE } }),
     },
   ];
 }
 
-async function takeSnapshot({ facts, parameters }: CommandContext): Promise<CommandResult> {
+async function takeSnapshot({ facts, parameters, rights }: CommandContext): Promise<CommandResult> {
+  const access = new FeedAccess(rights.ids, facts.config.skipAcl);
+  const { tree } = facts;
+  const checkedZxid = tree.lastProcessedZxid;
+  tree.pastAcls.stamp(checkedZxid);
   const zxid = await facts.replica.takeSnapshot();
+  // The file is fuzzy: it may have znodes that were closed, or even deleted, while it was written.
+  const isReadable =
+    facts.tree === tree &&
+    access.treeProblem(tree) === undefined &&
+    access.mayHaveAllAfter(checkedZxid, tree);
+  if (!isReadable && !rights.isSuper)
+    return refuseCaller("znodes were closed while the snapshot was written");
   const name = await findSnapshot(facts.folders.data, zxid);
   const file = await open(path.join(facts.folders.data, name), "r");
   const { size } = await file.stat();

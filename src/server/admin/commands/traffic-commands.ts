@@ -1,16 +1,14 @@
-/**
- * The admin command `traffic`: the paths and the sessions that make the load. ZooKeeper has none.
- * Like `watches` and `connections`, it shows paths, session ids and addresses to any caller. It
- * shows no data and no identities.
- */
+/** The admin command `traffic`: the paths and sessions that make the load. ZooKeeper lacks it. */
 import type { Summary } from "../../../base/index.ts";
 import { errorCodeName, formatHex } from "../../../wire/index.ts";
 import type { Counts } from "../../traffic/index.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
+const NO_COUNTS: Counts = { reads: 0, writes: 0, events: 0, bytes: 0, errors: new Map() };
+
 export const trafficCommands: readonly AdminCommand[] = [{ names: ["traffic"], run: traffic }];
 
-function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
+function traffic({ facts, rights }: CommandContext): CommandResult<"traffic"> {
   const report = facts.clients.traffic.report(
     (id) => facts.clients.sessions.connectionOf(id) !== undefined,
   );
@@ -32,9 +30,12 @@ function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
       seconds: Math.round(durationMs) / 1000,
       exact: isExact,
       total: countsOf(total),
-      paths: paths.map((path) => ({ path: path.key, ...countsOf(path) })),
+      paths: Array.from(
+        Map.groupBy(paths, ({ key }) => rights.showPath(key)),
+        ([path, rows]) => ({ path, ...countsOf(rows.reduce<Counts>(add, NO_COUNTS)) }),
+      ),
       sessions: sessions.map((session) => ({
-        session_id_hex: formatHex(session.key),
+        session_id_hex: formatHex(rights.showSession(session.key)),
         address: session.label,
         watches: watches.get(session.key) ?? 0,
         ...countsOf(session),
@@ -49,6 +50,19 @@ function traffic({ facts }: CommandContext): CommandResult<"traffic"> {
 /** Saves the caller a request for `monitor`, which costs much more than this command. */
 function totalsOf(name: string, summary: Summary | undefined): Record<string, number> {
   return { [`cnt_${name}`]: summary?.count ?? 0, [`sum_${name}`]: summary?.sum ?? 0 };
+}
+
+function add(left: Counts, right: Counts): Counts {
+  const errors = new Map(left.errors);
+  for (const [err, count] of right.errors) errors.set(err, count + (errors.get(err) ?? 0));
+  const sum = (name: Exclude<keyof Counts, "errors">): number => left[name] + right[name];
+  return {
+    reads: sum("reads"),
+    writes: sum("writes"),
+    events: sum("events"),
+    bytes: sum("bytes"),
+    errors,
+  };
 }
 
 function countsOf({ reads, writes, events, bytes, errors }: Counts) {

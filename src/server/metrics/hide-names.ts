@@ -1,0 +1,58 @@
+/** Takes the names that a caller may not learn out of the labels. The totals stay whole. */
+import { Summary } from "../../base/index.ts";
+import type { NamespaceLoad } from "../../tree/index.ts";
+import type { ServerGauges } from "./server-gauges.ts";
+
+/** Returns a path as a caller may see it, such as `/shop/*`. */
+export type ShowPath = (path: string) => string;
+
+export type NamespaceRow = Pick<NamespaceLoad["all"][number], "name" | "reads" | "writes">;
+
+/** Stands for all top-level znodes if the caller cannot list the root. */
+const HIDDEN_NAMESPACE = "_hidden";
+
+/** Returns the label of the top-level znode of a path that `ShowPath` has returned. */
+export function namespaceOf(path: string): string {
+  return path === "/*" ? HIDDEN_NAMESPACE : (path.split("/", 2)[1] ?? "");
+}
+
+export function hideInGauges(gauges: ServerGauges, show: ShowPath): ServerGauges {
+  const { busyParents, memory, quotas } = gauges;
+  const quotaRefusals = new Map<string, number>();
+  for (const [name, count] of gauges.quotaRefusals) {
+    const key = namespaceOf(show(`/${name}`));
+    quotaRefusals.set(key, count + (quotaRefusals.get(key) ?? 0));
+  }
+  const room = memory.room && {
+    ...memory.room,
+    largest: firstByPath(showPaths(memory.room.largest, show)),
+  };
+  return {
+    ...gauges,
+    busyParents: firstByPath(showPaths(busyParents, show)),
+    memory: { ...memory, room },
+    quotas: showPaths(quotas, show),
+    quotaRefusals,
+  };
+}
+
+export function hideNamespaces(all: readonly NamespaceRow[], show: ShowPath): NamespaceRow[] {
+  const groups = Map.groupBy(all, ({ name }) => namespaceOf(show(`/${name}`)));
+  return [...groups].flatMap(([name, parts]) => {
+    if (name !== HIDDEN_NAMESPACE) return parts;
+    const reads = Summary.merged(parts.map((one) => one.reads));
+    return { name, reads, writes: Summary.merged(parts.map((one) => one.writes)) };
+  });
+}
+
+export function showPaths<Row extends { readonly path: string }>(
+  rows: readonly Row[],
+  show: ShowPath,
+): Row[] {
+  return rows.map((row) => ({ ...row, path: show(row.path) }));
+}
+
+/** Hidden paths may be equal, but the labels of a metric must differ. */
+export function firstByPath<Row extends { readonly path: string }>(rows: readonly Row[]): Row[] {
+  return [...Map.groupBy(rows, ({ path }) => path).values()].flatMap((same) => same.slice(0, 1));
+}
