@@ -58,7 +58,7 @@ export { createIdentity, withChecksum } from "./stores/seal-keys.ts";
 export { isEncrypted } from "./stores/sealed-store.ts";
 export type { ArchiveStore } from "./stores/store.ts";
 export { drill } from "./maintenance/drill.ts";
-export { checkPins, formatPins, recordPin, type Pin } from "./maintenance/pins.ts";
+export { formatPins, readKnownPins, recordPin, type Pin } from "./maintenance/pins.ts";
 export type { Retention } from "./maintenance/plan-pruning.ts";
 export { planMaintenance } from "./jobs/plan-maintenance.ts";
 export { prune } from "./maintenance/prune.ts";

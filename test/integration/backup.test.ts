@@ -2,6 +2,7 @@
  * Backups of a running ensemble and restores from them, from end to end: the commands as users run
  * them, real servers, and clients that stay connected.
  */
+import { execFileSync } from "node:child_process";
 import {
   cpSync,
   existsSync,
@@ -11,6 +12,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -296,5 +298,10 @@ test("a base backup with --pin outlives a prune without a pin file", async () =>
     writeFileSync(path.join(folder, "pin-list"), line);
     expect(await isKept("--pin-file", "pin-list"), line).toBe(true);
   }
+  // A pipe can be read only once.
+  execFileSync("mkfifo", [path.join(folder, "pin-pipe")]);
+  const written = writeFile(path.join(folder, "pin-pipe"), `zookeeper ${zxid}\n`);
+  expect(await isKept("--pin-file", "pin-pipe")).toBe(true);
+  await written;
   expect([await isKept(), await isKept("--pin-file", "/dev/null")]).toEqual([true, false]);
 });

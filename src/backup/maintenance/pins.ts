@@ -58,15 +58,20 @@ export function readPins(file: string, nowMs: number): Pin[] {
  *
  * @throws BackupError if a line names no base backup, because the one that is meant would expire.
  */
-export async function checkPins(store: ArchiveStore, file: string, nowMs: number): Promise<void> {
-  const pins = readPins(file, nowMs).filter((pin) => "zxid" in pin);
+export async function readKnownPins(
+  store: ArchiveStore,
+  file: string,
+  nowMs: number,
+): Promise<Pin[]> {
+  const all = readPins(file, nowMs);
+  const pins = all.filter((pin) => "zxid" in pin);
   const { names } = await listHistories(store);
   const pinned = names.filter((name) => pins.some(({ history }) => folderOf(history) === name));
   const archives = await Promise.all(pinned.map((name) => openArchive(store, name)));
   const unknown = pins.filter((pin) =>
     archives.every((one) => findPinned(one, [pin]).length === 0),
   );
-  if (unknown.length === 0) return;
+  if (unknown.length === 0) return all;
   const problem = `the pin file '${file}' names base backups that the archive lacks`;
   const lines = formatPins(unknown).trimEnd();
   throw new BackupError("usage", `Nothing is pruned, because ${problem}:\n${lines}`);

@@ -35,6 +35,8 @@ export interface PruneOptions {
   readonly retention: Retention;
   /** How long marked objects stay. */
   readonly graceMs: number;
+  /** The content of the pin file, which may be a pipe. @default the file is read now */
+  readonly pins?: readonly Pin[] | undefined;
 }
 
 export interface Pruned {
@@ -132,14 +134,14 @@ export async function prune(
 async function openWithPins(
   store: ArchiveStore,
   ensemble: string,
-  { nowMs, retention: { pinFile } }: PruneOptions,
+  { nowMs, retention: { pinFile }, pins: given }: PruneOptions,
   warn: (error: unknown) => void,
 ): Promise<{ readonly archive: Archive; readonly pins: readonly Pin[] }> {
   const recorded = await listRecordedPins(store, ensemble);
   const archive = await openArchive(store, ensemble);
   if (pinFile === undefined) return { archive, pins: recorded };
   // After the listing, so that the pins are no older than any base backup in it.
-  const pins = readPins(pinFile, nowMs);
+  const pins = given ?? readPins(pinFile, nowMs);
   await syncRecordedPins(store, archive, pins, recorded).catch(warn);
   return { archive, pins };
 }

@@ -1,5 +1,5 @@
 /** `ensemble backup drill` and `ensemble backup prune`. */
-import { BackupError, checkPins, drill, prune, type ArchiveStore } from "../../backup/index.ts";
+import { BackupError, drill, prune, readKnownPins, type ArchiveStore } from "../../backup/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { chooseEnsembles } from "./choose-ensemble.ts";
@@ -46,9 +46,10 @@ export async function runPrune(
   const graceMs = readPeriod("--grace", flags.grace);
   const store = await openArchiveStore(archive, {}, output);
   const { pinFile } = retention;
-  if (pinFile !== undefined) await checkPins(store, pinFile, deps.clock.wallMs());
+  const pins =
+    pinFile === undefined ? undefined : await readKnownPins(store, pinFile, deps.clock.wallMs());
   await forEachHistory(store, flags, output, async (ensemble) => {
-    const options = { nowMs: deps.clock.wallMs(), retention, graceMs };
+    const options = { nowMs: deps.clock.wallMs(), retention, graceMs, pins };
     const { warnings, refusal, ...counts } = await prune(store, ensemble, options);
     const { removedCount, waitingCount } = counts;
     const later = waitingCount === 0 ? "" : `, ${waitingCount} removable after ${flags.grace}`;
