@@ -196,7 +196,8 @@ describe("A watch", () => {
       await admin.delete(at("gone"));
       await admin.create(at("exist"));
       await admin.create(at("child/grandchild"));
-      const back = await openAt(id);
+      await (await openAt(id)).destroy();
+      const { client: back } = await RawClient.open(ensemble.clientPort(id));
       const watches = body.setWatches({
         relativeZxid: zxid,
         dataWatches: [at("data"), at("data-same"), at("gone")],
@@ -206,7 +207,7 @@ describe("A watch", () => {
       back.write(request(Xid.setWatches, OpCode.setWatches, watches));
       const replies = await back.take(6);
       // A further chunk may fail, so the client must keep its own zxid.
-      expect(replies.at(-1)).toMatchObject({ xid: Xid.setWatches, zxid: 0n });
+      expect(replies.at(-1)).toMatchObject({ xid: Xid.setWatches, zxid });
       expect(replies.map(eventOf)).toEqual([
         { type: EventType.nodeDataChanged, path: at("data") },
         { type: EventType.nodeDeleted, path: at("gone") },
@@ -215,6 +216,10 @@ describe("A watch", () => {
         { type: EventType.nodeDeleted, path: at("gone") },
         undefined,
       ]);
+      // After another reply, that zxid would move the client back.
+      await back.call(2, OpCode.exists, body.read(root));
+      const late = body.setWatches({ relativeZxid: zxid });
+      expect(await back.call(Xid.setWatches, OpCode.setWatches, late)).toMatchObject({ zxid: 0n });
       expect(replies[5]).toMatchObject({ xid: Xid.setWatches, err: ErrorCode.ok });
       await admin.setData(at("data"), "no longer watched");
       await admin.setData(at("data-same"), "y");

@@ -33,7 +33,7 @@ import { ReadReplies } from "./read-replies.ts";
 import { recoveryOf, writeRecordedResult } from "./recorded-results.ts";
 import { ReplyWriter } from "./reply-writer.ts";
 import { RequestCount } from "./request-count.ts";
-import { RESTORED_ZXID, restoreWatches } from "./restore-watches.ts";
+import { restoreWatches } from "./restore-watches.ts";
 
 /**
  * - `write`: it becomes a transaction.
@@ -477,9 +477,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.markDirty();
       this.replies.end(this.replies.begin(Xid.ping, this.#gate.lastZxid, ErrorCode.ok), 0, true);
     } else if (type === OpCode.setWatches || type === OpCode.setWatches2) {
+      const zxid = restoreWatches(this, this.#gate, type, reader);
       // Most clients ignore an error in the reply, and would take their watches for set.
-      if (!restoreWatches(this, this.#gate, type, reader)) this.#turnAway();
-      else this.#reply(xid, RESTORED_ZXID, ErrorCode.ok);
+      if (zxid === undefined) this.#turnAway();
+      else this.#reply(xid, zxid, ErrorCode.ok);
     } else if (isReadOp(type, this.#gate.clickHouse) || type === CHANGES_OP) {
       this.#reads.answer(xid, type, reader);
     } else if (type === OpCode.closeSession) {

@@ -27,6 +27,8 @@ const ERROR_RESULT = { bytes: 13, codesAt: [5, 9] };
 export class ReplyWriter {
   /** Takes the bodies of replies. */
   readonly out: JuteWriter;
+  /** Whether a request with an xid of the client's own sequence has been answered. */
+  hasAnswered = false;
   readonly #counters: ReplyCounters;
   readonly #recipient: Recipient;
 
@@ -38,6 +40,7 @@ export class ReplyWriter {
 
   /** Begins a reply; returns the frame to pass to `end`. */
   begin(xid: number, zxid: bigint, err: number): number {
+    if (xid >= 0) this.hasAnswered = true;
     const frame = this.out.reserveInt();
     this.out.writeInt(xid);
     this.out.writeLong(zxid);

@@ -3,24 +3,32 @@ import type { ReadContext } from "../../tree/index.ts";
 import { OpCode, readSetWatches, type JuteReader } from "../../wire/index.ts";
 import type { Meter } from "../accounts/index.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
+import type { ReplyWriter } from "./reply-writer.ts";
+
+interface Restorer extends ReadContext {
+  readonly meter: Meter;
+  readonly replies: Pick<ReplyWriter, "hasAnswered">;
+}
 
 /**
- * The zxid of the reply. Clients adopt any positive one. A later one would skip the events of a
- * further chunk that fails, and `relativeZxid` may be older than a reply that the client has seen.
+ * Executes `setWatches` or `setWatches2`, and returns the zxid for the reply. Sets no watch and
+ * returns undefined if they do not all fit.
+ *
+ * Clients adopt that zxid, so it must leave theirs as it is: a later one would skip the events of a
+ * further chunk that fails. After other replies, `relativeZxid` is too old, and it is 0. Most
+ * clients ignore 0, and those that do not, restore their watches first.
  */
-export const RESTORED_ZXID = 0n;
-
-/** Executes `setWatches` or `setWatches2`. Sets none and returns false if they do not all fit. */
-export function restoreWatches<Client extends ReadContext & { readonly meter: Meter }>(
-  client: Client,
-  { room, reads }: Pick<ConnectionGate<Client>, "room" | "reads">,
+export function restoreWatches(
+  client: Restorer,
+  { room, reads, lastZxid }: Pick<ConnectionGate<Restorer>, "room" | "reads" | "lastZxid">,
   type: number,
   body: JuteReader,
-): boolean {
+): bigint | undefined {
   const watches = readSetWatches(body, type === OpCode.setWatches2);
-  const paths = Object.values({ ...watches, relativeZxid: [] }).flat();
-  if (room?.admitsWatches(paths) === false) return false;
+  const { relativeZxid, ...lists } = watches;
+  const paths = Object.values(lists).flat();
+  if (room?.admitsWatches(paths) === false) return undefined;
   client.meter.restoring(paths.length);
   reads.setWatches(watches, client);
-  return true;
+  return client.replies.hasAnswered || relativeZxid > lastZxid ? 0n : relativeZxid;
 }

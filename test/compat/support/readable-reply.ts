@@ -23,7 +23,7 @@ const SHORT_DATA_BYTES = 200;
  */
 export function readableReply(type: number, frame: RawReply | null, view: ServerView): string {
   if (frame === null) return "closed";
-  // A documented difference: Ensemble's reply to setWatches has no zxid.
+  // A documented difference: Ensemble's reply to setWatches does not have the newest zxid.
   const isRestore = type === OpCode.setWatches || type === OpCode.setWatches2;
   const head = `xid ${frame.xid}, zxid ${zxid(isRestore ? 0n : frame.zxid, view)}, err ${frame.err}`;
   if (frame.body.length === 0) return head;
