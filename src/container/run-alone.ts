@@ -1,8 +1,6 @@
 /** Keeps a server from running alone although its variables name other servers. */
-import { parseMembership } from "../admin/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { StorageError, peekEpochs, peekFolders, type Epochs } from "../storage/index.ts";
-import { hasVoterBesides } from "../wire/index.ts";
+import { StorageError, peekEpochs, peekMembers, type Epochs } from "../storage/index.ts";
 import { wrongVariable, type Draft } from "./draft.ts";
 import { storedFiles } from "./stored-files.ts";
 
@@ -12,13 +10,9 @@ import { storedFiles } from "./stored-files.ts";
  * @throws ConfigError if the server would run alone, and seems not meant to.
  */
 export async function checkRunningAlone(config: ServerConfig, draft: Draft): Promise<boolean> {
-  const active = parseMembership((await peekFolders(config)).activeConfig ?? "");
-  // After a reconfiguration, a server with `standaloneEnabled=false` follows its data's list.
-  const isActive = config.replicated && active !== null && active.version >= config.configVersion;
-  if (hasVoterBesides(isActive ? active : config, config.myId)) return false;
-  // Only a reconfiguration or `ensemble recover` gives a list a version.
-  const isDecided = isActive || (config.replicated && config.configVersion > 0n);
-  if (!config.runAlone && !isDecided) refuseUnusedList(config, draft);
+  const { hasOtherVoters, areChosen } = await peekMembers(config);
+  if (hasOtherVoters) return false;
+  if (!config.runAlone && !areChosen) refuseUnusedList(config, draft);
   return true;
 }
 

@@ -7,6 +7,7 @@ import { nullLogger, type Clock } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
   checkDataFolders,
+  peekEpochs,
   peekVolume,
   readServerKeys,
   refuseMissingLog,
@@ -17,6 +18,7 @@ import { lostLogRule } from "./load-from-disk.ts";
 import { listen } from "./net/endpoint.ts";
 import { ListenError } from "./net/listen-error.ts";
 import { refuseOtherWorkingDirectory } from "./relative-data-dir.ts";
+import { hasOtherVoters } from "./replica/create-peer.ts";
 import { refuseMemberFolders } from "./replica/refuse-alone.ts";
 import { withId } from "./replica/volume.ts";
 import { ServerTls, probeMembers } from "./tls/index.ts";
@@ -35,7 +37,7 @@ export async function checkEnvironment(config: ServerConfig, clock: Clock): Prom
   await refuseOtherWorkingDirectory(config);
   await refuseMemberFolders(config);
   await checkDataFolders({ dataDir, dataLogDir, createFolders, keys });
-  if (lostLogRule(config) === "refuse") await refuseMissingLog(config);
+  if ((await lostLogRule(config)) === "refuse") await refuseMissingLog(config);
   await checkVolume(config);
   checkWorkers(config);
   new SessionKeys(config);
@@ -89,6 +91,8 @@ async function checkVolume(config: ServerConfig): Promise<void> {
   const { dataDir, ensembleId } = config;
   const volume = await peekVolume(config);
   if (volume !== null && ensembleId !== null) withId(volume, ensembleId, dataDir);
+  // A member would move corrupt files aside, and get the data from the others.
+  if (!hasOtherVoters(config)) await peekEpochs(config);
 }
 
 async function checkLogins(config: ServerConfig, clock: Clock, tls: ServerTls): Promise<string[]> {

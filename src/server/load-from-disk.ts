@@ -3,7 +3,8 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Clock, Logger } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { Folder, nodeFiles, type Storage, type StorageOptions } from "../storage/index.ts";
+import { Folder, nodeFiles, peekMembers } from "../storage/index.ts";
+import type { Storage, StorageOptions } from "../storage/index.ts";
 import { formatHex } from "../wire/index.ts";
 import type { MemoryBudget } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
@@ -28,9 +29,9 @@ interface LoadContext {
 const INITIALISE_NAME = "initialize";
 
 /** Only a server with other voters can get a lost log back. */
-export function lostLogRule(config: ServerConfig): StorageOptions["lostLog"] {
+export async function lostLogRule(config: ServerConfig): Promise<StorageOptions["lostLog"]> {
   if (existsSync(resolve(config.dataDir, INITIALISE_NAME))) return "accept";
-  return hasOtherVoters(config) ? "incomplete" : "refuse";
+  return (await peekMembers(config)).hasOtherVoters ? "incomplete" : "refuse";
 }
 
 /** Loads the state from the disk. Also returns the options for loading it again later. */

@@ -175,7 +175,7 @@ async function openAndStart(context: StartContext): Promise<RunningServer> {
     keys: readServerKeys(config.diskEncryption),
     trustEmpty: config.snapshotTrustEmpty,
     createFolders: config.dataDirAutocreate,
-    lostLog: lostLogRule(config),
+    lostLog: await lostLogRule(config),
     keepsFiles: true,
     forceSync: config.forceSync,
     txnLogSizeLimitBytes: Math.max(0, config.txnLogSizeLimitKb) * 1024,

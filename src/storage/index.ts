@@ -22,6 +22,7 @@ export { forgetNewestLog, hasLostLog, missingLog } from "./folders/lost-log.ts";
 export { refuseMissingLog } from "./folders/missing-log.ts";
 export { nodeFiles } from "./folders/node-files.ts";
 export { peekEpochs, peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
+export { peekMembers } from "./folders/peek-members.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
 export { SWITCH_GUARD_NAME, rejectInterruptedRestore } from "./folders/switch-guard.ts";
 export { scanLogFile } from "./log/log-file-reader.ts";

@@ -66,3 +66,11 @@ test("a server that is started from another directory does not begin a second tr
   await group.start("ensemble");
   expect(await (await group.client()).exists("/n19")).not.toBeNull();
 });
+
+test("a corrupt epoch file fails the check as it fails the start", async () => {
+  const { folder, dataFolder, expectRefusal, group } = await stoppedServer();
+  await group.start("ensemble");
+  await group.stop();
+  writeFileSync(join(dataFolder, "version-2/currentEpoch"), "garbage");
+  await expectRefusal(folder, 'Invalid epoch "garbage"');
+});

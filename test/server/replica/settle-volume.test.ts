@@ -3,6 +3,7 @@ import { globSync, rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
+import { lostLogRule } from "../../../src/server/load-from-disk.ts";
 import { withStoppedMember } from "../../../src/server/offline/stopped-member.ts";
 import { loadState } from "../../../src/server/replica/load-state.ts";
 import { settleVolume, type FoundDisk } from "../../../src/server/replica/volume.ts";
@@ -270,4 +271,17 @@ test("a blank disk keeps the vote that `initialize` gave it, until its files are
   expect(await votesAfterStart(false)).toBe(true);
   for (const snapshot of globSync(`${folder}/**/snapshot.*`)) rmSync(snapshot);
   expect(await votesAfterStart(false)).toBe(false);
+});
+
+test.each([
+  ["names other voters", servers, "incomplete"],
+  ["names no other voter", OWN_LINE, "refuse"],
+])("the saved membership that %s decides on a lost log", async (_, lines, rule) => {
+  const { folder, storage } = await diskInEpoch2();
+  await storage.saveActiveConfig(`${lines}version=100000001`);
+  await storage.close();
+  for (const stated of [OWN_LINE, servers]) {
+    const file = SOLE_VOTER.replace("/data", folder) + stated;
+    expect(await lostLogRule(parseServerConfig(file, "zoo.cfg", () => "1"))).toBe(rule);
+  }
 });
