@@ -56,8 +56,8 @@ export class RootLogin implements AdminLogin {
     let best = await ask();
     if (withheldBy(best) === 0) return best;
     for await (const [, login] of this.#inTurn(admin)) {
-      // Every caller has its address.
-      if (login === BY_ADDRESS) continue;
+      // A report counts the address without a header too.
+      if (login === BY_ADDRESS && best.ok) continue;
       const header = await headerOf(login, admin);
       const answer = header.ok ? await ask(header.value) : header;
       if (answer.ok && withheldBy(answer) < withheldBy(best)) best = answer;

@@ -4,7 +4,8 @@
  */
 import type { ConfigValues } from "../syntax/config-values.ts";
 import type { HttpsSettings } from "./port-tls.ts";
-import { parseVersions, readCiphers, readCrlFile, readProtocols, readStores } from "./tls-settings.ts";
+import { parseVersions, readCiphers, readCrlFile } from "./tls-settings.ts";
+import { readProtocols, readStores } from "./tls-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
 
 const DEFAULTS = {

@@ -64,8 +64,8 @@ export function formatConnection(connection: ClientConnection, detailed?: Detail
 }
 
 /**
- * Returns the same facts as an object for JSON; without `detailed`, the short form. Ids are also there
- * as text, because JavaScript and other languages round 64-bit numbers.
+ * Returns the same facts as an object for JSON; without `detailed`, the short form. Ids are also
+ * there as text, because JavaScript and other languages round 64-bit numbers.
  */
 export function describeConnection(
   connection: ClientConnection,

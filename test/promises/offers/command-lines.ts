@@ -47,6 +47,8 @@ export async function observeCommandLines(site: Site): Promise<Facts> {
   await holder.create("/held", "", { mode: "ephemeral" });
   places.push(["$SESSION", `0x${holder.sessionId.toString(16)}`]);
   for (const one of COMMAND_CASES) await observe(one);
+  // The admin commands are observed on the same server, as they answer on an open tree.
+  for (const path of ["/secret", "/bare"]) await holder.delete(path);
   return {
     ...facts,
     ...(await observeChanges(site)),
