@@ -14,7 +14,8 @@ import {
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
 import { findRetentionProblem, isPruning } from "../desired/backup-children.ts";
 import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup-monitoring.ts";
-import { BACKUP_CONTAINER, PIN_OPTION, encryptionArgs } from "../desired/backup-pods.ts";
+import { BACKUP_CONTAINER, PASSWORD_VARIABLE, PIN_OPTION } from "../desired/backup-pods.ts";
+import { encryptionArgs } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
 import { isOldImage } from "../image-tags.ts";
 import { KEY_FILE_KEY } from "../login-settings.ts";
@@ -258,7 +259,7 @@ function findKept(
 ) {
   if (live === undefined) return {};
   const template = templateOf(live);
-  const { args = [], resources, image } = containerIn(live) ?? {};
+  const { args = [], env = [], resources, image } = containerIn(live) ?? {};
   const [pod] = findPods(tools.cache, { ...ensemble.metadata, instance: live.metadata.name });
   const isDerived = template.metadata?.annotations?.[SIZED_BY] === undefined;
   const mayKeep = isPodReady(pod) || !hasFailed(live, pod);
@@ -273,6 +274,7 @@ function findKept(
     continues: isCurrent && !isBootstrapping(ensemble) ? continues : undefined,
     keptImage: waits || hasLastCopy ? image : undefined,
     keptArgs: hasLastCopy ? args : undefined,
+    keptLogin: hasLastCopy ? env.some(({ name }) => name === PASSWORD_VARIABLE) : undefined,
     keptResources: isDerived && mayKeep ? resources : undefined,
     keptSettings: updatedReplicas === 0 && mayKeep ? annotationsOf(live)[INHERITED] : undefined,
   };

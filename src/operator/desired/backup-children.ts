@@ -103,6 +103,8 @@ export interface ArchiverOptions {
   readonly sourcesDigest?: string | undefined;
   /** They replace all that the schedule asks for. */
   readonly keptArgs?: readonly string[] | undefined;
+  /** Whether the pod logs in, whatever the ensemble needs. */
+  readonly keptLogin?: boolean | undefined;
   /** They replace derived ones. */
   readonly keptResources?: object | undefined;
   /** An earlier value of `INHERITED`, which replaces the ensemble's settings. */
@@ -118,6 +120,7 @@ export function buildArchiver(
   {
     sourcesDigest,
     keptArgs,
+    keptLogin,
     keptResources,
     keptSettings,
     rests = false,
@@ -155,6 +158,7 @@ export function buildArchiver(
     { replicas, annotations: { [INHERITED]: settings } },
     {
       ...pod,
+      logsIn: keptLogin ?? pod.logsIn,
       pinsName: hasPins ? pinsName(owner.name) : undefined,
       annotations: {
         [LOCAL_VOLUMES]: WORK.name,
@@ -330,14 +334,15 @@ function offerOrigin(restore: string, namespace: string): string {
 }
 
 /**
- * Returns what a pod needs to follow the members. It gets the operator's password only if they
- * require client or quorum authentication: it then uses the client port, where ACLs apply.
+ * Returns what a pod needs to follow the members. It gets the operator's password unless its
+ * certificate admits it to the quorum port: it then uses the client port, where ACLs apply.
  */
 function accessOf(ensemble: Ensemble): { readonly hasTls: boolean; readonly logsIn: boolean } {
   const { spec, status } = ensemble;
   const step = Math.max(saslStepOf(spec.config), status?.quorumSaslStep ?? 0);
-  const logsIn = step === SASL_STEP_KEYS.length || requiredSchemesOf(spec.config).length > 0;
-  return { hasTls: dialsTls(ensemble), logsIn };
+  const needsLogin = step === SASL_STEP_KEYS.length || requiredSchemesOf(spec.config).length > 0;
+  const hasTls = dialsTls(ensemble);
+  return { hasTls, logsIn: needsLogin || !hasTls };
 }
 
 function option(name: string, value: string | number | undefined): string[] {

@@ -335,6 +335,18 @@ test("an archiver has a NetworkPolicy while its Ensemble has one", async () => {
   await until(() => server.get("networkpolicies", "zk-archiver") === undefined);
 });
 
+test("an archiver and a backup log in as the operator unless they have quorum TLS", async () => {
+  const server = await open();
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  create("EnsembleBackup", "once", { ensemble: "zk", store: "offsite", deadlineSeconds: 60 });
+  await until(() => textOf("deployments", "zk-archiver").includes("ENSEMBLE_AUTH"));
+  await until(() => textOf("jobs", "once-backup").includes("ENSEMBLE_AUTH"));
+  const tls = { enabled: true, stage: "Required", clientAuthentication: "None", plaintext: true };
+  server.patch("ensembles", get("ensembles", "zk"), { status: { tls } });
+  await until(() => textOf("deployments", "zk-archiver").includes("--quorum-tls"));
+  expect(textOf("deployments", "zk-archiver")).not.toContain("ENSEMBLE_AUTH");
+});
+
 test("an archive that cannot be read in time ends the restore, and says why", async () => {
   const server = await open();
   create("EnsembleRestore", "undo", { ensemble: "zk", store: "offsite", deadlineSeconds: 60 });
