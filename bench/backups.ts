@@ -42,7 +42,7 @@ const side = await startSide({
   name: SideName.ours,
   serverCount: 3,
   baseFolder: folder,
-  config: { initLimit: 60, syncLimit: 30, reconfigEnabled: "true" },
+  config: { initLimit: 60, syncLimit: 30, "ensemble.joiners": "true" },
 });
 const value = Buffer.alloc(valueBytes, "x");
 

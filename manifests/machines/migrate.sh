@@ -148,7 +148,11 @@ exchange() {
   start "$new" "$to"
   # Catching up takes as long as the data needs.
   echo "Waiting for server $new to catch up"
-  until [ -n "$(metric "$new" server_state)" ]; do sleep 0.5; done
+  until [ -n "$(metric "$new" server_state)" ]; do
+    # With this version the request changes nothing, but an Ensemble leader admits the server.
+    admin "reconfig -v 7ffffffffffffffe -add server.$new=$(line_of "$new")" >/dev/null 2>&1 || true
+    sleep 0.5
+  done
   admin "reconfig -add server.$new=$(line_of "$new")"
   for id in $servers; do [ "$id" = "$old" ] || rest="$rest$id "; done
   servers="$servers $new"

@@ -253,7 +253,7 @@ function readIdentity(values: ConfigValues) {
   if (ensembleId !== null && !isEnsembleId(ensembleId)) {
     throw values.error("ensemble.id", "a UUID, or up to 64 letters, digits and ._-");
   }
-  const takesJoiners = values.boolean("ensemble.joiners") || values.boolean("reconfigEnabled");
+  const takesJoiners = values.boolean("ensemble.joiners");
   return { bootstrap, ensembleId, takesJoiners, runAlone: values.boolean("ensemble.runAlone") };
 }
 

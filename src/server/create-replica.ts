@@ -79,6 +79,8 @@ export function createReplica(
   return new Replica(
     loaded,
     {
+      config,
+      view,
       peer,
       storage,
       load,

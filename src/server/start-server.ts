@@ -9,7 +9,7 @@ import { formatAddress, messageOf, type Clock, type Logger } from "../base/index
 import { loadServerConfig, ConfigError, type ServerConfig } from "../config/index.ts";
 import { ADVERTISED_KEY } from "../config/keys/index.ts";
 import { Storage, readServerKeys, StorageError } from "../storage/index.ts";
-import { DISPLACED_VOTE, capabilitiesOf } from "../wire/index.ts";
+import { DISPLACED_VOTE, capabilitiesOf, type ServerSpec } from "../wire/index.ts";
 import { quarantineCheck } from "./admin/disk-checks.ts";
 import {
   AdminCommands,
@@ -83,6 +83,8 @@ export interface RunningServer {
    * @throws ConfigError when the files cannot be used; then nothing changes.
    */
   reload(): Reloaded;
+  /** Sets the servers that may catch up before they are members, each from its listed address. */
+  expect(lines: readonly ServerSpec[]): void;
   /** Returns a few lines for people: the server's role, load and connections. */
   describe(): string;
   /** Returns the most memory that this server's data may take. */
@@ -272,7 +274,8 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   audit?.serverStarted();
   const { plainPort: clientPort, securePort: secureClientPort } = clients;
   const ports = { clientPort, secureClientPort, adminPort: admin.port };
-  return { ...ports, ...controlsOf(context), stop, done: done.then() };
+  const expect = (lines: readonly ServerSpec[]): void => replica.joiners.list(lines);
+  return { ...ports, ...controlsOf(context), expect, stop, done: done.then() };
 }
 
 function controlsOf(
@@ -394,7 +397,7 @@ function createElectionNetwork(
     bind: bindEndpoint(own, config),
     address: formatAddress(own),
     peers: view.electionEndpoints,
-    takesJoiners: config.takesJoiners,
+    takesJoiners: config.takesJoiners || config.reconfigEnabled,
     hasSessionKeys: sessionKeys.hasFile,
     currentEpoch: () => replica.peer.currentEpoch,
     connectTimeoutMs: config.electionConnectTimeoutMs,
@@ -406,9 +409,11 @@ function createElectionNetwork(
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
-      if (notification.leader !== DISPLACED_VOTE)
-        reach.heard(from, capabilitiesOf(notification).isEnsemble);
-      sessionKeys.hasPeerFile ||= notification.hasSessionKeys === true;
+      if (replica.joiners.mayVote(from)) {
+        if (notification.leader !== DISPLACED_VOTE)
+          reach.heard(from, capabilitiesOf(notification).isEnsemble);
+        sessionKeys.hasPeerFile ||= notification.hasSessionKeys === true;
+      }
       replica.receiveNotification(from, notification);
     },
   });

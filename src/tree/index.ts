@@ -34,7 +34,12 @@ export { isDue, isTtlNode } from "./writes/due-nodes.ts";
 export type { QuotaExcess } from "./writes/limits.ts";
 export { ENTRIES_MAX, textHeapBytes } from "./nodes/footprint.ts";
 export type { FootprintLimitOptions, TreeBytes } from "./writes/footprint-limit.ts";
-export type { PrepareOptions, PrepareRequest, ReconfigGate } from "./writes/prepare-request.ts";
+export type {
+  AskedConfig,
+  PrepareOptions,
+  PrepareRequest,
+  ReconfigGate,
+} from "./writes/prepare-request.ts";
 export { Preparer } from "./writes/prepare.ts";
 export { TxnReply, type WaitingRequest } from "./writes/txn-reply.ts";
 export { idBytes } from "./writes/txn-size.ts";

@@ -15,7 +15,7 @@ export interface FeedOffer {
   readonly leader: bigint;
   /** ZooKeeper leaders serve any id. */
   readonly isLedByZooKeeper: boolean;
-  /** Whether the quorum port of an Ensemble leader serves ids that no member has. */
+  /** Whether the quorum port of an Ensemble leader serves a non-member that has the following. */
   readonly takesJoiners: boolean;
   readonly needsTls: boolean;
   readonly needsLogin: boolean;

@@ -141,6 +141,7 @@ export {
   readCreateRequest,
   readPathRequest,
   readPathVersionRequest,
+  INVITATION_VERSION,
   readReconfigRequest,
   readSetAclRequest,
   readSetDataRequest,

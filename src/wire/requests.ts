@@ -44,6 +44,12 @@ export interface SetAclRequest {
 }
 
 /**
+ * A `fromVersion` that no configuration has, so the request fails on every leader. An Ensemble
+ * leader first lets the servers that it names catch up, if the client may reconfigure.
+ */
+export const INVITATION_VERSION = 0x7ffffffffffffffen;
+
+/**
  * Body of reconfig: either the servers that join and those that leave, as comma-separated lists, or
  * all members of the next configuration, one per line.
  */

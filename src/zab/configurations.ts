@@ -91,11 +91,6 @@ export class Configurations {
     return this.#heardVoters;
   }
 
-  /** Whether servers outside the configuration may connect and learn. */
-  get takesJoiners(): boolean {
-    return this.#options.active.takesJoiners ?? false;
-  }
-
   /** Whether the configuration in force or the proposed one lists `sid`. */
   isMember(sid: bigint): boolean {
     if (this.#voters.has(sid)) return true;
@@ -181,6 +176,12 @@ export class Configurations {
     const told = active.unprovenText === undefined ? this.#readVote(text, active) : undefined;
     if (told === undefined || told.version >= active.version) return false;
     return quorumAddresses(told, sender) !== quorumAddresses(active, sender);
+  }
+
+  /** Whether a vote has an older configuration than the one in force. */
+  isOutdated(text: string | null): boolean {
+    const { version } = this.#readVote(text, this.#active) ?? this.#active;
+    return version < this.#active.version;
   }
 
   /** Records a proposed configuration from a vote. Returns whether it was new. */

@@ -80,6 +80,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     rejection: undefined,
     isReachable: true,
     isDisplaced: () => false,
+    mayLearn: (_learner, sid) => configs.isMember(sid),
     retainsClients: false,
     findIneligibility: () => undefined,
     probeDisk: () => true,

@@ -2,6 +2,7 @@
 export { recoveredVolume } from "./branches/naming.ts";
 export { REASONS } from "./election/restraints.ts";
 export { FrameLimits } from "./frame-limits.ts";
+export { ownSid } from "./leading/admit-learner.ts";
 export type { HandOverFailure, HandOverProblem } from "./leading/hand-over.ts";
 export type { ReconfigProblem } from "./leading/leader-reconfig.ts";
 export { lagBehind, type Learner } from "./leading/learner-table.ts";

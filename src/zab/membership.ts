@@ -19,11 +19,6 @@ export interface Membership {
   /** The configuration as text, sent in notifications and with NEWLEADER. */
   readonly text: string;
   /**
-   * Whether servers outside the configuration may connect and learn, to be added later. The value
-   * of the first configuration applies to all later ones. @default false
-   */
-  readonly takesJoiners?: boolean;
-  /**
    * The text of a changed file whose addresses have replaced those of `version`. It may be outdated
    * and name retired machines, so votes do not claim the version (decision 0037).
    */

@@ -252,6 +252,10 @@ export class Peer {
     this.#context.isDisplaced = isDisplaced;
   }
 
+  set mayLearn(mayLearn: PeerContext["mayLearn"]) {
+    this.#context.mayLearn = mayLearn;
+  }
+
   set retainsClients(retainsClients: boolean) {
     this.#context.retainsClients = retainsClients;
   }
@@ -342,6 +346,14 @@ export class Peer {
       if (notification.state === PeerState.looking || disagrees) this.#sendVote(from);
     }
     this.#settle();
+  }
+
+  /** Tells a server whose votes count for nothing who leads, or at least who the members are. */
+  answerOutsider(from: bigint, { state, config }: Notification): void {
+    if (state !== PeerState.looking) return;
+    if (this.#role !== undefined) this.#sendVote(from);
+    // Two servers that do not know each other must not answer each other forever.
+    else if (this.#context.configs.isOutdated(config)) this.#search.answer(from);
   }
 
   /** Handles a connection from a learner; closes it if this server takes no learners. */

@@ -130,7 +130,14 @@ export type Role = "looking" | "following" | "leading" | "observing";
  * - `absurd-epoch`: its accepted epoch is so high that the ensemble would run out of epochs.
  */
 export type LearnerAnomaly =
-  "joiner" | "archiver" | "stranger" | "duplicate" | "foreign" | "fenced" | "absurd-epoch";
+  | "joiner"
+  | "archiver"
+  | "waiting"
+  | "stranger"
+  | "duplicate"
+  | "foreign"
+  | "fenced"
+  | "absurd-epoch";
 
 /** An event for the layer above, which handles sessions and requests. */
 export type PeerEvent =
@@ -174,7 +181,7 @@ export type PeerEvent =
   | { readonly kind: "touched"; readonly sid: bigint; readonly data: Buffer }
   /** On a leader or observer master: a learner has passed the checks, and is told the epoch. */
   | { readonly kind: "learner-admitted"; readonly link: LinkId; readonly sid: bigint }
-  /** An unexpected learner has connected. All but joiners are rejected. */
+  /** An unexpected learner has connected. Only joiners and archivers are admitted. */
   | {
       readonly kind: "odd-learner";
       readonly oddity: LearnerAnomaly;

@@ -63,7 +63,7 @@ test("server --check prints warnings, and the server's id, role, port and folder
     expect.stringMatching(/^warning: .*autopurge\.purgeInterval: is 0/u),
     ...[
       ...["plain_client_port", "digest_without_tls", "anonymous_clients", "open_sessions"],
-      ...["plain_quorum", "anonymous_servers"],
+      "plain_quorum",
       ...["open_root", "world_writable_nodes", "world_readable_nodes", "plain_files"],
     ].map((code): unknown => expect.stringMatching(`^safety: ${code}: `)),
     `server 3 of 3, observer: clients on port 2181, data in ${data}, logs in ${data}/logs`,

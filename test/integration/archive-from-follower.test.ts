@@ -18,7 +18,7 @@ test("an archive can be fed by a follower", async () => {
   const [observerMasterPort = 0] = await findFreePorts(1);
   const group = await layOutSteady(
     3,
-    { observerMasterPort, reconfigEnabled: "true" },
+    { observerMasterPort, "ensemble.joiners": "true" },
     { hasOwnAddresses: true },
   );
   const folder = mkdtempSync(path.join(tmpdir(), "ensemble-archive-"));

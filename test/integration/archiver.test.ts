@@ -14,7 +14,7 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-archiver-"));
-  ensemble = await TestEnsemble.start(3, { reconfigEnabled: "true" });
+  ensemble = await TestEnsemble.start(3, { "ensemble.joiners": "true" });
 });
 
 afterAll(async () => {

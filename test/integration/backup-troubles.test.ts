@@ -22,7 +22,7 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   const purge = { snapCount: 200, "autopurge.purgeInterval": 1, "autopurge.snapRetainCount": 3 };
-  ensemble = await TestEnsemble.start(3, { ...FAILOVER, reconfigEnabled: "true", ...purge });
+  ensemble = await TestEnsemble.start(3, { ...FAILOVER, "ensemble.joiners": "true", ...purge });
 });
 
 afterAll(() => ensemble.dispose());
@@ -144,7 +144,7 @@ test("restored data survives a kill of all servers right after their start", asy
 });
 
 test("with --wait, a backup outlasts a time in which no server accepts a session", async () => {
-  const pair = await TestEnsemble.start(2, { reconfigEnabled: "true" });
+  const pair = await TestEnsemble.start(2, { "ensemble.joiners": "true" });
   onTestFinished(() => pair.dispose());
   await pair.kill(2);
   const folder = temporaryFolder();

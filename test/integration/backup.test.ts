@@ -38,7 +38,7 @@ let ensemble: TestEnsemble;
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "ensemble-backup-"));
-  const config = { reconfigEnabled: "true", snapCount: 1000 };
+  const config = { "ensemble.joiners": "true", snapCount: 1000 };
   ensemble = await TestEnsemble.start(3, config);
 });
 

@@ -96,7 +96,7 @@ describe("The members of an ensemble", () => {
     await client.create("/kept", "x");
     const members = roles(1);
     for (const id of [2, 3]) {
-      configMap.write([id], { ...members, [id]: "observer" });
+      configMap.write([1, 2, 3], { ...members, [id]: "observer" });
       await pods.startServer(id);
       await pods.whenServing(id);
       // An observer cannot acknowledge its own promotion, and there may be no majority without it.

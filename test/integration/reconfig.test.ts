@@ -7,13 +7,14 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import type { EnsembleClient, MembershipChange, Transport } from "../../src/client/index.ts";
 import { nodeTransport } from "../../src/client/transport/transport-node.ts";
+import { INVITATION_VERSION } from "../../src/wire/index.ts";
 import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import {
   layOutReconfigurable,
   reconfigure,
   startListing,
 } from "../support/ensemble/reconfiguration.ts";
-import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import type { LogRecord, TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { Workload } from "./support/workload.ts";
 import { findViolations } from "./support/write-history.ts";
@@ -29,11 +30,21 @@ async function start(count: number, folderCount: number, config = {}): Promise<T
   return ensemble;
 }
 
-/** Starts a server that knows the members `ids`, and makes it a voter once it has the data. */
+/** Starts a server that knows the members `ids`, and makes it a voter. */
 async function join(ensemble: TestEnsemble, id: number, ids: readonly number[]): Promise<void> {
   await startListing(ensemble, id, [...ids, id], { [id]: "observer" });
+  await whenWaiting(ensemble, id, ids);
+  await (await ensemble.client(ids)).reconfigure({ add: [ensemble.serverLine(id)] });
   await ensemble.whenServing(id);
-  await reconfigure(ensemble, ids, { add: [ensemble.serverLine(id)] });
+}
+
+/** Waits until one of the members `ids` has told its log that server `id` asks to learn. */
+async function whenWaiting(ensemble: TestEnsemble, id: number, ids: readonly number[]) {
+  const isWaiting = ({ message, sid }: LogRecord): boolean =>
+    String(message).startsWith("A non-member server is waiting") && Number(sid) === id;
+  await eventually(`server ${id} waits`, () =>
+    ids.some((one) => ensemble.log(one).some(isWaiting)),
+  );
 }
 
 async function failureOf(client: EnsembleClient, change: MembershipChange, fromVersion = -1n) {
@@ -97,7 +108,8 @@ describe("A reconfiguration", () => {
     const mover = await startMover(ensemble.connectString([1, 2, 3]));
     expect(before.version).toBeGreaterThan(0n);
     await startListing(ensemble, 4, [1, 2, 3, 4], { 4: "observer" });
-    await ensemble.whenServing(4);
+    await whenWaiting(ensemble, 4, [1, 2, 3]);
+    expect(await ensemble.mode(4)).toBeUndefined();
     const joined = await client.reconfigure({ add: [ensemble.serverLine(4, "observer")] });
     expect(joined.text).toContain(ensemble.serverLine(4, "observer"));
     expect(joined.stat).toMatchObject({ version: -1, mzxid: joined.version });
@@ -134,9 +146,38 @@ describe("A reconfiguration", () => {
     const ensemble = await start(3, 4, { skipACL: "no", [key]: superDigest });
     const client = await ensemble.client(2);
     const change = { add: [ensemble.serverLine(4, "observer")] };
+    await startListing(ensemble, 4, [1, 2, 3, 4]);
+    await whenWaiting(ensemble, 4, [1, 2, 3]);
     expect(await failureOf(client, change)).toBe("noAuth");
+    expect(await failureOf(client, { add: [ensemble.serverLine(4)] })).toBe("noAuth");
+    expect(await ensemble.mode(4)).toBeUndefined();
     await client.addAuth("digest", "super:test");
     expect(await failureOf(client, change)).toBe("success");
+  });
+
+  test("replaces all voters by servers that have waited, at the first attempt", async () => {
+    const ensemble = await start(1, 3);
+    await (await ensemble.client(1)).create("/kept", "x");
+    for (const id of [2, 3]) {
+      await startListing(ensemble, id, [1, id], { [id]: "observer" });
+      await whenWaiting(ensemble, id, [1]);
+    }
+    const members = [2, 3].map((id) => ensemble.serverLine(id));
+    await (await ensemble.client(1)).reconfigure({ members });
+    await ensemble.whenLed([2, 3]);
+    expect((await (await ensemble.client(3)).getData("/kept")).data?.toString()).toBe("x");
+  });
+
+  test("that is an invitation lets a server catch up, and changes nothing", async () => {
+    const ensemble = await start(1, 2);
+    const client = await ensemble.client(1);
+    const { text } = await client.getConfig();
+    await startListing(ensemble, 2, [1, 2], { 2: "observer" });
+    await whenWaiting(ensemble, 2, [1]);
+    const change = { add: [ensemble.serverLine(2)] };
+    expect(await failureOf(client, change, INVITATION_VERSION)).toBe("badVersion");
+    await ensemble.whenServing(2);
+    expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
   });
 
   test("is refused when reconfigEnabled is false, and writes no file", async () => {
@@ -187,15 +228,19 @@ describe("A reconfiguration", () => {
 });
 
 describe("After a restart", () => {
-  test("a removed server follows members that its file does not list", async () => {
+  test("a removed server follows members that its file does not list, once it is added again", async () => {
     const ensemble = await start(1, 2);
     await join(ensemble, 2, [1]);
     const { text } = await reconfigure(ensemble, [2], { remove: [1] });
     expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
     await ensemble.stop(1);
+    await ensemble.stop(2);
+    await ensemble.start("ensemble", 2);
     await startListing(ensemble, 1, [1]);
-    await ensemble.whenServing(1);
-    expect(await whenAgreed(ensemble, 1, 2)).toBe(text);
+    await whenWaiting(ensemble, 1, [2]);
+    expect(await ensemble.mode(1)).toBeUndefined();
+    const again = await reconfigure(ensemble, [2], { add: [ensemble.serverLine(1)] });
+    expect(await whenAgreed(ensemble, 1, 2)).toBe(again.text);
   });
 
   test("the committed membership counts, not outdated configuration files", async () => {
@@ -213,10 +258,11 @@ describe("After a restart", () => {
     await ensemble.whenServing([2, 4]);
     const client = await ensemble.client([2, 4]);
     await client.create("/goes-on");
-    // The removed server's own file still lists it as a voter, but it comes back without a vote.
+    // The removed server's own file still lists it as a voter, but it gets no vote and no data.
     await startListing(ensemble, 3, [1, 2, 3]);
-    await ensemble.whenServing(3);
-    expect(await whenAgreed(ensemble, 2, 3, 4)).toBe(text);
+    await whenWaiting(ensemble, 3, [2, 4]);
+    expect(await ensemble.mode(3)).toBeUndefined();
+    expect(await whenAgreed(ensemble, 2, 4)).toBe(text);
   });
 
   test("the committed membership is kept although its file could not be written", async () => {

@@ -114,6 +114,9 @@ test("all kinds of nodes come back equal after a deletion", async () => {
   expect(stranger.code).toBe(1);
   expect(stranger.output).toContain("Cannot read '/app/mine");
   expect(stranger.output).toContain("--auth-file");
+  const exact = await run("export", "/app", "-s", ensemble.connectString(), "--exact");
+  expect(exact.code).not.toBe(0);
+  expect(exact.output).toMatch(/lacks ADMIN for .*'\/app\/mine.*--auth-file/u);
   const seen = await done("export", "/app", ...connection());
   expect(seen).toContain('"consistent":true,"kinds":false,"ephemeralsLeftOut":1');
   const report = await done("export", "/app", ...connection(), "--exact", "-o", "before");
@@ -263,14 +266,7 @@ test("a deleted part comes back from an archive, as it was before the deletion",
   await client.create("/past", "v1");
   await client.create("/past/box", "", { mode: "container" });
   await client.create("/past/box/n-", "", { mode: "persistentSequential" });
-  const archiver = new CommandRun(
-    folder,
-    "backup",
-    "archive",
-    "archive",
-    "-s",
-    ensemble.connectString(),
-  );
+  const archiver = new CommandRun(folder, "backup", "archive", "archive", ...connection());
   await archiver.match(/^Archiving /mu);
   const { mzxid } = await client.setData("/past", "v2");
   await deleteAll("/past");

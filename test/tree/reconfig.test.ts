@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { ReconfigGate } from "../../src/tree/index.ts";
 import {
   ErrorCode,
+  INVITATION_VERSION,
   JuteWriter,
   OpCode,
   parseQuorumConfig,
@@ -81,6 +82,21 @@ describe("reconfig", () => {
     gate.verdict = 0;
     expect(code(leaving)).toBe(ErrorCode.noAuth);
     expect(code(Buffer.alloc(3))).toBe(ErrorCode.marshallingError);
+  });
+
+  test("invites servers only if it is valid and permitted", () => {
+    const rig = new LeaderRig({ reconfig: new Gate() });
+    const joining = "server.3=c:1:2;3";
+    const header = { sessionId: 1n, cxid: 1, type: OpCode.reconfig, zxid: 9n, timeMs: 0 };
+    const ask = (request: Buffer, { authInfo } = superuser) =>
+      rig.preparer.authorisedConfig({ ...header, body: request, authInfo });
+    expect(ask(body({ joining }))?.next.servers.has(3n)).toBe(true);
+    expect(ask(body({ joining }), { authInfo: [] })).toBeUndefined();
+    expect(ask(body({ joining, fromVersion: 4n }))).toBeUndefined();
+    expect(ask(Buffer.alloc(3))).toBeUndefined();
+    const invitation = body({ joining, fromVersion: INVITATION_VERSION });
+    expect(ask(invitation)?.isInvitation).toBe(true);
+    expect(rig.code(OpCode.reconfig, invitation, superuser)).toBe(ErrorCode.badVersion);
   });
 
   test("is allowed by the ACL of the configuration node, or by skipACL", () => {

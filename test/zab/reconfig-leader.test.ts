@@ -324,3 +324,32 @@ describe("lagBehind()", () => {
     expect(lagBehind(peer.peer.newestZxid, observer)).toBe(0);
   });
 });
+
+describe("A server that the driver does not expect", () => {
+  function waiting(): ScriptedPeer {
+    const peer = activeLeader({ config: first, takesJoiners: false }).accepted(4);
+    return peer.receive(4, "followerInfo", 0n, learnerInfo(7));
+  }
+
+  test("keeps its link, gets nothing, and must connect again once it is named", () => {
+    const peer = waiting();
+    expect([peer.events, peer.sent, peer.closes]).toEqual([["odd-learner: waiting 7"], [], []]);
+    expect(peer.wait(20).closes).toEqual([]);
+    reconfigure(peer, configText(z(1, 1), [1, 2, 3], { observers: [7] }));
+    expect(peer.wait(20).closes).toEqual([4]);
+  });
+
+  test.each(["request", "revalidate", "ping", "ackEpoch", "followerInfo"] as const)(
+    "is dropped for a packet of type %s",
+    (type) => {
+      const peer = waiting().receive(4, type, 0n, learnerInfo(2));
+      expect([peer.events, peer.sent, peer.closes]).toEqual([[], [], [4]]);
+    },
+  );
+
+  test("is refused at once if it is an archiver", () => {
+    const peer = activeLeader({ config: first, takesJoiners: false }).accepted(4);
+    peer.receive(4, "observerInfo", 0n, learnerInfo(7, 0n, { wantsLog: true }));
+    expect([peer.events, peer.closes]).toEqual([["odd-learner: stranger 7"], [4]]);
+  });
+});

@@ -130,6 +130,7 @@ export class ScriptedPeer {
 
   constructor(options: ScriptedOptions = {}) {
     this.peer = new Peer(peerOptions(options));
+    if (options.takesJoiners ?? options.config !== undefined) this.peer.mayLearn = () => true;
     this.peer.isReachable = options.isReachable ?? true;
     this.peer.tick(this.nowMs);
     this.#ready = this.#take();
@@ -361,7 +362,6 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       observers: observers.map(BigInt),
       version: options.configVersion ?? 0n,
       text: "version=0",
-      takesJoiners: options.takesJoiners ?? false,
     },
     ...changeable(options),
     timing: { ...defaultTiming, tickMs: 200, epochWaitMs: options.epochWaitMs, ...options.timing },
@@ -392,11 +392,7 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
 
 function changeable({ config, lastSeen, unprovenText }: ScriptedOptions): Partial<PeerOptions> {
   if (config === undefined) return {};
-  const membership = {
-    ...membershipOf(parseQuorumConfig(config)),
-    takesJoiners: true,
-    unprovenText,
-  };
+  const membership = { ...membershipOf(parseQuorumConfig(config)), unprovenText };
   const seen =
     lastSeen === undefined ? {} : { lastSeen: membershipOf(parseQuorumConfig(lastSeen)) };
   return { membership, reconfigEnabled: true, ...seen };

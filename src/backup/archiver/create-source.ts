@@ -1,6 +1,6 @@
 /**
- * Connects to an ensemble's transaction stream. Prefers the quorum port, where ACLs do not apply,
- * and falls back to a feed on the client port.
+ * Connects to an ensemble's transaction stream. Uses the quorum port, where ACLs do not apply, if
+ * that admits it. Otherwise it asks for a feed on the client port.
  */
 import { formatAddress } from "../../base/index.ts";
 import {
@@ -195,7 +195,7 @@ function needsOf(kind: ServerKind, { sid, dialler }: QuorumOptions): string {
   const guest = isOurs ? ", with a name in ensemble.ssl.quorum.guests" : "";
   return [
     "a quorum port that this machine can reach",
-    ...(isOurs ? ["reconfigEnabled=true or ensemble.joiners=true"] : []),
+    ...(isOurs ? ["reconfigEnabled=true with quorum TLS or SASL, or ensemble.joiners=true"] : []),
     ...(sid === undefined ? [] : [`no other server or archiver with the id ${sid} (--id)`]),
     `with sslQuorum, a certificate ${which}${guest}`,
     ...(dialler?.logsIn === true ? [] : ["with quorum SASL, a login from --quorum-config"]),

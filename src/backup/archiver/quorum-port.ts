@@ -59,7 +59,7 @@ export function quorumProblem(
 ): string | undefined {
   const isMember = sid !== undefined && members.ids.has(sid);
   if (!offer.takesJoiners && !offer.isLedByZooKeeper && !isMember) {
-    return "it accepts only members, unless reconfigEnabled=true or ensemble.joiners=true";
+    return "it accepts only members, and with reconfigEnabled=true, guests with quorum TLS or SASL";
   }
   if (offer.needsTls && !dialler.hasTls) {
     const guest = offer.isLedByZooKeeper ? "" : " and a name in ensemble.ssl.quorum.guests";

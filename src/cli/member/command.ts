@@ -16,6 +16,7 @@ import {
 import {
   RestoreFollower,
   findHome,
+  followMembers,
   followSettings,
   keepTenants,
   readMemberSource,
@@ -139,6 +140,7 @@ async function runMember(
         const keyFiles = keyFilesOf(config);
         const followers = [
           followSettings({ file: settingsFile, text: settings, keyFiles }, server),
+          followMembers(flags.config, server),
           restores.start(server),
         ];
         return { close: () => followers.forEach((follower) => follower.close()) };

@@ -3,6 +3,7 @@ import { Option, type Command } from "commander";
 import type { StagedRestore } from "../../admin/index.ts";
 import type { Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
+import type { ServerSpec } from "../../wire/index.ts";
 
 /** How a server stops. */
 export interface StopOptions {
@@ -19,6 +20,8 @@ export interface RunningServer {
    * @throws ConfigError when the files cannot be used; then nothing changes.
    */
   reload(): unknown;
+  /** Sets the servers that may catch up before they are members. */
+  expect(lines: readonly ServerSpec[]): void;
   /** Returns the most memory that this server's data may take. */
   dataBytesMax(): number;
   /** Stops the server gracefully. */

@@ -86,7 +86,9 @@ export const QUORUM_KEYS = [
     name: "ensemble.joiners",
     kind: "boolean",
     default: "false",
-    doc: "Allows non-members to connect and replicate.",
+    doc:
+      "Opens the quorum port as in ZooKeeper: any server or archiver gets all data, and may " +
+      "write, whatever the ACLs are. Adding a server does not need it.",
   },
   {
     name: "emulate353TTLNodes",

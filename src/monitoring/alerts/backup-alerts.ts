@@ -37,8 +37,8 @@ const notArchived: Alert = {
     {
       text:
         "All servers reject the archiver: its error gives the reason for each port. The client " +
-        "port requires read access to all znodes, and the quorum port `reconfigEnabled=true` or " +
-        "`ensemble.joiners=true`.",
+        "port requires read access to all znodes: give the archiver a superuser's login with " +
+        "`--auth-file`. The quorum port requires quorum TLS or SASL, and `reconfigEnabled=true`.",
     },
   ],
   pages: ["operate/backup.md", "kubernetes/backup.md"],

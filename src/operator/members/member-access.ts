@@ -77,6 +77,9 @@ export interface MemberAccess {
     signal: AbortSignal,
   ): Promise<void>;
 
+  /** Asks the leader to let new members catch up. Changes nothing; only reports show the result. */
+  invite(target: EnsembleTarget, joining: readonly Newcomer[], signal: AbortSignal): Promise<void>;
+
   /** Removes a member; otherwise like `addMember()`. */
   removeMember(
     target: EnsembleTarget,

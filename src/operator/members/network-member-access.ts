@@ -8,6 +8,7 @@ import { askCommand, MUTATION_OPTIONS, askAdmin } from "../../admin/index.ts";
 import type { AdminAddress, AdminName, AdminOptions } from "../../admin/index.ts";
 import { formatHost, releaseOf } from "../../base/index.ts";
 import { ZkError, type MembershipChange } from "../../client/index.ts";
+import { INVITATION_VERSION } from "../../wire/index.ts";
 import { CLIENT_PORT, MEMBER_PORTS } from "../desired/child.ts";
 import { memberHost, serverLine } from "../desired/member-names.ts";
 import { requiredHost } from "../desired/tls.ts";
@@ -124,6 +125,20 @@ export class NetworkMemberAccess implements MemberAccess {
   ): Promise<void> {
     const line = this.#addressing.lineOf(target, change.sid, change.role);
     await this.#reconfigure(target, { add: [line] }, change.fromVersion, signal);
+  }
+
+  async invite(
+    target: EnsembleTarget,
+    joining: Parameters<MemberAccess["invite"]>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const add = joining.map(({ sid, role }) => this.#addressing.lineOf(target, sid, role));
+    try {
+      await this.#reconfigure(target, { add }, INVITATION_VERSION, signal);
+    } catch (error) {
+      // Every leader refuses it.
+      if (!(error instanceof OperatorError)) throw error;
+    }
   }
 
   async removeMember(

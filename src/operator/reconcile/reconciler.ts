@@ -24,6 +24,7 @@ import { readRecord } from "../plan/record.ts";
 import { membersToReload } from "../plan/settings.ts";
 import { defaultImageOf } from "../plan/upgrade.ts";
 import { executeAction, type ExternalAction } from "./execute-action.ts";
+import { inviteMembers } from "./invite-members.ts";
 import { readAdminPassword } from "./children/admin-secret.ts";
 import { TRANSIENT, type ChildError } from "./children/child-error.ts";
 import { assertNamesFree, type Subject } from "./children/live-children.ts";
@@ -327,6 +328,7 @@ export class Reconciler {
       case "wait":
         // The login may be the reason to wait, and may have changed by the next attempt.
         memory.importLogin = null;
+        await inviteMembers(observation, this.#options.members, signal);
         return { requeueAfterMs: this.#pollMs(memory) };
       default:
         memory.waitingSinceMs = null;

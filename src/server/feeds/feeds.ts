@@ -14,6 +14,7 @@ import type { RateLimitedLog } from "../limits/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { ChangeReaders } from "./changes/change-readers.ts";
 import { Feed, type FeedClient, type FeedHost, type FeedMethod } from "./feed.ts";
+import { quorumPortTerms } from "./quorum-port-terms.ts";
 
 export interface FeedsOptions extends Pick<FeedHost, "config" | "replica" | "logger" | "catchUp"> {
   readonly limitedLog: RateLimitedLog;
@@ -50,7 +51,7 @@ export class Feeds implements FeedHost {
   offer(client: FeedClient, writer: JuteWriter): void {
     this.#wanted.add(client);
     const { authInfo } = client;
-    const { skipAcl, replicated, takesJoiners, quorumSasl, live } = this.config;
+    const { skipAcl, replicated } = this.config;
     const { tree, peer } = this.replica;
     const node = tree.getNode(CONFIG_PATH);
     const mayRead = node && (skipAcl || isAllowed(tree.aclOf(node), Perms.read, authInfo));
@@ -58,9 +59,7 @@ export class Feeds implements FeedHost {
       configText: replicated && mayRead === true ? peer.membership.text : "",
       leader: peer.leaderSid ?? -1n,
       isLedByZooKeeper: peer.followsZooKeeper,
-      takesJoiners,
-      needsTls: live.quorumTls?.takesPlain === false,
-      needsLogin: quorumSasl?.isRequired === true,
+      ...quorumPortTerms(this.config, peer.followsZooKeeper),
       place: replicated ? [] : placeOf(this.config),
       encryptsAtRest: this.config.diskEncryption?.isDecryptOnly === false,
     });

@@ -11,9 +11,9 @@ import type { ServerMetrics } from "../metrics/index.ts";
 export type PeerAnomaly = LearnerAnomaly | "odd-vote";
 
 const messages: Readonly<Record<Exclude<PeerAnomaly, "archiver">, string>> = {
-  joiner: "Accepting a non-member server because joiners are allowed",
-  stranger:
-    "Refusing a non-member server: to allow joiners, set reconfigEnabled or ensemble.joiners",
+  joiner: "A non-member server has connected",
+  waiting: "A non-member server is waiting: it gets no data until 'reconfig -add' names it",
+  stranger: "Refusing a non-member server: list it in server.N, or set reconfigEnabled and add it",
   duplicate: "Refusing a server with a duplicate id: each server needs a unique myid",
   foreign: "Refusing a server whose disk belongs to another ensemble",
   fenced: "Refusing a server that was replaced while it was unreachable",
@@ -47,7 +47,9 @@ export class PeerAnomalies {
     this.#counts.set(counted, (this.#counts.get(counted) ?? 0) + 1);
     // Archivers connect often. The log has each when it is synchronised.
     if (anomaly === "archiver") return;
-    this.#log.warn(messages[anomaly], fields);
+    // Several new servers are often started together, and each must show in the log.
+    const subject = anomaly === "waiting" ? String(fields["sid"]).slice(-1) : "";
+    this.#log.warn(messages[anomaly], fields, subject);
     if (member === undefined || anomaly === "joiner") return;
     this.#audit?.memberRefused(member, { reason: messages[anomaly].replace(/:.*/u, "") });
   }

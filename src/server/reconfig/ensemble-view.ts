@@ -22,6 +22,7 @@ export class EnsembleView {
   #lastSeen: QuorumConfig | undefined;
   /** A proposal that only other servers have in their logs. */
   #heard: QuorumConfig | undefined;
+  #expected: readonly ServerSpec[] = [];
   #own: ServerSpec | undefined;
   /** The own line in the files, or under which it has served. Others may be a predecessor's. */
   #confirmed: ServerSpec | undefined;
@@ -46,10 +47,12 @@ export class EnsembleView {
     return this.#lastSeen;
   }
 
-  /** The lines of the configuration in force, and those of proposed ones. */
+  /** The lines of the configuration in force, of proposed ones, and of expected non-members. */
   get lines(): ServerSpec[] {
     const configs = [this.#active, this.#lastSeen, this.#heard];
-    return configs.flatMap((config) => [...(config?.servers.values() ?? [])]);
+    const named = configs.flatMap((config) => [...(config?.servers.values() ?? [])]);
+    const others = this.#expected.filter(({ sid }) => named.every((line) => line.sid !== sid));
+    return [...named, ...others];
   }
 
   /**
@@ -92,6 +95,12 @@ export class EnsembleView {
         endpoints.set(sid, { host: address.host, port: address[port] });
       }
     }
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Sets the servers that may connect like members, although they may be none. */
+  expect(lines: readonly ServerSpec[]): void {
+    this.#expected = lines.filter(({ sid }) => sid !== this.#sid);
     for (const listener of this.#listeners) listener();
   }
 

@@ -101,6 +101,6 @@ function memberships({
   if (!config.replicated) {
     return { membership: { voters: [sid], observers: [], version: 0n, text: "" } };
   }
-  const { reconfigEnabled, takesJoiners } = config;
-  return { membership: { ...membershipOf(active), takesJoiners, unprovenText }, reconfigEnabled };
+  const { reconfigEnabled } = config;
+  return { membership: { ...membershipOf(active), unprovenText }, reconfigEnabled };
 }

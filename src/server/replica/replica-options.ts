@@ -1,6 +1,7 @@
 /** The options of a replica, and its callbacks to the layer of clients and sessions. */
 import type { LookupFunction } from "node:net";
 import type { Clock } from "../../base/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
 import type { Storage } from "../../storage/index.ts";
 import type { TreeListener } from "../../tree/index.ts";
 import type { FrameLimits, Membership, Peer, PeerEvent } from "../../zab/index.ts";
@@ -8,6 +9,7 @@ import type { Endpoint } from "../net/endpoint.ts";
 import type { LearnerEndpoints } from "../peers/learner-ports.ts";
 import type { PeerAnomalies } from "../peers/peer-anomalies.ts";
 import type { PeerTransport } from "../peers/peer-transport.ts";
+import type { EnsembleView } from "../reconfig/index.ts";
 import type { LoadOptions } from "./load-state.ts";
 import type { AppliedTxn, ReplicatedTreeOptions, WaitingClients } from "./replicated-tree.ts";
 import type { SnapshotInterval } from "./snapshot-interval.ts";
@@ -34,6 +36,8 @@ export interface ReplicaListener extends WaitingClients {
 }
 
 export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints {
+  readonly config: ServerConfig;
+  readonly view: EnsembleView;
   readonly peer: Peer;
   readonly storage: Storage;
   readonly load: LoadOptions;

@@ -7,13 +7,19 @@
  * for, so that a busy server writes once for each peer and logs once for many transactions.
  */
 import { assert, isMajority } from "../../base/index.ts";
-import { CONFIG_PATH, type DataTree, type PrepareRequest } from "../../tree/index.ts";
+import {
+  CONFIG_PATH,
+  type AskedConfig,
+  type DataTree,
+  type PrepareRequest,
+} from "../../tree/index.ts";
 import { PacketType, RECORD_HEAD_BYTES, payloadEnd } from "../../wire/index.ts";
 import type { Notification, Run, LinkPacket, SnapshotTaker } from "../../wire/index.ts";
 import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
 import type { Lookup, Peer, PeerEvent, Ready, Replacement, Send, LinkId } from "../../zab/index.ts";
 import { QuorumLinks } from "../peers/quorum-links.ts";
+import { Joiners } from "../reconfig/index.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { DigestHistory } from "./digest-history.ts";
 import { DiskQueue, type StateEnd } from "./disk-queue.ts";
@@ -36,6 +42,7 @@ import { UndecidedRuns } from "./undecided-runs.ts";
 export class Replica {
   readonly peer: Peer;
   readonly links: QuorumLinks;
+  readonly joiners: Joiners;
   readonly ports: LearnerPorts;
   readonly turns: Turns;
   readonly logSync: LogSync;
@@ -103,6 +110,8 @@ export class Replica {
     this.#checkpoints = new Checkpoints({ ...options, disk: this.#disk, state: this.#state });
     this.logSync = new LogSync(options, this.peer.linkBytesMax);
     this.links = this.#createLinks();
+    this.joiners = this.#createJoiners();
+    this.peer.mayLearn = (learner, sid) => this.joiners.mayLearn(learner, sid);
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
   }
 
@@ -177,7 +186,13 @@ export class Replica {
 
   receiveNotification(from: bigint, notification: Notification): void {
     this.schedule();
-    this.peer.receiveNotification(from, notification);
+    if (this.joiners.mayVote(from)) this.peer.receiveNotification(from, notification);
+    else this.peer.answerOutsider(from, notification);
+  }
+
+  /** Returns what a reconfiguration asks for; undefined if it is invalid or not permitted. */
+  authorisedConfig(request: PrepareRequest): AskedConfig | undefined {
+    return this.#state.authorisedConfig(request);
   }
 
   /**
@@ -446,6 +461,21 @@ export class Replica {
       snapshots: this.#snapshots,
       decidedTree: () => (this.peer.isServing ? this.tree : undefined),
       diskFailed: (error) => this.#fail(error),
+    });
+  }
+
+  #createJoiners(): Joiners {
+    const { config, view, clock } = this.#options;
+    return new Joiners({
+      config,
+      view,
+      clock,
+      learners: () => this.peer.learners(),
+      isAuthenticated: ({ link }) => this.links.isAuthenticated(link),
+      close: ({ link }) => {
+        this.links.close(link);
+        this.peer.linkClosed(link);
+      },
     });
   }
 

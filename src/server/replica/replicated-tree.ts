@@ -6,6 +6,7 @@
 import type { Logger } from "../../base/index.ts";
 import { DigestCheck, Preparer, TxnReply } from "../../tree/index.ts";
 import type {
+  AskedConfig,
   DataTree,
   PrepareOptions,
   PrepareRequest,
@@ -102,6 +103,10 @@ export class ReplicatedTree {
     if (err === ErrorCode.ok) this.#preparer.prepare(request, out);
     else this.#preparer.refuse(request, err, out);
     this.#firstOwnZxid ??= request.zxid;
+  }
+
+  authorisedConfig(request: PrepareRequest): AskedConfig | undefined {
+    return this.#preparer.authorisedConfig(request);
   }
 
   /** Applies the payload `[start, end)` of `bytes`. The result refers to them. */

@@ -437,6 +437,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#slow.tick(this.turnMs());
     if (!this.#retention.isOn) this.closer.tick();
     this.leadership.tick(this.turnMs());
+    this.#router.tick(this.turnMs());
     this.feeds.flush(this.turnMs());
     this.#rounds.send();
   }

@@ -33,6 +33,7 @@ import {
 } from "../sessions/session-service.ts";
 import { ObserverRelay } from "./observer-relay.ts";
 import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
+import { WaitingReconfig } from "./waiting-reconfig.ts";
 
 export interface RequestRouterOptions {
   readonly replica: Replica;
@@ -66,12 +67,16 @@ export class RequestRouter {
   readonly #options: RequestRouterOptions;
   readonly #ttlNodes: TtlNodeWarnings;
   readonly #prepareTimer: SampledTimer;
+  readonly #reconfig: WaitingReconfig;
 
   constructor(options: RequestRouterOptions) {
     this.#options = options;
     this.#ttlNodes = new TtlNodeWarnings(options.logger);
     this.#prepareTimer = new SampledTimer(() => options.clock.monotonicMs());
-    const { replica, sessions } = options;
+    const { replica, sessions, clock, logger } = options;
+    const resume = (submission: Submission, owner: number): void =>
+      this.#lead(submission, owner, false);
+    this.#reconfig = new WaitingReconfig({ replica, clock, logger, resume });
     this.relay = new ObserverRelay({
       replica,
       sessions,
@@ -91,6 +96,7 @@ export class RequestRouter {
   /** Proposes a session's move record, and returns its zxid. Requires `canPropose`. */
   logMove(sessionId: bigint): bigint {
     const { replica, clock } = this.#options;
+    this.#reconfig.endFor(sessionId);
     const zxid = replica.peer.newestZxid + 1n;
     const header = { sessionId, cxid: MOVE_CXID, type: OpCode.error, zxid, timeMs: clock.wallMs() };
     replica.propose({ ...header, body: Buffer.alloc(0), authInfo: [] }, ErrorCode.sessionMoved);
@@ -105,6 +111,12 @@ export class RequestRouter {
     else this.#options.sessions.connectionOf(submission.sessionId)?.destroy();
   }
 
+  /** Call at each turn. */
+  tick(nowMs: number): void {
+    this.#options.replica.joiners.tick(nowMs);
+    this.#reconfig.tick(nowMs);
+  }
+
   /** Handles an applied transaction that this server has made. */
   appliedOwn(txn: TxnView): void {
     const { leader } = this.#options.replica.peer;
@@ -114,6 +126,7 @@ export class RequestRouter {
   /** Submits a sync. It is answered after everything that was proposed before it. */
   sync(connection: SyncRequester, path: string): void {
     const { replica } = this.#options;
+    this.#reconfig.endFor(connection.sessionId);
     const { leader } = replica.peer;
     const sync: PendingSync = { connection, path };
     if (leader !== undefined) {
@@ -175,6 +188,7 @@ export class RequestRouter {
   /** Handles an event of the core; must be called for all events. */
   event(event: PeerEvent): void {
     const { sessions, clientMemory, inheritance, voterLimits } = this.#options;
+    this.#reconfig.event(event);
     if (event.kind === "packet") this.#receivePacket(event.link, event.packet);
     else if (event.kind === "revalidated") this.#revalidated(event.packet);
     else if (event.kind === "touched") {
@@ -261,8 +275,9 @@ export class RequestRouter {
   }
 
   /** Makes a transaction of a request, and proposes it. */
-  #lead(submission: Submission, owner: number): void {
+  #lead(submission: Submission, owner: number, mayWait = true): void {
     const { sessionId, cxid, type, body, authInfo } = submission;
+    this.#reconfig.endFor(sessionId);
     const { replica, clock, metrics } = this.#options;
     const { leader } = replica.peer;
     const { sessions } = this.#options;
@@ -280,9 +295,13 @@ export class RequestRouter {
       hasKeeperOps: replica.peer.features.hasKeeperOps === true,
     };
     // This error, and no other, makes the client's server close the connection.
-    const err = this.#isTooLong(submission)
+    let err = this.#isTooLong(submission)
       ? ErrorCode.sessionMoved
       : sessions.admit(sessionId, type, owner, body);
+    if (type === OpCode.reconfig && err === ErrorCode.ok && mayWait) {
+      if (this.#reconfig.isOn) err = ErrorCode.reconfigInProgress;
+      else if (this.#reconfig.holds(request, owner)) return;
+    }
     this.#prepareTimer.start();
     replica.propose(request, err);
     metrics.prepareMs.add(this.#prepareTimer.stop());
@@ -302,6 +321,7 @@ export class RequestRouter {
     const authInfo = packet.authInfo ?? [];
     for (const { sessionId, cxid, type, body } of forwardedRequests(packet)) {
       if (type === OpCode.sync) {
+        this.#reconfig.endFor(sessionId);
         replica.peer.leader?.syncLearner(link);
       } else if (isWriteOp(type, true) || isSessionOp(type)) {
         this.#lead({ sessionId, cxid, type, body, authInfo }, link);

@@ -62,9 +62,14 @@ export const PORT_RULES: readonly SafetyRule[] = [
   },
   {
     code: "anonymous_servers",
-    find: (facts) =>
-      hasOpenQuorumPorts(facts) && !checksServers(facts) && "Non-members can connect as servers",
-    advice: "Require sslQuorum with hostname verification, or set quorum.auth.serverRequireSasl",
+    find: (facts) => {
+      const { config, tls } = facts;
+      if (!hasOpenQuorumPorts(facts) || checksServers(facts)) return false;
+      if (config.takesJoiners) return "With ensemble.joiners, non-members get all data";
+      const takesAnyName = config.reconfigEnabled && tls.quorum?.settings.checksAccepted === false;
+      return takesAnyName && "Any certificate of the quorum's CA gets all data";
+    },
+    advice: "Remove ensemble.joiners, and keep ssl.quorum.hostnameVerification on",
   },
   {
     code: "plain_admin_port",

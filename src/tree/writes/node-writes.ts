@@ -165,6 +165,11 @@ export class NodeWrites {
     return ErrorCode.ok;
   }
 
+  mayReconfigure(request: PrepareRequest): boolean {
+    this.path.setText(CONFIG_PATH);
+    return typeof this.#checked(Perms.write, request) !== "number";
+  }
+
   setAcl(request: PrepareRequest, op: Operation): number {
     const path = this.pathOf(op);
     if (!isValidKey(path)) return ErrorCode.badArguments;

@@ -23,6 +23,13 @@ export interface PrepareRequest {
   readonly hasKeeperOps?: boolean;
 }
 
+/** The configuration that a permitted request asks for. */
+export interface AskedConfig {
+  readonly next: QuorumConfig;
+  /** Whether the request only invites the new servers; see `INVITATION_VERSION`. */
+  readonly isInvitation: boolean;
+}
+
 /** Information about the ensemble that a `Preparer` needs to check a reconfiguration. */
 export interface ReconfigGate {
   /** Returns an error code if no reconfiguration is possible at present, else 0. */

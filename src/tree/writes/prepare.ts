@@ -9,13 +9,19 @@
  */
 import { ErrorCode, JuteReader, OpCode, RequestView, WireError } from "../../wire/index.ts";
 import { encodeData, formatQuorumConfig, isCreateOp, isKeeperWrite } from "../../wire/index.ts";
-import { readReconfigRequest, type JuteWriter, type Operation } from "../../wire/index.ts";
+import { INVITATION_VERSION, readReconfigRequest } from "../../wire/index.ts";
+import type { JuteWriter, Operation, QuorumConfig, ReconfigRequest } from "../../wire/index.ts";
 import type { DataTree } from "../data-tree.ts";
 import { hasKnownFlags, multiCreateType } from "./create-mode.ts";
 import { prepareKeeperOp } from "./keeper-prepare.ts";
 import { nextConfig } from "./next-config.ts";
 import { NodeWrites } from "./node-writes.ts";
-import type { PrepareOptions, PrepareRequest, ReconfigGate } from "./prepare-request.ts";
+import type {
+  AskedConfig,
+  PrepareOptions,
+  PrepareRequest,
+  ReconfigGate,
+} from "./prepare-request.ts";
 
 /** Prepares requests one at a time, against the tree as it will be. */
 export class Preparer {
@@ -61,6 +67,21 @@ export class Preparer {
   refuse(request: PrepareRequest, err: number, out: JuteWriter): void {
     this.#nodes.output.begin(out, request);
     this.#nodes.output.fail(err);
+  }
+
+  /** Returns what a reconfiguration asks for; undefined if it is invalid or not permitted. */
+  authorisedConfig(request: PrepareRequest): AskedConfig | undefined {
+    if (!this.#nodes.mayReconfigure(request)) return undefined;
+    try {
+      const change = readReconfigRequest(new JuteReader(request.body));
+      const isInvitation = change.fromVersion === INVITATION_VERSION;
+      const fromVersion = isInvitation ? -1n : change.fromVersion;
+      const next = this.#nextConfig({ ...change, fromVersion }, request);
+      return typeof next === "number" ? undefined : { next, isInvitation };
+    } catch (error) {
+      if (error instanceof WireError) return undefined;
+      throw error;
+    }
   }
 
   /** Drops the pending changes up to `zxid`, because the tree has applied them. */
@@ -117,17 +138,20 @@ export class Preparer {
 
   /** Checks the ACL last: a client without permission first learns what else is wrong. */
   #reconfig(request: PrepareRequest): number {
-    const change = readReconfigRequest(new JuteReader(request.body));
+    const next = this.#nextConfig(readReconfigRequest(new JuteReader(request.body)), request);
+    if (typeof next === "number") return next;
+    const refusal = this.#reconfigGate?.refusal(next) ?? ErrorCode.ok;
+    if (refusal !== ErrorCode.ok) return refusal;
+    return this.#nodes.setConfig(request, encodeData(Buffer.from(formatQuorumConfig(next))));
+  }
+
+  #nextConfig(change: ReconfigRequest, { zxid }: PrepareRequest): QuorumConfig | number {
     const gate = this.#reconfigGate;
     if (gate === undefined) return ErrorCode.reconfigDisabled;
     const problem = gate.problem();
     if (problem !== ErrorCode.ok) return problem;
     const { votersMin } = gate;
-    const next = nextConfig(change, { current: gate.current(), version: request.zxid, votersMin });
-    if (typeof next === "number") return next;
-    const refusal = gate.refusal(next);
-    if (refusal !== ErrorCode.ok) return refusal;
-    return this.#nodes.setConfig(request, encodeData(Buffer.from(formatQuorumConfig(next))));
+    return nextConfig(change, { current: gate.current(), version: zxid, votersMin });
   }
 
   /** Prepares all operations or none: a failure undoes the pending changes of the whole multi. */

@@ -150,14 +150,14 @@ export class Election {
     if (this.#winner !== undefined) return;
     if (this.#voters().has(from)) this.#hear(notification.proposedConfig ?? null);
     if (!this.#isKnown(from) || notification.suspectsLeader === true) {
-      this.reply(from, PeerState.looking, this.#ownVote());
+      this.answer(from);
       return;
     }
     const vote = voteOf(notification);
     if (!this.#isKnown(vote.leader)) {
       // A voter that does not stand has to hear of a candidate before it can vote.
       const isAsking = vote.leader === NO_VOTE && vote.state === PeerState.looking;
-      if (isAsking && this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
+      if (isAsking && this.#hasCandidate()) this.answer(from);
       return;
     }
     if (!isPlausible(vote)) {
@@ -187,6 +187,10 @@ export class Election {
     const maxMs = Math.min(timing.rebroadcastMaxMs, timing.rebroadcastMinMs * PAUSE_GROWTH_MAX);
     this.#rebroadcastMs = Math.min(this.#rebroadcastMs * 2, maxMs);
     this.#broadcast();
+  }
+
+  answer(to: bigint): void {
+    this.reply(to, PeerState.looking, this.#ownVote());
   }
 
   /** Sends `to` this server's view of who leads. */
@@ -245,7 +249,7 @@ export class Election {
   #receiveEarlier(from: bigint, vote: Vote): void {
     // Voters reply to every vote from a non-voter. Replying back would loop forever.
     if (!this.#voters().has(this.#context.sid)) return;
-    if (this.#hasCandidate()) this.reply(from, PeerState.looking, this.#ownVote());
+    if (this.#hasCandidate()) this.answer(from);
     else if (this.#isBetter(vote, this.#proposal)) this.#propose(vote);
   }
 

@@ -208,6 +208,11 @@ export class RoleSearch {
     } else outbox.pending.events.push({ kind: "foreign-vote", from });
   }
 
+  /** Sends this server's vote in the present election, if there is one. */
+  answer(to: bigint): void {
+    if (this.#isElecting) this.#election.answer(to);
+  }
+
   /** Sends the vote that led to this server's role to a server that is looking for a leader. */
   reply(to: bigint, state: PeerState, vote: Omit<Vote, "state">): void {
     this.#election.reply(to, state, vote);

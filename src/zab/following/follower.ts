@@ -154,7 +154,7 @@ export class Follower implements RoleMachine {
       return;
     }
     if (this.#progress.hasStalled) {
-      this.#end(`Timed out joining the leader during ${this.#phase}`);
+      this.#end(this.#describeStall());
     } else if (
       this.link !== undefined &&
       this.#getsHistory() &&
@@ -225,6 +225,13 @@ export class Follower implements RoleMachine {
       if (history.last === op.zxid) this.#release();
       else this.#joinAgain(link, history.last > op.zxid);
     }
+  }
+
+  #describeStall(): string {
+    const { configs, sid } = this.#context;
+    return this.#phase === "discovery" && this.epoch === 0 && !configs.isMember(sid)
+      ? `Server ${sid} is not a member, and gets no data until 'reconfig -add' names it`
+      : `Timed out joining the leader during ${this.#phase}`;
   }
 
   #detectFailure(): void {

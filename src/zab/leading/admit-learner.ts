@@ -1,7 +1,7 @@
 /**
  * Decides which servers may learn from a leader or observer master: members of the same ensemble
- * that are not connected already, and joiners if they are wanted. All others are reported and kept
- * out.
+ * that are not connected already, and the joiners that the driver allows. All others are reported
+ * and get nothing. One that a reconfiguration could add keeps its link, which shows that it runs.
  */
 import {
   mayFollow,
@@ -33,7 +33,12 @@ export function incompleteSid(sid: bigint): bigint {
   return ~sid;
 }
 
-/** Handles FOLLOWERINFO or OBSERVERINFO; returns false if the learner was refused. */
+/** Returns the id of the server that joins as `sid`, whatever the state of its disk. */
+export function ownSid(sid: bigint): bigint {
+  return sid < 0n ? incompleteSid(sid) : sid;
+}
+
+/** Handles FOLLOWERINFO or OBSERVERINFO; returns false unless the learner was admitted. */
 export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Parts): boolean {
   const { context, learners } = parts;
   const info = readInfo(learner, packet, parts);
@@ -41,11 +46,18 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
   const isFollower = packet.type === PacketType.followerInfo;
   const isIncomplete = !isFollower && context.configs.isMember(incompleteSid(info.sid));
   const sid = isIncomplete ? incompleteSid(info.sid) : info.sid;
-  const oddity = anomalyOf(sid, info, parts);
-  if (oddity !== "foreign" && context.configs.isMember(sid)) addFences(context, info.fenced);
+  const stated = isFollower ? sid : ownSid(sid);
+  const mayLearn = context.mayLearn(learner, stated);
+  const oddity = anomalyOf(sid, info, mayLearn, parts);
+  if (oddity !== "foreign" && mayLearn && context.configs.isMember(sid))
+    addFences(context, info.fenced);
   const isArchiver = info.wantsLog === true;
   if (oddity === "joiner") report(context, learner.link, sid, isArchiver ? "archiver" : oddity);
-  else if (oddity !== undefined) {
+  else if (oddity === "waiting") {
+    learner.waitsAs = stated;
+    report(context, learner.link, stated, oddity);
+    return false;
+  } else if (oddity !== undefined) {
     learner.sid = sid;
     if (isArchiver) explainRefusal(learner, oddity, context);
     if (oddity === "foreign" || oddity === "fenced") showReason(learner, oddity, context);
@@ -75,13 +87,12 @@ export function admitLearner(learner: Learner, packet: QuorumPacket, parts: Part
 
 /** Reports a rejected learner, and closes its link. */
 export function refuseLearner(
-  { link, sid }: Learner,
+  learner: Learner,
   oddity: LearnerAnomaly,
   { context, learners }: Parts,
 ): void {
-  report(context, link, sid, oddity);
-  context.outbox.pending.closes.push(link);
-  learners.remove(link);
+  report(context, learner.link, learner.sid, oddity);
+  learners.close(learner);
 }
 
 /** Decodes what the learner reports; drops the learner and returns undefined if it is unusable. */
@@ -90,7 +101,7 @@ function readInfo(
   { data }: QuorumPacket,
   { context, learners }: Parts,
 ): LearnerInfo | undefined {
-  if (learner.stage !== "connected" || data === null) {
+  if (learner.stage !== "connected" || learner.waitsAs !== undefined || data === null) {
     learners.drop(learner, "Unexpected learner information");
     return undefined;
   }
@@ -131,7 +142,7 @@ function explainRefusal(
     outbox.send(link, PacketType.refusal, 0n, Buffer.from(reason, "utf8"));
   };
   if (oddity === "duplicate") send(`the id ${sid} is in use: omit --id or choose another`);
-  else if (oddity === "stranger") send("it has neither reconfigEnabled nor ensemble.joiners");
+  else if (oddity === "stranger") send("it serves only members and authenticated guests");
 }
 
 function report({ outbox }: PeerContext, link: LinkId, sid: bigint, oddity: LearnerAnomaly): void {
@@ -140,7 +151,8 @@ function report({ outbox }: PeerContext, link: LinkId, sid: bigint, oddity: Lear
 
 function anomalyOf(
   sid: bigint,
-  { ensembleId, incarnation, standing }: LearnerInfo,
+  { ensembleId, incarnation, standing, wantsLog }: LearnerInfo,
+  mayLearn: boolean,
   { context, learners }: Parts,
 ): LearnerAnomaly | undefined {
   const { configs, timing, nowMs } = context;
@@ -153,6 +165,6 @@ function anomalyOf(
     if (other.sid === sid && isHealthy) return "duplicate";
   }
   if (sid === context.sid) return "duplicate";
-  if (configs.isMember(sid)) return undefined;
-  return configs.takesJoiners ? "joiner" : "stranger";
+  if (mayLearn) return configs.isMember(sid) ? undefined : "joiner";
+  return configs.isChangeable && wantsLog !== true ? "waiting" : "stranger";
 }

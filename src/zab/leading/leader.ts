@@ -216,6 +216,7 @@ export class Leader implements RoleMachine, LearnerHost {
     contact.awaitsLearners =
       nowMs < untilMs && [...sids].some((sid) => !leaseSupport.of(sid).hasLeases);
     this.#learners.dropSilent(this.isServing);
+    this.#learners.recallWaiting();
     if (this.#retirement.hasBegun) {
       this.#checkRetired();
       return;

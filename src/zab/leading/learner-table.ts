@@ -35,6 +35,8 @@ export interface Learner {
   readonly link: LinkId;
   stage: LearnerStage;
   sid: bigint;
+  /** The id that it has stated, if it is no member and stays `connected` until it is expected. */
+  waitsAs: bigint | undefined;
   incarnation: string | undefined;
   /**
    * Whether it gets proposals; observers get only committed transactions. The configuration decides
@@ -132,6 +134,7 @@ export class LearnerTable {
       link,
       stage: "connected",
       sid: -1n,
+      waitsAs: undefined,
       incarnation: undefined,
       isFollower: false,
       isIncomplete: false,
@@ -174,8 +177,13 @@ export class LearnerTable {
   /** Closes the learner's link. */
   drop(learner: Learner, reason: string, cause: DropCause = "protocol"): void {
     this.#context.logger.warn("Dropping learner", { learner: learner.sid, reason });
-    this.#context.outbox.pending.closes.push(learner.link);
-    this.remove(learner.link, cause);
+    this.close(learner, cause);
+  }
+
+  /** Closes the learner's link without a warning. */
+  close({ link }: Learner, cause?: DropCause): void {
+    this.#context.outbox.pending.closes.push(link);
+    this.remove(link, cause);
   }
 
   /** Sends UPTODATE, which puts a learner that has everything into service. */
@@ -308,7 +316,16 @@ export class LearnerTable {
       const ticks =
         isServing && learner.stage === "synced" ? timing.syncLimitTicks : timing.initLimitTicks;
       const isSilent = nowMs - learner.heardAtMs > ticks * timing.tickMs;
-      if (isSilent) this.drop(learner, "Timed out", "silent");
+      if (isSilent && learner.waitsAs === undefined) this.drop(learner, "Timed out", "silent");
+      else if (isSilent) this.close(learner);
+    }
+  }
+
+  /** Lets the waiting servers that may learn now connect again, so that their id is checked. */
+  recallWaiting(): void {
+    for (const learner of this.#byLink.values()) {
+      const { waitsAs } = learner;
+      if (waitsAs !== undefined && this.#context.mayLearn(learner, waitsAs)) this.close(learner);
     }
   }
 }

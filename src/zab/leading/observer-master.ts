@@ -82,6 +82,7 @@ export class ObserverMaster implements LearnerHost {
   tick(): void {
     const { context, learners } = this.#parts;
     learners.dropSilent(true);
+    learners.recallWaiting();
     for (const learner of learners.all()) this.#synchronise(learner);
     this.#heartbeats.tick(context.history.last);
   }

@@ -29,6 +29,7 @@ export async function upgradeRemovedServer(
     await ensemble.start("ensemble", 2);
   }
   await startListing(ensemble, 1, [1]);
+  if (withStop) await reconfigure(ensemble, [2], { add: [ensemble.serverLine(1, "observer")] });
   await ensemble.whenServing(1);
   await (await ensemble.client(1)).create("/upgraded");
   const member = await ensemble.client(2);

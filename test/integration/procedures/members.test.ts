@@ -48,7 +48,6 @@ test("a server is added and removed with reconfig", async () => {
   const zk4 = await prepare(fleet, "zk4", zk1);
   await zk4.append(DYNAMIC, `\n${OBSERVER}`);
   await zk4.followAs(4, PAGE, "replace");
-  expect(await zk4.role()).toBe("observer");
   expect(await zk1.follow(PAGE, "add")).toContain("server.4=zk4:2888:3888:participant;");
   await zk1.whenWell(4);
   await zk4.expectData();

@@ -37,7 +37,7 @@ describe("renderMemberSettings()", () => {
       ensembleId: "e-1",
       replicated: true,
       reconfigEnabled: true,
-      takesJoiners: true,
+      takesJoiners: false,
       quorumListenOnAllIps: true,
       tickTimeMs: 2000,
       admin: { isEnabled: true, address: "0.0.0.0", port: 8080 },

@@ -85,6 +85,14 @@ test("new members stay beside the old servers until takeOver is set", async () =
   });
 });
 
+test("a member that does not catch up is invited, because an Ensemble leader may not know it", async () => {
+  const world = await open({}, { takeOver: false });
+  world.members().stuck.add(5);
+  await world.until(() => world.members().invited.has(5));
+  expect([...world.members().invited].filter((sid) => sid < 4)).toEqual([]);
+  expect(world.members().committed?.voters).toEqual([1, 2, 3]);
+});
+
 test("an import reports why old servers cannot be joined, and creates no pods until they can", async () => {
   const world = await open();
   world.members().importProblem = "ReconfigDisabled";

@@ -11,7 +11,8 @@ export interface Site extends AsyncDisposable {
 
 export async function openSite(version: Version): Promise<Site> {
   const folder = scratchFolder();
-  const lines = ["maxClientCnxns=77", "minSessionTimeout=5000"];
+  // The backup commands have no login, and the tree has a closed node.
+  const lines = ["maxClientCnxns=77", "minSessionTimeout=5000", "ensemble.joiners=true"];
   const server = await startServer(version, folder.path, { isMember: true, lines });
   return {
     version,

@@ -5,7 +5,7 @@ import { parseLines, type Facts } from "../support/facts.ts";
 import { SECOND } from "../support/recordings.ts";
 import { start, startServer } from "../support/running.ts";
 import { outputOf, type Version } from "../support/version.ts";
-import { changeSample, openSampleClient, writeSample } from "./sample-tree.ts";
+import { changeSample, openSampleClient, writeLogin, writeSample } from "./sample-tree.ts";
 import { readFolder } from "./server-folders.ts";
 import type { Store } from "./store.ts";
 
@@ -38,7 +38,8 @@ async function writeArchive(version: Version, folder: string, flags: string[]): 
   await using server = await startServer(version, folder, { isMember: true });
   const client = await openSampleClient(version, server.address);
   await writeSample(client);
-  const args = ["backup", "archive", place, "-s", server.address, ...flags];
+  const login = ["--auth-file", writeLogin(folder)];
+  const args = ["backup", "archive", place, "-s", server.address, ...login, ...flags];
   await using archiver = await start(version, folder, args);
   await archiver.until(() => archiver.output().includes("Archiving"));
   await changeSample(client);

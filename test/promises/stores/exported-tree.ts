@@ -24,7 +24,7 @@ export const exportedTree: Store = {
     await changeSample(client);
     await client.close();
     const flags = ["--exact", "-s", server.address, "-o", join(folder, FILE)];
-    await outputOf(version, "export", "/sample", ...flags);
+    await outputOf(version, "export", "/sample", ...flags, "--auth-file", writeLogin(folder));
     return [FILE];
   },
   async open(version, folder) {

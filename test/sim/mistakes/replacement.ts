@@ -3,6 +3,7 @@
  * machine. The newcomer can then listen at the retired address, which old votes still name. The
  * machines are busy, so every process pauses at random.
  */
+import { INVITATION_VERSION } from "../../../src/wire/index.ts";
 import { Violation } from "../violation.ts";
 import { DATA, Member, linesOf } from "./member.ts";
 import { observe } from "./observer.ts";
@@ -40,6 +41,13 @@ export function replaceInPlace(site: Site): void {
     next.isChangeable = true;
     next.configure([...lines]);
     next.release();
+    const invitation = { joining: new Map(), leaving: [], all: undefined, line };
+    for (let tries = 0; tries < 20 && !next.machine.isServing; tries++) {
+      site.writers.visit(first, [
+        { kind: "reconfig", ...invitation, fromVersion: INVITATION_VERSION },
+      ]);
+      stage.until(() => next.machine.isServing, 400);
+    }
     expectServing(site, [next], "a new machine joins");
     stage.wait(400);
     const { host } = next.machine;

@@ -100,8 +100,9 @@ function replace(
     next.isChangeable = true;
     next.configure([...lines]);
     next.release();
-    expectServing(site, [next], "a new machine joins");
+    stage.wait(stage.pick([0, 400]));
     reconfigure(site, first, { leaving: [], line });
+    expectServing(site, [next], "a new machine joins");
   }
   return { fresh, lines };
 }

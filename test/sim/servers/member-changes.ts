@@ -5,7 +5,8 @@
  * be out of date: the version that it names lets only one of them through.
  *
  * No change may make a quorum of servers that have lost their disks. A change that leaves fewer
- * voters applies only to the configuration that it was based on, and new voters must have the data.
+ * voters applies only to the configuration that it was based on. A server gets no data before a
+ * change names it, so where disks are lost, it joins as an observer and votes once it has the data.
  */
 import { assertDefined, randomInt } from "../../../src/base/index.ts";
 import type { ServerRole } from "../../../src/wire/index.ts";
@@ -59,12 +60,23 @@ export class MemberChanges {
     ask();
   }
 
-  /** Sends a random change from a random client, if one is connected. */
-  #change(): void {
+  /** Repeats a request for all other servers to become observers, until `isDone`. */
+  admitAll(isDone: () => boolean): void {
+    if (isDone()) return;
+    const { scheduler, history, servers } = this.#world;
+    const others = servers.filter(({ sid }) => !history.members.newest.roles.has(sid));
+    const joining: Roles = new Map(others.map(({ sid }) => [sid, "observer"]));
+    const request = { kind: "reconfig", joining, leaving: [], all: undefined } as const;
+    if (others.length > 0) this.#change({ ...request, fromVersion: this.#version() });
+    scheduler.after(insistEveryMs, () => this.admitAll(isDone));
+  }
+
+  /** Sends a change, by default a random one, from a random client, if one is connected. */
+  #change(wanted?: MemberRequest): void {
     const able = this.#clients.filter(({ isConnected, isClosing }) => isConnected && !isClosing);
     if (able.length === 0) return;
     const client = this.#pick(able);
-    const request = this.#request();
+    const request = wanted ?? this.#request();
     client.process.enter(() => client.write(request));
   }
 
@@ -99,11 +111,12 @@ export class MemberChanges {
     const goer = this.#goer(roles, dice > 0.7);
     if (dice < 0.4 && comer !== undefined) {
       const fromVersion = random.next() < 0.5 ? -1n : stale;
-      return { ...request, joining: new Map([[comer, this.#role()]]), fromVersion };
+      const role = this.#mayVote(comer) ? this.#role() : "observer";
+      return { ...request, joining: new Map([[comer, role]]), fromVersion };
     }
     if (dice < 0.6 || goer === undefined) return this.#roleChange(roles, stale);
-    const joining: Roles =
-      dice > 0.7 && comer !== undefined ? new Map([[comer, "participant" as const]]) : nobody;
+    const isReplaced = dice > 0.7 && comer !== undefined && this.#mayVote(comer);
+    const joining: Roles = isReplaced ? new Map([[comer, "participant" as const]]) : nobody;
     if (joining.size === 0 && !this.#isSpared(goer, roles)) return this.#roleChange(roles, stale);
     return { ...request, joining, leaving: [goer], fromVersion: stale };
   }
@@ -137,10 +150,15 @@ export class MemberChanges {
     return isEnough ? roles : history.members.newest.roles;
   }
 
-  /** Returns a server that is no member and has the data. */
+  #mayVote(sid: bigint): boolean {
+    const { wipeEveryMs, rotEveryMs, skewEveryMs = 0 } = this.#world.options;
+    return wipeEveryMs + rotEveryMs + skewEveryMs === 0 || this.#hasData(this.#server(sid));
+  }
+
+  /** Returns a server that is no member. */
   #comer(roles: Roles): bigint | undefined {
     const { servers } = this.#world;
-    const able = servers.filter((server) => !roles.has(server.sid) && this.#hasData(server));
+    const able = servers.filter((server) => !roles.has(server.sid));
     return able.length === 0 ? undefined : this.#pick(able).sid;
   }
 

@@ -160,7 +160,10 @@ class Simulation {
     this.#workload.stop();
     this.#note(0n, "healed", []);
     this.#goUntil("everybody is served", () => this.#isServed());
-    if (this.#options.members.changeEveryMs > 0) this.#changeOnceMore();
+    if (this.#options.members.changeEveryMs > 0) {
+      this.#changeOnceMore();
+      this.#admitAll();
+    }
     this.#workload.writeOnce();
     this.#goUntil("everybody is answered", () => this.#isServed() && this.#isAnswered());
     const { recovering } = this.#workload;
@@ -194,6 +197,14 @@ class Simulation {
     this.#goUntil("the members change", () => members.changeCount > before);
   }
 
+  /** Only members are served, and the final checks cover all servers. */
+  #admitAll(): void {
+    const isDone = (): boolean =>
+      this.#history.members.newest.roles.size === this.#servers.length && this.#isAnswered();
+    this.#members.admitAll(isDone);
+    this.#goUntil("all servers are members", isDone);
+  }
+
   /** Waits until all sessions without a client have ended, and their nodes with them. */
   #waitForExpiry(): void {
     const { sessionTimeoutMs } = this.#options;
@@ -210,9 +221,10 @@ class Simulation {
   }
 
   #isServed(): boolean {
-    const { newestZxid } = this.#history;
+    const { newestZxid, members } = this.#history;
     return (
-      this.#servers.every(({ isServing, isSkewed, replica }) => {
+      this.#servers.every(({ sid, isServing, isSkewed, replica }) => {
+        if (!members.newest.roles.has(sid)) return true;
         return isServing && !isSkewed && replica?.tree.lastProcessedZxid === newestZxid;
       }) && this.#workload.clients.every(({ isConnected }) => isConnected)
     );

@@ -318,6 +318,14 @@ export class FakeMembers implements MemberAccess {
     }));
   }
 
+  /** The ids that the operator has asked the leader to serve. */
+  readonly invited = new Set<number>();
+
+  invite(_target: EnsembleTarget, joining: readonly { sid: number }[]): Promise<void> {
+    for (const { sid } of joining) this.invited.add(sid);
+    return Promise.resolve();
+  }
+
   takeOver(
     _target: EnsembleTarget,
     change: Parameters<MemberAccess["takeOver"]>[1],

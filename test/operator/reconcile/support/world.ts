@@ -176,6 +176,8 @@ export class World {
         readImport: (source) => this.members().readImport(source),
         addMember: (target, change) =>
           this.members(target.ensemble.metadata.name).addMember(target, change),
+        invite: (target, joining) =>
+          this.members(target.ensemble.metadata.name).invite(target, joining),
         removeMember: (target, change) =>
           this.members(target.ensemble.metadata.name).removeMember(target, change),
         takeOver: (target, change) =>
