@@ -1,7 +1,7 @@
 /** `ensemble up` with `spec.tenancy`: the passwords in its directory, and edits while it runs. */
 import { readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { connect, type EnsembleClient, type ZkError } from "../../src/index.ts";
 import { ANY_PORTS, CommandRun, type ShownMember } from "./support/command-run.ts";
 import { Edited, addressesOf } from "./support/edited.ts";
@@ -117,4 +117,34 @@ test("a running ensemble gets tenants, adopts by consent, and refuses invalid gr
   edited.write(specOf(1, { ...SHOP, adopt: true }));
   await expectOnAll(members, null, read("/shop"), "noAuth");
   await expectOnAll(members, loginOf(edited, "shop.orders"), read("/shop"), "old");
+});
+
+test("only the superuser's file shows and ends a tenant's session", async () => {
+  const edited = new Edited(specOf(1, SHOP));
+  const members = await edited.run.members();
+  const login = loginOf(edited, "shop.orders");
+  await expectOnAll(members, login, read("/shop"), "");
+  const servers = addressesOf(members);
+  await using shop = await connect(servers, { auth: [{ scheme: "digest", auth: login }] });
+  await shop.create("/shop/secret", "", { mode: "ephemeral" });
+  const session = `0x${BigInt.asUintN(64, shop.sessionId).toString(16)}`;
+  const file = join(edited.folder, "here/superuser.auth");
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  const run = async (...words: string[]) => {
+    const command = new CommandRun(edited.folder, ...words, "-s", servers, "-t", "60s");
+    return [await command.exit, command.output] as const;
+  };
+  const [exitCode, listed] = await run("sessions");
+  expect([exitCode, listed.includes(session)]).toEqual([1, false]);
+  expect(await run("end-session", session)).toEqual([6, expect.stringContaining("superuser.auth")]);
+  const load = setInterval(() => void shop.exists("/shop/secret").catch(() => undefined), 20);
+  onTestFinished(() => clearInterval(load));
+  expect((await run("top", "--once"))[1]).toMatch(/^(?!.*secret).*closed subtrees/su);
+  expect((await run("top", "--once", "--auth-file", file))[1]).toContain("/shop/secret");
+  clearInterval(load);
+  expect(await run("sessions", "--auth-file", file)).toEqual([0, expect.stringContaining(session)]);
+  expect(await run("end-session", session, "--auth-file", file)).toEqual([
+    0,
+    expect.stringContaining("/shop/secret"),
+  ]);
 });
