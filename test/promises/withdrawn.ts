@@ -17,5 +17,10 @@ export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
     /^isExactlyOnce without the option was false, and is true/u,
     / without the right\.name was "ZkError", and is "MultiError"/u,
   ],
-  "command-lines": [/backup prune \S+ --keep 60m/u],
+  "command-lines": [
+    // The tree of these cases has a closed znode, and the caller no login.
+    /^'(?:end-session|transfer-leader) .*': (?:exit code was \d, and is 6|output.* is gone)/u,
+    /^'shell -s \$SERVER stat \/held': /u,
+    /backup prune \S+ --keep 60m/u,
+  ],
 };
