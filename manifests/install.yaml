@@ -1043,8 +1043,9 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections. Default:
-                            all.
+                            Addresses from which the load balancer accepts connections. Required
+                            unless clients must authenticate, or spec.networkPolicy.clients
+                            restricts them.
                           x-kubernetes-list-type: atomic
                           default: []
                       description: >-
@@ -1105,8 +1106,9 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections. Default:
-                            all.
+                            Addresses from which the load balancer accepts connections. Required
+                            unless clients must authenticate, or spec.networkPolicy.clients
+                            restricts them.
                           x-kubernetes-list-type: atomic
                           default: []
                       description: 'A Service for each member, for clients outside the cluster. Default: none.'
@@ -1647,7 +1649,10 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
-                      description: 'Peers that may connect as clients. Default: all.'
+                      description: >-
+                        Peers that may connect as clients, besides granted namespaces. Default: this
+                        namespace and the clients of external Services. After an import, or without
+                        status.accessDefaults: all.
                       x-kubernetes-list-type: atomic
                       default: []
                     monitoring:
@@ -2133,6 +2138,11 @@ spec:
                   description: >-
                     True if the object was created under an operator that sets default resource
                     requests.
+                accessDefaults:
+                  type: boolean
+                  description: >-
+                    True if the object and its volumes were created under an operator that restricts
+                    clients by default. See spec.networkPolicy.clients.
                 acceptedSpec:
                   type: string
                   maxLength: 1048576
@@ -2409,7 +2419,7 @@ spec:
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
                           ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
-                          TlsInSync, TenantsReady, Isolated, Imported, Recovered.
+                          TlsInSync, AccessRestricted, TenantsReady, Isolated, Imported, Recovered.
                       status:
                         enum:
                           - 'True'

@@ -87,6 +87,8 @@ console:
   publicUrls: []
   # Groups that may reach it with 'kubectl ensemble console'. That grants no permissions in it.
   groups: ["system:authenticated"]
+  # Other namespaces whose console may reach the members, also if this one is disabled.
+  otherNamespaces: []
   networkPolicy:
     enabled: true
     # Peers that may connect to its port; all unless set. Include the addresses of the API server.

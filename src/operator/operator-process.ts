@@ -22,6 +22,7 @@ import { systemTimers } from "../system/index.ts";
 import { KINDS } from "./api/kinds.ts";
 import { BackupController } from "./backup/index.ts";
 import { RESTORE, SCHEDULE } from "./backup/resources.ts";
+import type { Installation } from "./desired/network-policy.ts";
 import { FIELDS_IN_USE, listFieldsInUse } from "./fields-in-use.ts";
 import type { MemberAccess } from "./members/member-access.ts";
 import { ENSEMBLE } from "./objects/resources.ts";
@@ -38,6 +39,7 @@ export interface OperatorProcessOptions {
   readonly access: KubeAccess;
   /** Empty for the whole cluster. */
   readonly namespaces: readonly string[];
+  readonly installation: Installation;
   /** The lease's namespace; null to lead without an election, which only a sole operator may. */
   readonly leaseNamespace: string | null;
   /** The name of the lease. Only operators that can replace each other share a name. */

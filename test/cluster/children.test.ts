@@ -66,7 +66,7 @@ function childrenOf(spec: object): Child[] {
   const pods = { image: "ensemble:1.2.3", args: ["member"], configHash: "h", configMapName: "c" };
   const children = [
     ...buildServices(owner),
-    buildNetworkPolicy(owner),
+    buildNetworkPolicy(owner, { namespace: "ensemble-system", consoleNamespaces: [] }),
     buildPodDisruptionBudget(owner, 3),
     buildStatefulSet(owner, { ...pods, component: "member", replicas: 3 }),
     buildStatefulSet(owner, { ...pods, component: "observer", replicas: 2 }),

@@ -1033,8 +1033,9 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections. Default:
-                            all.
+                            Addresses from which the load balancer accepts connections. Required
+                            unless clients must authenticate, or spec.networkPolicy.clients
+                            restricts them.
                           x-kubernetes-list-type: atomic
                           default: []
                       description: >-
@@ -1095,8 +1096,9 @@ spec:
                             description: A range such as 10.0.0.0/8.
                           maxItems: 64
                           description: >-
-                            Addresses from which the load balancer accepts connections. Default:
-                            all.
+                            Addresses from which the load balancer accepts connections. Required
+                            unless clients must authenticate, or spec.networkPolicy.clients
+                            restricts them.
                           x-kubernetes-list-type: atomic
                           default: []
                       description: 'A Service for each member, for clients outside the cluster. Default: none.'
@@ -1637,7 +1639,10 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
-                      description: 'Peers that may connect as clients. Default: all.'
+                      description: >-
+                        Peers that may connect as clients, besides granted namespaces. Default: this
+                        namespace and the clients of external Services. After an import, or without
+                        status.accessDefaults: all.
                       x-kubernetes-list-type: atomic
                       default: []
                     monitoring:
@@ -2123,6 +2128,11 @@ spec:
                   description: >-
                     True if the object was created under an operator that sets default resource
                     requests.
+                accessDefaults:
+                  type: boolean
+                  description: >-
+                    True if the object and its volumes were created under an operator that restricts
+                    clients by default. See spec.networkPolicy.clients.
                 acceptedSpec:
                   type: string
                   maxLength: 1048576
@@ -2399,7 +2409,7 @@ spec:
                         description: >-
                           Ready, Progressing, Stalled, Degraded, QuorumAvailable, ScaleAllowed,
                           ConfigurationInSync, FaultTolerant, MemorySufficient, Healthy, Upgraded,
-                          TlsInSync, TenantsReady, Isolated, Imported, Recovered.
+                          TlsInSync, AccessRestricted, TenantsReady, Isolated, Imported, Recovered.
                       status:
                         enum:
                           - 'True'

@@ -61,6 +61,9 @@ spec:
         {{- range .Values.watchNamespaces }}
         - --namespace={{ . }}
         {{- end }}
+        {{- range (.Values.console).otherNamespaces }}
+        - --console-namespace={{ . }}
+        {{- end }}
         env:
         - name: POD_NAME
           valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.name } }

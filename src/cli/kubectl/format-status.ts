@@ -52,6 +52,7 @@ export function formatStatus(status: EnsembleStatus, paint: Paint): string[] {
     ),
     ...section("Conditions", describeConditions(status)),
     ...section("Connect", describeConnection(status)),
+    ...section("Admits", describeAccess(status)),
     ...section("Operator", describeOperator(status)),
     ...section("Budget", describeBudget(status)),
     ...section("Backup", describeBackups(status)),
@@ -101,6 +102,10 @@ function describeConnection(status: EnsembleStatus): string[] {
   if (tls !== null && tls !== connectString)
     lines.push(`with TLS: ${tls}, because the certificate lacks the members' names`);
   return external ? [...lines, `from outside: ${external}`] : lines;
+}
+
+function describeAccess({ conditions }: EnsembleStatus): string[] {
+  return conditions.flatMap(({ type, message }) => (type === "AccessRestricted" ? message : []));
 }
 
 function describeOperator({ operator, isPaused, isHibernated, version }: EnsembleStatus): string[] {

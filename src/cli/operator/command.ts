@@ -22,6 +22,11 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
         .argParser((name: string, others: readonly string[]) => [...others, name])
         .default([], "all"),
     )
+    .addOption(
+      new Option("--console-namespace <name>", "also admit a console in this namespace; repeatable")
+        .argParser(addNamespace)
+        .default([], "none"),
+    )
     .option(
       "--max-concurrent-upgrades <count>",
       "Ensembles that get a new image at a time, after the first; 0 upgrades all at once",
@@ -59,6 +64,12 @@ export function registerOperator(program: Command, deps: OperatorDeps): void {
     "operator --image ensemble:dev --namespace demo --no-leader-elect",
     "Run the operator on your own machine, with your kubeconfig",
   ]);
+}
+
+/** Kubernetes would reject every NetworkPolicy with an invalid name in it. */
+function addNamespace(name: string, others: readonly string[]): string[] {
+  if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/u.test(name)) return [...others, name];
+  throw new InvalidArgumentError("Expected a name of lower-case letters, digits and '-'.");
 }
 
 function parseLeaseName(text: string): string {

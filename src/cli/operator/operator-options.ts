@@ -20,6 +20,7 @@ export interface OperatorFlags extends Omit<ClusterFlags, "namespace"> {
   readonly image: string;
   readonly maxConcurrentUpgrades: number;
   readonly namespace: readonly string[];
+  readonly consoleNamespace: readonly string[];
   readonly leaderElect: boolean;
   readonly leaseNamespace?: string;
   readonly leaseName: string;

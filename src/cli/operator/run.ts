@@ -13,6 +13,10 @@ export async function runOperator(flags: OperatorFlags, deps: OperatorDeps): Pro
     env: deps.env,
     cluster,
     namespaces,
+    installation: {
+      namespace: deps.podNamespace ?? leaseNamespace,
+      consoleNamespaces: flags.consoleNamespace,
+    },
     leaseNamespace: flags.leaderElect ? leaseNamespace : null,
     leaseName: flags.leaseName,
     healthPort: flags.healthPort,

@@ -48,7 +48,8 @@ const LOAD_BALANCER_FIELDS = {
   annotations: stringMap("Annotations of the Service.", ANNOTATION_LENGTH_MAX),
   loadBalancerClass: text("The load balancer class. Defaults to the cluster's."),
   loadBalancerSourceRanges: list(
-    "Addresses from which the load balancer accepts connections. Default: all.",
+    "Addresses from which the load balancer accepts connections. Required unless clients must " +
+      "authenticate, or spec.networkPolicy.clients restricts them.",
     text("A range such as 10.0.0.0/8.", RANGE_LENGTH_MAX),
     64,
   ),
@@ -179,7 +180,9 @@ export const NETWORK_POLICY_SCHEMA = group(
   {
     enabled: withDefault(flag("Whether to create a NetworkPolicy."), true),
     clients: list(
-      "Peers that may connect as clients. Default: all.",
+      "Peers that may connect as clients, besides granted namespaces. Default: this namespace " +
+        "and the clients of external Services. After an import, or without " +
+        "status.accessDefaults: all.",
       passThrough("A peer as in a NetworkPolicy."),
       64,
     ),

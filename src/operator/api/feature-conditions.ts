@@ -1,4 +1,4 @@
-/** The conditions of placement, memory, alerts, upgrades, TLS, tenants, imports and recoveries. */
+/** The conditions of placement, memory, alerts, upgrades, TLS, access, tenants and recoveries. */
 
 export const HIBERNATED = "`spec.hibernated` is set; no member runs.";
 export const PAUSED = "`spec.paused` is set; the operator changes no member.";
@@ -102,6 +102,24 @@ export const FEATURE_CONDITIONS = {
       },
       SecretUnusable: { status: "False", meaning: "As in `Degraded`." },
       NotObserved: { status: "Unknown", meaning: "The operator cannot reconcile the ensemble." },
+    },
+  },
+  AccessRestricted: {
+    meaning:
+      "Not everybody may connect as a client. The message says who may. A NetworkPolicy takes " +
+      "effect only if the cluster's network plugin enforces it.",
+    reasons: {
+      Restricted: { status: "True", meaning: "The NetworkPolicy admits only some clients." },
+      Authenticated: { status: "True", meaning: "Clients from anywhere must authenticate." },
+      OpenToCluster: { status: "False", meaning: "Pods of any namespace may connect." },
+      OpenExternally: {
+        status: "False",
+        meaning: "Restrict the external Service: anybody who reaches it may connect.",
+      },
+      NotApplied: {
+        status: "Unknown",
+        meaning: "The NetworkPolicy does not match the spec yet. `Degraded` reports a rejection.",
+      },
     },
   },
   TenantsReady: {

@@ -133,6 +133,10 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   resourceDefaults: flag(
     "True if the object was created under an operator that sets default resource requests.",
   ),
+  accessDefaults: flag(
+    "True if the object and its volumes were created under an operator that restricts clients " +
+      "by default. See spec.networkPolicy.clients.",
+  ),
   acceptedSpec: line(
     "The last accepted spec, as JSON. It stays in effect while a later spec is rejected.",
     2 ** 20,

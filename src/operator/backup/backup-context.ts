@@ -12,6 +12,7 @@ import { findAdditionProblems, findMetadataProblems } from "../desired/addition-
 import { offerAddress, type BackupContext } from "../desired/backup-children.ts";
 import { RESERVED_IN_BACKUPS } from "../desired/backup-pods.ts";
 import { WITHOUT_GROUP, listingName } from "../desired/listing-job.ts";
+import type { Installation } from "../desired/network-policy.ts";
 import { readAddedSources, type AddedSources } from "../objects/added-sources.ts";
 import { deleteChild, isOurs, putChild, type WriterTools } from "../objects/child-writer.ts";
 import { FreshReader, annotationsOf } from "../objects/cluster-reader.ts";
@@ -31,6 +32,7 @@ export interface BackupTools extends WriterTools {
   readonly ageMsOf: (timeMs: number) => number;
   /** The operator's own image. */
   readonly image: string;
+  readonly installation: Installation;
   /** Fetches JSON from a pod; rejects on a timeout. */
   readonly ask: typeof askPod;
   /** Queues an ensemble for reconciliation. */

@@ -43,7 +43,7 @@ const RECONCILERS: ReadonlyMap<ResourceType, Reconcile> = new Map([
 
 /** The dependencies and settings of the controller. */
 export interface BackupControllerOptions
-  extends ControllerDependencies, Pick<BackupTools, "image" | "wake"> {
+  extends ControllerDependencies, Pick<BackupTools, "image" | "installation" | "wake"> {
   readonly client: BackupTools["client"];
   /** How to ask pods. @default over HTTP */
   readonly ask?: BackupTools["ask"];

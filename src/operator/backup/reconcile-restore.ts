@@ -152,7 +152,12 @@ async function prepare(
   }) as Manifest[];
   for (const child of offer) await syncChild(tools, child);
   const instance = offerName(name);
-  const policy = buildBackupPolicy(withCommon(owner, context), instance, ensemble, "members");
+  const policy = buildBackupPolicy(
+    withCommon(owner, context),
+    instance,
+    { ...tools, ensemble },
+    "members",
+  );
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   const pods = findPods(cache, { namespace, instance });
   const pod = isOutdated(pods[0], offer[0]) ? undefined : pods[0];

@@ -138,7 +138,7 @@ export async function reconcileSchedule(
   const hasNewOption = optionsOf(newest).some((option) => !optionsOf(live).includes(option));
   await syncChild(tools, keptImage === undefined || hasNewOption ? newest : build(keptImage));
   await syncChild(tools, buildArchiverService(owner));
-  const policy = buildBackupPolicy(owner, name, ensemble, "monitoring");
+  const policy = buildBackupPolicy(owner, name, { ...tools, ensemble }, "monitoring");
   await syncChild(tools, policy, ensemble.spec.networkPolicy.enabled);
   for (const { manifest, isWanted } of buildArchiverMonitoring(owner, ensemble, rests)) {
     // Archiving needs none of these, and the Ensemble reports what is missing.

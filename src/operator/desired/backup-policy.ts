@@ -6,13 +6,13 @@ import type { Ensemble } from "../api/ensemble.ts";
 import { metadataOf, type BackupOwner } from "./backup-children.ts";
 import { BACKUP_PORT, backupLabels } from "./backup-pods.ts";
 import { memberLabels } from "./child.ts";
-import { OPERATOR_PEER, orEverybody, rule } from "./network-policy.ts";
+import { operatorPeer, orEverybody, rule, type Installation } from "./network-policy.ts";
 
 /** @param reader who connects besides the operator: members fetch restored data. */
 export function buildBackupPolicy(
   owner: BackupOwner<unknown>,
   instance: string,
-  ensemble: Ensemble,
+  { ensemble, installation }: { readonly ensemble: Ensemble; readonly installation: Installation },
   reader: "monitoring" | "members",
 ): object {
   const peers =
@@ -26,7 +26,7 @@ export function buildBackupPolicy(
     spec: {
       podSelector: { matchLabels: backupLabels(instance) },
       policyTypes: ["Ingress"],
-      ingress: [rule([BACKUP_PORT], orEverybody(peers, OPERATOR_PEER))],
+      ingress: [rule([BACKUP_PORT], orEverybody(peers, operatorPeer(installation.namespace)))],
     },
   };
 }

@@ -55,10 +55,10 @@ export function memberLabels({ metadata }: Ensemble): Labels {
   return { "app.kubernetes.io/name": "ensemble", "app.kubernetes.io/instance": metadata.name };
 }
 
-/** Labels of the operator's own pods, in any namespace. */
+/** Labels of the operator's own pods. */
 export const OPERATOR_LABELS: Labels = { "app.kubernetes.io/name": "ensemble-operator" };
 
-/** Labels of the console's pod, in any namespace. */
+/** Labels of the console's pod. */
 export const CONSOLE_LABELS: Labels = { "app.kubernetes.io/name": "ensemble-console" };
 
 /** Returns the name of the Service that gives members their DNS names. */

@@ -1,10 +1,11 @@
 /**
  * The NetworkPolicy that restricts connections to members. Only members may connect to the ports
  * between members, except while servers of another ensemble are imported. Archivers may follow them
- * like observers. The spec decides about clients and monitoring. The operator and the console may
- * connect from any namespace, wherever they send requests. `egress-policies.ts` is about
- * connections from members.
+ * like observers. The spec decides about clients and monitoring. Anybody can give a pod the labels
+ * of the operator or the console, so their peers name their namespaces. `egress-policies.ts` is
+ * about connections from members.
  */
+import type { Ensemble } from "../api/ensemble.ts";
 import { observerPortOf } from "../member-settings.ts";
 import {
   CLIENT_PORT,
@@ -14,19 +15,24 @@ import {
   buildChild,
   memberLabels,
 } from "./child.ts";
-import type { SpecObject, Owner } from "./child.ts";
+import type { Labels, SpecObject, Owner } from "./child.ts";
 import { ARCHIVES_LABEL } from "./backup-pods.ts";
+import { exposedServices, hasDefaultClients } from "./exposure.ts";
 import { externalPorts } from "./external.ts";
-import { tenantPeers } from "./tenancy.ts";
+import { grantedNamespaces } from "./tenancy.ts";
 
-/** The operator, in whichever namespace it runs. */
-export const OPERATOR_PEER = {
-  namespaceSelector: {},
-  podSelector: { matchLabels: OPERATOR_LABELS },
-};
+/** The label that Kubernetes gives each namespace, with its name. */
+export const NAMESPACE_LABEL = "kubernetes.io/metadata.name";
+
+/** Where the pods of the operator and of consoles run. */
+export interface Installation {
+  readonly namespace: string;
+  /** Those of consoles, besides `namespace`. */
+  readonly consoleNamespaces: readonly string[];
+}
 
 /** Returns the policy; null if the spec disables it. */
-export function buildNetworkPolicy(owner: Owner): SpecObject | null {
+export function buildNetworkPolicy(owner: Owner, installation: Installation): SpecObject | null {
   const { ensemble } = owner;
   const { networkPolicy, service } = ensemble.spec;
   if (!networkPolicy.enabled) return null;
@@ -39,9 +45,10 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
   const archivers = {
     podSelector: { matchLabels: { [ARCHIVES_LABEL]: ensemble.metadata.name } },
   };
-  const operator = OPERATOR_PEER;
-  const webConsole = { namespaceSelector: {}, podSelector: { matchLabels: CONSOLE_LABELS } };
-  const ownClients = [operator, webConsole, archivers, ...tenantPeers(ensemble)];
+  const { namespace, consoleNamespaces } = installation;
+  const operator = operatorPeer(namespace);
+  const webConsole = podsIn([namespace, ...consoleNamespaces], CONSOLE_LABELS);
+  const clients = orEverybody(clientPeers(ensemble) ?? [], operator, webConsole, archivers);
   return buildChild(owner, {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
@@ -57,13 +64,45 @@ export function buildNetworkPolicy(owner: Owner): SpecObject | null {
             isImporting ? [] : [members, archivers],
           ),
           rule([MEMBER_PORTS.election], isImporting ? [] : [members]),
-          rule(clientPorts, orEverybody(networkPolicy.clients, ...ownClients)),
+          rule(clientPorts, clients),
           rule([MEMBER_PORTS.metrics], orEverybody(networkPolicy.monitoring, operator)),
           rule([MEMBER_PORTS.admin], [operator, webConsole]),
         ],
       },
     },
   });
+}
+
+/** Returns who may connect as a client, besides the operator's own pods; null for everybody. */
+export function clientPeers(ensemble: Ensemble): readonly object[] | null {
+  const chosen = hasDefaultClients(ensemble)
+    ? defaultClients(ensemble)
+    : ensemble.spec.networkPolicy.clients;
+  if (chosen.length === 0) return null;
+  const granted = grantedNamespaces(ensemble);
+  return granted.length === 0 ? chosen : [...chosen, inNamespaces(granted)];
+}
+
+/** Returns no peer if outside clients may be anywhere, because they must authenticate. */
+function defaultClients(ensemble: Ensemble): object[] {
+  const services = exposedServices(ensemble);
+  if (services.some(({ guard }) => guard === "authentication")) return [];
+  const ranges = new Set(services.flatMap((service) => service.ranges));
+  return [{ podSelector: {} }, ...Array.from(ranges, (cidr) => ({ ipBlock: { cidr } }))];
+}
+
+export function operatorPeer(namespace: string): object {
+  return podsIn([namespace], OPERATOR_LABELS);
+}
+
+function podsIn(namespaces: readonly string[], matchLabels: Labels): object {
+  return { ...inNamespaces(namespaces), podSelector: { matchLabels } };
+}
+
+function inNamespaces(values: readonly string[]): object {
+  return {
+    namespaceSelector: { matchExpressions: [{ key: NAMESPACE_LABEL, operator: "In", values }] },
+  };
 }
 
 /** Returns the allowed peers, `own` included. An empty list allows everybody. */

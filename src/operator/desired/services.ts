@@ -12,6 +12,7 @@ import {
   membersServiceName,
 } from "./child.ts";
 import type { Owner, SpecObject } from "./child.ts";
+import { needsClientSources } from "./exposure.ts";
 import { EXTERNAL_PORT, withPod } from "./external.ts";
 import { podName, presentIds, wantedIds } from "./member-names.ts";
 
@@ -83,6 +84,7 @@ function buildClientService(owner: Owner): SpecObject {
     content: {
       spec: {
         type: client.type,
+        ...(needsClientSources(ensemble) && { externalTrafficPolicy: "Local" }),
         selector: memberLabels(ensemble),
         ports: [
           client.nodePort === undefined ? clientPort : { ...clientPort, nodePort: client.nodePort },

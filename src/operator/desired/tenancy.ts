@@ -1,4 +1,4 @@
-/** How members get the file of their tenants, and how tenants reach the members. */
+/** How members get the file of their tenants, and which namespaces those are in. */
 import type { Ensemble } from "../api/ensemble.ts";
 import { SECRET_MODE } from "./pod.ts";
 
@@ -23,11 +23,4 @@ export function tenantsVolume(ensemble: Ensemble): object {
 
 export function grantedNamespaces({ spec }: Ensemble): string[] {
   return [...new Set(spec.tenancy?.tenants?.map(({ namespace }) => namespace))].sort();
-}
-
-/** Returns the granted namespaces as peers of a NetworkPolicy. */
-export function tenantPeers(ensemble: Ensemble): object[] {
-  const values = grantedNamespaces(ensemble);
-  const matchExpressions = [{ key: "kubernetes.io/metadata.name", operator: "In", values }];
-  return values.length === 0 ? [] : [{ namespaceSelector: { matchExpressions } }];
 }

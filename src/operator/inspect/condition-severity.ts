@@ -17,6 +17,7 @@ const FAULTS: ReadonlySet<string> = new Set([
 export function severityOf({ type, status, reason }: Condition): Severity {
   if (type === "Degraded" || type === "Stalled") return status === "False" ? "fine" : "fault";
   if (FAULTS.has(`${type} ${reason}`)) return "fault";
+  if (type === "AccessRestricted") return reason === "OpenExternally" ? "note" : "fine";
   if (type === "Progressing") return reason === "AsWanted" ? "fine" : "note";
   const isChosen = type === "FaultTolerant" && reason === "TooFewVoters";
   return status === "True" || type === "ScaleAllowed" || isChosen ? "fine" : "note";

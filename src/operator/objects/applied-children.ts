@@ -61,6 +61,11 @@ export function isMarked(object: KubeObject): boolean {
   return annotationsOf(object)[MARK]?.startsWith(MARK_PREFIX) === true;
 }
 
+/** Whether `live` was last applied in the form of `wanted`. */
+export function hasMarkOf(live: KubeObject | undefined, wanted: Manifest): boolean {
+  return live !== undefined && annotationsOf(live)[MARK] === markOf(wanted);
+}
+
 function markOf(manifest: Manifest): string {
   return MARK_PREFIX + hashOf(manifest);
 }

@@ -74,7 +74,7 @@ export function findUnmarked(view: EnsembleView): MarkClaim | null {
       (each) =>
         each.state === "bound" &&
         (each.ensembleUid !== ensembleUid ||
-          each.lacksHome === true ||
+          each.hasStaleMarks === true ||
           lacksRenewal(each, recorded)),
     );
     if (claim !== undefined) return markOf(member, { ...claim, ensembleUid }, recorded);

@@ -116,8 +116,8 @@ export interface ObservedClaim {
   readonly ensembleUid: string | null;
   /** The last renewal, as marked on the claim; null without a mark. Absent outside Kubernetes. */
   readonly renewal?: Renewal | null;
-  /** True if the mark does not name this `Ensemble`, as those of 0.2.0 do not. */
-  readonly lacksHome?: boolean;
+  /** Whether its marks describe another `Ensemble`, or none. @default false */
+  readonly hasStaleMarks?: boolean;
   readonly growth: ClaimGrowth;
   /** The storage class of its volume, if the spec names another one. */
   readonly otherClass?: string | undefined;

@@ -21,6 +21,11 @@ export function isBootstrapping(ensemble: Ensemble): boolean {
   return mayFindData || awaitsFirstData(recorded);
 }
 
+/** Whether an ensemble has replaced other servers, or will. Its ids show that without a status. */
+export function isImport({ spec, status }: Ensemble): boolean {
+  return (spec.bootstrap.import ?? status?.importedServers ?? status?.firstId) !== undefined;
+}
+
 /** Whether an ensemble is a copy that has not served yet. */
 export function isCopying({ phase, recovery }: Recorded): boolean {
   return phase === "Recovering" && recovery?.operation === "copy";

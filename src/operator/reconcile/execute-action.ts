@@ -6,7 +6,7 @@
 import { assertDefined } from "../../base/index.ts";
 import { KubeError, CLAIM, POD, STATEFUL_SET, type KubeClient } from "../../kube/index.ts";
 import { writeTlsSecret } from "../certificates/write-secrets.ts";
-import { homeOf, podName } from "../desired/member-names.ts";
+import { podName } from "../desired/member-names.ts";
 import type { MemberAccess } from "../members/member-access.ts";
 import type { AppliedChildren } from "../objects/applied-children.ts";
 import { putChild } from "../objects/child-writer.ts";
@@ -247,7 +247,7 @@ async function markClaim(
     namespace,
     name,
     uid,
-    annotations: formatMarks(action, homeOf(ensemble.metadata)),
+    annotations: formatMarks(action, ensemble),
   };
   const manifest = { apiVersion: "v1", kind: CLAIM.kind, metadata };
   await client.apply(CLAIM, manifest, { fieldManager: MARK_MANAGER, force: true });

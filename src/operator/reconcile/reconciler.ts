@@ -67,7 +67,7 @@ const IDLE_MS = 15_000;
 
 /** The dependencies and settings of a reconciler. */
 export interface ReconcilerOptions
-  extends UpgradeGateOptions, Pick<StatusWriterOptions, "claimsOn"> {
+  extends UpgradeGateOptions, Pick<StatusWriterOptions, "claimsOn">, Pick<Subject, "installation"> {
   readonly cached: ClusterReader;
   readonly fresh: ClusterReader;
   readonly members: MemberAccess;
@@ -253,7 +253,7 @@ export class Reconciler {
     memory.adminPassword ??= await readAdminPassword(client, { ensemble, uid }, { mayCreate });
     if (importing) memory.importLogin ??= await readImportLogin(client, ensemble);
     const { adminPassword, importLogin } = memory;
-    const { restoreOf, defaultImage } = this.#options;
+    const { restoreOf, defaultImage, installation } = this.#options;
     const restore = (await restoreOf?.(newest, false)) ?? null;
     const subject = {
       ...chosen,
@@ -262,6 +262,7 @@ export class Reconciler {
       importLogin,
       restore,
       defaultImage,
+      installation,
     };
     return this.#withSecrets(subject, memory);
   }

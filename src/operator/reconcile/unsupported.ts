@@ -15,6 +15,7 @@ import { readRecord } from "../plan/record.ts";
 import { ConfigError } from "../../config/index.ts";
 import { readMemberSource } from "../in-pod/member-source.ts";
 import { findGrantProblems, userOf } from "../tenant-grants.ts";
+import { findOpenServices } from "./open-services.ts";
 
 /**
  * Returns a sentence for each unsupported setting.
@@ -31,6 +32,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findPortClashes(ensemble),
     ...findFlagProblems(ensemble),
     ...findTlsProblems(ensemble),
+    ...findOpenServices(ensemble),
     ...findImportProblems(ensemble),
     ...findTenancyProblems(ensemble),
     ...findDomainProblems(ensemble, clusterDomain),

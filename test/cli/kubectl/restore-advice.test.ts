@@ -38,6 +38,20 @@ test.each([
   expect(formatStatus(status, (_, text) => text)).toContain(`Conditions: ${line}`);
 });
 
+test.each([
+  ["Restricted", false],
+  ["OpenToCluster", false],
+  ["OpenExternally", true],
+] as const)("status says who is admitted while that is %s", async (reason, isAdvised) => {
+  const context = { generation: 1, now: "2026-12-18T14:00:00Z" };
+  const conditions = [buildCondition("AccessRestricted", reason, "Clients from there", context)];
+  const target = targetOf({ status: { conditions } }, { list: () => Promise.resolve([]) });
+  const status = await readStatus(target, {} as never, {} as never, clock);
+  const lines = formatStatus(status, (_, text) => text);
+  expect(lines).toContain("Admits:     Clients from there");
+  expect(lines.includes("Conditions: all normal")).toBe(!isAdvised);
+});
+
 /** Returns the output of a restore that the operator completes at once. */
 async function restore(fields: object): Promise<string> {
   const object = { metadata, status: { phase: "AwaitsConsent" } };

@@ -5,6 +5,7 @@ import { EnsembleError, assertDefined } from "../../../src/base/index.ts";
 import type { KubeObject } from "../../../src/kube/index.ts";
 import { findManagers } from "../../../src/operator/adopt/stateful-set/find-managers.ts";
 import { podsOf } from "../../../src/operator/adopt/stateful-set/old-objects.ts";
+import { buildHelpers } from "../../../src/operator/adopt/stateful-set/own-objects.ts";
 import { planMigration } from "../../../src/operator/adopt/stateful-set/plan-migration.ts";
 import type { OldProcess } from "../../../src/operator/adopt/stateful-set/read-process.ts";
 
@@ -251,6 +252,20 @@ test("members admit only the clients that the old servers have admitted", () => 
     clients: [client, expect.not.objectContaining(peer)],
   });
   expect(move?.policies["new-to-old"]).toMatchObject({ policyTypes: ["Ingress"] });
+});
+
+test("old pods admit the operator only from its namespace, once that is known", () => {
+  const { move } = plan({ objects: [policy("zk", { policyTypes: ["Ingress"], ingress: [] })] });
+  const toOldWith = (status?: object) => {
+    const ensemble = { apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata: { name: "new" } };
+    const helpers = buildHelpers({ ...ensemble, status } as never, move!);
+    return helpers.find(({ metadata }) => metadata.name === "new-to-old");
+  };
+  expect(toOldWith()).toBeUndefined();
+  const namespaceSelector = { matchExpressions: [{ values: ["tools"] }] };
+  expect(toOldWith({ operator: "tools/lease" })?.["spec"]).toMatchObject({
+    ingress: [{}, { ports: [{ port: 2181 }], from: [{ namespaceSelector }] }],
+  });
 });
 
 const toOld = { podSelector: { matchLabels: { app: "kafka" } }, policyTypes: ["Egress"] };

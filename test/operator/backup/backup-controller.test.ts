@@ -46,6 +46,7 @@ async function open(): Promise<FakeApiServer> {
     ...fixture.dependencies,
     events: { record: (_, note) => void events.push(note) },
     image: "ensemble:1.0.0",
+    installation: { namespace: "ensemble-system", consoleNamespaces: [] },
     namespaces: [],
     mayAct: () => true,
     others: { find: () => Promise.resolve(null) },
@@ -331,6 +332,11 @@ test("an archiver has a NetworkPolicy while its Ensemble has one", async () => {
   want(true);
   create("EnsembleBackupSchedule", "zk", SCHEDULE);
   await until(() => server.get("networkpolicies", "zk-archiver") !== undefined);
+  const spec = { networkPolicy: { monitoring: [{ podSelector: {} }] } };
+  server.patch("ensembles", get("ensembles", "zk"), { spec });
+  await until(() =>
+    JSON.stringify(get("networkpolicies", "zk-archiver")).includes("ensemble-system"),
+  );
   want(false);
   await until(() => server.get("networkpolicies", "zk-archiver") === undefined);
 });

@@ -6,7 +6,7 @@ import {
   type SpecObject,
 } from "../../../src/operator/index.ts";
 import { buildEgressPolicies } from "../../../src/operator/desired/egress-policies.ts";
-import { MEMBERS, ownerWith } from "./support/owner.ts";
+import { INSTALLATION, MEMBERS, ownerWith } from "./support/owner.ts";
 
 function serviceNamed(services: readonly SpecObject[], name: string): SpecObject {
   return services.find(({ metadata }) => metadata.name === name)!;
@@ -17,7 +17,7 @@ describe("every object of an ensemble", () => {
     const owner = ownerWith({ service: { external: {} }, observers: 1 });
     const objects = [
       ...buildServices(owner),
-      buildNetworkPolicy(owner)!,
+      buildNetworkPolicy(owner, INSTALLATION)!,
       buildPodDisruptionBudget(owner, 3)!,
     ];
     expect(objects).toHaveLength(8);
@@ -128,24 +128,24 @@ describe("buildNetworkPolicy()", () => {
   }
 
   function fromOf(port: number | string, spec: object = {}): readonly object[] | undefined {
-    const { ingress } = buildNetworkPolicy(ownerWith(spec))!.spec as { ingress: Rule[] };
+    const { ingress } = buildNetworkPolicy(ownerWith(spec), INSTALLATION)!.spec as {
+      ingress: Rule[];
+    };
     const rules = ingress.filter(({ ports }) => ports.some((at) => at.port === port));
     expect(rules).toHaveLength(1);
     return rules[0]!.from;
   }
 
-  const OPERATOR = {
-    namespaceSelector: {},
-    podSelector: { matchLabels: { "app.kubernetes.io/name": "ensemble-operator" } },
-  };
-
-  const CONSOLE = {
-    namespaceSelector: {},
-    podSelector: { matchLabels: { "app.kubernetes.io/name": "ensemble-console" } },
-  };
+  const [OPERATOR, CONSOLE] = ["ensemble-operator", "ensemble-console"].map((name) => {
+    const own = { key: "kubernetes.io/metadata.name", operator: "In", values: ["ensemble-system"] };
+    return {
+      namespaceSelector: { matchExpressions: [own] },
+      podSelector: { matchLabels: { "app.kubernetes.io/name": name } },
+    };
+  });
 
   test("restricts incoming connections to the members' pods", () => {
-    expect(buildNetworkPolicy(ownerWith())!.spec).toMatchObject({
+    expect(buildNetworkPolicy(ownerWith(), INSTALLATION)!.spec).toMatchObject({
       podSelector: { matchLabels: MEMBERS },
       policyTypes: ["Ingress"],
     });
@@ -185,7 +185,9 @@ describe("buildNetworkPolicy()", () => {
   });
 
   test("returns null if the spec disables it", () => {
-    expect(buildNetworkPolicy(ownerWith({ networkPolicy: { enabled: false } }))).toBeNull();
+    expect(
+      buildNetworkPolicy(ownerWith({ networkPolicy: { enabled: false } }), INSTALLATION),
+    ).toBeNull();
   });
 });
 

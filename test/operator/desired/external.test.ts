@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { buildNetworkPolicy, buildServices } from "../../../src/operator/desired/index.ts";
 import { findUnusedFields } from "../../../src/operator/index.ts";
 import { findUnsupported } from "../../../src/operator/reconcile/unsupported.ts";
-import { ownerWith } from "./support/owner.ts";
+import { INSTALLATION, ownerWith } from "./support/owner.ts";
 
 const advertisedHost = "{pod}.zk.example.com";
 
@@ -18,7 +18,10 @@ test("annotations can name each member", () => {
 test("the external port is in the NetworkPolicy's rule for clients, and in no other", () => {
   const networkPolicy = { clients: [{ ipBlock: { cidr: "192.0.2.0/24" } }] };
   const rulesWith = (external: object, port: number) => {
-    const { spec } = buildNetworkPolicy(ownerWith({ networkPolicy, service: { external } }))!;
+    const { spec } = buildNetworkPolicy(
+      ownerWith({ networkPolicy, service: { external } }),
+      INSTALLATION,
+    )!;
     const { ingress } = spec as { ingress: { ports: { port: unknown }[] }[] };
     return ingress.filter(({ ports }) => ports.some((one) => one.port === port));
   };

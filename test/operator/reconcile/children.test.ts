@@ -199,7 +199,10 @@ test("a ConfigMap of somebody else with the dashboard's name stays unchanged", a
 
 test("a Service that is no longer wanted is deleted, but not somebody's copy of it", async () => {
   world = await World.open();
-  world.apply({ replicas: 1, service: { external: { type: "NodePort" } } });
+  world.apply({
+    replicas: 1,
+    service: { external: { loadBalancerSourceRanges: ["192.0.2.0/24"] } },
+  });
   world.startOperator();
   await world.until(isReady);
   const made = world.server.get("services", "zk-0-external")!;

@@ -33,7 +33,8 @@ function isSettled(): boolean {
 async function start(spec: Json): Promise<void> {
   world = await World.open();
   onTestFinished(() => world.close());
-  world.apply({ replicas: 3, tls: { enabled: false }, ...spec });
+  const networkPolicy = { clients: [{ ipBlock: { cidr: "192.0.2.0/24" } }] };
+  world.apply({ replicas: 3, tls: { enabled: false }, networkPolicy, ...spec });
   world.startOperator();
 }
 

@@ -146,19 +146,20 @@ describe("Consent", () => {
     expect(cloned["tenants.cfg"]).toBe("closeRoot=false\n");
   });
 
-  test("granted namespaces join a restrictive NetworkPolicy, and no open one", async () => {
+  test("the NetworkPolicy follows the grants, beside the default clients or the spec's", async () => {
     const { world, server } = await openShared();
     const policy = () => server.get("networkpolicies", "zk")?.["spec"] as { ingress: Json[] };
-    const peers = () => policy().ingress[2]?.["from"];
-    expect(peers()).toBeUndefined();
-    world.apply({ networkPolicy: { clients: [{ podSelector: {} }] } });
-    await world.until(() => peers() !== undefined);
-    const named = {
-      key: "kubernetes.io/metadata.name",
-      operator: "In",
-      values: ["search", "shop"],
+    const peers = () => policy().ingress[2]?.["from"] as Json[];
+    const granted = (...values: string[]) => {
+      const named = { key: "kubernetes.io/metadata.name", operator: "In", values };
+      return { namespaceSelector: { matchExpressions: [named] } };
     };
-    expect(peers()).toContainEqual({ namespaceSelector: { matchExpressions: [named] } });
+    expect(peers().slice(0, 2)).toEqual([{ podSelector: {} }, granted("search", "shop")]);
+    const clients = [{ ipBlock: { cidr: "192.0.2.0/24" } }];
+    const tenants = [{ namespace: "shop", name: "app", path: "/other" }];
+    world.apply({ networkPolicy: { clients }, tenancy: { tenants } });
+    await world.until(() => "ipBlock" in peers()[0]!);
+    expect(peers().slice(0, 2)).toEqual([...clients, granted("shop")]);
   });
 
   test("an unwatched namespace is reported, and keeps its login", async () => {

@@ -2,10 +2,11 @@
 import { podSpecOf } from "../../../kube/index.ts";
 import { successorOf } from "../../desired/aliases.ts";
 import { MEMBER_PORTS, type Labels } from "../../desired/child.ts";
-import { OPERATOR_PEER, rule } from "../../desired/network-policy.ts";
+import { rule } from "../../desired/network-policy.ts";
 import { labelsOf } from "../../objects/cluster-reader.ts";
 import { finding, type Finding } from "../finding.ts";
 import { selects, serviceSpec, setSpec, type Selector } from "./old-objects.ts";
+import { toOldName } from "./own-objects.ts";
 import type { Survey } from "./survey.ts";
 
 interface Rule {
@@ -115,14 +116,14 @@ export function carryPolicies(survey: Survey, clientPort: number, members: Label
   const toOld = {
     ...old,
     policyTypes,
-    ...(ingress.length > 0 && { ingress: [{ from: [own] }, rule([clientPort], [OPERATOR_PEER])] }),
+    ...(ingress.length > 0 && { ingress: [{ from: [own] }] }),
     ...(egress.length > 0 && { egress: [{ to: [own] }] }),
   };
   // The old servers serve their clients until they stop, so they follow the members until then.
   const fromOld = { ...own, ingress: [rule([MEMBER_PORTS.quorum, MEMBER_PORTS.election], [old])] };
   const policies = {
     [`${name}-from-old`]: fromOld,
-    ...(policyTypes.length > 0 && { [`${name}-to-old`]: toOld }),
+    ...(policyTypes.length > 0 && { [toOldName(name)]: toOld }),
   };
   const findings = limiting("Egress").flatMap((policy) => {
     const peers = (policy.egress ?? []).filter(opens).flatMap(({ to = [] }) => to);

@@ -1,9 +1,11 @@
 /** The objects that a migration creates. */
 import { createHash, randomBytes } from "node:crypto";
-import type { KubeObject, Manifest } from "../../../kube/index.ts";
+import { nameOf, type KubeObject, type Manifest } from "../../../kube/index.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
 import { readFields } from "../../api/parse-ensemble.ts";
 import { aliasNames } from "../../desired/aliases.ts";
+import { OPERATOR_LABELS } from "../../desired/child.ts";
+import { operatorPeer, rule } from "../../desired/network-policy.ts";
 import { secretEntry } from "../../inspect/reach-members.ts";
 import type { Migration } from "./migration-record.ts";
 import type { Variable } from "./old-objects.ts";
@@ -58,6 +60,11 @@ export function isClaimOf(name: string, { kind, metadata }: KubeObject): boolean
   return kind === "PersistentVolumeClaim" && (set === name || set === `${name}-observers`);
 }
 
+/** Returns the name of the NetworkPolicy that lets members reach the old servers. */
+export function toOldName(ensemble: string): string {
+  return `${ensemble}-to-old`;
+}
+
 export function loginName({ name }: Migration): string {
   return `${name}-import`;
 }
@@ -67,18 +74,29 @@ export function buildHelpers(ensemble: KubeObject, move: Migration): Manifest[] 
   const { apiVersion, kind, metadata } = ensemble;
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }];
   const named = (name: string) => ({ name, namespace: metadata.namespace ?? "", ownerReferences });
-  const policies = Object.entries(move.policies).map(([name, spec]) => {
-    return {
-      apiVersion: "networking.k8s.io/v1",
-      kind: "NetworkPolicy",
-      metadata: named(name),
-      spec,
-    };
+  const policies = Object.entries(move.policies).flatMap(([name, planned]) => {
+    const isToOld = name === toOldName(move.name);
+    const spec = isToOld ? withOperator(planned, ensemble, move.clientPort) : planned;
+    const kind = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" };
+    return spec === null ? [] : { ...kind, metadata: named(name), spec };
   });
   if (move.variables.length === 0) return policies;
   const stringData = { username: USER, password: randomBytes(24).toString("hex") };
   const login = { apiVersion: "v1", kind: "Secret", metadata: named(loginName(move)), stringData };
   return [...policies, login];
+}
+
+/** Admits the operator to the old servers. Null until the status says where it runs. */
+function withOperator(policy: object, ensemble: KubeObject, clientPort: number): object | null {
+  const { ingress } = policy as { readonly ingress?: readonly object[] };
+  if (ingress === undefined) return policy;
+  const { status } = readFields(ensemble, ensemble.metadata.name);
+  if (status === null) return null;
+  // Only its lease tells its namespace.
+  const { namespace } = nameOf(status.operator ?? "");
+  const anywhere = { namespaceSelector: {}, podSelector: { matchLabels: OPERATOR_LABELS } };
+  const peer = namespace ? operatorPeer(namespace) : anywhere;
+  return { ...policy, ingress: [...ingress, rule([clientPort], [peer])] };
 }
 
 /** Returns the variables for the old servers, with the digest of the login in `secret`. */

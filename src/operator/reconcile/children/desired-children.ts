@@ -23,6 +23,7 @@ import {
 } from "../../desired/index.ts";
 import type { Owner, RecoveryOrder, StagingOrder } from "../../desired/index.ts";
 import type { MemberRole } from "../../desired/member-names.ts";
+import type { Installation } from "../../desired/network-policy.ts";
 import { BUDGET_VOTERS_MIN } from "../../desired/pod-disruption-budget.ts";
 import { RESTARTED_AT } from "../../desired/pod-template.ts";
 import { buildBundle } from "../../desired/tls.ts";
@@ -55,6 +56,7 @@ export interface ChildDecisions {
   readonly startupDigest: string | undefined;
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
+  readonly installation: Installation;
   readonly sizes: Sizes;
   /** Members that may form the ensemble; null if nobody may. */
   readonly founders: readonly number[] | null;
@@ -120,7 +122,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     buildServiceAccount(owner),
     members.size > 0 ? configMap : withLiveMembers(configMap, decisions.live.configMap),
     clientCas === undefined ? null : buildBundle(owner, clientCas),
-    buildNetworkPolicy(owner),
+    buildNetworkPolicy(owner, decisions.installation),
     ...buildEgressPolicies(owner),
     buildDashboardMap(owner),
     buildBudget(owner, decisions),

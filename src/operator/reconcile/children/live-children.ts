@@ -13,6 +13,7 @@ import { buildEgressPolicies } from "../../desired/egress-policies.ts";
 import type { ExternalState } from "../../desired/external.ts";
 import { configMapName } from "../../desired/index.ts";
 import { dashboardName } from "../../desired/monitoring.ts";
+import type { Installation } from "../../desired/network-policy.ts";
 import { bundleName } from "../../desired/tls.ts";
 import type { AppliedChildren } from "../../objects/applied-children.ts";
 import { canonicalJson } from "../../objects/canonical-json.ts";
@@ -58,6 +59,7 @@ export interface Subject {
   readonly tlsSecrets: TlsSecrets | null;
   /** The image of members, unless the spec names one. */
   readonly defaultImage: string;
+  readonly installation: Installation;
 }
 
 /** A subject with its pods, by server id. */
@@ -157,6 +159,7 @@ export function compareChildren(
     ensembleUid,
     adminPassword,
     defaultImage,
+    installation: subject.installation,
     startupDigest: subject.files?.startupDigest,
     sizes: decisions.sizes,
     founders: decisions.isFounding ? founders : null,

@@ -3,8 +3,9 @@
  * disappears with its object, but the claims stay.
  */
 import type { KubeObject } from "../../../kube/index.ts";
-import { API_VERSION, ENSEMBLE_KIND } from "../../api/ensemble.ts";
+import { API_VERSION, ENSEMBLE_KIND, type Ensemble } from "../../api/ensemble.ts";
 import { readFields } from "../../api/index.ts";
+import { homeOf } from "../../desired/member-names.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { ENSEMBLE_UID, FIRST_ID, HOME } from "../../objects/resources.ts";
 import type { EnsembleAction } from "../../plan/ensemble-action.ts";
@@ -13,6 +14,9 @@ import { formatRecovery, readRecord } from "../../plan/record.ts";
 
 /** The fields `ensembleUid` and `recovery` of the status, after a recovery or a restore. */
 const RECOVERY = "ensemble.dev/recovery";
+
+/** The field `accessDefaults` of the status. */
+const ACCESS_DEFAULTS = "ensemble.dev/access-defaults";
 
 type Marks = Pick<ObservedClaim, "ensembleUid" | "firstSid" | "renewal">;
 
@@ -25,13 +29,24 @@ export function readMarks(claim: KubeObject): Marks {
   };
 }
 
+export function hasAccessMark(claim: KubeObject): boolean {
+  return ACCESS_DEFAULTS in annotationsOf(claim);
+}
+
+/** Whether the marks that describe the `Ensemble`, and not its data, are missing or another's. */
+export function hasStaleMarks(claim: KubeObject, { metadata, status }: Ensemble): boolean {
+  const isHome = annotationsOf(claim)[HOME] === homeOf(metadata);
+  return !isHome || hasAccessMark(claim) !== (status?.accessDefaults === true);
+}
+
 export function formatMarks(
   { ensembleUid, firstSid, renewal }: Extract<EnsembleAction, { readonly kind: "markClaim" }>,
-  home: string,
+  { metadata, status }: Ensemble,
 ): Record<string, string> {
   const record = renewal && { ...renewal, recovery: formatRecovery(renewal.recovery, firstSid) };
   return {
-    [HOME]: home,
+    [HOME]: homeOf(metadata),
+    ...(status?.accessDefaults === true && { [ACCESS_DEFAULTS]: "true" }),
     ...(ensembleUid === null ? {} : { [ENSEMBLE_UID]: ensembleUid }),
     ...(firstSid === 1 ? {} : { [FIRST_ID]: String(firstSid) }),
     ...(record === undefined ? {} : { [RECOVERY]: JSON.stringify(record) }),

@@ -6,17 +6,16 @@ import { isFuture } from "../../../base/index.ts";
 import { conditionOf, containerOf, isPodReady, podSpecOf, statusOf } from "../../../kube/index.ts";
 import type { Container, KubeObject, PodStatus } from "../../../kube/index.ts";
 import { FOREIGN_VOLUME_EXIT_CODE } from "../../../wire/index.ts";
-import { homeOf } from "../../desired/member-names.ts";
 import { parseCopyReport } from "../../desired/member-orders.ts";
 import { FILLING_CONTAINER, MEMBER_CONTAINER } from "../../desired/pod-template.ts";
 import { TLS_MOUNT } from "../../desired/tls.ts";
 import { annotationsOf } from "../../objects/cluster-reader.ts";
 import { isAbandoned, isBeingDeleted, labelsOf, ownersOf } from "../../objects/cluster-reader.ts";
-import { HOME, MOVE } from "../../objects/resources.ts";
+import { MOVE } from "../../objects/resources.ts";
 import type { ObservedClaim, ObservedPod, PodProblem } from "../../plan/ensemble-observed.ts";
 import { SETTLING_SECONDS } from "../../plan/roll.ts";
 import { classOf, growthOf, type GrowthContext } from "../children/volumes.ts";
-import { readMarks } from "./claim-marks.ts";
+import { hasStaleMarks, readMarks } from "./claim-marks.ts";
 
 const IMAGE_REASONS: ReadonlySet<string> = new Set([
   "ErrImagePull",
@@ -161,7 +160,7 @@ export function observeClaim(claim: KubeObject, context: GrowthContext): Observe
     uid,
     state: isBeingDeleted(claim) ? "terminating" : state,
     growth: growthOf(claim, context),
-    lacksHome: annotationsOf(claim)[HOME] !== homeOf(context.ensemble.metadata),
+    hasStaleMarks: hasStaleMarks(claim, context.ensemble),
     isToMove: annotationsOf(claim)[MOVE] === "true",
     ...classOf(claim, context),
     ...readMarks(claim),

@@ -39,7 +39,8 @@ import { largestVolumes } from "../children/volumes.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import type { Observation } from "../observe/observe.ts";
 import { withCauses, type PodCause } from "../observe/pod-causes.ts";
-import { hasPlacementDefaults, hasResourceDefaults } from "../placement-defaults.ts";
+import { hasAccessDefaults, hasPlacementDefaults, hasResourceDefaults } from "../new-defaults.ts";
+import { describeAccess } from "./access-condition.ts";
 import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
 import { buildTenancyConditions, type KnownClaims } from "./tenancy-conditions.ts";
@@ -92,6 +93,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...(recorded.tls === undefined ? {} : { tls: recorded.tls }),
     ...(hasPlacementDefaults(observation) ? { placementDefaults: true } : {}),
     ...(hasResourceDefaults(observation) ? { resourceDefaults: true } : {}),
+    ...(hasAccessDefaults(observation) ? { accessDefaults: true } : {}),
     ...(acceptedSpec === undefined ? {} : { acceptedSpec }),
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...observation.compared.connection,
@@ -123,6 +125,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
       build("ConfigurationInSync", facts.ConfigurationInSync),
       build("FaultTolerant", describeTolerance(view)),
       build("TlsInSync", facts.TlsInSync),
+      build("AccessRestricted", describeAccess(observation)),
       ...(memory === null ? [] : [build("MemorySufficient", memory)]),
       ...(healthy === null ? [] : [build("Healthy", healthy)]),
       ...(upgrade ? [build("Upgraded", describeUpgrade(upgrade))] : []),

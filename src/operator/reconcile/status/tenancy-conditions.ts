@@ -95,7 +95,7 @@ function describeClaims(ensemble: Ensemble, known: KnownClaims): ConditionFact<"
   return { reason: "AllReady", message: `${claims.length} of ${users.length} grants are claimed` };
 }
 
-function listSome(names: readonly string[]): string {
+export function listSome(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
   return names.slice(0, NAMES_MAX).join(", ") + more;
 }

@@ -7,12 +7,15 @@ export const MEMBERS = {
   "app.kubernetes.io/instance": "demo",
 };
 
-export function ownerWith(spec: object = {}): Owner {
+export const INSTALLATION = { namespace: "ensemble-system", consoleNamespaces: [] };
+
+export function ownerWith(spec: object = {}, status?: object): Owner {
   const object = {
     apiVersion: "ensemble.dev/v1",
     kind: "Ensemble",
     metadata: { name: "demo", namespace: "prod" },
     spec,
+    status,
   };
   return { ensemble: parseEnsemble(JSON.stringify(object), "e.json"), uid: "abc" };
 }

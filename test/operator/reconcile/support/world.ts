@@ -41,6 +41,8 @@ export class World {
   lease: string | null = null;
   /** The image of the next operator that is started. */
   image = "ensemble:1.0.0";
+  /** Where the next operator that is started runs. */
+  installation = { namespace: "ensemble-system", consoleNamespaces: [] as string[] };
   maxConcurrentUpgrades = 3;
   /** Set by `withBackups()`. */
   backups: FakeBackups | undefined;
@@ -192,6 +194,7 @@ export class World {
       random: seededRandom(1),
       namespaces: this.namespaces,
       defaultImage: this.image,
+      installation: this.installation,
       maxConcurrentUpgrades: this.maxConcurrentUpgrades,
       makeUid: () => `uid-of-ensemble-${(this.#uids += 1)}`,
       lease: this.lease,
@@ -209,6 +212,7 @@ export class World {
       new BackupController({
         ...{ ...dependencies, events, others, namespaces: this.namespaces, ask: this.backups.ask },
         image: this.image,
+        installation: this.installation,
         mayAct: () => true,
         wake: (key) => controller.queue.add(key),
       });
@@ -265,6 +269,20 @@ export class World {
   async upgradeOperator(image: string): Promise<void> {
     await this.stopOperators();
     this.image = image;
+    this.startOperator();
+  }
+
+  /** Deletes the ensemble and all but its claims, and creates it again without a status. */
+  async recreate(): Promise<void> {
+    await this.stopOperators();
+    const spec = this.ensemble()["spec"] as Json;
+    const children = ["statefulsets", "configmaps", "secrets", "services", "networkpolicies"];
+    const others = ["serviceaccounts", "poddisruptionbudgets", "pods"];
+    for (const plural of ["ensembles", ...children, ...others]) {
+      for (const { metadata } of this.server.all(plural)) this.server.remove(plural, metadata.name);
+    }
+    await this.step();
+    this.apply(spec);
     this.startOperator();
   }
 

@@ -1,11 +1,13 @@
-/** Decides whether an object is new, and so gets the defaults for placement and resources. */
+/** Decides whether an object is new, and gets the defaults for placement, resources and access. */
 import { podSpecOf } from "../../kube/index.ts";
 import { zoneSpread } from "../desired/placement.ts";
 import { DEFAULT_REQUESTS, componentLabels } from "../desired/pod-template.ts";
 import { canonicalJson } from "../objects/canonical-json.ts";
-import { isBeingDeleted } from "../objects/cluster-reader.ts";
+import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
+import { ENSEMBLE_UID } from "../objects/resources.ts";
 import { componentOf } from "../plan/ensemble-view.ts";
 import { memberContainerOf } from "./observe/observe-pods.ts";
+import { hasAccessMark } from "./observe/claim-marks.ts";
 import type { Observation } from "./observe/observe.ts";
 
 /** Decides once, before anything is created. Pods of a former object are not replaced for it. */
@@ -27,4 +29,17 @@ export function hasResourceDefaults({ ensemble, observed, pods }: Observation): 
     .every(
       (pod) => memberContainerOf(pod)?.resources?.requests?.memory === DEFAULT_REQUESTS.memory,
     );
+}
+
+/**
+ * Decides about the defaults for access. An ensemble may have clients anywhere if an earlier
+ * operator has observed it, such as a paused standby, or has marked the volumes that it resumes.
+ */
+export function hasAccessDefaults({ ensemble, observed, claims }: Observation): boolean {
+  const { accessDefaults = false, target } = ensemble.status ?? {};
+  if (observed.recorded.phase !== null) return accessDefaults;
+  if (target !== undefined && !accessDefaults) return false;
+  return claims
+    .filter((claim) => ENSEMBLE_UID in annotationsOf(claim) && !isBeingDeleted(claim))
+    .every(hasAccessMark);
 }
