@@ -1,5 +1,6 @@
 /** Public API of `system/`: the clock, timers, back-off, streams and mounts. */
 export { backoffMs, type BackoffRange } from "./backoff.ts";
+export { detectTls } from "./detect-tls.ts";
 export type { Environment } from "./environment.ts";
 export { findMount, parseMounts } from "./mount-table.ts";
 export { ANSWER_BYTES_MAX, readAnswer, readStream } from "./read-stream.ts";

@@ -1,6 +1,6 @@
 /** Routes a new client to the plaintext handler or to a TLS handshake, depending on its port. */
 import type { Socket } from "node:net";
-import { detectTls } from "./detect-tls.ts";
+import { detectTls } from "../../system/index.ts";
 import { makeDirect } from "./direct-socket.ts";
 
 export type PortKind = "plain" | "tls" | "both";

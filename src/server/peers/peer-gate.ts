@@ -7,7 +7,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { isWildcard } from "../../base/index.ts";
 import type { AuditedMember } from "../audit/index.ts";
-import { detectTls } from "../net/detect-tls.ts";
+import { detectTls } from "../../system/index.ts";
 import { formatSocketAddress, peerAddress } from "../net/socket-address.ts";
 import {
   TlsAcceptor,

@@ -6,7 +6,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { assertDefined } from "../../base/index.ts";
-import { detectTls } from "../net/detect-tls.ts";
+import { detectTls } from "../../system/index.ts";
 import type { Trust } from "./check-chain.ts";
 import type { ServerTls } from "./server-tls.ts";
 import { TlsAcceptor, acceptedSocketOf } from "./tls-acceptor.ts";
