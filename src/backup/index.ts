@@ -37,6 +37,7 @@ export { beginBranch, type BranchTarget } from "./restore/begin-branch.ts";
 export { fetchRestored, isAskedToWait, whyNotEmpty } from "./restore/fetch-restored.ts";
 export { findKnownEnd } from "./archive/recovery-ranges.ts";
 export { BootstrapOffer, type BootstrapState, type Reading } from "./restore/bootstrap-offer.ts";
+export type { MemberTls, OfferAccess } from "./restore/offer-access.ts";
 export { describeOffer, fixedOffer } from "./restore/offer-restored.ts";
 export { offerRestored, portOf, type Offer } from "./restore/offer-restored.ts";
 export { readForRestore, type RestoreInput } from "./restore/read-for-restore.ts";

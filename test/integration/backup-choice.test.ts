@@ -180,6 +180,15 @@ test("a member that asks gets the archive's end at that time, once the operator 
   expect([await ask(), await ask("/empty")]).toEqual([200, 503]);
 });
 
+test("an offer that requires TLS gives no data without it, and needs all its options", async () => {
+  const { folder } = await layOut();
+  const tls = ["--tls-cert", "key.pem", "--tls-ca", "ca.pem", "--tls-only"];
+  const { observe, ask } = await bootstrap(folder, "zk-1", "--members", "localhost", ...tls);
+  expect(await ask()).toBe(403);
+  expect(await observe()).toMatchObject({ isConfirmed: false });
+  await offer(folder, ...tls).match(/Expected --members, --tls-cert and --tls-ca/u);
+});
+
 test("the verdict that a store is empty holds only until it has an archive", async () => {
   const [{ folder: source }, folder] = [await layOut(), temporaryFolder()];
   mkdirSync(path.join(folder, "archive"));

@@ -1,6 +1,7 @@
 /**
- * Serves restored data over HTTP to the members of an ensemble that the operator is restoring.
- * Access requires the token. The client is `fetch-restored.ts`.
+ * Serves restored data to the members of an ensemble that the operator is restoring. The token only
+ * names the restore: `offer-access.ts` decides who gets its files. The client is
+ * `fetch-restored.ts`.
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -13,6 +14,7 @@ import { pipeline } from "node:stream/promises";
 import { VERSION_FOLDER } from "../../storage/index.ts";
 import { withoutBody } from "../../system/http/index.ts";
 import { RECORDED_HEADER, VERDICT_PATH, formatHex } from "../../wire/index.ts";
+import { acceptTls, isMember, type OfferAccess } from "./offer-access.ts";
 import type { Restored } from "./restore.ts";
 
 /** A file of the data directory. */
@@ -92,24 +94,36 @@ export async function offerRestored(
   source: OfferSource,
   token: string,
   port: number,
+  access: OfferAccess = {},
 ): Promise<Server> {
   let taken: OfferedData | undefined;
-  const answer = withoutBody(({ url = "/", headers }, response) => {
-    const name = url.startsWith(`/${token}/`) ? url.slice(token.length + 2) : null;
-    const recorded = headers[RECORDED_HEADER];
-    if (url === "/readyz") response.end("ok\n");
-    else if (url === VERDICT_PATH) response.writeHead(source.take() === "empty" ? 200 : 503).end();
-    else if (name === "" && typeof recorded === "string") {
-      response.end(JSON.stringify(source.observe(recorded)));
-    } else if (name === "") {
+  const give = (name: string, response: ServerResponse): void => {
+    if (name === "") {
       const data = source.take();
       if (data === null || data === "empty") response.writeHead(503).end("Not yet\n");
       else response.end(JSON.stringify((taken = data).offer));
     } else if (taken?.offer.files.some((file) => file.name === name)) {
-      void send(path.join(taken.folder, name ?? ""), response);
+      void send(path.join(taken.folder, name), response);
     } else response.writeHead(404).end("Not found\n");
+  };
+  const answer = withoutBody(({ url = "/", headers, socket }, response) => {
+    const name = url.startsWith(`/${token}/`) ? url.slice(token.length + 2) : null;
+    const recorded = headers[RECORDED_HEADER];
+    if (url === "/readyz") response.end("ok\n");
+    else if (url === VERDICT_PATH) response.writeHead(source.take() === "empty" ? 200 : 503).end();
+    else if (name === null) response.writeHead(404).end("Not found\n");
+    else if (name === "" && typeof recorded === "string") {
+      response.end(JSON.stringify(source.observe(recorded)));
+    } else {
+      isMember(socket, access).then(
+        (isSo) => (isSo ? give(name, response) : response.writeHead(403).end("Only for members\n")),
+        () => response.destroy(),
+      );
+    }
   });
-  const server = createServer(answer).listen(port);
+  const server = createServer(answer);
+  if (access.tls !== undefined) acceptTls(server, access.tls);
+  server.listen(port);
   await once(server, "listening");
   return server;
 }

@@ -18,6 +18,10 @@ import { watchStore } from "./watch-store.ts";
 export interface OfferFlags extends RecoveryTargetFlags {
   readonly token: string;
   readonly port: string;
+  readonly members?: string;
+  readonly tlsCert?: string;
+  readonly tlsCa?: string;
+  readonly tlsOnly?: boolean;
   readonly lastZxid?: string;
   readonly newestOf?: string;
   readonly supersedes?: string;

@@ -5,6 +5,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import path from "node:path";
 import { BootstrapOffer, fixedOffer, offerRestored, portOf } from "../../backup/index.ts";
+import type { OfferAccess } from "../../backup/index.ts";
+import { EnsembleError } from "../../base/index.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output } from "../shared/output/output.ts";
 import { awaitCredentials, openArchiveStore } from "./open-archive-store.ts";
@@ -24,6 +26,7 @@ export async function runOffer(
   const stopped = Promise.withResolvers<undefined>();
   deps.onStopSignal(() => stopped.resolve(undefined));
   const port = readPort("--port", flags.port);
+  const access = readOfferAccess(flags);
   const target = readTarget(flags, deps.clock);
   const stop = new AbortController();
   void stopped.promise.then(() => stop.abort());
@@ -44,7 +47,7 @@ export async function runOffer(
     const source = isFixed
       ? fixedOffer(first)
       : new BootstrapOffer(first, (last) => readStore(job, last), clock);
-    const server = await offerRestored(source, flags.token, port);
+    const server = await offerRestored(source, flags.token, port, access);
     const { archive: ensemble = null, nodeCount = 0 } = first === "empty" ? {} : first.offer;
     output.result(
       { ensemble, nodeCount, port: portOf(server), warnings: job.warnings },
@@ -59,4 +62,12 @@ export async function runOffer(
   } finally {
     await rm(dataDir, { recursive: true, force: true });
   }
+}
+
+function readOfferAccess({ members, tlsCert, tlsCa, tlsOnly }: OfferFlags): OfferAccess {
+  if ((tlsCert ?? tlsCa ?? tlsOnly) === undefined) return { plainFrom: members };
+  if (members === undefined || tlsCert === undefined || tlsCa === undefined)
+    throw new EnsembleError("usage", "Expected --members, --tls-cert and --tls-ca for TLS");
+  const tls = { keyFile: tlsCert, caFile: tlsCa, domain: members };
+  return { tls, plainFrom: tlsOnly === true ? null : members };
 }

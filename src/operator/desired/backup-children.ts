@@ -9,6 +9,7 @@ import type { BackupSpec, RestoreSpec, ScheduleSpec, StoreSpec } from "../api/ba
 import type { Ensemble } from "../api/ensemble.ts";
 import { ADDITION_FIELDS, CONTAINER_FIELDS } from "../api/pod-additions.ts";
 import type { EnsembleSpec } from "../api/spec-schema.ts";
+import { tagOf } from "../image-tags.ts";
 import { SASL_STEP_KEYS, requiredSchemesOf, saslStepOf } from "../login-settings.ts";
 import { observerPortOf } from "../member-settings.ts";
 import { formerUidsOf, isBootstrapping, readRecord } from "../plan/record.ts";
@@ -26,8 +27,9 @@ import {
   encryptionArgs,
 } from "./backup-pods.ts";
 import { childMetadata, type Labels, type Parent } from "./child.ts";
+import { membersDomain } from "./member-names.ts";
 import { LOCAL_VOLUMES } from "./pod-template.ts";
-import { archiverTlsArgs, dialsTls } from "./tls.ts";
+import { archiverTlsArgs, dialsTls, offerTlsArgs } from "./tls.ts";
 
 const BACKUP_WAIT_SECONDS_MAX = 60;
 
@@ -279,9 +281,12 @@ export function buildOffer(
   const { spec } = owner;
   const instance = offerName(owner.name);
   const isFirst = isBootstrapping(ensemble);
+  const hasTls = dialsTls(ensemble);
   const args = (location: string): string[] => [
     ...["backup", "offer", location, WORK_FOLDER],
     ...["--port", String(BACKUP_PORT), "--token", owner.uid, "--last-zxid", lastZxid],
+    ...["--members", membersDomain(ensemble), ...offerTlsArgs(ensemble)],
+    ...(hasTls && runsOnly(ensemble, image) ? ["--tls-only"] : []),
     ...(archive === null || isFirst ? ["--newest-of", spec.ensemble] : []),
     ...option("--ensemble", archive ?? undefined),
     ...option("--supersedes", spec.supersedes?.join()),
@@ -294,7 +299,7 @@ export function buildOffer(
     ...["--namespace", owner.namespace, ...REPORT_ARGS],
   ];
   const { identitySecretName, resources } = spec;
-  const pod = { ensemble, image, instance, store, args, identitySecretName, resources };
+  const pod = { ensemble, image, instance, store, args, identitySecretName, resources, hasTls };
   return [
     buildDeployment(owner, { replicas: 1 }, { ...pod, restartPolicy: "Always", isServing: true }),
     {
@@ -309,6 +314,13 @@ export function buildOffer(
   ];
 }
 
+/** Whether all members have the release of `image`. Those of 0.6.0 fetch data only without TLS. */
+function runsOnly({ status }: Ensemble, image: string): boolean {
+  const wanted = tagOf(status?.target?.image ?? "");
+  const running = status?.phase === "Running" ? status.version : wanted;
+  return wanted !== "" && wanted === tagOf(image) && running === wanted;
+}
+
 /** Unlike other names, that of a Service has no dots and begins with a letter. */
 export function serviceName(instance: string): string {
   return /^[a-z][^.]*$/u.test(instance) ? instance : `backup-${hashText(instance)}`;
@@ -319,7 +331,7 @@ export function offerName(restore: string): string {
   return `${restore}-restored`;
 }
 
-/** Returns the address at which members get the data of a restore. */
+/** Returns where members get the data of a restore. It also names the restore, with TLS or not. */
 export function offerAddress(restore: BackupOwner<unknown>): string {
   return `${offerOrigin(restore.name, restore.namespace)}/${restore.uid}/`;
 }

@@ -8,6 +8,7 @@
  *     recovery  only after a recovery, a restore or a copy: how to treat volumes from before
  *     staging   only before the switch of a restore: the data that voters get onto their volumes
  *     switch    only during that switch: the voters take this data
+ *     mutual    only while restored data must be fetched with TLS: the domain of the members
  */
 import { hashText } from "../../base/index.ts";
 import { TENANTS_KEY } from "../../config/keys/index.ts";
@@ -21,12 +22,18 @@ import {
 } from "../member-settings.ts";
 import { MEMBER_PORTS, buildChild, type KubeObject, type Owner } from "./child.ts";
 import { NOT_EXTERNAL, externalSettings, type ExternalState } from "./external.ts";
-import { memberHost, presentIds, serverLine, type MemberRole } from "./member-names.ts";
+import {
+  memberHost,
+  membersDomain,
+  presentIds,
+  serverLine,
+  type MemberRole,
+} from "./member-names.ts";
 import { formatRecoveryOrder, formatStagingOrder, formatSwitchOrder } from "./member-orders.ts";
 import type { RecoveryOrder, StagingOrder } from "./member-orders.ts";
 import { DATA_FOLDER, LOG_FOLDER } from "./pod-template.ts";
 import { TENANTS_FILE } from "./tenancy.ts";
-import { tlsSettings } from "./tls.ts";
+import { dialsTls, tlsSettings } from "./tls.ts";
 
 /** The identities that members must know: their ensemble's and its operator's. */
 export interface EnsembleIdentity {
@@ -111,6 +118,7 @@ export function buildConfigMap(
   const { ensemble } = owner;
   const { settings, members, clientPort, importedLines, founders, recovery } = options;
   const { staging = null, switchEpoch, verdict } = options;
+  const isFetching = staging !== null || recovery?.survivor?.source !== undefined;
   const lines = [...members]
     .sort(([left], [right]) => left - right)
     .map(([id, role]) => `${serverLine(ensemble, id, role, clientPort)}\n`);
@@ -126,6 +134,7 @@ export function buildConfigMap(
         ...(verdict && { verdict }),
         ...(recovery === null ? {} : { recovery: formatRecoveryOrder(recovery) }),
         ...(staging === null ? {} : { staging: formatStagingOrder(staging) }),
+        ...(isFetching && dialsTls(ensemble) && { mutual: membersDomain(ensemble) }),
         ...(switchEpoch === undefined ? {} : { switch: formatSwitchOrder(switchEpoch) }),
       },
     },

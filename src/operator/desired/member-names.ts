@@ -54,9 +54,13 @@ export function presentIds(ensemble: Ensemble): number[] {
 
 /** Returns the host name by which the others find a member, even if its IP address changes. */
 export function memberHost(ensemble: Ensemble, id: number): string {
+  return `${podName(ensemble, id)}.${membersDomain(ensemble)}`;
+}
+
+/** Returns the domain of all members' hosts. It resolves to the addresses of their pods. */
+export function membersDomain(ensemble: Ensemble): string {
   const { metadata, spec } = ensemble;
-  const service = membersServiceName(ensemble);
-  return `${podName(ensemble, id)}.${service}.${metadata.namespace}.svc.${spec.clusterDomain}`;
+  return `${membersServiceName(ensemble)}.${metadata.namespace}.svc.${spec.clusterDomain}`;
 }
 
 /** Returns the ensemble of a `memberHost`, which may have a port; null for other hosts. */

@@ -4,6 +4,7 @@ import type { TlsStage } from "../api/tls-schema.ts";
 import type { Settings } from "../member-settings.ts";
 import { buildChild, membersServiceName, type KubeObject, type Owner } from "./child.ts";
 import { advertisedHostOf } from "./external.ts";
+import { membersDomain } from "./member-names.ts";
 import { SECRET_MODE } from "./pod.ts";
 
 /** Members have one certificate for each other, and one for clients. */
@@ -85,8 +86,8 @@ export function tlsEntries(use: TlsUse): Record<"key" | "chain" | "trusted", str
 /** Returns the name that members, archivers and the operator expect in a certificate. */
 export function requiredHost(ensemble: Ensemble, use: TlsUse): string {
   const { metadata, spec } = ensemble;
-  const first = use === "quorum" ? `*.${membersServiceName(ensemble)}` : metadata.name;
-  return `${first}.${metadata.namespace}.svc.${spec.clusterDomain}`;
+  if (use === "quorum") return `*.${membersDomain(ensemble)}`;
+  return `${metadata.name}.${metadata.namespace}.svc.${spec.clusterDomain}`;
 }
 
 /** Returns the names for a certificate of the built-in CA. Scaling does not change them. */
@@ -127,6 +128,13 @@ export function tlsSettings(ensemble: Ensemble): Settings {
     // Before that stage, the operator and archivers are plain clients themselves.
     "ensemble.ssl.required": String(dialsTls(ensemble) && !tls.plaintext),
   };
+}
+
+/** Returns the options with which `ensemble backup offer` uses the members' certificate. */
+export function offerTlsArgs(ensemble: Ensemble): string[] {
+  if (!dialsTls(ensemble)) return [];
+  const { key, trusted } = tlsEntries("quorum");
+  return ["--tls-cert", `${TLS_FOLDER}/${key}`, "--tls-ca", `${TLS_FOLDER}/${trusted}`];
 }
 
 /** Returns the options with which `ensemble backup` follows the members. */

@@ -10,7 +10,13 @@ import type { Folder } from "../../storage/index.ts";
 import { isFormer, parseRecoveryOrder, parseStagingOrder } from "../desired/member-orders.ts";
 import type { StagingOrder } from "../desired/member-orders.ts";
 import { watchText } from "../local/file-watch.ts";
-import { TEXT_BYTES_MAX, openMounted, readSettings, type MountedSettings } from "./mounted.ts";
+import {
+  TEXT_BYTES_MAX,
+  openMounted,
+  readRestoreTls,
+  readSettings,
+  type MountedSettings,
+} from "./mounted.ts";
 import { removeStaged, stage } from "./staged-data.ts";
 
 /** Milliseconds between two checks for orders. Clients may wait for a switch meanwhile. */
@@ -125,7 +131,8 @@ export class RestoreFollower {
         const { ensembleUid } = order;
         await checkRestart();
         const dataBytesMax = this.#server?.dataBytesMax() ?? Infinity;
-        await stage(settings, { ...order, dataBytesMax, signal });
+        const tls = await readRestoreTls(this.#mounted);
+        await stage(settings, { ...order, tls, dataBytesMax, signal });
         if (this.#state?.is_whole !== true) {
           // The data may have taken long to arrive.
           await checkRestart();

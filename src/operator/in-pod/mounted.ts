@@ -3,6 +3,7 @@
  * `src/operator/desired/member-config.ts`.
  */
 import path from "node:path";
+import type { MemberTls } from "../../backup/index.ts";
 import { ConfigError, parseDiskEncryption, parseProperties } from "../../config/index.ts";
 import type { DiskEncryption } from "../../config/index.ts";
 import { Folder, nodeFiles } from "../../storage/index.ts";
@@ -28,15 +29,31 @@ export function openMounted(configFolder: string): Folder {
 
 /** @throws ConfigError */
 export async function readSettings(mounted: Folder): Promise<MountedSettings> {
-  const text = await readRequired(mounted, "zoo.cfg");
-  const file = mounted.fileOf("zoo.cfg");
-  const values = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
+  const { text, file, values } = await readValues(mounted);
   const dataDir = values.get("dataDir");
   if (dataDir === undefined)
     throw new ConfigError({ file, key: "dataDir", expected: "a directory" });
   const dataLogDir = values.get("dataLogDir") ?? dataDir;
   const ensembleId = values.get("ensemble.id") ?? null;
   return { text, dataDir, dataLogDir, ensembleId, encryption: parseDiskEncryption(text, file) };
+}
+
+/** Returns the TLS with which restored data must be fetched now, if any. @throws ConfigError */
+export async function readRestoreTls(mounted: Folder): Promise<MemberTls | undefined> {
+  const domain = await mounted.readText("mutual", TEXT_BYTES_MAX);
+  if (domain === null) return undefined;
+  const { file, values } = await readValues(mounted);
+  const keyFile = values.get("ssl.quorum.keyStore.location");
+  const caFile = values.get("ssl.quorum.trustStore.location");
+  if (keyFile !== undefined && caFile !== undefined) return { keyFile, caFile, domain };
+  throw new ConfigError({ file, expected: "the stores for TLS between members" });
+}
+
+async function readValues(mounted: Folder) {
+  const text = await readRequired(mounted, "zoo.cfg");
+  const file = mounted.fileOf("zoo.cfg");
+  const values = new Map(parseProperties(text, file).map(({ key, value }) => [key, value]));
+  return { text, file, values };
 }
 
 /** @throws ConfigError when there is no such file. */

@@ -88,7 +88,7 @@ export async function prepareForRecovery(
     if (isVoter) return switchToStaged(staged, members, epoch, restoring);
   }
   if (survivor?.source !== undefined && id === survivor.sid) {
-    await takeRestored(survivor.source, restoring);
+    await takeRestored(mounted, survivor.source, restoring);
     return prepareSurvivor(mounted, survivor, restoring, fenced);
   }
   if (isUnused) return;

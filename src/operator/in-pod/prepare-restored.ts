@@ -24,7 +24,7 @@ import {
   participantsOf,
   type QuorumConfig,
 } from "../../wire/index.ts";
-import type { MountedSettings } from "./mounted.ts";
+import { readRestoreTls, type MountedSettings } from "./mounted.ts";
 import { stage } from "./staged-data.ts";
 
 /** The offering pod may be replaced meanwhile. */
@@ -69,12 +69,17 @@ export async function switchToStaged(
  *
  * @throws BackupError when nobody offers the data for a minute; StorageError.
  */
-export async function takeRestored(source: string, restoring: Restoring): Promise<void> {
+export async function takeRestored(
+  mounted: Folder,
+  source: string,
+  restoring: Restoring,
+): Promise<void> {
   const { settings, ensembleUid, logger } = restoring;
   logger.warn("Downloading the restored data", { folder: settings.dataDir });
   const { isAskedToWait } = await import("../../backup/index.ts");
   for (let failures = 0; ;) {
-    const staged = await stage(settings, { ensembleUid, source }).catch((error: unknown) => {
+    const tls = await readRestoreTls(mounted);
+    const staged = await stage(settings, { ensembleUid, source, tls }).catch((error: unknown) => {
       if (!isAskedToWait(error) && ++failures === ATTEMPTS_MAX) throw error;
       return null;
     });

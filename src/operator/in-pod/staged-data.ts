@@ -5,7 +5,7 @@
  */
 import { rm, stat, statfs } from "node:fs/promises";
 import path from "node:path";
-import type { Offer } from "../../backup/index.ts";
+import type { MemberTls, Offer } from "../../backup/index.ts";
 import { formatBytes } from "../../base/index.ts";
 import {
   Folder,
@@ -26,6 +26,7 @@ const LOG_HEADROOM_BYTES = 16 * 2 ** 20;
 export interface StageOptions {
   readonly ensembleUid: string;
   readonly source: string;
+  readonly tls: MemberTls | undefined;
   /** The checksum that the offer must have. @default any */
   readonly checksum?: string;
   /** The most memory that the data may take. @default any */
@@ -41,7 +42,7 @@ export async function findStaged(dataDir: string, ensembleUid: string): Promise<
 
 /** Gets the data, unless it is there. @throws BackupError or StorageError; no part of it stays. */
 export async function stage(settings: MountedSettings, options: StageOptions): Promise<Folder> {
-  const { ensembleUid, source, checksum, dataBytesMax = Infinity, signal } = options;
+  const { ensembleUid, source, tls, checksum, dataBytesMax = Infinity, signal } = options;
   const found = await findStaged(settings.dataDir, ensembleUid);
   const keys = readServerKeys(settings.encryption);
   if (found !== null) {
@@ -67,7 +68,7 @@ export async function stage(settings: MountedSettings, options: StageOptions): P
   };
   // Loaded only here, to save memory: restores are rare.
   const { fetchRestored } = await import("../../backup/index.ts");
-  await fetchRestored(source, arriving, { accept, ...(signal && { signal }) });
+  await fetchRestored(source, arriving, { accept, tls, ...(signal && { signal }) });
   const name = `${COMPLETE_PREFIX}${ensembleUid}`;
   await data.rename(PARTIAL, name);
   return data.within(name);

@@ -9,12 +9,13 @@ import {
   offerRestored,
   portOf,
 } from "../../../src/backup/restore/offer-restored.ts";
+import type { OfferAccess } from "../../../src/backup/index.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
 export const OFFERED = ["currentEpoch", "snapshot.1"];
 
 /** Returns the offer's URL, and the directory of its files. */
-export async function startOffer(): Promise<{ source: string; home: string }> {
+export async function startOffer(access?: OfferAccess): Promise<{ source: string; home: string }> {
   const dataDir = temporaryFolder();
   const home = join(dataDir, "version-2");
   mkdirSync(home);
@@ -25,7 +26,7 @@ export async function startOffer(): Promise<{ source: string; home: string }> {
   });
   const restored = { zxid: 1n, timeMs: 0, nodeCount: 1 } as never;
   const data = await describeOffer({ dataDir, restored, footprintBytes: 1, archive: "zk" });
-  const server = await offerRestored(fixedOffer(data), "token", 0);
+  const server = await offerRestored(fixedOffer(data), "token", 0, access);
   onTestFinished(() => void server.close());
   return { source: `http://127.0.0.1:${portOf(server)}/token/`, home };
 }
