@@ -1288,7 +1288,8 @@ spec:
                       type: boolean
                       description: >-
                         Whether members use TLS; client and quorum imply true. If unset, a new
-                        ensemble gets TLS, and an existing one keeps what it has.
+                        ensemble gets TLS, an imported one once the old servers are gone, and any
+                        other keeps what it has.
                     client:
                       type: object
                       properties:
@@ -2189,6 +2190,13 @@ spec:
                   type: string
                   maxLength: 64
                   description: Since when no quorum has served; absent while one serves, or none should.
+                  format: date-time
+                oldServersLeftTime:
+                  type: string
+                  maxLength: 64
+                  description: >-
+                    Since when no imported server has followed the members; present only while TLS
+                    waits for it.
                   format: date-time
                 spreading:
                   type: object

@@ -93,7 +93,7 @@ export const FEATURE_CONDITIONS = {
     meaning: "The members' TLS settings and certificates match `spec.tls`.",
     reasons: {
       InSync: { status: "True", meaning: "Members use TLS, and no certificate is changing." },
-      Off: { status: "True", meaning: "TLS is disabled, and the spec does not enable it." },
+      Off: { status: "True", meaning: "TLS is disabled, or waits for imported servers to stop." },
       Switching: { status: "False", meaning: "TLS is being turned on or off." },
       Rotating: { status: "False", meaning: "A certificate or a CA is being rotated." },
       AwaitingClients: {

@@ -164,6 +164,9 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   readyReplicas: int32("Voting members that are ready."),
   updatedReplicas: int32("Voting members that are ready, and run with the accepted spec."),
   quorumLostTime: time("Since when no quorum has served; absent while one serves, or none should."),
+  oldServersLeftTime: time(
+    "Since when no imported server has followed the members; present only while TLS waits for it.",
+  ),
   spreading: open("What the operator has done by itself to spread the voters over nodes.", {
     moves: int32("The moves to new volumes that it has requested."),
     movedClaim: line("The uid of the claim of the last move, so that a retry is not counted."),

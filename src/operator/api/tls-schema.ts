@@ -60,7 +60,7 @@ const DNS_NAME = matching("A host name, which may begin with a wildcard.", NAME_
 export const TLS_SCHEMA = group("TLS for client and quorum connections.", {
   enabled: flag(
     "Whether members use TLS; client and quorum imply true. If unset, a new ensemble gets " +
-      "TLS, and an existing one keeps what it has.",
+      "TLS, an imported one once the old servers are gone, and any other keeps what it has.",
   ),
   client: CLIENT,
   quorum: QUORUM,

@@ -30,7 +30,8 @@ function reportOf(state: MemberState, leader: MemberState | null): ObservedRepor
   const role = ROLES[state.role] ?? "none";
   const isSynced = role !== "none" && role !== "learner";
   const lag = isSynced || state === leader ? lagOf(state, leader) : null;
-  return { ...ownFieldsOf(state), role, isSynced, lag, epoch: epochOf(state, leader) };
+  const led = state === leader && state.learnerLags && { learners: [...state.learnerLags.keys()] };
+  return { ...ownFieldsOf(state), ...led, role, isSynced, lag, epoch: epochOf(state, leader) };
 }
 
 function ownFieldsOf({ sid: _sid, learnerLags: _lags, ...own }: MemberState) {

@@ -38,7 +38,7 @@ import { describeRecovery } from "./recover.ts";
 import { outdatedMembers } from "./roll.ts";
 import { planSaslStep } from "./sasl-steps.ts";
 import { membersToReload } from "./settings.ts";
-import { planTlsStage } from "./tls-stages.ts";
+import { awaitsTlsAfterImport, planTlsStage } from "./tls-stages.ts";
 
 export type ConditionFacts = {
   readonly [
@@ -51,6 +51,7 @@ export type ConditionFacts = {
       | "MemorySufficient"
       | "TenantsReady"
       | "Isolated"
+      | "AccessRestricted"
       | "Healthy"
       | "Upgraded"
     >
@@ -300,6 +301,8 @@ function describeTls(view: EnsembleView): ConditionFact<"TlsInSync"> {
   if (stage !== (isOn ? "Required" : "Off")) {
     return { reason: "Switching", message: "TLS will change once the ensemble is running" };
   }
+  if (!isOn && awaitsTlsAfterImport(view))
+    return { reason: "Off", message: "TLS will be enabled once the imported servers are gone" };
   if (!isOn) return { reason: "Off", message: "TLS is disabled: see spec.tls.enabled" };
   const step = planCertificates(view);
   if (step === null) return { reason: "InSync", message: "Members use TLS" };

@@ -189,6 +189,8 @@ export interface ObservedReport {
   readonly volumeState?: string | undefined;
   readonly settings?: ReportedSettings | undefined;
   readonly tls?: ReportedTls | undefined;
+  /** On a leader: the ids of all servers that are in sync with it, also of non-members. */
+  readonly learners?: readonly number[];
   /** Whether it listens for clients outside the cluster. */
   readonly hasExternalPort?: boolean | undefined;
   /** Its step of SASL between the members. @default 0 */
@@ -292,6 +294,8 @@ export interface EnsembleObserved {
   readonly members: readonly ObservedMember[];
   /** Whether no quorum has served for longer than a restart of all members takes. @default false */
   readonly isDownForLong?: boolean;
+  /** Whether imported servers have stayed away for long, and members may restart. @default false */
+  readonly isPastImport?: boolean;
   /** Leadership transfers that failed in a row under the present leader. */
   readonly failedHandOvers: number;
   /** The moves that the operator has asked for by itself. @default 0 */

@@ -53,6 +53,8 @@ export interface WantedTls {
   readonly asked: boolean | null;
   /** The choice for a new ensemble then. */
   readonly preset: "on" | "off";
+  /** Whether it gets TLS then, once the imported servers are gone. @default false */
+  readonly followsImport?: boolean;
   readonly clients: ClientTlsRules;
   readonly caGeneration: number;
   /** The time that clients get for each step from one CA to the next. */

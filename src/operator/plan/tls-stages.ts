@@ -40,7 +40,10 @@ function firstStage(view: EnsembleView, wanted: WantedTls): Pick<TlsStatus, "ena
     const stage = count === 0 ? "Off" : isComplete ? "Dialling" : "Accepting";
     return { enabled: asked ?? count > 0, stage };
   }
-  const enabled = asked ?? preset === "on";
+  // Marked volumes show that the import has ended, under a former object.
+  const claims = view.observed.members.flatMap((member) => member.claims);
+  const isResumed = wanted.followsImport === true && claims.some((one) => one.ensembleUid !== null);
+  const enabled = asked ?? (preset === "on" || isResumed);
   if (!enabled) return { enabled, stage: "Off" };
   return { enabled, stage: view.wanted.import === null ? "Required" : "Accepting" };
 }
@@ -53,12 +56,29 @@ export function planTlsStage(view: EnsembleView): EnsembleStep | null {
   const now: TlsStatus = recorded.tls ?? { ...wanted.clients, enabled: false, stage: "Off" };
   const enabled = wanted.asked ?? now.enabled;
   if (enabled !== now.enabled) return record({ ...now, enabled }, "spec.tls has changed");
+  if (view.observed.isPastImport === true && isAloneAfterImport(view))
+    return record({ ...now, enabled: true }, "The imported servers are gone");
   if (!enabled) return now.stage === "Off" ? null : move(view, now, -1);
   const next = { ...now, ...wanted.clients };
   if (now.stage === "Required" && isSame(next, now)) return planPlainLinks(view);
   if (!hasWantedCertificates(view)) return waitForSecrets(view);
   if (!isSame(next, now)) return record(next, "spec.tls.client has changed");
   return move(view, now, 1);
+}
+
+/** Whether an imported ensemble will get TLS without being asked to. */
+export function awaitsTlsAfterImport({ wanted: { tls }, observed }: EnsembleView): boolean {
+  return tls?.followsImport === true && tls.asked === null && !observed.recorded.tls?.enabled;
+}
+
+/**
+ * Whether such an ensemble serves without the old servers. They follow the members without a vote
+ * until they are stopped, and serve no client once they do not.
+ */
+export function isAloneAfterImport(view: EnsembleView): boolean {
+  const { phase, firstSid } = view.observed.recorded;
+  if (phase !== "Running" || !awaitsTlsAfterImport(view)) return false;
+  return view.leader?.report?.learners?.every((sid) => sid < 0 || sid >= firstSid) ?? false;
 }
 
 function move(view: EnsembleView, now: TlsStatus, direction: 1 | -1): EnsembleStep {

@@ -303,6 +303,7 @@ export class Reconciler {
         const reading = { fresh, isFresh, nowMs: timers.monotonicMs() };
         return memory.files.check(subject.ensemble, needs, reading);
       },
+      mayRestart: () => subject.rejection === null && this.#upgrades.mayRestart(subject.ensemble),
       wallMs: timers.wallMs(),
     };
     const observation = await observe(subject, options, signal);

@@ -83,6 +83,12 @@ export class UpgradeGate {
     return { record: { defaultImage, ...shown }, mayStart: turn === "start" };
   }
 
+  /** Whether the maintenance window is open, and no upgrade waits or is under way. */
+  mayRestart(ensemble: Ensemble): boolean {
+    const isUpgraded = (reasonOf(ensemble, "Upgraded") ?? "Upgraded") === "Upgraded";
+    return isUpgraded && this.#findOpening(ensemble.spec) === null;
+  }
+
   /**
    * Starts an upgrade if the current statuses allow it.
    *

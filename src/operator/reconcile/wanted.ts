@@ -10,7 +10,7 @@ import { saslStepOf } from "../login-settings.ts";
 import { isLeaderServing } from "../member-settings.ts";
 import { isBeingDeleted } from "../objects/cluster-reader.ts";
 import { isOffered, type EnsembleWanted, type WantedTls } from "../plan/ensemble-wanted.ts";
-import { isBootstrapping } from "../plan/record.ts";
+import { isBootstrapping, isImport } from "../plan/record.ts";
 import type { Subject } from "./children/live-children.ts";
 
 /** Returns the spec in the planner's form. */
@@ -68,12 +68,13 @@ function consentOf({ recovery }: EnsembleSpec): EnsembleWanted["recovery"] {
 function wantedTls(ensemble: Ensemble): WantedTls {
   const { client, caGeneration, overlapSeconds } = { ...TLS_DEFAULTS, ...ensemble.spec.tls };
   const { clientAuthentication = "Want", plaintext = true } = client ?? {};
+  const isAllowed = findTlsKeys(ensemble).length === 0;
   // Imported servers may serve clients until the user stops them, and TLS would cut them off.
-  const staysPlain =
-    ensemble.spec.bootstrap.import !== undefined || findTlsKeys(ensemble).length > 0;
+  const staysPlain = ensemble.spec.bootstrap.import !== undefined || !isAllowed;
   return {
     asked: askedTls(ensemble),
     preset: staysPlain ? "off" : "on",
+    followsImport: isAllowed && isImport(ensemble),
     clients: { clientAuthentication, plaintext },
     caGeneration,
     overlapMs: overlapSeconds * 1000,

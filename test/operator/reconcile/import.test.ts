@@ -93,6 +93,89 @@ test("a member that does not catch up is invited, because an Ensemble leader may
   expect(world.members().committed?.voters).toEqual([1, 2, 3]);
 });
 
+function stageOf(world: World): unknown {
+  return (statusOf(world)["tls"] as Json)["stage"];
+}
+
+/** Lets more time pass than the operator gives old servers to come back. */
+async function passMinutes(world: World): Promise<void> {
+  for (let step = 0; step < 300; step += 1) {
+    if (step === 100) world.moveClock(301_000);
+    await world.step();
+  }
+}
+
+async function openImported(spec: Json = {}): Promise<World> {
+  const world = await open(spec);
+  await untilImported(world, "True/OldServersMayGo");
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+  return world;
+}
+
+test("an import gets TLS only after the last old server has stopped, and can go back", async () => {
+  const world = await openImported();
+  const members = world.members();
+  expect(world.condition("AccessRestricted")).toBe("False/OpenToCluster");
+  members.stop(1);
+  members.stop(2);
+  await passMinutes(world);
+  expect([stageOf(world), statusOf(world)["oldServersLeftTime"]]).toEqual(["Off", undefined]);
+  members.stop(3);
+  await world.until(() => "oldServersLeftTime" in statusOf(world));
+  await world.stopOperators();
+  world.apply({ bootstrap: {} });
+  world.startOperator();
+  for (let step = 0; step < 100; step += 1) await world.step();
+  expect(world.condition("TlsInSync")).toBe("True/Off");
+  world.moveClock(301_000);
+  await world.until(() => world.condition("TlsInSync") === "True/InSync");
+  expect(statusOf(world)["tls"]).toMatchObject({ stage: "Required", plaintext: true });
+  expect(statusOf(world)).not.toHaveProperty("oldServersLeftTime");
+  expect(world.condition("AccessRestricted")).toBe("False/OpenToCluster");
+  world.apply({ tls: { enabled: false } });
+  await world.until(() => stageOf(world) === "Off");
+  expect([members.quorumLosses, members.refusedPairs]).toEqual([0, []]);
+});
+
+test("an old server that comes back restarts the wait for TLS", async () => {
+  const world = await openImported();
+  const members = world.members();
+  for (const sid of [1, 2, 3]) members.stop(sid);
+  await world.until(() => "oldServersLeftTime" in statusOf(world));
+  await world.stopOperators();
+  world.moveClock(301_000);
+  members.start(1, { ensembleUid: "elsewhere", founders: [], digest: "", tls: { stage: "Off" } });
+  world.startOperator();
+  await world.until(() => !("oldServersLeftTime" in statusOf(world)));
+  expect(statusOf(world)["tls"]).toMatchObject({ enabled: false });
+});
+
+test.for<[string, Json]>([
+  ["the spec disables it", { tls: { enabled: false } }],
+  ["the spec has TLS settings of its own", { config: { "ssl.clientAuth": "none" } }],
+  [
+    "the maintenance window is closed",
+    { upgrades: { window: { schedule: "0 3 9 9 *", minutes: 60 } } },
+  ],
+])("an import gets no TLS while %s", async ([, spec]) => {
+  const world = await openImported(spec);
+  for (const sid of [1, 2, 3]) world.members().stop(sid);
+  await passMinutes(world);
+  expect(statusOf(world)["tls"]).toMatchObject({ enabled: false, stage: "Off" });
+  world.apply({ tls: {}, config: {}, upgrades: {} });
+  await passMinutes(world);
+  await world.until(() => stageOf(world) === "Required");
+});
+
+test("an import that is recreated over its volumes starts with TLS", async () => {
+  const world = await openImported();
+  for (const sid of [1, 2, 3]) world.members().stop(sid);
+  await world.recreate();
+  await world.until(() => statusOf(world)?.["tls"] !== undefined);
+  expect(statusOf(world)["tls"]).toMatchObject({ enabled: true });
+  await world.until(() => world.condition("TlsInSync") === "True/InSync");
+});
+
 test("an import reports why old servers cannot be joined, and creates no pods until they can", async () => {
   const world = await open();
   world.members().importProblem = "ReconfigDisabled";

@@ -73,6 +73,8 @@ export interface ObserveOptions {
   readonly failedHandOvers: (leader: number | null) => number;
   /** Checks the Secrets and files of the spec. */
   readonly checkFiles: (needs: MemberNeeds) => Promise<FileCheck>;
+  /** Whether a rolling restart that nobody has asked for may begin now. */
+  readonly mayRestart: () => boolean;
   /** The wall-clock time. */
   readonly wallMs: number;
   readonly refusals: GrowthRefusals;
@@ -147,7 +149,7 @@ export async function observe(
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
-    ...readTimes(ensemble.status, wallMs),
+    ...readTimes(ensemble.status, wallMs, options.mayRestart),
     failedHandOvers: options.failedHandOvers(leaderSidOf(reports)),
     isBlocked: options.isBlocked,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,

@@ -7,12 +7,16 @@ import type { EnsembleObserved } from "../../plan/ensemble-observed.ts";
 import { memberOf, type EnsembleView } from "../../plan/ensemble-view.ts";
 import { isCrowded } from "../../plan/node-conditions.ts";
 import { movesMax } from "../../plan/spread.ts";
+import { isAloneAfterImport } from "../../plan/tls-stages.ts";
 import { OWN_STEP_SECONDS } from "./degraded.ts";
 
 /** The scheduler may choose the same node again, so each restart quadruples this pause. */
 const SPREAD_PAUSE_MS = 60_000;
 
-type Records = Pick<EnsembleStatus, "quorumLostTime" | "spreading">;
+/** An imported server that restarts, or looks for a new leader, is back sooner. */
+const OLD_SERVERS_GONE_MS = 300_000;
+
+type Records = Pick<EnsembleStatus, "quorumLostTime" | "oldServersLeftTime" | "spreading">;
 
 /** Returns the records after `step`. They are written before it, and it may be retried. */
 export function recordTimes(
@@ -36,17 +40,22 @@ export function recordTimes(
   };
   return {
     ...(lacksQuorum(view) && { quorumLostTime: before?.quorumLostTime ?? now }),
+    ...(isAloneAfterImport(view) && { oldServersLeftTime: before?.oldServersLeftTime ?? now }),
     ...(Object.keys(spreading).length > 0 && { spreading }),
   };
 }
 
+/** @param mayRestart - whether a rolling restart that nobody has asked for may begin now. */
 export function readTimes(
   status: Records | null,
   wallMs: number,
-): Pick<EnsembleObserved, "isDownForLong" | "ownMoves" | "hasJustSpread"> {
+  mayRestart: () => boolean,
+): Pick<EnsembleObserved, "isDownForLong" | "isPastImport" | "ownMoves" | "hasJustSpread"> {
   const { moves: ownMoves = 0, restarts = 0, restartTime = "" } = status?.spreading ?? {};
   return {
     isDownForLong: wallMs - Date.parse(status?.quorumLostTime ?? "") > OWN_STEP_SECONDS * 1000,
+    isPastImport:
+      wallMs - Date.parse(status?.oldServersLeftTime ?? "") > OLD_SERVERS_GONE_MS && mayRestart(),
     hasJustSpread: wallMs - Date.parse(restartTime) < SPREAD_PAUSE_MS * 4 ** (restarts - 1),
     ownMoves,
   };

@@ -430,6 +430,7 @@ export class FakeMembers implements MemberAccess {
       isSynced: isServing,
       ensembleUid: this.#old.has(sid) ? null : ensembleUid,
       alerts: this.alerts[sid],
+      ...(sid === this.leader && { learners: this.alive.filter((one) => one !== sid) }),
       dataRoom: sid === this.leader ? this.dataRoom : undefined,
       diskProblem: null,
       fenced: this.knowsFences && !this.#old.has(sid) ? (this.#fenced.get(sid) ?? []) : undefined,
