@@ -238,6 +238,15 @@ describe("The charts", () => {
       expect(await flagWith("--set", "upgrades.maxConcurrent=10")).toBe("10");
     });
 
+    test("names the namespaces of other consoles, and only those", async () => {
+      const flagsWith = async (...options: readonly string[]) =>
+        JSON.stringify(await render("ensemble-operator", ...options)).match(/--console-n[^"]*/gu);
+      expect(await flagsWith()).toBeNull();
+      expect(await flagsWith("--set", "console.otherNamespaces={tools}")).toEqual([
+        "--console-namespace=tools",
+      ]);
+    });
+
     test("omits runAsUser and runAsGroup if they are null", async () => {
       const contextWith = async (...options: readonly string[]): Promise<unknown> => {
         const objects = await render("ensemble-operator", ...options);

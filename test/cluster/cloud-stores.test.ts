@@ -16,6 +16,7 @@ import { BackupObjects } from "./support/backup-objects.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
+  WITH_TESTS,
   installOperator,
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
@@ -132,7 +133,10 @@ test.concurrent.for(STORES)(
     }
 
     async function install(fields: object, more = {}): Promise<string | undefined> {
-      const values = JSON.stringify({ spec: { ...SPEC, replicas: 1, ...fields }, ...more });
+      const values = JSON.stringify({
+        spec: { ...SPEC, replicas: 1, networkPolicy: WITH_TESTS, ...fields },
+        ...more,
+      });
       const args = ["template", "zk", "charts/ensemble", "-n", namespace, "-f", "-"];
       await kubectl("apply --server-side -f -", await must("helm", args, values));
       return (await ensemble.whenReady()).status?.ensembleUid;

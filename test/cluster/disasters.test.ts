@@ -9,6 +9,7 @@ import { BackupObjects } from "./support/backup-objects.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
+  WITH_TESTS,
   installOperator,
   removeOperator,
 } from "./support/ensemble-on-cluster.ts";
@@ -94,7 +95,7 @@ async function sync(fields: object): Promise<void> {
   const spec = {
     ...SPEC,
     replicas: 1,
-    networkPolicy: { egress: [{ ports: [{ port: 9000 }] }] },
+    networkPolicy: { ...WITH_TESTS, egress: [{ ports: [{ port: 9000 }] }] },
     ...fields,
   };
   const values = { spec, backupStore: { s3 }, backupSchedule: { retention: { all: "7d" } } };

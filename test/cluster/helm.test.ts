@@ -9,6 +9,7 @@ import { dumpTree, formatDump } from "../support/checks/tree-dump.ts";
 import { clusterTransport } from "./support/cluster-transport.ts";
 import {
   EnsembleOnCluster,
+  WITH_TESTS,
   OPERATOR,
   OPERATOR_NAMESPACE,
   removeDefinitions,
@@ -41,7 +42,7 @@ async function installOperator(...options: readonly string[]): Promise<void> {
 }
 
 async function installEnsemble(spec: object): Promise<void> {
-  const values = JSON.stringify({ spec: { ...SPEC, ...spec } });
+  const values = JSON.stringify({ spec: { ...SPEC, networkPolicy: WITH_TESTS, ...spec } });
   await helm(
     `upgrade --install kept charts/ensemble -n ${NAMESPACE} --create-namespace -f -`,
     values,

@@ -57,7 +57,10 @@ describe.skipIf(!HAS_PODS)("An import", () => {
 
   async function want(takeOver: boolean, wanted = ensemble): Promise<void> {
     const { spec } = adopted;
-    await wanted.want({ ...spec, bootstrap: { import: { ...spec.bootstrap.import, takeOver } } });
+    await wanted.wantExactly({
+      ...spec,
+      bootstrap: { import: { ...spec.bootstrap.import, takeOver } },
+    });
   }
 
   test("leaves the old servers working when its namespace is deleted midway", async () => {
@@ -84,6 +87,15 @@ describe.skipIf(!HAS_PODS)("An import", () => {
     });
     load.relyOnSync();
     await load.during("import: old servers stop", () => old.stop());
+  });
+
+  test("gets TLS once the old servers are gone", { timeout: 20 * 60_000 }, async () => {
+    await load.during("import: TLS", async () => {
+      const stage = `get ensemble zk -n ${NAMESPACE} -o jsonpath={.status.tls.stage}`;
+      const poll = { interval: 5000, timeout: 15 * 60_000 };
+      await expect.poll(() => kubectl(stage), poll).toBe("Required");
+      await ensemble.whenReason("TlsInSync", "InSync");
+    });
   });
 
   test("has lost no session and no acknowledged write", async () => {

@@ -13,7 +13,7 @@ import {
   repairNode,
   whenNodeIsReady,
 } from "./support/nodes.ts";
-import { NAMESPACE, ensemble, podNamed, useEnsemble } from "./support/on-three-nodes.ts";
+import { NAMESPACE, SPEC, ensemble, podNamed, useEnsemble } from "./support/on-three-nodes.ts";
 import { UnderLoad } from "./support/under-load.ts";
 import { HAS_PODS } from "./support/which-cluster.ts";
 import { IMAGE } from "./support/versions.ts";
@@ -26,9 +26,14 @@ const KNOCK = `net.connect(+process.argv[2],process.argv[1]).setTimeout(3000)
 const\tend=(text)=>{console.log(text);process.exit()}`;
 
 /** Connects from one pod to a port of another. */
-async function knock(from: string, to: PodSeen, port: number): Promise<string> {
+async function knock(
+  from: string,
+  to: PodSeen,
+  port: number,
+  namespace = NAMESPACE,
+): Promise<string> {
   const command = `node -e ${KNOCK} ${to.status.podIP} ${port}`;
-  return (await kubectl(`exec ${from} -n ${NAMESPACE} -- ${command}`)).trim();
+  return (await kubectl(`exec ${from} -n ${namespace} -- ${command}`)).trim();
 }
 
 /**
@@ -89,6 +94,25 @@ describe.skipIf(!HAS_PODS)("On three nodes", () => {
       "closed",
     ]);
     await kubectl(`delete pod stranger -n ${NAMESPACE} --grace-period=1`);
+  });
+
+  test("by default, another namespace reaches only metrics, even with the operator's label", async () => {
+    await ensemble.wantExactly(SPEC);
+    await ensemble.whenReady();
+    const label = "--labels=app.kubernetes.io/name=ensemble-operator";
+    const idle = "node -e setInterval(()=>{},1e3)";
+    await kubectl(`run outsider -n default ${label} --image=${IMAGE} --command -- ${idle}`);
+    await kubectl("wait --for=condition=Ready pod/outsider -n default --timeout=120s");
+    const leader = (await podNamed(await ensemble.leader()))!;
+    const reached = () =>
+      Promise.all([7000, 2181, 8080].map((port) => knock("outsider", leader, port, "default")));
+    await expect.poll(reached, POLL).toEqual(["open", "closed", "closed"]);
+    const clients = [{ namespaceSelector: {} }];
+    await ensemble.want({ ...SPEC, networkPolicy: { clients } });
+    await expect.poll(reached, POLL).toEqual(["open", "open", "closed"]);
+    await kubectl("delete pod outsider -n default --grace-period=1");
+    await ensemble.want(SPEC);
+    await ensemble.whenReady();
   });
 
   test("no session and no acknowledged write is lost when the leader's node is drained", async () => {

@@ -53,6 +53,9 @@ describe.skipIf(!HAS_PODS)("The tutorial", () => {
     await page.repeat("read");
     expect(await alice.exit).toBe(125);
 
+    await page.run("admit");
+    await page.repeat("admitted");
+
     await page.run("clean");
     // The test cluster has the image already, and is not made by kind.
     expect(page.unused).toEqual(["image"]);

@@ -53,7 +53,7 @@ afterAll(async () => {
 });
 
 test(`the operator of ${OLD} runs ensembles, a schedule and a backup`, async () => {
-  await three.want(SMALL);
+  await three.wantExactly(SMALL);
   await pinned.want({ ...SMALL, replicas: 1, version: OLD });
   await Promise.all([three.whenReady(), pinned.whenReady()]);
   await backups.storeOnVolume("near");
@@ -91,6 +91,7 @@ test("the upgrade replaces each pod at most once, and loses no session or write"
   expect(await load.finish()).toEqual([]);
   expect(Math.max(...Object.values(replacements))).toBe(1);
   expect(await three.events("SpecRefused")).toEqual([]);
+  await three.whenReason("AccessRestricted", "OpenToCluster");
 });
 
 test("the schedule continues its archive without a gap", async () => {
@@ -111,8 +112,15 @@ test("a new ensemble begins with the old backup", async () => {
   expect(children.toSorted()).toEqual(["before", "zookeeper"]);
 });
 
+test("a member that stays at the old version is restored", async () => {
+  const ensembleUid = (await pinned.observe()).status?.ensembleUid;
+  const spec = { ensemble: "pinned", backup: "old", ensembleUid };
+  await backups.apply("EnsembleRestore", "pinned", spec);
+  await backups.whenPhase("ensemblerestore pinned", "Complete");
+});
+
 test("an upgraded ensemble is restored while its latest spec is rejected", async () => {
-  await three.want({ ...SMALL, config: { maxClientCnxn: 200 } });
+  await three.wantExactly({ ...SMALL, config: { maxClientCnxn: 200 } });
   await three.whenReason("Stalled", "SpecRefused");
   const ensembleUid = (await three.observe()).status?.ensembleUid;
   await backups.apply("EnsembleRestore", "back", { ensemble: "three", backup: "old", ensembleUid });
@@ -121,7 +129,7 @@ test("an upgraded ensemble is restored while its latest spec is rejected", async
 
 test("a rollback keeps the data, and returns the members to the old image", async () => {
   await kubectl(`delete ensemble restored -n ${NAMESPACE}`);
-  await three.want(SMALL);
+  await three.wantExactly(SMALL);
   await three.whenReady();
   await write("/before-rollback");
   await must("helm", `rollback ensemble-operator 1 -n ${OPERATOR_NAMESPACE} --wait`.split(" "));

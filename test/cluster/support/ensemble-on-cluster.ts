@@ -21,6 +21,14 @@ const CLIENT_PORT = 2181;
 /** This machine, as pods see it. */
 const TESTS_ADDRESS = "198.18.0.1";
 
+/**
+ * The default clients, and this machine. Through a Service, it may have the address of a node or of
+ * the control plane. No pod has an address in this range.
+ */
+export const WITH_TESTS = {
+  clients: [{ podSelector: {} }, { ipBlock: { cidr: "198.18.0.0/17" } }],
+};
+
 /** Number of members in the connection string, whether or not that many exist. */
 const MEMBERS_MAX = 5;
 
@@ -117,8 +125,13 @@ export class EnsembleOnCluster {
     return ordinals.map((n) => `${this.name}-${n}.${domain}:${CLIENT_PORT}`).join(",");
   }
 
+  /** Applies the Ensemble with this spec, and admits this machine unless that names the clients. */
+  want(spec: object & { readonly networkPolicy?: object }): Promise<void> {
+    return this.wantExactly({ ...spec, networkPolicy: { ...WITH_TESTS, ...spec.networkPolicy } });
+  }
+
   /** Applies the Ensemble with exactly this spec. */
-  async want(spec: object): Promise<void> {
+  async wantExactly(spec: object): Promise<void> {
     const metadata = { name: this.name, namespace: this.namespace };
     await apply({ apiVersion: "ensemble.dev/v1", kind: "Ensemble", metadata, spec });
   }
