@@ -41,7 +41,7 @@ async function join(ensemble: TestEnsemble, id: number, ids: readonly number[]):
 /** Waits until one of the members `ids` has told its log that server `id` asks to learn. */
 async function whenWaiting(ensemble: TestEnsemble, id: number, ids: readonly number[]) {
   const isWaiting = ({ message, sid }: LogRecord): boolean =>
-    String(message).startsWith("A non-member server is waiting") && Number(sid) === id;
+    message.startsWith("A non-member server is waiting") && Number(sid) === id;
   await eventually(`server ${id} waits`, () =>
     ids.some((one) => ensemble.log(one).some(isWaiting)),
   );

@@ -44,7 +44,7 @@ function open(settings: object = {}, isAuthenticated = false) {
     admits: (sid: bigint) => joiners.mayLearn(learner(), sid),
     ask: (authInfo = [{ scheme: "super", id: "" }]) =>
       reconfig.holds({ ...request, body: Buffer.of(), authInfo }, 4),
-    wait(ms: number): void {
+    wait: (ms: number): void => {
       for (const untilMs = nowMs + ms; nowMs < untilMs;) {
         nowMs += 100;
         joiners.tick(nowMs);

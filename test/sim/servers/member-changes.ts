@@ -151,7 +151,7 @@ export class MemberChanges {
   }
 
   #mayVote(sid: bigint): boolean {
-    const { wipeEveryMs, rotEveryMs, skewEveryMs = 0 } = this.#world.options;
+    const { wipeEveryMs, rotEveryMs, skewEveryMs = 0 } = this.#world.options.faults;
     return wipeEveryMs + rotEveryMs + skewEveryMs === 0 || this.#hasData(this.#server(sid));
   }
 
