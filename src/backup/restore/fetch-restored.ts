@@ -94,11 +94,11 @@ async function* checked(body: IncomingMessage, file: OfferedFile): AsyncGenerato
   if (sum.digest("hex") !== file.sha256) throw new Error(`${file.name} has a wrong checksum`);
 }
 
-async function ask(url: string, { signal, tls }: FetchOptions): Promise<IncomingMessage> {
+function ask(url: string, { signal, tls }: FetchOptions): Promise<IncomingMessage> {
   const options = { signal, agent: false, timeout: IDLE_MS_MAX };
   const secure = tls && {
     protocol: "https:",
-    secureContext: await readContext(tls),
+    secureContext: readContext(tls),
     servername: memberNameOf(tls),
   };
   return new Promise((resolve, reject) => {

@@ -3,11 +3,11 @@
  * no secret, so it is known by its address.
  */
 import { lookup } from "node:dns/promises";
-import { readFile } from "node:fs/promises";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket, createSecureContext, createServer, type SecureContext } from "node:tls";
 import { addressMatches, isLoopback, toError } from "../../base/index.ts";
+import { readUserPem } from "../../system/files/index.ts";
 import { detectTls } from "../../system/index.ts";
 
 const HANDSHAKE_MS_MAX = 15_000;
@@ -29,8 +29,9 @@ export interface OfferAccess {
 }
 
 /** Reads the files for each connection, because certificates are renewed. */
-export async function readContext({ keyFile, caFile }: MemberTls): Promise<SecureContext> {
-  const [key, ca] = await Promise.all([readFile(keyFile), readFile(caFile)]);
+export function readContext({ keyFile, caFile }: MemberTls): SecureContext {
+  const key = readUserPem(keyFile);
+  const ca = readUserPem(caFile);
   return createSecureContext({ key, cert: key, ca, allowPartialTrustChain: true });
 }
 
@@ -52,10 +53,11 @@ export function acceptTls(server: Server, tls: MemberTls): void {
     rejectUnauthorized: true,
     handshakeTimeout: HANDSHAKE_MS_MAX,
     SNICallback: (_name, done) => {
-      readContext(tls).then(
-        (context) => done(null, context),
-        (error: unknown) => done(toError(error)),
-      );
+      try {
+        done(null, readContext(tls));
+      } catch (error) {
+        done(toError(error));
+      }
     },
   });
   handshakes.on("secureConnection", serve).on("tlsClientError", (_, socket) => socket.destroy());

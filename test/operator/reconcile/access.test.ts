@@ -40,7 +40,8 @@ function settle(access: string, ready = "True/AsWanted"): Promise<void> {
 async function rollBack(spec: Json = {}): Promise<void> {
   await world.stopOperators();
   world.apply(spec);
-  const { accessDefaults: _dropped, ...older } = status();
+  const older = { ...status() };
+  Reflect.deleteProperty(older, "accessDefaults");
   const accepted = older.acceptedSpec && { acceptedSpec: JSON.stringify(world.ensemble()["spec"]) };
   world.server.patch("ensembles", world.ensemble(), { status: { ...older, ...accepted } });
   world.startOperator();
