@@ -27,7 +27,6 @@ export { ReadService, type ReadContext } from "./reads/reads.ts";
 export { ReplyLimitError } from "./reads/reply-budget.ts";
 export { WatchTable, type WatchAllowance, type Watcher } from "./reads/watches.ts";
 export { SessionTracker, type SessionOwner } from "./session-tracker.ts";
-export { SubtreeIndex } from "./subtree-index.ts";
 export { TreeRecovery } from "./tree-recovery.ts";
 export { isEphemeral, multiCreateType } from "./writes/create-mode.ts";
 export { isDue, isTtlNode } from "./writes/due-nodes.ts";

@@ -82,17 +82,17 @@ export class FourLetterWordService {
       return String(this.#traceMask.value);
     }
     if (word === "srvr" && asksForDetails(rest)) return this.#askForDetails(caller, rest);
-    const rights = rightsOfWord(this.#facts, caller);
-    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, rights, caller);
+    const answer = answerFourLetterWord(word, this.#facts, this.#traceMask, caller);
     const hasMore = word === "cons" && asksForDetails(rest) && this.#facts.mode !== null;
     if (!hasMore || answer instanceof Promise) return answer;
+    const rights = rightsOfWord(this.#facts, caller);
     return withCappedTimeouts(answer, this.#facts.connectionsAt(caller), rights);
   }
 
   async #askForDetails(caller: ClientConnection, rest: Buffer): Promise<string> {
     await this.#facts.health?.measure();
     const rights = rightsOfWord(this.#facts, caller);
-    const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, rights, caller);
+    const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, caller);
     assert(typeof answer === "string", "The answer to srvr comes at once");
     const details = formatDetails(this.#facts, this.#readiness.causes(), rights, caller);
     return answer + details + formatTenants(this.#facts, rest, rights);

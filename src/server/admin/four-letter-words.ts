@@ -5,6 +5,7 @@
  */
 import { formatHex, formatQuorumConfig } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import { rightsOfWord } from "./caller-of.ts";
 import type { CallerRights } from "./caller-rights.ts";
 import { formatConnection } from "./connection-report.ts";
 import { describeEnvironment } from "./environment.ts";
@@ -27,8 +28,7 @@ export function answerFourLetterWord(
   word: string,
   facts: ServerFacts,
   traceMask: TraceMask,
-  rights: CallerRights,
-  port: PortKind,
+  caller: ClientConnection,
 ): WordAnswer {
   const isServing = facts.mode !== null;
   if (word === "ruok") return "imok";
@@ -36,7 +36,7 @@ export function answerFourLetterWord(
   if (word === "envi") return formatEnvironment();
   if (word === "isro") return facts.mode === "read-only" ? "ro" : isServing ? "rw" : "null";
   if (!isServing) return word === "hash" ? NOT_SERVING : `${NOT_SERVING}\n`;
-  return answers[word]?.(facts, rights, port) ?? "";
+  return answers[word]?.(facts, rightsOfWord(facts, caller), caller) ?? "";
 }
 
 type Answerer = (facts: ServerFacts, rights: CallerRights, port: PortKind) => WordAnswer;

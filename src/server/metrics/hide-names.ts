@@ -1,10 +1,7 @@
 /** Takes the names that a caller may not learn out of the labels. The totals stay whole. */
 import { Summary } from "../../base/index.ts";
 import type { NamespaceLoad } from "../../tree/index.ts";
-import type { ServerGauges } from "./server-gauges.ts";
-
-/** Returns a path as a caller may see it, such as `/shop/*`. */
-export type ShowPath = (path: string) => string;
+import type { ServerGauges, ShowPath } from "./server-gauges.ts";
 
 export type NamespaceRow = Pick<NamespaceLoad["all"][number], "name" | "reads" | "writes">;
 

@@ -7,14 +7,14 @@
 import type { Logger, Summary } from "../../base/index.ts";
 import type { MetricsConfig } from "../../config/index.ts";
 import type { ServerTls } from "../tls/index.ts";
-import { hideInGauges, hideNamespaces, type ShowPath } from "./hide-names.ts";
+import { hideInGauges, hideNamespaces } from "./hide-names.ts";
 import type { MachineProbe } from "./machine-probe.ts";
 import { formatMetricPairs, type MetricPair } from "./metric-pairs.ts";
 import type { Reading } from "./metric-row.ts";
 import { samplesOf, seriesOf } from "./metric-samples.ts";
 import { METRIC_ROWS } from "./metric-table.ts";
 import { MetricsEndpoint } from "./metrics-endpoint.ts";
-import type { MetricSources } from "./server-gauges.ts";
+import type { MetricSources, ShowPath } from "./server-gauges.ts";
 
 /** Half of the longest time that quantiles cover, in ms (60 s, as in ZooKeeper). */
 const ROTATE_EVERY_MS = 60_000;

@@ -8,7 +8,6 @@ import type { BusyParent } from "../../tree/index.ts";
 import type { Usage } from "../accounts/index.ts";
 import type { DataRoom } from "../../health/index.ts";
 import type { FileDescriptors } from "./file-descriptors.ts";
-import type { ShowPath } from "./hide-names.ts";
 import type { QuotaGauge } from "./quota-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 import type { TlsGauges } from "./tls-gauges.ts";
@@ -112,6 +111,9 @@ export interface DiskSources {
   /** Updates `quarantineCount`, which falls when somebody removes a directory. */
   recount(): Promise<void>;
 }
+
+/** Returns a path as a caller may see it, such as `/shop/*`. */
+export type ShowPath = (path: string) => string;
 
 export interface MetricSources {
   readonly disk: DiskSources;
