@@ -20,18 +20,14 @@ import {
 } from "../../wire/index.ts";
 import type { ConnectRequest, QuorumPacket, RecoveryRequest } from "../../wire/index.ts";
 import type { QuorumContact } from "../../zab/index.ts";
-import type { AccessAudit } from "../audit/index.ts";
-import type { SessionKeys } from "../auth/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { PauseReason } from "../clients/framed-socket.ts";
-import type { RateLimitedLog } from "../limits/index.ts";
-import type { ServerMetrics } from "../metrics/index.ts";
 import { isContactLost } from "./connection-lease.ts";
 import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
 import { SessionClock } from "./session-clock.ts";
 import { SessionIds, isIssuedBy } from "./session-ids.ts";
-import { KEY_BYTES, hashKey, keyedSessionId, newKey, type KeyHasher } from "./keyed-session-id.ts";
+import { SessionProofs, type SessionProofOptions } from "./session-proofs.ts";
 import { SessionTouches } from "./session-touches.ts";
 
 /** A packet without identities. */
@@ -58,8 +54,7 @@ export interface SessionHost {
   sessionMoved(sessionId: bigint, owner: SessionOwner, before: SessionOwner | undefined): void;
 }
 
-export interface SessionServiceOptions {
-  readonly sid: bigint;
+export interface SessionServiceOptions extends SessionProofOptions {
   readonly tickTimeMs: number;
   readonly electionTimeoutMs: number;
   /** Limits on the timeouts that clients get; may change at any time. */
@@ -69,12 +64,6 @@ export interface SessionServiceOptions {
   readonly localSessionsUpgradingEnabled: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Log for warnings that clients can cause at will. */
-  readonly limitedLog: RateLimitedLog;
-  readonly audit: AccessAudit | undefined;
-  readonly metrics: ServerMetrics;
-  readonly sessionKeys: SessionKeys;
-  readonly keyHasher?: KeyHasher | undefined;
 }
 
 /** Owner of sessions whose clients are connected to this server. */
@@ -101,6 +90,7 @@ export class SessionService {
   readonly #options: SessionServiceOptions;
   readonly #host: SessionHost;
   readonly #ids: SessionIds;
+  readonly #proofs: SessionProofs;
   readonly #clock: SessionClock;
   readonly #local: LocalSessions;
   /** Connections that serve a session, by session id. */
@@ -126,6 +116,12 @@ export class SessionService {
     this.#clock = new SessionClock(options.clock);
     this.#local = new LocalSessions(options.tickTimeMs, this.#clock);
     this.#ids = new SessionIds(options.sid, options.clock.wallMs(), (id) => this.knows(id));
+    this.#proofs = new SessionProofs(options, {
+      mayGoOn: (connection) => this.#mayGoOn(connection),
+      mayBeAlive: (id) => this.#isReadOnly || this.knows(id),
+      catchUp: (synced) => host.catchUp(synced),
+      reopen: (connection, recovery) => this.#reopen(connection, recovery),
+    });
   }
 
   /** The leader's tracking of sessions, while this server leads. */
@@ -234,16 +230,15 @@ export class SessionService {
       return;
     }
     if (request.sessionId !== 0n) {
-      this.#verify(connection, request);
+      this.#proofs.verify(connection, request);
       return;
     }
-    const { sid, localSessionsEnabled, localSessionsUpgradingEnabled } = this.#options;
+    const { localSessionsEnabled, localSessionsUpgradingEnabled } = this.#options;
     const mayBeGlobal =
       !this.#isReadOnly && (!localSessionsEnabled || localSessionsUpgradingEnabled);
     const wantsKey = request.password?.equals(KEY_REQUEST) === true;
     if (wantsKey && mayBeGlobal) {
-      const key = newKey();
-      this.#withIdOf(connection, { sid, key }, (sessionId) => {
+      this.#proofs.createKey(connection, (sessionId, key) => {
         connection.recovery = { key, afterZxid: this.#host.newestZxid() };
         this.#open(connection, sessionId);
       });
@@ -452,57 +447,11 @@ export class SessionService {
     this.#submitCreation(connection);
   }
 
-  /** Calls `use` with the id that server `sid` gives a key, if the handshake can still go on. */
-  #withIdOf(
-    connection: ClientConnection,
-    { sid, key }: { readonly sid: bigint; readonly key: Buffer },
-    use: (sessionId: bigint) => void,
-  ): void {
-    const { keyHasher = hashKey } = this.#options;
-    const { frames } = connection;
-    frames.after(
-      keyHasher(key, () => !frames.isEnded),
-      (hash) => {
-        if (!this.#host.takesClients()) connection.destroy();
-        else if (this.#host.contact.isStale) this.#evict(connection);
-        else use(keyedSessionId(sid, hash));
-      },
-    );
-  }
-
-  #verify(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
-    const { sessionKeys } = this.#options;
-    const isMalformed = recovery !== undefined && recovery.key.length !== KEY_BYTES;
-    if (!sessionKeys.accepts(sessionId, password) || isMalformed) {
-      this.#refuse(connection, sessionId);
-      return;
-    }
-    // The password suffices for a closeSession whose client leaves while its key is hashed.
-    connection.sessionId = sessionId;
-    if (recovery === undefined) {
-      this.#reopen(connection, undefined);
-      return;
-    }
-    this.#withIdOf(connection, { sid: sessionId >> 56n, key: recovery.key }, (keyedId) => {
-      const hasWrongKey = keyedId !== sessionId;
-      if (hasWrongKey) this.#refuse(connection, sessionId);
-      else this.#reopen(connection, recovery);
-    });
-  }
-
-  #refuse(connection: ClientConnection, sessionId: bigint): void {
-    const { sessionKeys } = this.#options;
-    connection.sessionId = 0n;
-    this.#options.limitedLog.warn("Refusing session: wrong password", {
-      session: formatHex(sessionId),
-      remote: connection.remoteAddress,
-    });
-    const reason = `wrong password for session ${formatHex(sessionId)}`;
-    this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
-    this.#options.metrics.noteRejection("session", connection.remoteAddress);
-    const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasPeerFile;
-    if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
-    else connection.sendConnectResponse(0n, 0);
+  #mayGoOn(connection: ClientConnection): boolean {
+    if (!this.#host.takesClients()) connection.destroy();
+    else if (this.#host.contact.isStale) this.#evict(connection);
+    else return true;
+    return false;
   }
 
   #reopen(connection: ClientConnection, recovery: RecoveryRequest | undefined): void {
@@ -531,17 +480,6 @@ export class SessionService {
     waiting.push(connection);
     this.#revalidating.set(sessionId, waiting);
     this.#host.askLeader(sessionId, connection.timeoutMs);
-  }
-
-  /** Another server may have the key. If none has, the session expires, and the client is told. */
-  #refuseUnverified(connection: ClientConnection, sessionId: bigint): void {
-    const answer = (): void => {
-      if (this.#isReadOnly || this.knows(sessionId)) connection.destroy();
-      else connection.sendConnectResponse(0n, 0);
-    };
-    // This server may not have applied the session's creation yet.
-    if (this.#isReadOnly || this.knows(sessionId)) answer();
-    else this.#host.catchUp(answer);
   }
 
   /**
