@@ -32,7 +32,7 @@ release servers-quorum "${vitest[@]}" test/integration/{bootstrap,branches,catch
   test/integration/{disk-*,known-vulnerabilities,lost-log,digest-mismatch,graceful-shutdown,recover,slow-learner,write-history}.test.ts
 release servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,local-sessions,multi-create2}.test.ts \
   test/integration/external-port.test.ts \
-  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),bursts-and-restarts,sessions,throttles,watches}.test.ts
+  test/integration/{*limits,memory-guard,node-reaper,recipes/!(lock),bursts-and-restarts,session-keys,sessions,throttles,watches}.test.ts
 release servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
 release servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,quorum-tls,safety}.test.ts \

@@ -4,7 +4,8 @@
  */
 import * as v from "valibot";
 import type { DataRoom } from "../health/index.ts";
-import { FENCED_MAX, VOLUME_STATES, isEnsembleId, readStanding } from "../wire/index.ts";
+import { FENCED_MAX, KEY_PHASES, VOLUME_STATES } from "../wire/index.ts";
+import { isEnsembleId, readStanding } from "../wire/index.ts";
 import { count, flag, fromSnakeCase, hex, number, text, whole } from "./fields.ts";
 import { each, one } from "./report-lines.ts";
 import { tenantReport } from "./tenant-report.ts";
@@ -94,6 +95,13 @@ export const DETAIL_LINES = {
     v.object({ alert: word, weight: v.picklist(["fault", "warning"]), message: text }),
   ),
   sessionKeys: one("Session keys: {accepted} used {used}", sessionKeys),
+  /** The phase of the generated key, and the value of `ensemble.session.passwords`. */
+  passwords: one(
+    "Session passwords: {phase} wanted {wanted}",
+    v.object({ phase: v.picklist(KEY_PHASES), wanted: v.picklist(["keyed", "zookeeper"]) }),
+  ),
+  /** On a leader: the sessions that may hold a password of the former kind. */
+  unsettledCount: one("Old passwords: {}", count),
   /** Absent with groups, where a count does not define the quorum. */
   voterCount: one("Voters: {}", count),
   members: each("Member: {}", text),

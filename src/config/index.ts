@@ -68,5 +68,5 @@ export { editProperties } from "./syntax/edit-properties.ts";
 export { readJvmFlags } from "./syntax/jvm-flags.ts";
 export { parseProperties } from "./syntax/properties.ts";
 export { FILE_KEY as JAAS_KEY, jaasPathOf } from "./security/sasl-settings.ts";
-export { SESSION_KEY_FILE_KEY } from "./keys/config-keys-encryption.ts";
+export { SESSION_KEY_FILE_KEY, SESSION_PASSWORDS_KEY } from "./keys/config-keys-encryption.ts";
 export { TENANTS_KEY } from "./keys/config-keys-identities.ts";

@@ -37,6 +37,7 @@ export function readLiveSettings(values: ConfigValues, tickTimeMs: number, peers
     feedsMax: values.integer("ensemble.maxFeeds"),
     changeReadersMax: values.integer("ensemble.maxChangeReaders"),
     hasLinearizableReads: values.choice("ensemble.reads") === "linearizable",
+    hasZooKeeperPasswords: values.choice("ensemble.session.passwords") === "zookeeper",
     inheritingPaths: readInheritingPaths(values),
     isMemoryGuarded: values.boolean("ensemble.memoryGuard"),
     globalOutstandingLimit: values.integer("globalOutstandingLimit"),

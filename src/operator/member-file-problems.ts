@@ -5,7 +5,8 @@
  */
 import { ConfigError, SESSION_KEY_FILE_KEY, findLoginFiles } from "../config/index.ts";
 import { StorageError, parseKeys, parseSessionKeys } from "../storage/index.ts";
-import { ZOOKEEPER_KEY, lackingKeys, noSessionKeys, type SessionKeyIds } from "../wire/index.ts";
+import { GENERATED_KEY, ZOOKEEPER_KEY, lackingKeys, noSessionKeys } from "../wire/index.ts";
+import type { SessionKeyIds } from "../wire/index.ts";
 import { JAAS_KEY, KEY_FILE_KEY, SASL_STEP_KEYS, saslStepOf } from "./login-settings.ts";
 import { readSettings, type Settings } from "./member-settings.ts";
 
@@ -97,8 +98,9 @@ function findSessionKeyProblems(
   if (file.kind !== "found") return file.kind === "missing" ? [file.why] : [];
   try {
     const ids = parseSessionKeys(file.text, path ?? "").map(({ id }) => id);
-    if (sessionKeys.includes(undefined) && ids[0] !== ZOOKEEPER_KEY)
-      return [`the first line must be '${ZOOKEEPER_KEY}' until all members have the file`];
+    const firsts = [GENERATED_KEY, ZOOKEEPER_KEY];
+    if (sessionKeys.includes(undefined) && !firsts.includes(ids[0]!))
+      return [`the first line must be '${firsts.join("' or '")}' until all members have the file`];
     const running = sessionKeys.map((keys) => keys ?? noSessionKeys);
     return lackingKeys(ids, running).map((id) => `sessions still use the key '${id}'`);
   } catch (error) {

@@ -6,8 +6,9 @@ import type { ServerConfig } from "../config/index.ts";
 import type { Storage } from "../storage/index.ts";
 import { isDiskFull } from "../system/files/index.ts";
 import type { PrepareOptions, ReconfigGate } from "../tree/index.ts";
-import type { VolumeRecord } from "../wire/index.ts";
+import { ZOOKEEPER_KEY, type SessionKeyState, type VolumeRecord } from "../wire/index.ts";
 import { FrameLimits } from "../zab/index.ts";
+import type { SessionKeys } from "./auth/index.ts";
 import { createNodeLimits } from "./limits/index.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { MemoryBudget, MemoryGuard } from "./memory/index.ts";
@@ -35,6 +36,9 @@ export interface CreateReplicaOptions {
   readonly load: LoadOptions;
   /** The disk's record: which ensemble it belongs to, and whether its data is complete. */
   readonly volume: VolumeRecord;
+  /** The generated session key on the disk. */
+  readonly sessionKey: SessionKeyState | undefined;
+  readonly sessionKeys: SessionKeys;
   readonly gate: PeerTransport;
   readonly anomalies: PeerAnomalies;
   /** Resolves the host names of peers. @default the system's resolver */
@@ -54,7 +58,7 @@ export function createReplica(
   listener: ReplicaListener,
 ): Replica {
   const { config, sid, view, storage, load, clock, logger, metrics } = options;
-  const { anomalies, lookup, volume, budget } = options;
+  const { anomalies, lookup, volume, budget, sessionKey, sessionKeys } = options;
   const { recovered, configText, shownEpoch } = loaded;
   const hasGap = loaded.gapBeforeZxid !== undefined;
   loaded.tree.setListener(listener.treeListener);
@@ -63,6 +67,8 @@ export function createReplica(
   view.update(active, lastSeen);
   const random = seededRandom(clock.wallMs() ^ Number(sid & 0xffn));
   const frameLimits = new FrameLimits(config.juteMaxBufferBytes, config.zookeeperMaxBufferBytes);
+  const hasSessions = loaded.tree.globalSessions.size > 0;
+  const writeZxid = lastWrite(loaded, volume);
   const peer = createPeer({
     budget,
     frameLimits,
@@ -71,11 +77,14 @@ export function createReplica(
     active,
     lastSeen,
     unprovenText: options.unprovenText,
-    disk: { ...recovered, volume, shownEpoch, hasGap, writeZxid: lastWrite(loaded, volume) },
+    disk: { ...recovered, volume, sessionKey, shownEpoch, hasGap, writeZxid, hasSessions },
+    needsZooKeeperPasswords: () =>
+      config.live.hasZooKeeperPasswords || sessionKeys.issuer === ZOOKEEPER_KEY,
     logger,
     random,
     clock,
   });
+  sessionKeys.generated = () => peer.sessionKey;
   return new Replica(
     loaded,
     {

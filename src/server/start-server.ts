@@ -211,6 +211,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const metrics = new ServerMetrics(clock.monotonicMs());
   const { loaded, ...fromDisk } = await loadFromDisk(storage, metrics, context);
   const { fileWatch } = facts;
+  const { sessionKeys } = facts.settings;
   await fileWatch.search();
   const { promise: done, resolve, reject } = Promise.withResolvers<undefined>();
   const limitedLog = new RateLimitedLog(logger, clock);
@@ -221,7 +222,11 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, anomalies, memory };
   const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
-  const newReplica = createReplica.bind(null, loaded, { ...parts, gate: reach.transport });
+  const newReplica = createReplica.bind(null, loaded, {
+    ...parts,
+    sessionKeys,
+    gate: reach.transport,
+  });
   const processor: RequestProcessor = new RequestProcessor({ ...options, ...limits }, newReplica);
   const { replica } = processor;
   processor.leadership.findUnreachable = () => reach.unreachableVoters;
@@ -398,7 +403,6 @@ function createElectionNetwork(
     address: formatAddress(own),
     peers: view.electionEndpoints,
     takesJoiners: config.takesJoiners || config.reconfigEnabled,
-    hasSessionKeys: sessionKeys.hasFile,
     currentEpoch: () => replica.peer.currentEpoch,
     connectTimeoutMs: config.electionConnectTimeoutMs,
     tcpKeepAlive: config.tcpKeepAlive,
@@ -412,7 +416,7 @@ function createElectionNetwork(
       if (replica.joiners.mayVote(from)) {
         if (notification.leader !== DISPLACED_VOTE)
           reach.heard(from, capabilitiesOf(notification).isEnsemble);
-        sessionKeys.hasPeerFile ||= notification.hasSessionKeys === true;
+        sessionKeys.hasKeyedPeer ||= notification.hasSessionKeys === true;
       }
       replica.receiveNotification(from, notification);
     },

@@ -10,6 +10,7 @@ import { Perms, formatHex } from "../wire/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../wire/index.ts";
 import { Accounts } from "./accounts/index.ts";
 import { ClientAuthenticator, openKerberos, openTokens, type Logins } from "./auth/index.ts";
+import { newSessionSecret } from "./auth/index.ts";
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
 import { warnOfLongOutput, warnOfLongRequest } from "./clients/client-warnings.ts";
@@ -72,6 +73,8 @@ export class TreeServer implements ClientGate {
     this.limits = new RequestLimits(requestLimits, live);
     this.metrics = new ServerMetrics(clock.monotonicMs());
     this.authenticator = new ClientAuthenticator(auth, logger, logins);
+    const key = { secret: newSessionSecret(), phase: "keyed", exempt: new Set<bigint>() } as const;
+    this.authenticator.sessionKeys.generated = () => key;
     this.#sessionIds = new SessionIds(0n, clock.wallMs(), (id) => this.#sessions.has(id));
     this.#ports = new ClientPorts({
       config: this.#config,
@@ -132,7 +135,7 @@ export class TreeServer implements ClientGate {
     if (sessionId !== 0n) {
       const isKnown = this.#sessions.has(sessionId);
       // The client of another server learns that its session is gone, and opens a new one.
-      if (!isKnown || !this.authenticator.sessionKeys.accepts(sessionId, password)) {
+      if (!isKnown || !this.authenticator.sessionKeys.verify(sessionId, password)) {
         connection.sendConnectResponse(0n, 0);
         return;
       }

@@ -25,6 +25,7 @@ export { peekEpochs, peekFolders, peekVolume, volumeFileOf } from "./folders/pee
 export { peekMembers } from "./folders/peek-members.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
 export { SWITCH_GUARD_NAME, rejectInterruptedRestore } from "./folders/switch-guard.ts";
+export { SESSION_KEY_NAME, formatSessionKey, readSessionKey } from "./session-key-file.ts";
 export { scanLogFile } from "./log/log-file-reader.ts";
 export { isNextZxid } from "./log/log-folder.ts";
 export {

@@ -15,7 +15,8 @@
  * `cancelled`, and must not overlap with `append`.
  */
 import { assert } from "../base/index.ts";
-import { formatHex, zxidEpoch, type Run, type VolumeRecord } from "../wire/index.ts";
+import { formatHex, zxidEpoch, type Run } from "../wire/index.ts";
+import type { SessionKeyState, VolumeRecord } from "../wire/index.ts";
 import { readActiveConfig, saveActiveConfig } from "./config-file.ts";
 import type { DiskKeys } from "./encryption/disk-keys.ts";
 import { recoverEpochs, saveAcceptedEpoch, saveCurrentEpoch } from "./epoch-files.ts";
@@ -29,7 +30,8 @@ import { RETAINED_NAME, formatRetained, readRetained } from "./log/retained-logs
 import { TxnLog } from "./log/txn-log.ts";
 import { MARK_NAME, Quarantine, type QuarantineReason } from "./recovery/quarantine.ts";
 import { recoverHistory, type RecoverySink } from "./recovery/recovery.ts";
-import { NEWEST_LOG_NAME } from "./folders/lost-log.ts";
+import { NEWEST_LOG_NAME, hasUnnotedLog } from "./folders/lost-log.ts";
+import { SESSION_KEY_NAME, formatSessionKey, readSessionKey } from "./session-key-file.ts";
 import { SnapshotStore, type SnapshotInfo } from "./snapshots/snapshot-store.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
 import type { RecoveredState, StorageOptions, StorageStats } from "./storage-options.ts";
@@ -59,6 +61,8 @@ export class Storage {
   /** Resolves when the last of the operations that run one after the other has ended. */
   #queue: Promise<void> = Promise.resolve();
   #isClosed = false;
+  /** The state of the session key that was read or saved last. */
+  #sessionKey: SessionKeyState | undefined;
 
   private constructor(options: StorageOptions, folders: DataFolders) {
     this.#options = options;
@@ -183,7 +187,12 @@ export class Storage {
     assert(keyRing !== null, "Only a storage that was opened with keys gets others");
     const isRotated = keys.writing?.id !== keyRing.writing?.id;
     keyRing.replace(keys);
-    if (isRotated) this.#log.roll();
+    if (!isRotated) return;
+    this.#log.roll();
+    if (this.#sessionKey === undefined) return;
+    this.saveSessionKey(this.#sessionKey).catch((error: unknown) => {
+      this.#options.logger.error("Failed to encrypt the session key with the new key", { error });
+    });
   }
 
   /**
@@ -365,6 +374,33 @@ export class Storage {
   /** Durably replaces the disk's volume record. */
   saveVolume(record: VolumeRecord): Promise<void> {
     return this.#saveEpoch(() => saveVolumeRecord(this.#protector.texts, record));
+  }
+
+  /**
+   * Returns the state of the generated session key, if the disk has a readable one. A sole voter's
+   * has the epoch -1 if ZooKeeper may have opened sessions since. Call before `recover`.
+   */
+  async readSessionKey({ isSoleVoter = true } = {}): Promise<SessionKeyState | undefined> {
+    const { snapshots, logs } = this.#folders;
+    const state = await readSessionKey(snapshots).catch((error: unknown) => {
+      if (!(error instanceof StorageError)) throw error;
+      this.#options.logger.warn("Ignoring the stored session key", {
+        reason: error.message,
+        advice: "Unless another member has the key, the clients must open new sessions",
+      });
+      return undefined;
+    });
+    const isOutdated = state !== undefined && isSoleVoter && (await hasUnnotedLog(snapshots, logs));
+    return (this.#sessionKey = isOutdated ? { ...state, epoch: -1 } : state);
+  }
+
+  /** Durably replaces the state of the generated session key. */
+  saveSessionKey(state: SessionKeyState): Promise<void> {
+    this.#sessionKey = state;
+    return this.#saveEpoch(async () => {
+      const text = await formatSessionKey(state, this.#folders.snapshots.keys.writing);
+      await this.#protector.texts.replaceText(SESSION_KEY_NAME, text);
+    });
   }
 
   /** Returns the configuration that `saveActiveConfig` saved last, or null if it never did. */

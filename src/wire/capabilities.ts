@@ -11,6 +11,8 @@ export function capabilitiesOf(told: ServerExtensions) {
     /** A learner's handshake: it understands HOLD, HANDOVER and SESSION MOVED. */
     knowsHandOver: told.knowsHandOver === true,
     comparesTrees: told.comparesTrees === true,
+    /** Handshakes and votes: it has a session key. */
+    hasSessionKeys: told.hasSessionKeys === true,
     /** LEADERINFO: it understands PROGRESS. */
     takesProgress: told.takesProgress === true,
     /** LEADERINFO: its PINGs are frequent, and confirm the answers. */

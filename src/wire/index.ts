@@ -164,7 +164,12 @@ export type { ClientAddress, PeerAddress, ServerRole, ServerSpec } from "./serve
 export { MANY_WATCHES, SESSION_ORDERS, SessionPage, matchesFilter } from "./session-list.ts";
 export type { ListedSession, SessionOrder, SessionQuery } from "./session-list.ts";
 export { ZOOKEEPER_KEY, lackingKeys, noSessionKeys, sessionPassword } from "./session-password.ts";
-export type { SessionKeyIds } from "./session-password.ts";
+export { GENERATED_KEY, type SessionKeyIds } from "./session-password.ts";
+export { KEY_PHASES, NO_ROUND, SESSION_SECRET_BYTES, type KeyPhase } from "./session-key.ts";
+export { decodeKeySupport, encodeKeySupport, type KeySupport } from "./session-key.ts";
+export { decodePasswordNews, encodePasswordNews } from "./session-key.ts";
+export { decodeSessionKey, encodeSessionKey } from "./session-key.ts";
+export type { PasswordNews, SessionKeyState } from "./session-key.ts";
 export {
   readAuthPacket,
   readConnectRequest,

@@ -198,10 +198,12 @@ export const PacketType = {
   /** Learner, on such a link: like several REQUESTs with the same identities (request-batch.ts). */
   requests: 1050,
   // Only between servers that both announce `hasSessionKeys` in their handshake (session-key.ts).
-  /** Leader: the ensemble's session key and its phase. Learner, in discovery: what it has stored. */
+  /** Leader: the session key and its phase. Learner, in discovery: what it has stored. */
   sessionKey: 1080,
-  /** Learner: which servers can use the key, and which sessions hold the right password. */
-  sessionKeyReport: 1081,
+  /** Learner: which servers can use the key. */
+  keySupport: 1081,
+  /** Learner: which sessions hold the right password. */
+  passwordNews: 1082,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

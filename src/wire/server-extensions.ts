@@ -89,7 +89,7 @@ export interface ServerExtensions {
   readonly committedZxid?: bigint | undefined;
   /** Sent with a vote: the sender has a role, but does not serve in it yet. @default false */
   readonly isJoining?: boolean | undefined;
-  /** Sent with a vote: the sender has a session key file. @default false */
+  /** The sender takes or gives the generated session key. 0.6.0 votes so with a key file. */
   readonly hasSessionKeys?: boolean | undefined;
 }
 

@@ -22,6 +22,10 @@ export function sessionPassword(sessionId: bigint): Buffer {
 
 /** Stands for the scheme above in a file of session keys. */
 export const ZOOKEEPER_KEY = "zookeeper";
+/** Stands for what the servers do without a file. */
+export const GENERATED_KEY = "generated";
+/** Either one accepts the sessions of the other: the generated key's phase sees to that. */
+const BUILT_IN = [ZOOKEEPER_KEY, GENERATED_KEY];
 
 /** A server's session keys. The first one issues; a used one issues or has connected clients. */
 export interface SessionKeyIds {
@@ -34,7 +38,8 @@ export const noSessionKeys: SessionKeyIds = { accepted: [ZOOKEEPER_KEY], used: [
 /** Returns the keys whose sessions could not move from `servers` to one with `accepted`. */
 export function lackingKeys(
   accepted: readonly string[],
-  servers: readonly SessionKeyIds[],
+  servers: readonly Pick<SessionKeyIds, "used">[],
 ): string[] {
-  return [...new Set(servers.flatMap(({ used }) => used))].filter((id) => !accepted.includes(id));
+  const all = accepted.flatMap((id) => (BUILT_IN.includes(id) ? BUILT_IN : id));
+  return [...new Set(servers.flatMap(({ used }) => used))].filter((id) => !all.includes(id));
 }

@@ -72,6 +72,13 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     movesLoggedSince: disk.currentEpoch + 1,
     shownEpoch: disk.shownEpoch ?? 0,
     volume,
+    sessionKey: {
+      newSecret: options.newSessionSecret,
+      stored: disk.sessionKey,
+      sessionlessZxid: disk.hasSessions === false ? disk.lastZxid : undefined,
+      isWithheld: false,
+      needsZooKeeper: options.needsZooKeeperPasswords ?? (() => false),
+    },
     hasServed: false,
     refused: undefined,
     beginsByItself: options.beginsByItself ?? false,

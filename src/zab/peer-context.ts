@@ -21,6 +21,7 @@ import type { ObserverOptions } from "./observer-options.ts";
 import type { LearnerLimits, PeerTiming } from "./peer-options.ts";
 import type { Voters } from "./quorum.ts";
 import type { DiskOp, LinkId, Outbox, Role } from "./ready.ts";
+import type { SessionKeyCopy } from "./session-key.ts";
 import type { Volume } from "./volume.ts";
 
 export interface PeerContext {
@@ -66,6 +67,7 @@ export interface PeerContext {
   /** See `PeerDisk.shownEpoch`; 0 once a leader has answered. */
   shownEpoch: number;
   readonly volume: Volume;
+  readonly sessionKey: SessionKeyCopy;
   /** Whether this server is or was in service in its present role. */
   hasServed: boolean;
   /** A leader that lacked committed transactions, and is no candidate for a while. */

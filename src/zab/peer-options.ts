@@ -3,7 +3,7 @@
  * are in milliseconds, on the clock that the driver passes to `tick`.
  */
 import type { Logger } from "../base/index.ts";
-import type { VolumeRecord } from "../wire/index.ts";
+import type { SessionKeyState, VolumeRecord } from "../wire/index.ts";
 import type { FeatureSet } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { HistoryLimits } from "./history.ts";
@@ -89,6 +89,9 @@ export interface PeerDisk {
   readonly hasGap?: boolean;
   /** @default the record of a complete disk that belongs to no named ensemble */
   readonly volume?: VolumeRecord;
+  readonly sessionKey?: SessionKeyState | undefined;
+  /** Whether a session is open at `lastZxid`. A restore ends them all. @default true */
+  readonly hasSessions?: boolean;
 }
 
 export interface PeerOptions {
@@ -146,4 +149,11 @@ export interface PeerOptions {
    * branch, like a ZooKeeper server. @default none
    */
   readonly newHistoryId?: string | undefined;
+  /**
+   * The session key of an ensemble that has none when this server leads. Without it, the peer
+   * shares no key, like a ZooKeeper server. @default none
+   */
+  readonly newSessionSecret?: Buffer | undefined;
+  /** Returns whether the settings ask for ZooKeeper's session passwords. @default never */
+  readonly needsZooKeeperPasswords?: (() => boolean) | undefined;
 }

@@ -10,7 +10,7 @@
 import { assert } from "../base/index.ts";
 import { DISPLACED_VOTE, PeerState, QuorumConfigError, WireError } from "../wire/index.ts";
 import type { MemoryLimit, LinkPacket, Notification, Standing } from "../wire/index.ts";
-import type { VolumeRecord, VolumeState } from "../wire/index.ts";
+import type { SessionKeyState, VolumeRecord, VolumeState } from "../wire/index.ts";
 import { settleHistory, standingOf } from "./branches/naming.ts";
 import { createContext } from "./create-context.ts";
 import { DiskOps } from "./disk-ops.ts";
@@ -30,6 +30,7 @@ import { deliver, discardHistory } from "./peer-context.ts";
 import type { PeerContext, QuorumContact, Rejection, Successor } from "./peer-context.ts";
 import { pingIntervalMs, type PeerOptions } from "./peer-options.ts";
 import { Outbox, type LinkId, type LogPlace, type Ready, type Role } from "./ready.ts";
+import { keyInForce } from "./session-key.ts";
 import type { Checkpoint } from "./volume.ts";
 
 /** Links dialled by the peer have odd ids; a driver gives even ids to inbound links. */
@@ -185,6 +186,11 @@ export class Peer {
   /** Takes the present memory limit of this server or of one of its followers. */
   updateMemory(sid: bigint, mib: number): void {
     this.#context.memoryLimits.update(sid, mib);
+  }
+
+  /** The generated session key, with the phase that applies here. */
+  get sessionKey(): SessionKeyState | undefined {
+    return keyInForce(this.#context);
   }
 
   /** The optional writes that the leader does. */

@@ -31,6 +31,7 @@
  */
 import { PacketType, runPacket } from "../wire/index.ts";
 import type { LinkPacket, Notification, QuorumPacket, Run, VolumeRecord } from "../wire/index.ts";
+import type { PasswordNews, SessionKeyState } from "../wire/index.ts";
 import type { Membership } from "./membership.ts";
 
 /** Id of one connection on the quorum port, for its lifetime. The driver chooses inbound ids. */
@@ -67,6 +68,7 @@ export type DiskOp =
   | { readonly seq: number; readonly kind: "discard"; readonly zxid: -1n; readonly reason?: string }
   | { readonly seq: number; readonly kind: "accepted-epoch"; readonly epoch: number }
   | { readonly seq: number; readonly kind: "current-epoch"; readonly epoch: number }
+  | { readonly seq: number; readonly kind: "session-key"; readonly state: SessionKeyState }
   /** Save the volume metadata. */
   | { readonly seq: number; readonly kind: "volume"; readonly record: VolumeRecord }
   /**
@@ -173,6 +175,8 @@ export type PeerEvent =
   | { readonly kind: "session-moved"; readonly sessionId: bigint }
   /** On a leader or observer master: REQUEST or REVALIDATE from a learner. */
   | { readonly kind: "packet"; readonly link: LinkId; readonly packet: QuorumPacket }
+  /** On a leader: what a learner has found out about the passwords of its clients. */
+  | { readonly kind: "password-news"; readonly news: PasswordNews }
   /** On a learner: the leader's answer to a REVALIDATE. */
   | { readonly kind: "revalidated"; readonly packet: QuorumPacket }
   /** On a learner: the leader asks which sessions were active; answer with a PING. */

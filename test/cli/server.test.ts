@@ -62,7 +62,7 @@ test("server --check prints warnings, and the server's id, role, port and folder
     expect.stringMatching(/^warning: .*2 voters tolerate no failure/u),
     expect.stringMatching(/^warning: .*autopurge\.purgeInterval: is 0/u),
     ...[
-      ...["plain_client_port", "digest_without_tls", "anonymous_clients", "open_sessions"],
+      ...["plain_client_port", "digest_without_tls", "anonymous_clients"],
       "plain_quorum",
       ...["open_root", "world_writable_nodes", "world_readable_nodes", "plain_files"],
     ].map((code): unknown => expect.stringMatching(`^safety: ${code}: `)),

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { complaintsOf } from "../support/checks/complaints.ts";
 import { dumpTree, superUser } from "../support/checks/tree-dump.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
+import { untilPasswords, wantPasswords } from "../support/ensemble/session-passwords.ts";
 import type { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Workload } from "../integration/support/workload.ts";
 import { findViolations } from "../integration/support/write-history.ts";
@@ -49,6 +50,7 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
 
   test("an Ensemble server replaces each ZooKeeper server under load", async () => {
     await page.run("in-place");
+    await untilPasswords(group, "keyed");
     await load.progress(20);
     expect(group.ids.map((id) => group.process(id).name)).toEqual(
       group.ids.map((id) => `ensemble-${id}`),
@@ -63,6 +65,7 @@ await describeWithPeers("Migration in place", [installApacheZooKeeper, installKa
   });
 
   test("a ZooKeeper server replaces each Ensemble server under load", async () => {
+    await wantPasswords(group, "zookeeper");
     await page.run("in-place-back");
     await load.progress(20);
     expect(group.ids.map((id) => group.process(id).name)).toEqual(

@@ -1,4 +1,4 @@
-/** The manual's steps to introduce, rotate and remove a session key, under five client libraries. */
+/** The generated key, and the manual's steps for a key file, under five client libraries. */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -8,6 +8,8 @@ import { connect, type EnsembleClient } from "../../src/index.ts";
 import { formatHex, sessionPassword } from "../../src/wire/index.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { RawClient, connectRequest } from "../integration/support/raw-client.ts";
+import { ZOOKEEPER_PASSWORDS, reloadServers } from "../support/ensemble/session-passwords.ts";
+import { untilPasswords, wantPasswords } from "../support/ensemble/session-passwords.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { installKazoo } from "./support/kazoo.ts";
@@ -36,7 +38,7 @@ await describeWithPeers("Session keys", [install], () => {
 
   beforeAll(async () => {
     const timeouts = { minSessionTimeout: 120_000, maxSessionTimeout: 120_000 };
-    ensemble = await TestEnsemble.start(3, { ...timeouts, "4lw.commands.whitelist": "*" });
+    ensemble = await TestEnsemble.start(3, { ...timeouts, ...ZOOKEEPER_PASSWORDS });
     client = await connect(ensemble.connectString(), { exactlyOnce: true });
     await client.create("/held/ours", "", { mode: "ephemeral", parents: "persistent" });
     for (const { file, args } of commands) {
@@ -64,12 +66,7 @@ await describeWithPeers("Session keys", [install], () => {
 
   async function reload(keys: string[], ids = ensemble.ids): Promise<void> {
     writeFileSync(keyFile(), keys.join("\n"));
-    for (const id of ids) {
-      const count = () => ensemble.logText(id).split("Configuration reloaded").length;
-      const before = count();
-      process.kill(ensemble.process(id).pid, "SIGHUP");
-      await eventually("it has reloaded", () => count() > before);
-    }
+    await reloadServers(ensemble, ids);
   }
 
   /** Restarts all servers. Each client must resume its first session. */
@@ -82,6 +79,10 @@ await describeWithPeers("Session keys", [install], () => {
       await ensemble.startServer(id);
       await ensemble.whenServing();
     }
+    await untilConnected();
+  }
+
+  async function untilConnected(): Promise<void> {
     await eventually("all sessions are connected", async () => {
       const ports = ensemble.ids.map((id) => ensemble.clientPort(id));
       const asked = ports.map((port) => askWord({ host: "127.0.0.1", port }, "cons"));
@@ -95,6 +96,15 @@ await describeWithPeers("Session keys", [install], () => {
     raw.write(connectRequest({ sessionId, password: sessionPassword(sessionId) }));
     return raw.connectResponse().finally(() => raw.destroy());
   }
+
+  test("every client takes the generated key's password, ZooKeeper's, and the key's again", async () => {
+    for (const kind of ["keyed", "zookeeper", "keyed"] as const) {
+      await wantPasswords(ensemble, kind);
+      await untilConnected();
+    }
+    for (const id of sessions)
+      await expect(resumeWithComputedPassword(id)).rejects.toThrow(/closed|ended/u);
+  });
 
   test("a key is introduced, and ends the use of computed passwords", async () => {
     writeFileSync(keyFile(), `zookeeper\n${FIRST}\n`);
@@ -130,6 +140,8 @@ await describeWithPeers("Session keys", [install], () => {
       await reload([next]);
     }
     await roll(false);
-    expect(await resumeWithComputedPassword(sessions[0]!)).toMatchObject({ timeoutMs: 120_000 });
+    await untilPasswords(ensemble, "keyed");
+    await untilConnected();
+    await expect(resumeWithComputedPassword(sessions[0]!)).rejects.toThrow(/closed|ended/u);
   });
 });

@@ -1,14 +1,9 @@
 /** Exactly-once writes with a real server, whose replies are lost. */
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { connect, type ClientOptions } from "../../src/index.ts";
-import {
-  ErrorCode,
-  KEY_REQUEST,
-  OpCode,
-  RESULT_OP,
-  sessionPassword,
-} from "../../src/wire/index.ts";
+import { ErrorCode, KEY_REQUEST, OpCode, RESULT_OP } from "../../src/wire/index.ts";
 import type { ConnectRequest } from "../../src/wire/index.ts";
+import { passwordOf } from "../support/ensemble/session-passwords.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { Cable } from "./support/cable.ts";
 import { CommandRun } from "./support/command-run.ts";
@@ -105,7 +100,7 @@ test("a write whose session has ended is not repeated", async () => {
   const creating = client.create("/ended/", "", sequential);
   await lost;
   const { sessionId } = client;
-  const { raw } = await rawSession({ sessionId, password: sessionPassword(sessionId) });
+  const { raw } = await rawSession({ sessionId, password: await passwordOf(ensemble, sessionId) });
   await raw.call(1, OpCode.closeSession);
   cable.plugIn();
   await expect(creating).rejects.toMatchObject({ code: "sessionExpired", outcomeUnknown: true });

@@ -15,7 +15,8 @@ import { SecuredEnsemble } from "./support/secured-ensemble.ts";
 
 const ABOUT_NODES = ["open_root", "world_writable_nodes", "world_readable_nodes"];
 /** A new ensemble without tokens, in a private folder, never has these. */
-const NOT_MET = /^token|_ends_soon$|inherit|^plain_old_files$|^key_beside_data$|^readable_files$/u;
+const NOT_MET =
+  /^token|_ends_soon$|inherit|^plain_old_files$|^key_beside_data$|^readable_files$|^open_sessions$/u;
 /** These make ensembles of their own, belong to Kubernetes, signal a process, or print texts. */
 const NO_TOOLS =
   /^(?:up|container|reload|adopt|kubectl|member|operator|backup (?:offer|summary)|runbook|docs|completion|__complete|version)\b/u;

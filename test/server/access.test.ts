@@ -297,7 +297,7 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
         peer: { learners: () => [], standing: { currentEpoch: 1, lastZxid: 0n } },
       },
       storage: {},
-      clients: { feeds: {} },
+      clients: { feeds: {}, renewal: {} },
       reach: {},
       memory: { room: { largest: [{ path }] } },
     },

@@ -60,6 +60,9 @@ export interface ScriptedOptions {
   readonly newEnsembleId?: string;
   readonly epochFloor?: () => number;
   readonly newHistoryId?: string;
+  readonly hasSessions?: boolean;
+  readonly newSessionSecret?: Buffer;
+  readonly sessionKey?: PeerOptions["disk"]["sessionKey"];
   /** Whether learners can connect. @default true */
   readonly isReachable?: boolean;
   /** Whether followers serve observers. */
@@ -89,6 +92,7 @@ export interface ScriptedVote {
   readonly proposedConfig?: string;
   readonly ensembleId?: string;
   readonly standing?: Standing;
+  readonly hasSessionKeys?: boolean;
 }
 
 /** Returns the zxid of the n-th transaction of an epoch. */
@@ -162,6 +166,7 @@ export class ScriptedPeer {
         proposedConfig,
         ensembleId,
         standing,
+        hasSessionKeys: vote.hasSessionKeys,
       }),
     );
   }
@@ -312,6 +317,7 @@ export class ScriptedPeer {
     return this.#disk.flatMap((op) => {
       if (op.kind === "append") return zxidsOf(op.run).map((zxid) => `append ${formatHex(zxid)}`);
       if (op.kind === "volume") return describeVolume(op.record);
+      if (op.kind === "session-key") return `session-key ${op.state.epoch}`;
       if (op.kind === "active-config") return `active-config ${formatHex(op.config.version)}`;
       return `${op.kind} ${"zxid" in op ? formatHex(op.zxid) : op.epoch}`;
     });
@@ -372,12 +378,15 @@ function peerOptions(options: ScriptedOptions): PeerOptions {
       acceptedEpoch,
       currentEpoch,
       writeZxid: options.writeZxid,
+      sessionKey: options.sessionKey,
+      hasSessions: options.hasSessions,
       volume: { ...plainVolume, ...options.volume },
     },
     beginsByItself: options.beginsByItself,
     newEnsembleId: options.newEnsembleId,
     epochFloor: options.epochFloor,
     newHistoryId: options.newHistoryId,
+    newSessionSecret: options.newSessionSecret,
     observers: {
       hasMasters: options.hasMasters ?? false,
       reconnectDelayMs: options.reconnectDelayMs ?? 0,

@@ -3,12 +3,25 @@ import type { ConfigKey } from "./config-key.ts";
 
 export const SESSION_KEY_FILE_KEY = "ensemble.session.keyFile";
 
-export const SESSION_KEY_FILE = {
-  name: SESSION_KEY_FILE_KEY,
-  kind: "text",
-  default: null,
-  doc: "Key file for session passwords, against hijacking. The first key issues; all are accepted.",
-} as const satisfies ConfigKey;
+export const SESSION_PASSWORDS_KEY = "ensemble.session.passwords";
+
+export const SESSION_KEYS = [
+  {
+    name: SESSION_PASSWORDS_KEY,
+    kind: "text",
+    default: "keyed",
+    choices: ["keyed", "zookeeper"],
+    isCaseSensitive: true,
+    live: "hasZooKeeperPasswords",
+    doc: "With `zookeeper`, session passwords are ZooKeeper's guessable ones, for a rollback.",
+  },
+  {
+    name: SESSION_KEY_FILE_KEY,
+    kind: "text",
+    default: null,
+    doc: "Key file instead of the generated session key. The first key issues; all are accepted.",
+  },
+] as const satisfies readonly ConfigKey[];
 
 export const ENCRYPTION_KEYS = [
   {

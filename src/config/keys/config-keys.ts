@@ -18,7 +18,7 @@ import { IDENTITY_LIMIT_KEYS } from "./config-keys-identities.ts";
 import { LIMIT_KEYS } from "./config-keys-limits.ts";
 import { OBSERVER_KEYS } from "./config-keys-observers.ts";
 import { FOREIGN_KEYS, JVM_KEYS } from "./config-keys-foreign.ts";
-import { ENCRYPTION_KEYS, SESSION_KEY_FILE } from "./config-keys-encryption.ts";
+import { ENCRYPTION_KEYS, SESSION_KEYS } from "./config-keys-encryption.ts";
 import { WORKLOAD_KEYS } from "./config-keys-workloads.ts";
 import { DISK_KEYS } from "./config-keys-disk.ts";
 import { QUORUM_KEYS } from "./config-keys-server.ts";
@@ -31,7 +31,7 @@ const SECTIONS = [
   { title: "Disk", keys: [...DISK_KEYS, ...ENCRYPTION_KEYS] },
   { title: "Quorum", keys: QUORUM_KEYS },
   { title: "Observers", keys: OBSERVER_KEYS },
-  { title: "Authentication, access and encryption", keys: [...SECURITY_KEYS, SESSION_KEY_FILE] },
+  { title: "Authentication, access and encryption", keys: [...SECURITY_KEYS, ...SESSION_KEYS] },
   { title: "URIs and tokens as identities", keys: WORKLOAD_KEYS },
   { title: "TLS between servers, HTTPS and revocation", keys: PORT_TLS_KEYS },
   { title: "Administration and observation", keys: ADMIN_KEYS },

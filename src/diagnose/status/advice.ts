@@ -20,7 +20,7 @@ import {
   type Problem,
 } from "./problems.ts";
 import { ownProbes } from "./evaluate-member.ts";
-import { adviseOnSessionKeys } from "./session-keys.ts";
+import { adviseOnRollback, adviseOnSessionKeys } from "./session-keys.ts";
 import type { MemberStatus, Status } from "./status-result.ts";
 import { adviseOnTenants, type TenancyStatus } from "./tenants.ts";
 
@@ -66,6 +66,7 @@ export function adviseOn(known: Known, observation: Observation, doctor: string)
     ...adviseOnRestart(known),
     ...adviseOnShortLogs(members, observation),
     ...adviseOnSessionKeys(ownProbes(observation)).map((step) => whenToRotate(known) + step),
+    ...adviseOnRollback(ownProbes(observation)),
     ...adviseOnUnproven(members, observation),
     ...(state === "well" ? adviseOnLoneVoter(observation) : []),
     ...(state === "well" ? adviseOnBalance(members, observation, doctor) : []),

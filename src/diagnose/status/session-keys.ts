@@ -1,4 +1,5 @@
 /** Compares the session keys of the servers. No I/O. */
+import { SESSION_PASSWORDS_KEY } from "../../config/index.ts";
 import { ZOOKEEPER_KEY, lackingKeys, noSessionKeys } from "../../wire/index.ts";
 import { reportOf, type Probe } from "./gather-status.ts";
 
@@ -33,4 +34,21 @@ export function adviseOnSessionKeys(probes: readonly Probe[]): string[] {
   }
   const isRotating = servers.some(({ accepted }) => accepted.length > 1);
   return isRotating ? [`continue the rotation of the session keys: ${SESSION_KEYS_PAGE}`] : [];
+}
+
+/** Returns whether a rollback that the settings prepare would keep all sessions. */
+export function adviseOnRollback(probes: readonly Probe[]): string[] {
+  const reports = probes.flatMap((probe) => reportOf(probe) ?? []);
+  if (!reports.some(({ passwords }) => passwords?.wanted === "zookeeper")) return [];
+  const leader = reports.find(({ unsettledCount }) => unsettledCount !== null);
+  const count = leader?.passwords?.phase === "zookeeper" ? leader.unsettledCount : null;
+  const setting = `${SESSION_PASSWORDS_KEY}=zookeeper`;
+  const all = reports.map(({ sessionKeys }) => sessionKeys);
+  if (lackingKeys([ZOOKEEPER_KEY], all).length > 0)
+    return [`remove the key file's keys, which override ${setting}: ${SESSION_KEYS_PAGE}`];
+  if (count === 0) return [`roll back now, which keeps all sessions, or remove ${setting}`];
+  // ZooKeeper's members and leaders report nothing, and the rollback has begun.
+  if (reports.some(({ passwords }) => passwords === null)) return [];
+  const left = count === null ? "the sessions" : `${count} of the sessions`;
+  return [`wait before a rollback: ${left} may still hold a keyed password`];
 }

@@ -79,6 +79,11 @@ export function formatDetails(
     alertCount: alerts?.length,
     alerts: alerts?.map((one) => ({ ...one, weight: one.isFault ? "fault" : "warning" })),
     sessionKeys: settings.sessionKeys.ids,
+    passwords: peer && {
+      phase: peer.sessionKey?.phase ?? "zookeeper",
+      wanted: config.live.hasZooKeeperPasswords ? "zookeeper" : "keyed",
+    },
+    unsettledCount: parts?.clients.renewal.unsettledCount,
     voterCount: usesMajority ? participantsOf(facts.members).length : null,
     members: showsMembers ? formatQuorumConfig(facts.membersAt(port)).split("\n") : [],
   });

@@ -55,6 +55,7 @@ export interface ClientSide {
   readonly closer: GracefulClose;
   readonly feeds: { readonly count: number };
   readonly inheritance: Inheritance;
+  readonly renewal: { readonly unsettledCount: number | undefined };
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */
   readonly leading: LeaderSessions | undefined;

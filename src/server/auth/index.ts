@@ -7,4 +7,4 @@ export { openKerberos } from "./open-kerberos.ts";
 export { openPeerMechanism } from "./open-peer-mechanism.ts";
 export { checkTokenKeys, openTokens } from "./open-tokens.ts";
 export type { PeerMechanism } from "./peer-mechanism.ts";
-export { SessionKeys } from "./session-keys.ts";
+export { SessionKeys, newSessionSecret, type PasswordHolder } from "./session-keys.ts";

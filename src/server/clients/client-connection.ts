@@ -16,7 +16,7 @@ import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
 import { EventType, PROBE_XID_MAX, RESULT_OP, isKeeperProbe } from "../../wire/index.ts";
 import type { Acl, Id, RecoveryRequest, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
-import type { Identity } from "../auth/index.ts";
+import type { Identity, PasswordHolder } from "../auth/index.ts";
 import { RequestWait, type LimitedConnection } from "../limits/index.ts";
 import type { ConnectionActivity } from "../metrics/statistics.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
@@ -82,6 +82,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
    * the connection.
    */
   isMovedAway = false;
+  passwordKind: PasswordHolder["passwordKind"];
   /** Set if the client has the key of its keyed session. */
   recovery: RecoveryRequest | undefined;
   /** Whether it resumed a keyed session without the key. Its writes would pass for the owner's. */

@@ -8,14 +8,17 @@ import { existsSync } from "node:fs";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import {
   Folder,
+  SESSION_KEY_NAME,
   StorageError,
   VERSION_FOLDER,
   decryptFile,
+  formatSessionKey,
   isHistoryFile,
   nodeFiles,
   peekVolume,
   verifyFolders,
   readFileContent,
+  readSessionKey,
   type DiskKeys,
 } from "../../storage/index.ts";
 import { PRIVATE_FOLDER_MODE, createFolder, PRIVATE_FILE_MODE } from "../../system/files/index.ts";
@@ -86,9 +89,13 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
   await requireAllCommits(source, lastZxid);
   const files: string[] = [];
   const leftOut: string[] = [];
+  const home = new Folder(nodeFiles, path.join(dataDir, VERSION_FOLDER), keys);
+  // A server starts without an unreadable session key too.
+  const sessionKey = await readSessionKey(home).catch(() => undefined);
   for (const each of new Set([dataDir, dataLogDir])) {
     const folder = new Folder(nodeFiles, path.join(each, VERSION_FOLDER));
     for (const name of await folder.names()) {
+      if (name === SESSION_KEY_NAME && sessionKey !== undefined) continue;
       const isRead = SMALL_FILES.has(name) || (isHistoryFile(name) && !name.startsWith("damaged-"));
       (isRead ? files : leftOut).push(folder.fileOf(name));
     }
@@ -97,7 +104,10 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
     await mkdir(temporary, { mode: PRIVATE_FOLDER_MODE });
     for (const file of files)
       await decryptFile(file, path.join(temporary, path.basename(file)), keys);
-    await new Folder(nodeFiles, temporary).sync();
+    const copy = new Folder(nodeFiles, temporary);
+    const text = sessionKey && (await formatSessionKey(sessionKey, null));
+    if (text !== undefined) await copy.replaceText(SESSION_KEY_NAME, text, { isPrivate: true });
+    await copy.sync();
   });
   const hasLog = files.some((file) => path.basename(file).startsWith("log."));
   return { target, fileCount: files.length, lastZxid, hasLog, leftOut };

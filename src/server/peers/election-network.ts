@@ -37,8 +37,6 @@ export interface ElectionNetworkOptions {
   readonly peers: ReadonlyMap<bigint, Endpoint>;
   /** Whether servers that are not among `peers` may connect. */
   readonly takesJoiners: boolean;
-  /** Told with each vote. @default false */
-  readonly hasSessionKeys?: boolean;
   /** Returns the epoch whose history this server holds. */
   readonly currentEpoch: () => number;
   readonly connectTimeoutMs: number;
@@ -155,7 +153,8 @@ export class ElectionNetwork {
     if (this.#isDisplaced && notification.state !== PeerState.looking) return;
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
     const question = { leader: DISPLACED_VOTE, zxid: -1n };
-    const vote = { ...notification, hasSessionKeys: this.#options.hasSessionKeys };
+    // 0.6.0 then passes on a client whose password it cannot verify, and does not expire it.
+    const vote = { ...notification, hasSessionKeys: true };
     const message = encodeNotification({ ...vote, ...(this.#isDisplaced && question) });
     const frame = Buffer.allocUnsafe(4 + message.length);
     frame.writeInt32BE(message.length, 0);

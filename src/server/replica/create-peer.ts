@@ -5,6 +5,7 @@ import type { ServerConfig } from "../../config/index.ts";
 import { clockEpoch, hasVoterBesides, type QuorumConfig } from "../../wire/index.ts";
 import { Peer, defaultTiming, membershipOf } from "../../zab/index.ts";
 import type { FrameLimits, PeerOptions } from "../../zab/index.ts";
+import { newSessionSecret } from "../auth/index.ts";
 import type { MemoryBudget } from "../memory/index.ts";
 
 /** Returns the most bytes of committed transactions to keep in memory for learners that lag. */
@@ -43,6 +44,7 @@ export interface CreatePeerOptions {
   readonly frameLimits: FrameLimits;
   readonly budget: MemoryBudget;
   readonly disk: PeerOptions["disk"];
+  readonly needsZooKeeperPasswords: () => boolean;
   readonly logger: Logger;
   readonly random: Random;
   readonly clock: Clock;
@@ -87,6 +89,8 @@ export function createPeer(options: CreatePeerOptions): Peer {
     beginsByItself: beginsByItself(config),
     newEnsembleId: config.bootstrap === "explicit" ? randomUUID() : undefined,
     newHistoryId: randomUUID(),
+    newSessionSecret: newSessionSecret(),
+    needsZooKeeperPasswords: options.needsZooKeeperPasswords,
     logger,
   });
 }

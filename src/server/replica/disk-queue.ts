@@ -184,6 +184,10 @@ export class DiskQueue {
         await this.#space.untilDone(() => this.#storage.saveVolume(op.record));
         this.#handlers.persisted(op.seq);
         break;
+      case "session-key":
+        await this.#sync(() => this.#storage.saveSessionKey(op.state));
+        this.#handlers.persisted(op.seq);
+        break;
       case "active-config":
         await this.#space.untilDone(() => this.#storage.saveActiveConfig(op.config.text));
         this.#handlers.persisted(op.seq);

@@ -39,6 +39,7 @@ import { Inheritance } from "../safety/index.ts";
 import { closingCost } from "../sessions/closing-cost.ts";
 import type { KeyHasher } from "../sessions/keyed-session-id.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
+import { PasswordRenewal } from "../sessions/password-renewal.ts";
 import { MOVE_CXID, SessionService } from "../sessions/session-service.ts";
 import { Traffic } from "../traffic/index.ts";
 import { ClientRetention } from "./client-retention.ts";
@@ -85,6 +86,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly metrics: ServerMetrics;
   readonly authenticator: ClientAuthenticator;
   readonly sessions: SessionService;
+  readonly renewal: PasswordRenewal;
   readonly inheritance: Inheritance;
   /** Hands the leadership over. */
   readonly leadership: Leadership;
@@ -149,6 +151,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.authenticator = new ClientAuthenticator(config.auth, logger, options);
     this.replica = createReplica(this);
     this.#reads = this.#createReads();
+    this.renewal = new PasswordRenewal(this, () => this.#router);
     this.sessions = this.#createSessions();
     this.inheritance = new Inheritance(this.replica, sid, config.live, clock);
     const { replica, sessions, inheritance, clientMemory, closer, connections, audit } = this;
@@ -336,6 +339,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.feeds.changes.closed(connection);
     this.replica.schedule();
     this.sessions.disconnected(connection);
+    this.renewal.disconnected(connection);
   }
 
   // The replicated state
@@ -365,6 +369,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.feeds.changes.reset();
     this.#output.flush(Infinity);
     this.sessions.suspend();
+    this.renewal.restart(false);
     this.#options.audit?.suspend();
     this.#retention.begin(this.nowMs(), isHandOver);
     if (!this.#retention.isOn) this.#dropClients();
@@ -377,14 +382,17 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (txn.type === OpCode.error && txn.cxid === MOVE_CXID) {
       this.sessions.moved(txn.clientId, txn.zxid);
     }
-    if (txn.type === OpCode.createSession) this.sessions.created(txn.clientId);
-    else if (reply !== undefined) requester?.applied(txn, reply, err);
+    if (txn.type === OpCode.createSession) {
+      this.renewal.created(txn.clientId);
+      this.sessions.created(txn.clientId);
+    } else if (reply !== undefined) requester?.applied(txn, reply, err);
     if (txn.type !== OpCode.closeSession) return;
     // A session that is ended on request may have answers from the same turn.
     if (requester?.isOpen === true && requester.isDirty) this.closer.closeNow(requester);
     // Its client may keep the socket open for a while.
     if (requester !== undefined) this.#watches.removeWatcher(requester);
     this.sessions.ended(txn.clientId);
+    this.renewal.ended(txn.clientId);
     this.#router.relay.ended(txn.clientId);
   }
 
@@ -397,6 +405,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#router.event(event);
     this.drain.event(event);
     if (event.kind === "role") this.#changeRole(event);
+    else if (event.kind === "password-news") this.renewal.receive(event.news);
     else if (event.kind === "learner-lost") {
       this.#options.logger.info("Learner disconnected", { learner: event.sid });
       if (!this.#isMember(event.sid)) return;
@@ -427,6 +436,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.sessions.begin(true);
     }
     if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.bulk.closingCost);
+    if (this.#isRoleReady && !this.drain.hasBegun) this.renewal.tick(this.turnMs());
     this.#revokeTenants();
     this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
@@ -503,6 +513,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       { ...config, ...this.#options, timeouts: config.live, audit: this.audit, sessionKeys },
       {
         contact: this.replica.peer.contact,
+        renewal: this.renewal,
         takesClients: () => this.#takesClients(),
         newestZxid: () => this.replica.peer.newestZxid,
         globalSessions: () => this.replica.tree.globalSessions,
@@ -557,6 +568,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#dropClients("The new role cannot resume their requests");
     this.sessions.begin(false);
     if (role === "leading") this.sessions.lead(this.replica.tree.globalSessions);
+    this.renewal.restart(role === "leading");
     this.sessions.resume(this.#retention.isSameEpoch(epoch));
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.#isRoleReady = true;

@@ -37,7 +37,9 @@ export async function checkSafety(config: ServerConfig, clock: Clock): Promise<S
     openHeirs,
     votersWithoutInheritance: [],
     ...(await new FileWatch(config, clock).search()),
-    hasGuessableSessions: new SessionKeys(config).isGuessable,
+    hasGuessableSessions: new SessionKeys(config).acceptsZooKeeper(
+      config.live.hasZooKeeperPasswords,
+    ),
     plainLinkCount: 0,
     tokenKeysProblem: null,
   });

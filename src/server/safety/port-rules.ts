@@ -49,8 +49,8 @@ export const PORT_RULES: readonly SafetyRule[] = [
     find: (facts) =>
       facts.hasGuessableSessions &&
       admitsWithoutCertificate(accessOf(facts)) &&
-      "Anyone can compute a session's password, and hijack the session",
-    advice: "Set ensemble.session.keyFile without the entry zookeeper, or require certificates",
+      "Some sessions accept ZooKeeper's password, which anyone can compute from their id",
+    advice: "Upgrade and start all members, and see 'ensemble docs security/session-keys'",
   },
   {
     code: "plain_quorum",

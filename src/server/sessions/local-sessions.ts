@@ -10,6 +10,8 @@ import { SessionTracker } from "../../tree/index.ts";
 import type { SessionClock } from "./session-clock.ts";
 
 export class LocalSessions {
+  /** The sessions whose clients may hold ZooKeeper's password. */
+  readonly guessable = new Set<bigint>();
   readonly #tickTimeMs: number;
   readonly #clock: SessionClock;
   #tracker: SessionTracker;
@@ -40,6 +42,7 @@ export class LocalSessions {
   /** Removes a session that is over, or that becomes global. */
   remove(id: bigint): void {
     this.#tracker.remove(id);
+    this.guessable.delete(id);
   }
 
   /** Gives each session a full timeout, after a time in which nobody was served. */
@@ -50,12 +53,13 @@ export class LocalSessions {
 
   clear(): void {
     this.#tracker = new SessionTracker(this.#tickTimeMs);
+    this.guessable.clear();
   }
 
   /** Ends a session whose time is up, if there is one, and returns its id. */
   takeExpired(): bigint | undefined {
     const id = this.#tracker.takeExpired(this.#clock.nowMs());
-    if (id !== undefined) this.#tracker.remove(id);
+    if (id !== undefined) this.remove(id);
     return id;
   }
 }

@@ -25,6 +25,8 @@ interface SessionProofHost {
   mayGoOn(connection: ClientConnection): boolean;
   /** Whether the session may be alive, as far as this server can tell. */
   mayBeAlive(sessionId: bigint): boolean;
+  /** Whether it is a local session whose client may hold ZooKeeper's password. */
+  isExempt(sessionId: bigint): boolean;
   catchUp(synced: () => void): void;
   /** Takes a connection that has proven its session. */
   reopen(connection: ClientConnection, recovery: RecoveryRequest | undefined): void;
@@ -49,10 +51,12 @@ export class SessionProofs {
   verify(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
     const { sessionKeys } = this.#options;
     const isMalformed = recovery !== undefined && recovery.key.length !== KEY_BYTES;
-    if (!sessionKeys.accepts(sessionId, password) || isMalformed) {
+    const kind = sessionKeys.verify(sessionId, password, this.#host.isExempt(sessionId));
+    if (kind === undefined || isMalformed) {
       this.#refuse(connection, sessionId);
       return;
     }
+    connection.passwordKind = kind;
     // The password suffices for a closeSession whose client leaves while its key is hashed.
     connection.sessionId = sessionId;
     if (recovery === undefined) {
@@ -92,7 +96,7 @@ export class SessionProofs {
     const reason = `wrong password for session ${formatHex(sessionId)}`;
     this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
     this.#options.metrics.noteRejection("session", connection.remoteAddress);
-    const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasPeerFile;
+    const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasKeyedPeer;
     if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
     else connection.sendConnectResponse(0n, 0);
   }

@@ -25,6 +25,7 @@ import { PauseReason } from "../clients/framed-socket.ts";
 import { isContactLost } from "./connection-lease.ts";
 import { LeaderSessions } from "./leader-sessions.ts";
 import { LocalSessions } from "./local-sessions.ts";
+import { mayHoldZooKeepers, type PasswordRenewal } from "./password-renewal.ts";
 import { SessionClock } from "./session-clock.ts";
 import { SessionIds, isIssuedBy } from "./session-ids.ts";
 import { SessionProofs, type SessionProofOptions } from "./session-proofs.ts";
@@ -36,6 +37,7 @@ export type PlainPacket = Pick<QuorumPacket, "type" | "zxid" | "data">;
 /** Callbacks of the session service. */
 export interface SessionHost {
   readonly contact: Readonly<QuorumContact>;
+  readonly renewal: Pick<PasswordRenewal, "connected" | "upgrading">;
   /** Whether this server accepts clients with full service. */
   takesClients(): boolean;
   /** Returns the newest zxid that this server has heard of, decided or not. */
@@ -119,6 +121,7 @@ export class SessionService {
     this.#proofs = new SessionProofs(options, {
       mayGoOn: (connection) => this.#mayGoOn(connection),
       mayBeAlive: (id) => this.#isReadOnly || this.knows(id),
+      isExempt: (id) => this.#local.guessable.has(id),
       catchUp: (synced) => host.catchUp(synced),
       reopen: (connection, recovery) => this.#reopen(connection, recovery),
     });
@@ -298,12 +301,16 @@ export class SessionService {
     // If the session was local here, its client has moved to another server, which made it global.
     this.#local.remove(sessionId);
     const serving = this.#serving.get(sessionId);
-    if (serving !== undefined) serving.isLocal = false;
+    if (serving !== undefined) {
+      serving.isLocal = false;
+      this.#host.renewal.connected(serving);
+    }
     const connection = this.#opening.get(sessionId);
     if (connection === undefined) return;
     this.#opening.delete(sessionId);
     this.#serving.set(sessionId, connection);
     connection.sendConnectResponse(sessionId, connection.timeoutMs);
+    this.#host.renewal.connected(connection);
   }
 
   /** Handles a move record that was applied. */
@@ -511,8 +518,8 @@ export class SessionService {
       this.#serveLocal(connection);
     } else {
       this.#serving.set(sessionId, connection);
-      const afterZxid = connection.recovery?.afterZxid ?? NOTHING_IN_DOUBT;
-      if (afterZxid !== NOTHING_IN_DOUBT) this.#host.catchUp(() => this.#recover(connection));
+      this.#host.renewal.connected(connection);
+      if (this.#awaitsMove(connection)) this.#host.catchUp(() => this.#recover(connection));
       else connection.sendConnectResponse(sessionId, connection.timeoutMs);
     }
     if (earlier !== connection) earlier?.destroy();
@@ -543,7 +550,17 @@ export class SessionService {
     connection.destroy();
   }
 
-  /** Accepts a keyed session, now that its earlier connections can change nothing more. */
+  /**
+   * Whether a resumed session is answered only after its move is committed. Writes in doubt are
+   * decided by then. And a client that returns to ZooKeeper's password needs all later leaders to
+   * accept it, which is durable on a quorum by then.
+   */
+  #awaitsMove({ recovery, passwordKind }: ClientConnection): boolean {
+    if ((recovery?.afterZxid ?? NOTHING_IN_DOUBT) !== NOTHING_IN_DOUBT) return true;
+    return passwordKind === "generated" && this.#options.sessionKeys.issuedKind === "zookeeper";
+  }
+
+  /** Accepts a session, now that its earlier connections can change nothing more. */
   #recover(connection: ClientConnection): void {
     const { sessionId, timeoutMs, isMovedAway } = connection;
     if (isMovedAway || this.#serving.get(sessionId) !== connection) connection.destroy();
@@ -556,9 +573,13 @@ export class SessionService {
     connection.isLocal = true;
     connection.isReadOnly = this.#isReadOnly;
     connection.sendConnectResponse(sessionId, timeoutMs);
+    if (mayHoldZooKeepers(connection)) this.#local.guessable.add(sessionId);
+    else this.#local.guessable.delete(sessionId);
   }
 
-  #submitCreation({ sessionId, timeoutMs }: ClientConnection): void {
+  #submitCreation(connection: ClientConnection): void {
+    const { sessionId, timeoutMs, hasRequestedUpgrade } = connection;
+    if (hasRequestedUpgrade) this.#host.renewal.upgrading(connection);
     const body = new JuteWriter(8);
     body.writeInt(timeoutMs);
     this.#host.submitSession(sessionId, OpCode.createSession, body.take());

@@ -5,7 +5,7 @@
  */
 import { TextError } from "../../base/index.ts";
 import { FileError, readUserText, syncUserFile } from "../../system/files/index.ts";
-import { ZOOKEEPER_KEY } from "../../wire/index.ts";
+import { GENERATED_KEY, ZOOKEEPER_KEY } from "../../wire/index.ts";
 import { StorageError } from "../storage-error.ts";
 import { diskKeyOf, noKeys, type DiskKey, type DiskKeys } from "./disk-keys.ts";
 
@@ -32,7 +32,7 @@ export function readKeyFile(keyFile: string | undefined): DiskKeys {
   return keyFile === undefined ? noKeys : load(keyFile, parseKeys);
 }
 
-/** A file of session keys may also list ZooKeeper's scheme, which has no secret. */
+/** A file of session keys may also name ZooKeeper's scheme, and the generated key. */
 export type SessionKey = DiskKey | { readonly id: string; readonly secret: null };
 
 /** @throws StorageError `bad-key-file` */
@@ -42,7 +42,8 @@ export function readSessionKeys(keyFile: string): SessionKey[] {
 
 /** @throws StorageError `bad-key-file` */
 export function parseSessionKeys(text: string, keyFile: string): SessionKey[] {
-  return parseLines(text, keyFile, { id: ZOOKEEPER_KEY, secret: null });
+  const named = [ZOOKEEPER_KEY, GENERATED_KEY].map((id) => ({ id, secret: null }));
+  return parseLines(text, keyFile, named);
 }
 
 function load<Keys>(keyFile: string, parse: (text: string, keyFile: string) => Keys): Keys {
@@ -63,18 +64,19 @@ export function parseKeys(text: string, keyFile: string): DiskKeys {
   return { keyFile, all, writing: all[0]! };
 }
 
-/** @param named an entry that a line may name instead of a key. */
+/** @param named entries that a line may name instead of a key. */
 function parseLines<Named extends SessionKey>(
   text: string,
   keyFile: string,
-  named?: Named,
+  named: readonly Named[] = [],
 ): (DiskKey | Named)[] {
   const all: (DiskKey | Named)[] = [];
-  const expected = named === undefined ? EXPECTED : `${EXPECTED}, or '${named.id}'`;
+  const expected = [EXPECTED, ...named.map(({ id }) => `'${id}'`)].join(", or ");
   for (const [index, line] of text.split(/\r\n|\r|\n/u).entries()) {
     const word = line.replace(/#.*/u, "").trim();
-    if (word.toLowerCase() === named?.id) all.push(named);
-    if (word === "" || word.toLowerCase() === named?.id) continue;
+    const entry = named.find(({ id }) => id === word.toLowerCase());
+    if (entry !== undefined) all.push(entry);
+    if (word === "" || entry !== undefined) continue;
     if (!HEXADECIMAL.test(word) && !BASE64.test(word)) {
       const found = `found an invalid value of ${word.length} characters`;
       throw badKeyFile(keyFile, `${keyFile}:${index + 1}: expected ${expected}, ${found}`);

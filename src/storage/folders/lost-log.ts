@@ -36,13 +36,27 @@ export function formatNewestLog(first: bigint, last: bigint): string {
   return `${JSON.stringify({ version: 1, first: formatHex(first), last: formatHex(last) })}\n`;
 }
 
+async function readNewestLog(snapshots: Folder): Promise<{ first: bigint; last: bigint } | null> {
+  const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
+  return note && { first: BigInt(note[1]!), last: BigInt(note[2]!) };
+}
+
+/**
+ * Whether ZooKeeper may have continued the log without beginning an epoch, as a standalone server
+ * does. A crash right after this server has begun a log file looks the same.
+ */
+export async function hasUnnotedLog(snapshots: Folder, logs: Folder): Promise<boolean> {
+  const { first, last } = (await readNewestLog(snapshots)) ?? { first: 0n, last: 0n };
+  const newest = parseLogNames(await logs.names()).at(-1)?.zxid ?? first;
+  return newest > first && zxidEpoch(newest) === zxidEpoch(last);
+}
+
 /** Returns the noted log if it is gone, and no later file has taken its place. */
 async function findDeletedLog(options: Folders): Promise<string | null> {
   const { snapshots, logs } = foldersOf(options);
-  const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
+  const note = await readNewestLog(snapshots);
   if (note === null) return null;
-  const first = BigInt(note[1]!);
-  const last = BigInt(note[2]!);
+  const { first, last } = note;
   let names = await snapshots.names();
   if (await logs.files.exists(logs.path)) names = names.concat(await logs.names());
   const isThere =

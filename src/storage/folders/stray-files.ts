@@ -9,6 +9,7 @@ import path from "node:path";
 import { isMissingKey } from "../encryption/disk-keys.ts";
 import { readContent } from "../file-content.ts";
 import { scanLogFile } from "../log/log-file-reader.ts";
+import { SESSION_KEY_NAME } from "../session-key-file.ts";
 import { StorageError } from "../storage-error.ts";
 import { isLeftover, parseLogNames, parseSnapshotNames, VERSION_FOLDER } from "./file-names.ts";
 import type { NamedFile } from "./file-names.ts";
@@ -129,6 +130,7 @@ async function findIn(home: Folder): Promise<StrayFile[]> {
 function isOurs(name: string): boolean {
   if (/^(?:\.|damaged-|installed-|quarantine|given-up-)|\.tmp$/.test(name) || isLeftover(name))
     return true;
+  if (name === SESSION_KEY_NAME) return true;
   return /^(?:acceptedEpoch|activeConfig|currentEpoch|newestLog|retained|volume\.json)$/.test(name);
 }
 

@@ -4,6 +4,7 @@ import type { DataFolders } from "../folders/data-folders.ts";
 import { Folder } from "../folders/folder.ts";
 import { LOG_FOLDER_ID_NAME, NEWEST_LOG_NAME } from "../folders/lost-log.ts";
 import { MARK_NAME } from "../recovery/quarantine.ts";
+import { SESSION_KEY_NAME } from "../session-key-file.ts";
 import { VOLUME_NAME } from "../volume-file.ts";
 import { isMissing } from "./protected-file.ts";
 
@@ -16,6 +17,7 @@ const NAMES = [
   "acceptedEpoch",
   "currentEpoch",
   "activeConfig",
+  SESSION_KEY_NAME,
 ];
 const MYID_NAME = "myid";
 
@@ -65,11 +67,11 @@ export class MetadataFiles {
   async replaceText(name: string, text: string): Promise<void> {
     const { snapshots } = this.#folders;
     try {
-      await snapshots.replaceText(name, text);
+      await snapshots.replaceText(name, text, accessOf(name));
     } catch (error) {
       if (!isMissing(error)) throw error;
       await this.#folders.reclaim();
-      await snapshots.replaceText(name, text);
+      await snapshots.replaceText(name, text, accessOf(name));
     }
     for (const kept of this.#texts) if (kept.name === name) kept.text = text;
   }
@@ -82,6 +84,8 @@ export class MetadataFiles {
   /** Reads the files whose texts are not known. */
   async track(): Promise<void> {
     for (const kept of this.#texts) {
+      // Another user's private file is unreadable. The next epoch replaces it.
+      if (accessOf(kept.name).isPrivate) continue;
       kept.text ??= await kept.folder.readText(kept.name, TEXT_BYTES_MAX);
     }
   }
@@ -101,7 +105,11 @@ export class MetadataFiles {
   async recreate(files: readonly string[]): Promise<void> {
     for (const { folder, name, text } of this.#texts) {
       if (text === null || !files.includes(folder.fileOf(name))) continue;
-      await folder.replaceText(name, text);
+      await folder.replaceText(name, text, accessOf(name));
     }
   }
+}
+
+function accessOf(name: string): { readonly isPrivate: boolean } {
+  return { isPrivate: name === SESSION_KEY_NAME };
 }

@@ -21,6 +21,11 @@ export class LeaseSupport {
     return this.#members.get(sid) ?? UNKNOWN;
   }
 
+  /** Returns the same for all members that have voted. */
+  all(): Capabilities[] {
+    return [...this.#members.values()];
+  }
+
   receiveVote(from: bigint, vote: Notification, nowMs: number): void {
     this.#members.set(from, capabilitiesOf(vote));
     if (vote.suspectsLeader === true) this.noteSilence(nowMs);

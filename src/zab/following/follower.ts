@@ -33,6 +33,7 @@ import { FailureDetector } from "./failure-detector.ts";
 import { HistoryReplacement } from "./history-replacement.ts";
 import { JoinHandshake } from "./join-handshake.ts";
 import { JoinProgress } from "./join-progress.ts";
+import { KeyLink } from "./key-link.ts";
 import { LagWatch } from "./lag-watch.ts";
 import { LeaderDialler } from "./leader-dialler.ts";
 import { LearnerReconfig, splitActivation } from "./learner-reconfig.ts";
@@ -50,6 +51,7 @@ export class Follower implements RoleMachine {
   readonly #handshake: JoinHandshake;
   readonly #progress: JoinProgress;
   readonly #lag: LagWatch;
+  readonly #keyLink: KeyLink;
   readonly #pending: PendingProposals;
   #phase: Phase = "dialing";
   #endReason: string | undefined;
@@ -67,6 +69,7 @@ export class Follower implements RoleMachine {
     this.#context = context;
     this.#leader = leader;
     this.detector = new FailureDetector(context, leader);
+    this.#keyLink = new KeyLink(context, () => this.#master?.learners() ?? []);
     this.#reconfig = new LearnerReconfig(context, leader);
     this.#handshake = new JoinHandshake(context, leader);
     this.#progress = new JoinProgress(context);
@@ -148,6 +151,7 @@ export class Follower implements RoleMachine {
     this.#detectFailure();
     if (this.#phase === "active") {
       this.#lag.tick();
+      this.#keyLink.tick();
       const silentMs = nowMs - this.#heardAtMs;
       if (silentMs > timing.syncLimitTicks * timing.tickMs) this.#end("The leader timed out");
       else this.#master?.tick();
@@ -221,7 +225,7 @@ export class Follower implements RoleMachine {
     } else if (op.kind === "volume") {
       if (this.#phase === "made-whole")
         this.#end("Resynchronisation complete: rejoining as a full member");
-    } else if (op.kind !== "active-config") {
+    } else if ("zxid" in op) {
       if (history.last === op.zxid) this.#release();
       else this.#joinAgain(link, history.last > op.zxid);
     }
@@ -326,6 +330,8 @@ export class Follower implements RoleMachine {
   #receiveLeaderInfo(packet: LinkPacket): void {
     const isExpected = this.#phase === "discovery" && this.epoch === 0;
     this.#end(isExpected ? this.#handshake.receiveLeaderInfo(packet) : "Unexpected LEADERINFO");
+    if (this.#endReason === undefined && this.link !== undefined)
+      this.#keyLink.open(this.link, this.#handshake.leader.hasSessionKeys);
   }
 
   #receiveSyncStart(packet: LinkPacket): void {
@@ -434,7 +440,7 @@ export class Follower implements RoleMachine {
     beginContact(this.#context, this.#handshake.leader.sendsHeartbeats);
     const role = this.isObserver ? "observing" : "following";
     const isMaster = this.#context.observers.hasMasters && !this.isObserver;
-    if (isMaster) this.#master = new ObserverMaster(this.#context, this.epoch);
+    if (isMaster) this.#master = new ObserverMaster(this.#context, this.epoch, this.#keyLink);
     announceService(this.#context, role, this.epoch, this.#leader);
   }
 
@@ -451,6 +457,8 @@ export class Follower implements RoleMachine {
       if (this.isServing && extensions.committedZxid !== undefined)
         this.#lag.receiveHeartbeat(extensions.committedZxid);
       this.#context.outbox.pending.events.push({ kind: "ping", zxid: packet.zxid });
+    } else if (packet.type === PacketType.sessionKey && this.epoch !== 0) {
+      this.#keyLink.receiveState(packet);
     } else if (packet.type === PacketType.revalidate) {
       this.#context.outbox.pending.events.push({ kind: "revalidated", packet });
     } else if (packet.type === PacketType.sync) {

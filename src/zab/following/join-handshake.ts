@@ -91,6 +91,7 @@ export class JoinHandshake {
       configVersion: configs.active.version,
       ensembleId: isIdSettled ? (ensembleId ?? undefined) : undefined,
       knowsHandOver: true,
+      hasSessionKeys: this.#context.sessionKey.newSecret !== undefined,
       retainsClients: this.#context.retainsClients,
       history: volume.isComplete ? { currentEpoch, lastZxid: history.last } : undefined,
       frameBytesMax: frameLimits.own === Infinity ? undefined : frameLimits.own,

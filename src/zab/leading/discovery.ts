@@ -8,6 +8,7 @@ import { PacketType, encodeLeaderInfo, makeZxid, zxidEpoch } from "../../wire/in
 import type { Standing } from "../../wire/index.ts";
 import { nameHistory, reportedStanding, tagEpoch } from "../branches/naming.ts";
 import { acceptEpoch, type PeerContext } from "../peer-context.ts";
+import { sharesKey } from "../session-key.ts";
 import type { Learner } from "./learner-table.ts";
 
 /** The highest epoch: epochs are stored as int32. */
@@ -27,6 +28,7 @@ export function sendEpoch(learner: Learner, epoch: number, context: PeerContext)
   learner.stage = "informed";
   const body = encodeLeaderInfo({
     takesProgress: true,
+    hasSessionKeys: sharesKey(context),
     movesLoggedSince: context.movesLoggedSince,
     unconfirmedPings: confirms ? 0 : undefined,
     ensembleId: volume.record.ensembleId ?? undefined,

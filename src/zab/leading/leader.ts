@@ -26,6 +26,7 @@ import { Broadcast } from "./broadcast.ts";
 import { Discovery } from "./discovery.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats } from "./heartbeats.ts";
+import { KeyRollout } from "./key-rollout.ts";
 import { stepsDownFor, showEpoch } from "./later-epochs.ts";
 import type { LeaderParts } from "./leader-parts.ts";
 import { findReconfigProblem, isBeingReplaced, nameConfiguration } from "./leader-reconfig.ts";
@@ -48,6 +49,7 @@ type Phase =
 
 export class Leader implements RoleMachine, LearnerHost {
   readonly handOver: HandOver;
+  readonly keyRollout: KeyRollout;
   readonly #context: PeerContext;
   readonly #learners: LearnerTable;
   readonly #discovery: Discovery;
@@ -70,6 +72,7 @@ export class Leader implements RoleMachine, LearnerHost {
     this.#learners = learners;
     this.#discovery = new Discovery(context);
     this.handOver = new HandOver(context, learners);
+    this.keyRollout = new KeyRollout(context, learners);
     this.#retirement = new Retirement(context, learners);
     const pacing = new LearnerPacing(context, learners);
     this.#parts = { context, learners, pacing, proposals: new Proposals(context) };
@@ -237,7 +240,9 @@ export class Leader implements RoleMachine, LearnerHost {
     }
     this.handOver.advance(this.#broadcast.isQuiet ? this.newestZxid : undefined);
     this.#heartbeats?.tick(this.newestZxid);
-    if (this.successor === undefined) this.#comparison.tick();
+    if (this.successor !== undefined) return;
+    this.#comparison.tick();
+    this.keyRollout.tick();
   }
 
   linkProgress(link: LinkId): void {
@@ -282,6 +287,11 @@ export class Leader implements RoleMachine, LearnerHost {
         break;
       case PacketType.digest:
         this.#comparison.receive(learner, packet);
+        break;
+      case PacketType.sessionKey:
+      case PacketType.keySupport:
+      case PacketType.passwordNews:
+        this.keyRollout.receive(learner, packet);
         break;
       case PacketType.progress:
         break;
@@ -365,12 +375,13 @@ export class Leader implements RoleMachine, LearnerHost {
     const start = makeZxid(this.epoch, 0);
     this.#broadcast.beginEpoch(start);
     nameConfiguration(this.#context, start);
+    this.keyRollout.begin(this.epoch);
     enterEpoch(this.#context, this.epoch);
     for (const learner of this.#learners.all()) this.#synchronise(learner);
   }
 
   #synchronise(learner: Learner): void {
-    if (learner.stage !== "acked-epoch") return;
+    if (learner.stage !== "acked-epoch" || this.keyRollout.holdsBack(learner)) return;
     synchroniseLearner(learner, this.#parts, this.#initialState());
     // Its log may be truncated or replaced long before the proposals are sent again.
     if (learner.isCatchingUp && learner.isFollower) this.#parts.proposals.withdraw(learner.sid);

@@ -12,7 +12,7 @@ import {
   zxidEpoch,
 } from "../../wire/index.ts";
 import type { Capabilities, Ineligibility, LearnerHistory } from "../../wire/index.ts";
-import type { QuorumPacket, Standing } from "../../wire/index.ts";
+import type { KeySupport, QuorumPacket, SessionKeyState, Standing } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Voters } from "../quorum.ts";
 import type { DropCause, LinkId, LogPlace } from "../ready.ts";
@@ -74,6 +74,10 @@ export interface Learner {
   /** Whether it prefers missing transactions to a snapshot, however many they are. */
   wantsLog: boolean;
   isArchiver: boolean;
+  /** The state of the session key that it was sent last. */
+  sessionKey: SessionKeyState | undefined;
+  /** What it has reported last about the session key. */
+  keySupport: KeySupport | undefined;
   /** Whether it was asked to send no more requests, and whether it has confirmed that. */
   hold: "none" | "asked" | "holding";
   /** Why it should not lead, as it has reported in its HOLD. */
@@ -152,6 +156,8 @@ export class LearnerTable {
       standing: undefined,
       wantsLog: false,
       isArchiver: false,
+      sessionKey: undefined,
+      keySupport: undefined,
       hold: "none",
       ineligibility: undefined,
     });

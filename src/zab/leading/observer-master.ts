@@ -11,6 +11,7 @@
  */
 import { PacketType, makeZxid, zxidCounter, zxidEpoch } from "../../wire/index.ts";
 import type { QuorumPacket, Run } from "../../wire/index.ts";
+import type { KeyLink } from "../following/key-link.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LearnerHost, LinkId, LogPlace } from "../ready.ts";
 import { admitLearner } from "./admit-learner.ts";
@@ -27,12 +28,14 @@ export class ObserverMaster implements LearnerHost {
   readonly #parts: LearnerParts;
   readonly #epoch: number;
   readonly #heartbeats: Heartbeats;
+  readonly #keyLink: KeyLink;
 
   /** @param epoch the leader's epoch, which this follower has entered. */
-  constructor(context: PeerContext, epoch: number) {
+  constructor(context: PeerContext, epoch: number, keyLink: KeyLink) {
     const learners = new LearnerTable(context);
     this.#parts = { context, learners, pacing: new LearnerPacing(context, learners) };
     this.#epoch = epoch;
+    this.#keyLink = keyLink;
     this.#heartbeats = new Heartbeats(context, learners, "observer-master");
   }
 
@@ -113,6 +116,11 @@ export class ObserverMaster implements LearnerHost {
       case PacketType.ping:
         learners.answered(learner, packet, context.history.last);
         break;
+      case PacketType.sessionKey:
+      case PacketType.keySupport:
+      case PacketType.passwordNews:
+        this.#keyLink.relay(learner, packet);
+        break;
       case PacketType.digest:
       case PacketType.progress:
         break;
@@ -143,6 +151,7 @@ export class ObserverMaster implements LearnerHost {
 
   #synchronise(learner: Learner): void {
     if (learner.stage !== "acked-epoch" || this.#isBehind(learner)) return;
+    this.#keyLink.reportChanges();
     synchroniseLearner(learner, this.#parts, this.#initialState());
   }
 

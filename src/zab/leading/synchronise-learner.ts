@@ -10,6 +10,7 @@ import { PacketType, formatHex, makeZxid, zxidCounter, type Run } from "../../wi
 import { follows } from "../history.ts";
 import type { Membership } from "../membership.ts";
 import type { PeerContext } from "../peer-context.ts";
+import { giveKey } from "../session-key.ts";
 import type { LearnerParts } from "./leader-parts.ts";
 import { noteReached, type Learner } from "./learner-table.ts";
 import { isWorthLookup, planLogSync, planSync, type SyncPlan } from "./sync-plan.ts";
@@ -41,6 +42,7 @@ export function synchroniseLearner(
   learner.stage = "syncing";
   learner.heardAtMs = context.nowMs;
   learner.isCatchingUp = plan.streamAfter !== undefined;
+  giveKey(context, learner);
   sendHistory(learner, plan, context);
   if (!learner.isCatchingUp) sendNewLeader(learner, parts, state);
 }
@@ -50,6 +52,7 @@ export function endCatchUp(learner: Learner, parts: LearnerParts, state: Initial
   const { outbox } = parts.context;
   assert(learner.isCatchingUp, "only a stream that has begun ends");
   learner.isCatchingUp = false;
+  giveKey(parts.context, learner);
   for (const run of outbox.pending.deliver) outbox.sendRun([learner.link], PacketType.diffRun, run);
   sendNewLeader(learner, parts, state);
 }

@@ -12,6 +12,7 @@ import { unpack } from "../../promises/support/unpack.ts";
 import { expectSameTrees } from "../../support/checks/mixed-use.ts";
 import { killAndCompareDisks } from "../../support/checks/same-state.ts";
 import { layOutSteady } from "../../support/ensemble/presets.ts";
+import { untilPasswords, wantPasswords } from "../../support/ensemble/session-passwords.ts";
 import { ENTRY_POINT } from "../../support/entry-point.ts";
 import { eventually } from "../../support/eventually.ts";
 
@@ -74,7 +75,8 @@ class Writer {
   }
 }
 
-export async function rollFromAndBack(commit: string): Promise<void> {
+/** Lays out three servers. Each runs the release, unless `entries` has another program for it. */
+async function layOut(commit: string) {
   const folder = mkdtempSync(path.join(tmpdir(), "ensemble-release-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const release = unpack(commit, folder).entry;
@@ -88,6 +90,47 @@ export async function rollFromAndBack(commit: string): Promise<void> {
     },
   );
   onTestFinished(() => group.dispose());
+  return { group, release, entries };
+}
+
+/** Rolls a new ensemble back without preparing its session passwords, and upgrades it at once. */
+export async function rollBackUnprepared(commit: string): Promise<void> {
+  const { group, release, entries } = await layOut(commit);
+  const clients: EnsembleClient[] = [];
+  const owners = new Map<string, bigint>();
+  const addClient = async (): Promise<void> => {
+    const client = await group.client();
+    clients.push(client);
+    owners.set(
+      await client.create(`/${clients.length}`, "", { mode: "ephemeral" }),
+      client.sessionId,
+    );
+  };
+  const expectSessions = async (): Promise<void> => {
+    for (const [at, [name, sessionId]] of [...owners].entries()) {
+      expect((await clients[at]!.exists(name))?.ephemeralOwner).toBe(sessionId);
+      expect(clients[at]!.sessionId).toBe(sessionId);
+    }
+  };
+  for (const id of group.ids) entries.set(id, ENTRY_POINT);
+  await group.start("ensemble");
+  for (let count = 0; count < 6; count++) await addClient();
+  for (const id of group.ids.toReversed()) {
+    await group.stop(id);
+    entries.set(id, release);
+    await group.start("ensemble", id);
+  }
+  await expectSessions();
+  await addClient();
+  await group.stop();
+  for (const id of group.ids) entries.set(id, ENTRY_POINT);
+  await group.start("ensemble");
+  await untilPasswords(group, "keyed");
+  await expectSessions();
+}
+
+export async function rollFromAndBack(commit: string): Promise<void> {
+  const { group, release, entries } = await layOut(commit);
   await group.start("ensemble");
   // One client stays with each server, so that each kind of link carries requests. One moves.
   const writers: Writer[] = [];
@@ -110,6 +153,11 @@ export async function rollFromAndBack(commit: string): Promise<void> {
 
   await untilAllHaveWritten();
   for (const entry of [ENTRY_POINT, release]) {
+    if (entry === release) {
+      await untilPasswords(group, "keyed");
+      // A client that knows only one server cannot get another password after that is rolled back.
+      await wantPasswords(group, "zookeeper");
+    }
     // The leader goes last, so that it has followers of both versions, and then of the other only.
     const leader = await group.whenLed();
     const order = [...group.ids.filter((id) => id !== leader), leader];

@@ -239,13 +239,20 @@ const broken: Record<string, readonly (readonly [Facts, RegExp])[]> = {
       onInternet({
         "enforce.auth.enabled": "true",
         "enforce.auth.schemes": "digest",
-        "ensemble.session.keyFile": "/keys",
       }),
       /^error/u,
     ],
     [clients("2001:db8::7", 1), /^error zk2: .* client connected from the public address/u],
     [beforeStart({ host: hostWith(1, { addresses: ["203.0.113.9"] }) }), /^error zoo.cfg/u],
-    [lines({ sessionRequireClientSASLAuth: "true" }), /^warning zk2: .* compute a session/u],
+    [
+      running({
+        2: {
+          state: answers({ isEnsemble: false }),
+          settings: settingsWith({ sessionRequireClientSASLAuth: "true" }),
+        },
+      }),
+      /^warning zk2: .* compute a session/u,
+    ],
     [lines(SUPER), /^warning zk2: superDigest is set, and clients may connect without TLS/u],
   ],
   monitoring: [
@@ -334,7 +341,7 @@ const fine: Record<string, readonly Facts[]> = {
   "open-door": [
     onInternet({}, false),
     onInternet({ clientPortAddress: "10.0.0.2" }),
-    onInternet({ sessionRequireClientSASLAuth: "true", "ensemble.session.keyFile": "/keys" }),
+    onInternet({ sessionRequireClientSASLAuth: "true" }),
     onInternet({ ...SUPER, clientPortAddress: "127.0.0.1", secureClientPort: "2281" }),
   ],
   monitoring: [

@@ -162,9 +162,12 @@ export class SecuredEnsemble {
         ...{ secureClientPort: this.ports.client, secureClientPortAddress: hostOf(id) },
       },
       digest_without_tls: { "DigestAuthenticationProvider.enabled": false },
-      anonymous_clients: { "enforce.auth.enabled": true, "enforce.auth.schemes": "x509" },
+      anonymous_clients: {
+        "enforce.auth.enabled": true,
+        "enforce.auth.schemes": "x509",
+        "ssl.clientAuth": "need",
+      },
       revealing_words: { "4lw.commands.whitelist": null },
-      open_sessions: { "ssl.clientAuth": "need" },
       plain_quorum: { ...this.stores("ssl.quorum"), sslQuorum: true },
       anonymous_servers: {
         "java.security.auth.login.config": this.file("jaas"),

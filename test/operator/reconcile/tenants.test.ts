@@ -291,19 +291,20 @@ describe("The spec", () => {
       grantOf("shop", { acl: "Open" }),
       grantOf("search", { quota: { bytes: "1Gi" } }),
     ];
-    const { world, server, members, when, messageOf } = await openShared({ tenancy: { tenants } });
+    const { world, members, when, messageOf } = await openShared({
+      tenancy: { tenants },
+      config: { "ensemble.session.passwords": "zookeeper" },
+    });
     const room = { state: "ample", serverId: 1, memoryBytes: 2 ** 30, largest: [] } as const;
     members.dataRoom = { ...room, maxBytes: 2 ** 29 };
     await world.until(() => messageOf("Isolated").includes("quotas exceed"));
     expect(messageOf("Isolated")).toMatch(
-      /closeRoot.*Open for shop.app;.*not set for shop.app;.*exceed.*plaintext.*sessionKeySecret/u,
+      /closeRoot.*Open for shop.app;.*not set for shop.app;.*exceed.*plaintext.*passwords/u,
     );
-    const keys = btoa(`zookeeper\n${"ab".repeat(32)}`);
-    server.put("secrets", "keys", { kind: "Secret", data: { keys } });
     world.apply({
       tenancy: { closeRoot: true, tenants: [grantOf("shop", { quota: { bytes: "1Mi" } })] },
       tls: { client: { plaintext: false } },
-      sessionKeySecret: "keys",
+      config: {},
     });
     await when("Isolated", "True/Isolated");
   });

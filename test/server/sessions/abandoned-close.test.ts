@@ -51,8 +51,8 @@ test.each([
 ])("has no effect behind a handshake with a wrong password %s", (_, unapplied) => {
   const { server, client, closesAfter } = start();
   const { sessionKeys } = server.processor.authenticator;
-  sessionKeys.hasPeerFile = true;
-  vi.spyOn(sessionKeys, "accepts").mockReturnValue(false);
+  sessionKeys.hasKeyedPeer = true;
+  vi.spyOn(sessionKeys, "verify").mockReturnValue(undefined);
   const other = server.client();
   other.connect(client.sessionId + unapplied);
   leave(other);

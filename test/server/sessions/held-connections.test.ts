@@ -13,11 +13,12 @@ function createLearner() {
     timeouts: { minSessionTimeoutMs: 4_000, maxSessionTimeoutMs: 40_000 },
     clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
     limitedLog: { warn: (message: string) => logged.push(message) },
-    sessionKeys: { accepts: () => true },
+    sessionKeys: { verify: () => "zookeeper" },
   };
   const contact = { confirmedAtMs: 0, servingSinceMs: 0, isStale: false };
   const host = {
     contact,
+    renewal: { connected: vi.fn() },
     globalSessions: () => new Map(),
     submitSession: vi.fn(),
     askLeader: vi.fn(),

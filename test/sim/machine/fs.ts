@@ -56,12 +56,15 @@ export function closeSync(fd: number): void {
   operations().close(fd);
 }
 
+type Opened = (error: Error | null, fd?: number) => void;
+
 export function open(
   path: string,
   flags: string | number,
-  done: (error: Error | null, fd?: number) => void,
+  ...rest: [done: Opened] | [mode: number, done: Opened]
 ): void {
   const all = operations();
+  const done = rest.length === 1 ? rest[0] : rest[1];
   all.start("change", () => all.open(openFile(all.disk, path, flags)), done);
 }
 

@@ -60,6 +60,8 @@ export function installObserver(): void {
     return function (this: ServerFacts, parts): void {
       attach.call(this, parts);
       here()?.canHandOver(parts.clients.leadership);
+      const { sessionKeys } = this.settings;
+      Object.assign(here() ?? {}, { live: this.config.live, sessionKeys });
     };
   });
   wrap(CatchUp.prototype, "backlog", (backlog) => {

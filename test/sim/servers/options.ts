@@ -163,6 +163,8 @@ export interface SimOptions {
   readonly isFaultless?: boolean;
   /** Whether the bootstrap is explicit, with `initialize` on the first members. @default false */
   readonly isInitialised?: boolean;
+  /** Mean time between changes of `ensemble.session.passwords`. @default never */
+  readonly passwordFlipEveryMs?: number;
   /** Whether servers have `ensemble.reads=linearizable`. @default false */
   readonly isLinearizable?: boolean;
   /** Additional clients with exactly-once writes. @default 0 */

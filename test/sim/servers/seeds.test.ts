@@ -35,6 +35,15 @@ test(`seeds 1 to ${SEEDS} keep all promises`, async () => {
   expect(sum(({ expired }) => expired)).toBeGreaterThan(SEEDS / 5);
 });
 
+test("no fault invalidates a password while the key comes and goes", async () => {
+  const seeds = Array.from({ length: scaled(40) }, (_, index) => index + 101);
+  const override = { passwordFlipEveryMs: 2_500, sessionTimeoutMs: 4_000, faultyMs: 12_000 };
+  const results = await runSeeds({ seeds, override });
+  expect(results.filter(({ failure }) => failure).map(describeFailure)).toEqual([]);
+  const changes = results.reduce((sum, { passwordChanges }) => sum + passwordChanges, 0);
+  expect(changes).toBeGreaterThan(seeds.length);
+});
+
 test(
   "the same seed repeats a run exactly, and another seed gives a different run",
   SLOW,

@@ -108,6 +108,10 @@ export class SimClient {
     return this.#sessionId;
   }
 
+  get password(): Buffer {
+    return this.#password;
+  }
+
   get timeoutMs(): number {
     return this.#timeoutMs;
   }

@@ -21,6 +21,7 @@ import { stageCell } from "./matrix/stage-cell.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { observeFor } from "./observer.ts";
 import { optionsOf, type SimOptions } from "./options.ts";
+import { PasswordChecker } from "./password-checker.ts";
 import { ServerMachine } from "./server-machine.ts";
 import { SessionChecker } from "./session-checker.ts";
 import { StaticFaultStage } from "./static-faults/stage-fault.ts";
@@ -46,6 +47,8 @@ export interface RunResult {
   readonly losses: Losses;
   /** Configurations that were put in force after the first one. */
   readonly memberChanges: number;
+  /** Changes of the session key's phase. */
+  readonly passwordChanges: number;
   /** Trees that were given another digest. */
   readonly skews: number;
   /** I/O calls at which an `Interruption` could have come. */
@@ -77,6 +80,7 @@ class Simulation {
   readonly #faults: Faults;
   readonly #members: MemberChanges;
   readonly #sessions: SessionChecker;
+  readonly #passwords: PasswordChecker;
   readonly #print: ((line: string) => void) | undefined;
   #hash = 0x811c9dc5;
   #failure: Error | undefined;
@@ -112,6 +116,7 @@ class Simulation {
     };
     for (const sid of sidsOf(options)) this.#servers.push(new ServerMachine(sid, this.#world));
     this.#workload = new Workload(this.#world);
+    this.#passwords = new PasswordChecker(this.#world, this.#workload.clients);
     const disturbed = (): void => this.#sessions.disturbed();
     this.#faults = new Faults(this.#world, disturbed);
     this.#members = new MemberChanges(this.#world, this.#workload.clients, disturbed);
@@ -134,6 +139,7 @@ class Simulation {
       expired: this.#sessions.expiredCount,
       losses: this.#world.losses.counts,
       memberChanges: this.#history.members.changeCount,
+      passwordChanges: this.#passwords.changeCount,
       skews: this.#servers.reduce((sum, { skewCount }) => sum + skewCount, 0),
       catchUpCalls: this.#faults.catchUpCalls,
       actions: this.#scheduler.actionCount,
@@ -149,6 +155,7 @@ class Simulation {
     this.#workload.start();
     this.#faults.start();
     this.#members.start();
+    this.#passwords.start();
     if (incident !== undefined) {
       stageIncident(incident as IncidentName, this.#world, this.#workload.clients);
     }

@@ -1,5 +1,7 @@
 /** Interfaces that the parts of a simulation of whole servers share. */
 import type { Random, Logger } from "../../../src/base/index.ts";
+import type { LiveSettings } from "../../../src/config/index.ts";
+import type { SessionKeys } from "../../../src/server/auth/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
 import type { Leadership } from "../../../src/server/requests/leadership.ts";
 import type { Disk } from "../machine/disk.ts";
@@ -20,6 +22,9 @@ export interface Server {
   readonly process: Process | undefined;
   /** The server's copy of the state, as soon as the server has started to take part. */
   readonly replica: Replica | undefined;
+  /** The live settings and the session keys of the running server. */
+  live?: LiveSettings | undefined;
+  sessionKeys?: SessionKeys | undefined;
   readonly isServing: boolean;
   readonly isLeading: boolean;
   start(): void;

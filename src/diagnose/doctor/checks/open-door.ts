@@ -1,10 +1,6 @@
 /** Finds a world-writable root on a public address, and exposed passwords. */
 import { isLoopback } from "../../../base/index.ts";
-import {
-  SESSION_KEY_FILE_KEY,
-  admitsAnonymous,
-  admitsWithoutCertificate,
-} from "../../../config/index.ts";
+import { admitsAnonymous, admitsWithoutCertificate } from "../../../config/index.ts";
 import type { ClientAccess } from "../../../config/index.ts";
 import { isPublic } from "../addresses.ts";
 import { error, gap, given, optional, subjectsOf, warning } from "../check.ts";
@@ -20,11 +16,12 @@ export const openDoor: Check = {
     ...(facts.file === null ? [] : evaluateFile(facts.file, facts)),
     ...facts.servers.flatMap((server) => evaluateServer(server, facts)),
     ...subjectsOf(facts).flatMap((subject) =>
-      given(subject, propertiesOf(subject), (settings) => [
-        ...evaluateSuperUser(subject, settings),
-        ...evaluateSessions(subject, settings),
-      ]),
+      given(subject, propertiesOf(subject), (settings) => evaluateSuperUser(subject, settings)),
     ),
+    ...facts.servers.flatMap((server) => {
+      const settings = optional(propertiesOf(server));
+      return settings === undefined ? [] : evaluateSessions(server, settings);
+    }),
   ],
 };
 
@@ -103,13 +100,12 @@ function hasPlaintextListener(subject: Subject, settings: Settings): boolean {
   );
 }
 
-function evaluateSessions(subject: Subject, settings: Settings): Outcome[] {
-  const whole = optional(subject.settings);
-  if (whole === undefined || whole.texts.has(SESSION_KEY_FILE_KEY)) return [];
+function evaluateSessions(subject: ServerFacts, settings: Settings): Outcome[] {
+  if (subject.state.kind !== "answers" || subject.state.isEnsemble) return [];
   const access = accessOf(subject, settings);
   if (access.requiredSchemes === null || !admitsWithoutCertificate(access)) return [];
   const problem = "Clients must log in, but anyone can compute a session's password and resume it";
-  const fix = `Require client certificates, or on Ensemble set ${SESSION_KEY_FILE_KEY}`;
+  const fix = "Require client certificates, or migrate to Ensemble";
   const found = warning(subject, problem, `${fix}: see 'ensemble docs security/session-keys'`);
   return [{ ...found, isAdvice: true }];
 }

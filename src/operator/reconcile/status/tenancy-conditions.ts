@@ -1,5 +1,5 @@
 /** Derives the conditions Isolated and TenantsReady. The planner never reads them. */
-import { SESSION_KEY_FILE_KEY } from "../../../config/index.ts";
+import { SESSION_PASSWORDS_KEY } from "../../../config/index.ts";
 import { buildCondition } from "../../api/conditions.ts";
 import type { Condition, ConditionContext, ConditionFact } from "../../api/conditions.ts";
 import type { Ensemble } from "../../api/index.ts";
@@ -116,9 +116,8 @@ function findGaps({ ensemble, observed }: Observation, hasFile: boolean): string
     "the quotas exceed the memory for data (spec.resources.limits.memory)": needed > room,
     "clients can connect without TLS (spec.tls.client.plaintext)":
       !dialsTls(ensemble) || ensemble.status?.tls?.plaintext === true,
-    "sessions can be taken over (spec.sessionKeySecret)": !(
-      SESSION_KEY_FILE_KEY in readSettings(config)
-    ),
+    [`sessions can be taken over (spec.config.${SESSION_PASSWORDS_KEY})`]:
+      readSettings(config)[SESSION_PASSWORDS_KEY] === "zookeeper",
   };
   return Object.entries(gaps).flatMap(([gap, isSo]) => (isSo ? gap : []));
 }

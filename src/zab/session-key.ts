@@ -1,0 +1,86 @@
+/**
+ * A server's copy of the ensemble's session key (decision 0039). Only a leader changes its state.
+ *
+ * Invariants:
+ * 1. A state goes to the disk, and over each link, before all that is proposed after it. So a
+ *    server that has a session in its log accepts that session's password.
+ * 2. A state is written before its epoch is entered. So a disk with a later epoch has had a leader
+ *    that issued ZooKeeper's passwords.
+ */
+import { NO_ROUND, PacketType, encodeSessionKey } from "../wire/index.ts";
+import type { KeySupport, SessionKeyState } from "../wire/index.ts";
+import type { Learner } from "./leading/learner-table.ts";
+import { startDiskOp, type PeerContext } from "./peer-context.ts";
+
+export interface SessionKeyCopy {
+  /** The key for an ensemble that has none. Undefined on a peer that shares no key. */
+  readonly newSecret: Buffer | undefined;
+  /** The state on the disk, even if it is not durable yet. */
+  stored: SessionKeyState | undefined;
+  /** The end of the history at the start, if no session was open there. */
+  readonly sessionlessZxid: bigint | undefined;
+  /** Whether the server that this one learns from shares no key. */
+  isWithheld: boolean;
+  /** Returns whether this server's settings ask for ZooKeeper's passwords. */
+  readonly needsZooKeeper: () => boolean;
+}
+
+/** How soon a change of the settings or of the learners is noticed. */
+export const SUPPORT_CHECK_MS = 250;
+
+/** Returns the state by which this server issues and accepts passwords. */
+export function keyInForce({ sessionKey, currentEpoch }: PeerContext): SessionKeyState | undefined {
+  const { stored, isWithheld } = sessionKey;
+  if (stored === undefined || (stored.epoch >= currentEpoch && !isWithheld)) return stored;
+  return { ...stored, phase: "zookeeper", round: NO_ROUND };
+}
+
+/** Whether this server announces the key in its handshakes. */
+export function sharesKey({ sessionKey }: PeerContext): boolean {
+  return sessionKey.newSecret !== undefined && !sessionKey.isWithheld;
+}
+
+/** Puts a state in force, and passes it on to the learners that have an earlier one. */
+export function adoptKey(
+  context: PeerContext,
+  state: SessionKeyState,
+  learners: Iterable<Learner>,
+): void {
+  context.sessionKey.stored = state;
+  startDiskOp(context, { seq: context.outbox.nextSeq(), kind: "session-key", state });
+  // A stream of history may outlast many states.
+  for (const learner of learners)
+    if (learner.sessionKey !== undefined && !learner.isCatchingUp) giveKey(context, learner);
+}
+
+/** Sends the state to a learner that serves clients. Call before and after a stream of history. */
+export function giveKey(context: PeerContext, learner: Learner): void {
+  const { stored } = context.sessionKey;
+  if (stored === undefined || stored === learner.sessionKey || !sharesKey(context)) return;
+  if (!servesClients(learner) || !learner.supports.hasSessionKeys) return;
+  learner.sessionKey = stored;
+  context.outbox.send(learner.link, PacketType.sessionKey, -1n, encodeSessionKey(stored));
+}
+
+/** Whether a learner was admitted, and is no archiver. Nobody else has a say about the key. */
+export function servesClients({ isArchiver, stage }: Learner): boolean {
+  return !isArchiver && stage !== "connected";
+}
+
+/** Whether a learner runs ZooKeeper or an older release, and is about to serve clients. */
+export function lacksKeySupport(learner: Learner): boolean {
+  const hasEpoch = learner.stage !== "identified" && learner.stage !== "informed";
+  return servesClients(learner) && hasEpoch && !learner.supports.hasSessionKeys;
+}
+
+/** Returns what this server and its learners can do. A learner counts once its key is durable. */
+export function findKeySupport(context: PeerContext, learners: Iterable<Learner>): KeySupport {
+  const able = [context.sid];
+  let needsZooKeeper = context.sessionKey.needsZooKeeper();
+  for (const learner of learners) {
+    const { keySupport, stage } = learner;
+    needsZooKeeper ||= lacksKeySupport(learner) || keySupport?.needsZooKeeper === true;
+    if (stage === "synced") able.push(...(keySupport?.able ?? []));
+  }
+  return { able, needsZooKeeper };
+}
