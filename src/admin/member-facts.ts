@@ -44,8 +44,8 @@ const peerFailure = v.object({
   id: count,
   kind: v.picklist(["quorum", "election"]),
   address: text,
-  /** The step at which the last one failed. */
-  stage: v.picklist(["name", "connect", "tls", "login"]),
+  /** The step at which the last one failed. With `proof`, it did not confirm the server's id. */
+  stage: v.picklist(["name", "connect", "tls", "login", "proof"]),
   /** How often, since when, and the last error. */
   text,
 });

@@ -13,6 +13,7 @@ import { createNodeLimits } from "./limits/index.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { MemoryBudget, MemoryGuard } from "./memory/index.ts";
 import type { ServerMetrics } from "./metrics/index.ts";
+import type { MemberProof } from "./peers/member-proof.ts";
 import type { PeerAnomalies } from "./peers/peer-anomalies.ts";
 import type { PeerTransport } from "./peers/peer-transport.ts";
 import { bindEndpoint, createReconfigGate, findLastSeen } from "./reconfig/index.ts";
@@ -40,6 +41,7 @@ export interface CreateReplicaOptions {
   readonly sessionKey: SessionKeyState | undefined;
   readonly sessionKeys: SessionKeys;
   readonly gate: PeerTransport;
+  readonly proof: MemberProof;
   readonly anomalies: PeerAnomalies;
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup?: LookupFunction | undefined;
@@ -104,6 +106,7 @@ export function createReplica(
       anomalies,
       lookup,
       transport: options.gate,
+      proof: options.proof,
       peerEndpoints: view.quorumEndpoints,
       configChanged: (next, proposed, heard) => {
         view.update(next.config ?? active, proposed?.config, heard?.config);

@@ -36,6 +36,7 @@ import { ClientRoom, VoterLimits, followMemoryLimit, type MemoryBudget } from ".
 import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
 import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
+import { MemberProof } from "./peers/member-proof.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
 import { PeerAnomalies } from "./peers/peer-anomalies.ts";
 import { PeerReachability } from "./peers/peer-reachability.ts";
@@ -219,7 +220,17 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const { memory, ...limits } = createMemoryGuard(context, limitedLog, () => processor);
   const options = await processorOptions(context, { limitedLog, metrics, failed: reject });
   const quotaReport = new QuotaReport(limitedLog);
-  const parts = { ...context, ...fromDisk, storage, metrics, quotaReport, anomalies, memory };
+  const proof = createMemberProof(context, anomalies);
+  const parts = {
+    ...context,
+    ...fromDisk,
+    storage,
+    metrics,
+    quotaReport,
+    anomalies,
+    memory,
+    proof,
+  };
   const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
   const newReplica = createReplica.bind(null, loaded, {
@@ -234,6 +245,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   facts.attach({
     replica,
     reach,
+    proof,
     ensemble: view,
     clients: processor,
     storage,
@@ -249,6 +261,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const stop = createStop(processor, async () => {
     admin.close();
     reach.stop();
+    proof.stop();
     context.tls.stop();
     context.sasl?.stop();
     audit?.serverStopping();
@@ -389,12 +402,19 @@ function createReaper(
   });
 }
 
+function createMemberProof(context: MemberContext, anomalies: PeerAnomalies): MemberProof {
+  const { takesJoiners, electionConnectTimeoutMs, tickTimeMs, syncLimitTicks } = context.config;
+  // The first limit is Ensemble's, and the second ZooKeeper's.
+  const greetingTimeoutMs = Math.min(electionConnectTimeoutMs, tickTimeMs * syncLimitTicks);
+  return new MemberProof({ ...context, isOpen: takesJoiners, greetingTimeoutMs, anomalies });
+}
+
 function createElectionNetwork(
-  context: MemberContext & Pick<ElectionNetworkOptions, "anomalies" | "failed">,
+  context: MemberContext & Pick<ElectionNetworkOptions, "anomalies" | "proof" | "failed">,
   { replica, authenticator: { sessionKeys } }: RequestProcessor,
   reach: PeerReachability,
 ): ElectionNetwork | undefined {
-  const { config, sid, view, lookup, logger, anomalies, failed } = context;
+  const { config, sid, view, lookup, logger, anomalies, proof, failed } = context;
   const own = view.electionEndpoints.get(sid);
   if (!config.replicated || own === undefined) return undefined;
   return new ElectionNetwork({
@@ -410,6 +430,7 @@ function createElectionNetwork(
     logger,
     anomalies,
     transport: reach.transport,
+    proof,
     listenTriesMax: config.electionListenTriesMax,
     failed,
     received: (from, notification) => {
@@ -419,6 +440,14 @@ function createElectionNetwork(
         sessionKeys.hasKeyedPeer ||= notification.hasSessionKeys === true;
       }
       replica.receiveNotification(from, notification);
+    },
+    receivedUnproven: (from, notification) => {
+      replica.schedule();
+      replica.peer.answerOutsider(from, notification);
+    },
+    needsVote: (to) => {
+      replica.schedule();
+      replica.peer.tellVote(to);
     },
   });
 }

@@ -30,6 +30,13 @@ export {
 } from "./clickhouse-client.ts";
 export { KeeperOpCode, ListType, readKeeperOp } from "./keeper-ops.ts";
 export type { KeeperOp } from "./keeper-ops.ts";
+export { INVALID_GREETING, isIdQuestion, type IdAnswer, type IdQuestion } from "./id-question.ts";
+export {
+  decodeIdAnswer,
+  decodeIdQuestion,
+  encodeIdAnswer,
+  encodeIdQuestion,
+} from "./id-question.ts";
 export { isCreateOp, readMultiRequest, readMultiResponse, writeMultiRequest } from "./multi.ts";
 export type { CreateOp, MultiOp, MultiResult } from "./multi.ts";
 export {

@@ -29,11 +29,14 @@ export interface LinkPacket extends QuorumPacket {
 
 export class LinkDialect {
   readonly #offersRuns: boolean;
+  readonly #token: string | undefined;
   #speaksRuns = false;
   #isArchiver = false;
 
-  constructor(offersRuns = true) {
+  /** @param token what a learner presents with its id. */
+  constructor(offersRuns = true, token?: string) {
     this.#offersRuns = offersRuns;
+    this.#token = token;
   }
 
   get speaksRuns(): boolean {
@@ -48,9 +51,10 @@ export class LinkDialect {
   spell(packet: LinkPacket): QuorumPacket[] {
     const { run, data } = packet;
     if (run !== undefined) return this.#speaksRuns ? [packet] : expandRun(packet.type, run);
-    if (data !== null && isIntroduction(packet) && this.#offersRuns) {
+    if (data !== null && isIntroduction(packet)) {
       const writer = new JuteWriter();
-      writeLearnerInfo(writer, { ...readLearnerInfo(new JuteReader(data)), takesRuns: true });
+      const own = { takesRuns: this.#offersRuns, token: this.#token };
+      writeLearnerInfo(writer, { ...readLearnerInfo(new JuteReader(data)), ...own });
       return [{ ...packet, data: writer.takeCopy() }];
     }
     if (packet.type === PacketType.leaderInfo && this.#speaksRuns) {

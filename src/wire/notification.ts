@@ -22,6 +22,7 @@ const EXTENSIONS = [
   "isMutual",
   "isJoining",
   "hasSessionKeys",
+  "token",
 ] as const;
 
 type VoteExtensions = Pick<ServerExtensions, (typeof EXTENSIONS)[number]>;
@@ -93,7 +94,7 @@ export interface ElectionGreeting {
   readonly address: string;
 }
 
-const GREETING_VERSION = -65536n;
+export const GREETING_VERSION = -65536n;
 const GREETING_MULTI_VERSION = -65535n;
 const GREETING_ADDRESS_BYTES_MAX = 2048;
 

@@ -91,6 +91,8 @@ export interface ServerExtensions {
   readonly isJoining?: boolean | undefined;
   /** The sender takes or gives the generated session key. 0.6.0 votes so with a key file. */
   readonly hasSessionKeys?: boolean | undefined;
+  /** Sent by the server that has dialled: what it confirms at its election port. */
+  readonly token?: string | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -188,6 +190,7 @@ const FIELDS: Fields = {
   hasSessionKeys: [18, flag],
   movesLoggedSince: [20, int],
   retainsClients: [21, flag],
+  token: [22, text],
   unconfirmedPings: [24, int],
   isIsolated: [25, flag],
   suspectsLeader: [26, flag],

@@ -362,6 +362,13 @@ export class Peer {
     else if (this.#context.configs.isOutdated(config)) this.#search.answer(from);
   }
 
+  /** Sends a server this one's vote. Between a role and the next election, there is none. */
+  tellVote(to: bigint): void {
+    if (this.#isFenced()) return;
+    if (this.#role === undefined) this.#search.answer(to);
+    else this.#sendVote(to);
+  }
+
   /** Handles a connection from a learner; closes it if this server takes no learners. */
   linkAccepted(link: LinkId): void {
     const host = this.#learnerHost();

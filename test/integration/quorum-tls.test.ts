@@ -5,16 +5,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { loadServerConfig } from "../../src/config/index.ts";
 import { checkEnvironment } from "../../src/server/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
-import {
-  JuteWriter,
-  PacketType,
-  PeerState,
-  ZAB_PROTOCOL_VERSION,
-  encodeElectionGreeting,
-  encodeNotification,
-  writeLearnerInfo,
-  writeQuorumPacket,
-} from "../../src/wire/index.ts";
+import { PacketType } from "../../src/wire/index.ts";
+import { getsAnswerOn, greetingOf, introductionOf } from "../support/ensemble/claim-id.ts";
 import { TestAuthority, type Credentials } from "../support/certificates.ts";
 import { fingerprintOf } from "../support/mounted-secret.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
@@ -67,23 +59,8 @@ function isAnswered(
     own === null
       ? connectPlain(where)
       : connectTls({ ...where, ...own, ca: authority.credentials.cert });
-  const [info, packet] = [new JuteWriter(), new JuteWriter()];
-  writeLearnerInfo(info, { sid, protocolVersion: ZAB_PROTOCOL_VERSION, configVersion: 0n });
-  writeQuorumPacket(packet, {
-    type: PacketType.followerInfo,
-    zxid: 0n,
-    data: info.takeCopy(),
-    authInfo: null,
-  });
-  const greeting = encodeElectionGreeting({ sid, address: `${where.host}:${where.port}` });
-  const vote = { leader: sid, zxid: 0n, electionEpoch: 1n, peerEpoch: 0n, config: null };
-  const question = new JuteWriter();
-  question.writeBuffer(encodeNotification({ ...vote, state: PeerState.looking }));
-  const opening = kind === "quorum" ? [packet.takeCopy()] : [greeting, question.takeCopy()];
-  socket.on("error", () => undefined).write(Buffer.concat(opening));
-  return new Promise<boolean>((resolve) => {
-    socket.once("data", () => resolve(true)).once("close", () => resolve(false));
-  }).finally(() => socket.destroy());
+  const introduction = introductionOf(sid, undefined, PacketType.followerInfo);
+  return getsAnswerOn(socket, kind === "quorum" ? introduction : greetingOf(sid));
 }
 
 describe("With sslQuorum", () => {

@@ -298,7 +298,8 @@ test("srvr shows only paths that the caller can list, and no reload error", () =
       },
       storage: {},
       clients: { feeds: {}, renewal: {} },
-      reach: {},
+      reach: { failures: [] },
+      proof: { failures: [] },
       memory: { room: { largest: [{ path }] } },
     },
   };

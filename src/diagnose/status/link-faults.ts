@@ -9,20 +9,23 @@ interface Link extends PeerFailure {
   readonly to: Probe;
 }
 
+interface LinkFault {
+  readonly problem: Problem;
+  readonly detail: string;
+}
+
 /** After this time, nobody reports a failure from before a server's start. */
 const NOTICE_MS = 6000;
 
-export function findLinkFault(
-  probe: Probe,
-  probes: readonly Probe[],
-): { problem: Problem; detail: string } | null {
-  const links = listLinks(probes);
+export function findLinkFault(probe: Probe, probes: readonly Probe[]): LinkFault | null {
+  const all = listLinks(probes);
+  const links = all.filter(({ stage }) => stage !== "proof");
   const blamed = links.flatMap((link) => {
     const [culprit, problem] = blame(link, links, probes);
     return culprit === probe ? { ...link, problem } : [];
   });
   const [first] = blamed;
-  if (first === undefined) return null;
+  if (first === undefined) return findRefusedId(probe, all);
   const same = blamed.filter(({ problem }) => problem === first.problem);
   const outgoing = same.filter(({ from }) => from === probe);
   const shown = outgoing.length > 0 ? outgoing : same;
@@ -37,6 +40,15 @@ export function findLinkFault(
     problem: first.problem,
     detail: isAlone && hasWitness ? detail + doubt : detail,
   };
+}
+
+/** Anybody can state an id, so a refusal says nothing about a member that serves. */
+function findRefusedId(probe: Probe, links: readonly Link[]): LinkFault | null {
+  const link = links.find(({ to, stage }) => to === probe && stage === "proof");
+  if (link === undefined || reportOf(probe)?.mode !== null) return null;
+  const { from, address, text } = link;
+  const detail = `Server ${String(from.member.id)} cannot confirm its id at ${address}: ${text}`;
+  return { problem: "idUnproven", detail };
 }
 
 /** Leaves out ports that are closed for a reason which the table shows. */

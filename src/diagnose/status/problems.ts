@@ -79,6 +79,12 @@ const wordings = {
     "cannot listen",
     (who) => `correct the myid file of ${who}, its server.N line, or its DNS name, and restart it`,
   ],
+  idUnproven: [
+    "id not confirmed",
+    (who) =>
+      `the other servers admit ${who} once it answers at its election address: check their ` +
+      "server.N line for it, its DNS name and its firewall",
+  ],
   wrongAddress: [
     "wrong address",
     (who) =>
@@ -211,9 +217,14 @@ export function problemOfFault(alert: string): Problem {
 
 /** True if connections between this member and others fail. */
 export function isLinkFault(problem: Problem | null): boolean {
-  return ["wrongAddress", "portClosed", "cannotDial", "peerTlsFails", "peerLoginFails"].includes(
-    problem ?? "",
-  );
+  return [
+    "idUnproven",
+    "wrongAddress",
+    "portClosed",
+    "cannotDial",
+    "peerTlsFails",
+    "peerLoginFails",
+  ].includes(problem ?? "");
 }
 
 /** True if connections that fail are enough to explain a problem. */

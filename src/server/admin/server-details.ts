@@ -62,7 +62,7 @@ export function formatDetails(
     loaded: { pid: process.pid, ageMs: Math.floor(performance.now() - settings.loadedMs) },
     awaitingRestart: settings.awaitingRestart,
     openMs: facts.openMs,
-    peerFailures: parts?.reach.failures,
+    peerFailures: parts && [...parts.reach.failures, ...parts.proof.failures],
     failedReloads: describeReloads(facts),
     ignoredSettings: describeIgnored(settings.newest.warnings),
     learners: [...(peer?.leader?.learners() ?? [])]

@@ -22,6 +22,7 @@ import type { MetricsService, ServerMetrics } from "../metrics/index.ts";
 import type { ConnectionStatistics } from "../metrics/statistics.ts";
 import { EventRing, SampleRing } from "../history/index.ts";
 import type { PeerGate } from "../peers/peer-gate.ts";
+import type { MemberProof } from "../peers/member-proof.ts";
 import type { PeerReachability } from "../peers/peer-reachability.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -82,6 +83,7 @@ export type MonitorValue = readonly [name: string, value: number | bigint | stri
 export interface ServerParts {
   readonly replica: Replica;
   readonly reach: Pick<PeerReachability, "failures">;
+  readonly proof: Pick<MemberProof, "failures">;
   /** The members of the ensemble. */
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;

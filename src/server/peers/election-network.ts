@@ -6,18 +6,23 @@
  *
  * These connections are silent between elections, and a firewall may drop them meanwhile. So a peer
  * that does not answer is dialled again, and the new connection replaces the old one.
+ *
+ * Votes count only on a connection that is dialled at the member's address, authenticated, or
+ * confirmed by the member. Any other sender may be anybody, and can only ask for this server's vote.
  */
 import type { LookupFunction, Socket } from "node:net";
-import type { Logger } from "../../base/index.ts";
+import { formatAddress, type Logger } from "../../base/index.ts";
 import {
   FrameDecoder,
   DISPLACED_VOTE,
   PeerState,
   WireError,
   decodeElectionGreeting,
+  decodeIdQuestion,
   decodeNotification,
   encodeElectionGreeting,
   encodeNotification,
+  isIdQuestion,
   NOTIFICATION_BYTES_MAX,
 } from "../../wire/index.ts";
 import type { ElectionGreeting, Notification } from "../../wire/index.ts";
@@ -25,6 +30,8 @@ import { isSameEndpoint, type Endpoint } from "../net/endpoint.ts";
 import { HeldPort } from "../net/held-port.ts";
 import type { ListenError } from "../net/listen-error.ts";
 import { peerAddress } from "../net/socket-address.ts";
+import { holdVotes } from "./held-votes.ts";
+import type { MemberProof } from "./member-proof.ts";
 import type { PeerAnomalies } from "./peer-anomalies.ts";
 import { plainTransport, type PeerTransport } from "./peer-transport.ts";
 
@@ -45,9 +52,15 @@ export interface ElectionNetworkOptions {
   readonly lookup?: LookupFunction | undefined;
   /** @default plain TCP */
   readonly transport?: PeerTransport;
+  /** Checks the ids of members. @default every id is believed */
+  readonly proof?: MemberProof | undefined;
   readonly logger: Logger;
   readonly anomalies: PeerAnomalies;
   readonly received: (from: bigint, notification: Notification) => void;
+  /** Like `received`, if nothing shows that the sender is the server with this id. */
+  readonly receivedUnproven: (from: bigint, notification: Notification) => void;
+  /** Asks for a vote to `send`, because a new connection must begin with one. */
+  readonly needsVote?: (to: bigint) => void;
   /** Attempts to listen when the server starts, a second apart; may be Infinity. */
   readonly listenTriesMax: number;
   /** Called when all attempts to listen have failed. */
@@ -70,20 +83,36 @@ interface Unanswered {
 
 /** The newest vote for a peer, and this server's epoch when it was sent. */
 interface SentVote {
-  readonly frame: Buffer;
+  readonly vote: Notification;
   readonly epoch: number;
 }
+
+interface Connection {
+  readonly socket: Socket;
+  /** Whether the other end is known to be the server with its id. */
+  readonly isProven: boolean;
+  /** What this server presents, if it has dialled. */
+  readonly token?: string | undefined;
+}
+
+/** A server with an unknown id: the endpoint that it has announced, and whether it is known. */
+type Joiner = Endpoint & Pick<Connection, "isProven">;
+
+/** Longest life of a connection that only gets an answer, in ms. */
+const ANSWER_MS_MAX = 1000;
 
 /** Most joiners that are remembered at a time. */
 const JOINERS_MAX = 16;
 
 export class ElectionNetwork {
   readonly #options: ElectionNetworkOptions;
-  readonly #connections = new Map<bigint, Socket>();
+  readonly #connections = new Map<bigint, Connection>();
+  /** Connections with a refused id, which wait for one vote. */
+  readonly #askers = new Map<Socket, bigint>();
   readonly #dialing = new Set<bigint>();
   readonly #newest = new Map<bigint, SentVote>();
-  /** Endpoints that joiners (servers with unknown ids) have announced; the newest last. */
-  readonly #joiners = new Map<bigint, Endpoint>();
+  /** The newest last. */
+  readonly #joiners = new Map<bigint, Joiner>();
   readonly #sockets = new Set<Socket>();
   /** The endpoints at which peers were dialled. */
   readonly #dialled = new Map<bigint, Endpoint>();
@@ -141,8 +170,9 @@ export class ElectionNetwork {
     for (const [sid, endpoint] of this.#dialled) {
       if (isSameEndpoint(this.#options.peers.get(sid) ?? endpoint, endpoint)) continue;
       this.#dialled.delete(sid);
-      this.#connections.get(sid)?.destroy();
+      this.#connections.get(sid)?.socket.destroy();
     }
+    for (const [sid, { isProven }] of this.#connections) if (!isProven) this.#redialIfMember(sid);
     if (address !== this.#address) this.#isDisplaced = isHearsay;
     this.#address = address;
     await this.#port.hold(own);
@@ -154,16 +184,15 @@ export class ElectionNetwork {
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
     const question = { leader: DISPLACED_VOTE, zxid: -1n };
     // 0.6.0 then passes on a client whose password it cannot verify, and does not expire it.
-    const vote = { ...notification, hasSessionKeys: true };
-    const message = encodeNotification({ ...vote, ...(this.#isDisplaced && question) });
-    const frame = Buffer.allocUnsafe(4 + message.length);
-    frame.writeInt32BE(message.length, 0);
-    message.copy(frame, 4);
-    this.#newest.set(to, { frame, epoch: this.#options.currentEpoch() });
-    const socket = this.#connections.get(to);
+    const vote = { ...notification, hasSessionKeys: true, ...(this.#isDisplaced && question) };
+    this.#newest.set(to, { vote, epoch: this.#options.currentEpoch() });
+    for (const [asker, sid] of this.#askers)
+      if (sid === to && this.#askers.delete(asker)) asker.end(frameOf(vote));
+    const { socket, token } = this.#connections.get(to) ?? {};
     if (socket === undefined || this.#isSilent(to, notification)) this.#dial(to);
     // A vote that cannot leave at once is not queued, because the next one would outdate it.
-    if (socket !== undefined && socket.writableLength < NOTIFICATION_BYTES_MAX) socket.write(frame);
+    if (socket !== undefined && socket.writableLength < NOTIFICATION_BYTES_MAX)
+      socket.write(frameOf(vote, token));
   }
 
   close(): void {
@@ -192,12 +221,15 @@ export class ElectionNetwork {
   }
 
   #dial(to: bigint): void {
-    const { peers, sid, connectTimeoutMs, tcpKeepAlive, lookup } = this.#options;
-    const endpoint = peers.get(to) ?? this.#joiners.get(to);
+    const { peers, sid, connectTimeoutMs, tcpKeepAlive, lookup, proof } = this.#options;
+    const member = peers.get(to);
+    const endpoint = member ? { ...member, isProven: true } : this.#joiners.get(to);
     if (endpoint === undefined || this.#dialing.has(to) || this.#isClosed) return;
     this.#dialing.add(to);
     this.#dialled.set(to, endpoint);
     const { host, port } = endpoint;
+    const isProven = endpoint.isProven || proof?.isAddressOf(to, endpoint) === true;
+    const token = proof?.tokenFor(to, formatAddress(endpoint));
     const options = { host, port, keepAlive: tcpKeepAlive, lookup };
     const socket = this.#transport.dial("election", options, () => {
       socket.setTimeout(0);
@@ -214,7 +246,7 @@ export class ElectionNetwork {
         return;
       }
       this.#dialing.delete(to);
-      this.#connect(to, socket, Buffer.alloc(0));
+      this.#connect(to, { socket, isProven, token }, Buffer.alloc(0));
     };
     this.#track(socket);
     socket.setTimeout(connectTimeoutMs, () => socket.destroy());
@@ -228,13 +260,17 @@ export class ElectionNetwork {
     const onData = (chunk: Buffer): void => {
       head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
       try {
-        const decoded = decodeElectionGreeting(head);
+        const decoded = isIdQuestion(head) ? decodeIdQuestion(head) : decodeElectionGreeting(head);
         if (decoded === null) {
           if (head.length > GREETING_BYTES_MAX) socket.destroy();
           return;
         }
         socket.off("data", onData);
         socket.setTimeout(0);
+        if ("digest" in decoded) {
+          closeSoon(socket).end(this.#options.proof?.answer(socket, decoded) ?? Buffer.of());
+          return;
+        }
         const rest = head.subarray(decoded.bytes);
         const logins = this.#transport.afterGreeting;
         if (logins === undefined) this.#welcome(decoded.greeting, socket, rest);
@@ -248,28 +284,63 @@ export class ElectionNetwork {
   }
 
   #welcome(greeting: ElectionGreeting, socket: Socket, rest: Buffer): void {
-    const { sid } = this.#options;
+    const { sid, proof } = this.#options;
     const { sid: from } = greeting;
     if (!this.#transport.confirm(socket, from)) return;
+    const isProven =
+      proof === undefined || proof.isOpen || this.#transport.isAuthenticated?.(socket) === true;
     const anomaly = this.#anomalyOf(from);
     if (anomaly !== undefined) {
       const member = { ip: peerAddress(socket), server: from, port: "election" };
       this.#options.anomalies.note(anomaly, { sid: from, remote: member.ip }, member);
     }
-    if (anomaly !== undefined && !(anomaly === "joiner" && this.#noteJoiner(greeting))) {
+    if (anomaly !== undefined && !(anomaly === "joiner" && this.#noteJoiner(greeting, isProven))) {
       socket.destroy();
       return;
     }
-    this.#transport.admitted?.(socket, from);
+    const admit = (connection: Connection, bytes: Buffer): void => {
+      this.#transport.admitted?.(socket, from);
+      this.#connect(from, connection, bytes);
+    };
     if (from < sid) {
-      // The peer has no connection (any more), and the server with the higher id dials.
+      // The peer has no connection (any more), and the server with the higher id dials. That needs
+      // no proof, because a member is dialled at its configured address.
+      if (isProven) this.#transport.admitted?.(socket, from);
       socket.destroy();
-      this.#connections.get(from)?.destroy();
-      this.#connections.delete(from);
-      this.#dial(from);
+      this.#redial(from);
+    } else if (isProven || !proof.appliesTo(from)) {
+      admit({ socket, isProven }, rest);
     } else {
-      this.#connect(from, socket, rest);
+      holdVotes(socket, rest, {
+        sid: from,
+        proof,
+        confirmed: (bytes) => admit({ socket, isProven: true }, bytes),
+        refused: (vote) => this.#answerOnce(socket, from, vote),
+        invalid: (error) => this.#refuse(socket, error),
+      });
     }
+  }
+
+  /** A member whose address has moved learns of it from the answer, which any joiner would get. */
+  #answerOnce(socket: Socket, from: bigint, vote: Notification): void {
+    if (!this.#options.takesJoiners) {
+      socket.destroy();
+      return;
+    }
+    this.#askers.set(socket, from);
+    closeSoon(socket).once("close", () => this.#askers.delete(socket));
+    this.#options.receivedUnproven(from, vote);
+  }
+
+  #redial(peer: bigint): void {
+    this.#connections.get(peer)?.socket.destroy();
+    this.#connections.delete(peer);
+    this.#dial(peer);
+  }
+
+  /** A joiner's connection does not become that of the member which gets its id. */
+  #redialIfMember(peer: bigint): void {
+    if (this.#options.peers.has(peer)) this.#redial(peer);
   }
 
   #anomalyOf(from: bigint): "duplicate" | "stranger" | "joiner" | undefined {
@@ -283,24 +354,25 @@ export class ElectionNetwork {
    * Remembers the endpoint that a joiner announces, and drops the oldest joiner if there are too
    * many. Returns false if the greeting has no valid endpoint.
    */
-  #noteJoiner({ sid, address }: ElectionGreeting): boolean {
+  #noteJoiner({ sid, address }: ElectionGreeting, isProven: boolean): boolean {
     const endpoint = parseEndpoint(address);
     if (endpoint === undefined) return false;
     this.#joiners.delete(sid);
-    this.#joiners.set(sid, endpoint);
+    this.#joiners.set(sid, { ...endpoint, isProven });
     for (const oldest of this.#joiners.keys()) {
       if (this.#joiners.size <= JOINERS_MAX) break;
       this.#joiners.delete(oldest);
       this.#newest.delete(oldest);
-      this.#connections.get(oldest)?.destroy();
+      this.#connections.get(oldest)?.socket.destroy();
     }
     return true;
   }
 
-  #connect(peer: bigint, socket: Socket, rest: Buffer): void {
-    const { logger, received } = this.#options;
-    this.#connections.get(peer)?.destroy();
-    this.#connections.set(peer, socket);
+  #connect(peer: bigint, connection: Connection, rest: Buffer): void {
+    const { logger, received, receivedUnproven, needsVote } = this.#options;
+    const { socket, isProven, token } = connection;
+    this.#connections.get(peer)?.socket.destroy();
+    this.#connections.set(peer, connection);
     this.#unanswered.delete(peer);
     logger.debug("Election connection is up", { peer });
     const decoder = new FrameDecoder(NOTIFICATION_BYTES_MAX);
@@ -308,7 +380,9 @@ export class ElectionNetwork {
       const notification = decodeNotification(buffer.subarray(offset, end));
       // A displaced machine has taken the connection of the member, which has not answered.
       if (notification.leader !== DISPLACED_VOTE) this.#unanswered.delete(peer);
-      received(peer, notification);
+      if (isProven) return received(peer, notification);
+      receivedUnproven(peer, notification);
+      if (!socket.destroyed) this.#redialIfMember(peer);
     };
     const push = (chunk: Buffer): void => {
       try {
@@ -319,14 +393,15 @@ export class ElectionNetwork {
     };
     socket.on("data", push);
     socket.on("close", () => {
-      if (this.#connections.get(peer) !== socket) return;
+      if (this.#connections.get(peer) !== connection) return;
       this.#connections.delete(peer);
       this.#unanswered.delete(peer);
     });
     if (rest.length > 0) push(rest);
     const newest = this.#newest.get(peer);
     // A vote from an earlier epoch denies the data since, and could make an empty disk a voter.
-    if (newest?.epoch === this.#options.currentEpoch()) socket.write(newest.frame);
+    if (newest?.epoch === this.#options.currentEpoch()) socket.write(frameOf(newest.vote, token));
+    else if (token !== undefined) needsVote?.(peer);
   }
 
   #refuse(socket: Socket, error: unknown): void {
@@ -345,6 +420,19 @@ export class ElectionNetwork {
     });
     socket.on("close", () => this.#sockets.delete(socket));
   }
+}
+
+function frameOf(vote: Notification, token?: string): Buffer {
+  const message = encodeNotification({ ...vote, token });
+  const frame = Buffer.allocUnsafe(4 + message.length);
+  frame.writeInt32BE(message.length, 0);
+  message.copy(frame, 4);
+  return frame;
+}
+
+function closeSoon(socket: Socket): Socket {
+  const timer = setTimeout(() => socket.destroy(), ANSWER_MS_MAX);
+  return socket.once("close", () => clearTimeout(timer));
 }
 
 /**

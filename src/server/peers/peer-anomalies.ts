@@ -7,8 +7,8 @@ import type { AccessAudit, AuditedMember } from "../audit/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
 
-/** A `LearnerAnomaly`, or a vote that no working server sends. */
-export type PeerAnomaly = LearnerAnomaly | "odd-vote";
+/** A `LearnerAnomaly`, an id that its member does not confirm, or a vote that no server sends. */
+export type PeerAnomaly = LearnerAnomaly | "unproven" | "odd-vote";
 
 const messages: Readonly<Record<Exclude<PeerAnomaly, "archiver">, string>> = {
   joiner: "A non-member server has connected",
@@ -20,6 +20,9 @@ const messages: Readonly<Record<Exclude<PeerAnomaly, "archiver">, string>> = {
   "absurd-epoch":
     "Refusing a server whose accepted epoch is high enough to exhaust the epoch range: if it is " +
     "a member of this ensemble, restart it with an empty disk",
+  unproven:
+    "Refusing a server whose id is not confirmed at the member's election address: if it is that " +
+    "member, check its myid, its server.N line, DNS and firewall",
   "odd-vote": "Ignoring an invalid vote",
 };
 

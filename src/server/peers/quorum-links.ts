@@ -6,6 +6,7 @@
 import type { LookupFunction, Socket } from "node:net";
 import type { Logger } from "../../base/index.ts";
 import {
+  JuteReader,
   JuteWriter,
   LinkDialect,
   PacketStream,
@@ -13,6 +14,7 @@ import {
   RequestBatch,
   WireError,
   isIntroduction,
+  readLearnerInfo,
   requestCountOf,
   writeQuorumPacket,
   writeRequestPacket,
@@ -22,11 +24,12 @@ import {
   type QuorumPacket,
   type SnapshotTaker,
 } from "../../wire/index.ts";
-import type { LinkId } from "../../zab/index.ts";
+import { ownSid, type LinkId } from "../../zab/index.ts";
 import { Chunks, LONG_READ_BYTES, makeDirect } from "../net/direct-socket.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { formatSocketAddress, peerAddress } from "../net/socket-address.ts";
 import { LinkOutput, type BodyPieces } from "./link-output.ts";
+import type { MemberProof } from "./member-proof.ts";
 import { plainTransport, type PeerTransport } from "./peer-transport.ts";
 
 export interface QuorumLinkHandlers {
@@ -53,6 +56,8 @@ export interface QuorumLinkOptions {
   readonly lookup?: LookupFunction | undefined;
   /** @default plain TCP */
   readonly transport?: PeerTransport;
+  /** Checks the ids of members. @default every id is believed */
+  readonly proof?: MemberProof | undefined;
   readonly logger: Logger;
 }
 
@@ -81,6 +86,8 @@ interface Link {
   readonly openedAtMs: number;
   /** Whether the transport has handed the socket over. Earlier bytes belong to a login. */
   isOpen: boolean;
+  /** Whether its introduction waits for the member to confirm the id. */
+  isUnproven: boolean;
   /** Bytes received since the last flush or rest. */
   turnBytes: number;
   progressAtMs: number;
@@ -132,6 +139,7 @@ export class QuorumLinks {
   offersRuns = true;
   readonly transport: PeerTransport;
   readonly #handlers: QuorumLinkHandlers;
+  readonly #proof: MemberProof | undefined;
   readonly #dataBytesMax: number;
   readonly #lookup: LookupFunction | undefined;
   readonly #logger: Logger;
@@ -142,6 +150,7 @@ export class QuorumLinks {
   constructor(handlers: QuorumLinkHandlers, options: QuorumLinkOptions) {
     this.transport = options.transport ?? plainTransport;
     this.#handlers = handlers;
+    this.#proof = options.proof;
     this.#dataBytesMax = options.dataBytesMax;
     this.#lookup = options.lookup;
     this.#logger = options.logger;
@@ -161,7 +170,7 @@ export class QuorumLinks {
    * Connects to a server. The name is resolved each time, because addresses may change at any
    * moment.
    */
-  dial(id: LinkId, { host, port }: Endpoint): void {
+  dial(id: LinkId, { host, port }: Endpoint, sid: bigint): void {
     const socket = this.transport.dial("quorum", { host, port, lookup: this.#lookup }, () => {
       socket.setTimeout(0);
       makeDirect(socket, new Chunks(LONG_READ_BYTES));
@@ -169,7 +178,7 @@ export class QuorumLinks {
       this.#handlers.opened(id);
     });
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
-    const link = this.#attach(id, socket);
+    const link = this.#attach(id, socket, this.#proof?.tokenFor(sid));
   }
 
   /** Queues `packet` for each of `links`; it leaves with the next `flush`. */
@@ -298,13 +307,38 @@ export class QuorumLinks {
     }
   }
 
-  /** @throws WireError when the learner may not have the id that it states. */
-  #confirm(socket: Socket, { data }: QuorumPacket): void {
+  /**
+   * Passes on a learner's first packet once it is known that it may have the id in it.
+   *
+   * @throws WireError when its certificate or its login is that of another server.
+   */
+  #introduce(link: Link, packet: QuorumPacket): void {
+    const { id, socket, dialect } = link;
+    const read = dialect.read(packet);
+    const pass = (): void => this.#handlers.packet(id, read);
     // The core refuses an introduction without an id.
-    if (data === null || data.length < 8) return;
-    const sid = data.readBigInt64BE(0);
-    if (this.transport.confirm(socket, sid)) return;
-    throw new WireError("bad-value", `The learner's credentials are not those of server ${sid}`);
+    if (packet.data === null) return pass();
+    const { sid: stated, token } = readLearnerInfo(new JuteReader(packet.data));
+    const sid = ownSid(stated);
+    if (!this.transport.confirm(socket, sid)) {
+      throw new WireError("bad-value", `The learner's credentials are not those of server ${sid}`);
+    }
+    const proof = this.#proof;
+    if (proof?.appliesTo(sid) !== true || this.isAuthenticated(id)) return pass();
+    link.isUnproven = true;
+    proof.check(socket, sid, token, (refusal) => {
+      if (refusal === undefined) {
+        link.isUnproven = false;
+        if (!socket.destroyed) pass();
+        return;
+      }
+      proof.report(socket, sid, "quorum", refusal);
+      // The user of an archiver may not have this server's log.
+      const data = Buffer.from(`the id ${sid} is that of a member: omit --id or choose another`);
+      if (dialect.isArchiver)
+        queue(link, { type: PacketType.refusal, zxid: 0n, data, authInfo: null });
+      this.close(id);
+    });
   }
 
   #countInput(link: Link, bytes: number): void {
@@ -322,7 +356,7 @@ export class QuorumLinks {
     this.#handlers.progress(link.id);
   }
 
-  #attach(id: LinkId, socket: Socket): Link {
+  #attach(id: LinkId, socket: Socket, token?: string): Link {
     const link: Link = {
       id,
       socket,
@@ -338,11 +372,12 @@ export class QuorumLinks {
           socket.destroy();
         },
       }),
-      dialect: new LinkDialect(this.offersRuns),
+      dialect: new LinkDialect(this.offersRuns, token),
       requests: new RequestBatch(),
       holds: new Set(),
       openedAtMs: performance.now(),
       isOpen: false,
+      isUnproven: false,
       turnBytes: 0,
       progressAtMs: 0,
       receivedCount: 0,
@@ -354,8 +389,10 @@ export class QuorumLinks {
       packet: (packet) => {
         link.receivedCount += 1;
         link.requestCount += requestCountOf(packet);
-        if (isIntroduction(packet)) this.#confirm(socket, packet);
-        this.#handlers.packet(id, link.dialect.read(packet));
+        if (link.isUnproven)
+          throw new WireError("bad-value", "Expected no packet before LEADERINFO");
+        if (isIntroduction(packet)) this.#introduce(link, packet);
+        else this.#handlers.packet(id, link.dialect.read(packet));
       },
       snapshot: (packet) => this.#handlers.snapshot(id, packet),
     });

@@ -7,6 +7,7 @@ import type { TreeListener } from "../../tree/index.ts";
 import type { FrameLimits, Membership, Peer, PeerEvent } from "../../zab/index.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import type { LearnerEndpoints } from "../peers/learner-ports.ts";
+import type { MemberProof } from "../peers/member-proof.ts";
 import type { PeerAnomalies } from "../peers/peer-anomalies.ts";
 import type { PeerTransport } from "../peers/peer-transport.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
@@ -50,6 +51,7 @@ export interface ReplicaOptions extends ReplicatedTreeOptions, LearnerEndpoints 
   /** Resolves the host names of peers. @default the system's resolver */
   readonly lookup: LookupFunction | undefined;
   readonly transport: PeerTransport;
+  readonly proof: MemberProof;
   readonly anomalies: PeerAnomalies;
   readonly packetBytesMax: number;
   /** Bytes that may wait for a learner's own disk before it reads no more from its leader. */

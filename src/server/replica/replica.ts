@@ -401,7 +401,11 @@ export class Replica {
     const endpoint = peerEndpoints.get(sid);
     assert(endpoint !== undefined, "a leader or voter is a known server");
     const { host, port } = endpoint;
-    this.links.dial(link, { host, port: to === "leader" ? port : (observerMasterPort ?? port) });
+    this.links.dial(
+      link,
+      { host, port: to === "leader" ? port : (observerMasterPort ?? port) },
+      sid,
+    );
   }
 
   #send({ links, packet, streamAfter: zxid }: Send): void {
@@ -481,7 +485,7 @@ export class Replica {
 
   /** The events of links to other servers become inputs of the core. */
   #createLinks(): QuorumLinks {
-    const { logger, metrics, packetBytesMax, lookup, transport } = this.#options;
+    const { logger, metrics, packetBytesMax, lookup, transport, proof } = this.#options;
     const handlers = {
       accepted: (link: LinkId): void => {
         this.schedule();
@@ -523,7 +527,13 @@ export class Replica {
           },
         }),
     };
-    return new QuorumLinks(handlers, { dataBytesMax: packetBytesMax, lookup, transport, logger });
+    return new QuorumLinks(handlers, {
+      dataBytesMax: packetBytesMax,
+      lookup,
+      transport,
+      proof,
+      logger,
+    });
   }
 
   #createReplacement(): StateReplacement {

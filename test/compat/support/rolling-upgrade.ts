@@ -180,7 +180,11 @@ export async function rollFromAndBack(commit: string): Promise<void> {
     expect((await client.exists(`${root}/alive`))?.ephemeralOwner).toBe(sessionIds[at]);
   }
   await expectSameTrees(group, group.ids);
-  const messages = group.ids.flatMap((id) => group.log(id).map(({ message }) => message));
+  const messages = group.ids
+    .flatMap((id) => group.log(id))
+    // The release takes the check of its id for an invalid greeting.
+    .filter(({ reason }) => reason !== "Cannot decode greeting: address length -1")
+    .map(({ message }) => message);
   expect(
     messages.filter((message) => /digest|invalid data|bad (?:bytes|packet)/iu.test(message)),
   ).toEqual([]);

@@ -22,6 +22,8 @@ const NOISE = [
   /\njava\.\S+\.(?:ClosedChannel|CancelledKey|Interrupted|RejectedExecution)Exception/u,
   // Elsewhere, this exception may mean that a record is too short.
   /(?:in LearnerHandler(?:: )?|reading or writing challenge)\njava\.io\.EOFException/u,
+  // An Ensemble server checks that an older server runs at a member's address.
+  /Initial message parsing error!\n.*Unreasonable buffer length: -1$/u,
   SNAPSHOT_DIGEST,
 ];
 
