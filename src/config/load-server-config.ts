@@ -1,7 +1,7 @@
 /** Reads a server's configuration from disk. No other file of this directory opens files. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { TextError, decodeText } from "../base/index.ts";
+import { TextError, decodeText, errnoOf } from "../base/index.ts";
 import { pathExists } from "../system/files/index.ts";
 import { readUserBytes, readFailureReason } from "../system/files/user-files.ts";
 import { decodeProperties } from "./syntax/decode-properties.ts";
@@ -30,7 +30,13 @@ export function loadServerConfig(
 
 function holdsData(folder: string, nameEncoding?: "latin1"): boolean {
   const versioned = Buffer.from(join(folder, "version-2"), nameEncoding);
-  return pathExists(versioned) && readdirSync(versioned).length > 0;
+  try {
+    return pathExists(versioned) && readdirSync(versioned).length > 0;
+  } catch (error) {
+    // Tools read the configuration as users to whom the data is closed.
+    if (errnoOf(error) === "EACCES") return true;
+    throw error;
+  }
 }
 
 /**

@@ -11,6 +11,8 @@ import { formatProperty } from "../config/keys/index.ts";
 import { LOCK_GUARD_NAME, VERSION_FOLDER, serverOnFolder } from "../storage/index.ts";
 import {
   PRIVATE_FILE_MODE,
+  PUBLIC_FILE_MODE,
+  PUBLIC_FOLDER_MODE,
   createFolder,
   pathExists,
   writeAtomically,
@@ -130,6 +132,7 @@ export async function prepareContainer(
     rejectEphemeral(config, choice.root);
   }
 
+  if (isStart || storedId === null) createFolder(dataDir);
   const isNew = isStart && storedId === null && !pathExists(join(dataDir, VERSION_FOLDER));
   if (isNew && config.myId === 1n && draft.rootUsers.length > 0) {
     requireRootUser(draft, config);
@@ -248,9 +251,10 @@ function checkMember(draft: Draft, config: ServerConfig, storedId: string | null
 }
 
 function write(file: string, content: string, isSecret: boolean): void {
-  createFolder(dirname(file));
+  // Root may write for a server that runs as another user.
+  createFolder(dirname(file), PUBLIC_FOLDER_MODE);
   // An owner of -1 stays as it is.
-  const access = isSecret ? { mode: PRIVATE_FILE_MODE, uid: -1, gid: -1 } : undefined;
+  const access = isSecret ? { mode: PRIVATE_FILE_MODE, uid: -1, gid: -1 } : PUBLIC_FILE_MODE;
   writeAtomically(file, content, access);
 }
 

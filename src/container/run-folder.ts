@@ -2,7 +2,7 @@
 import { accessSync, constants, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "../base/index.ts";
-import { writeAtomically } from "../system/files/index.ts";
+import { PUBLIC_FILE_MODE, writeAtomically } from "../system/files/index.ts";
 
 /** `bin/image/commands.sh` looks in the same directories. */
 const FOLDERS = ["tmp", "dev/shm"];
@@ -35,7 +35,8 @@ export function notePort(
   const note = join(folder, "ensemble-port");
   try {
     rmSync(note, { force: true });
-    if (own?.hasTls === false) writeAtomically(note, `${own.host} ${own.port} ${file}\n`);
+    if (own?.hasTls === false)
+      writeAtomically(note, `${own.host} ${own.port} ${file}\n`, PUBLIC_FILE_MODE);
   } catch {
     // The note is optional, so a full /tmp must not prevent the start.
   }

@@ -20,7 +20,7 @@ export { LOCK_GUARD_NAME, serverOnFolder } from "./folders/folder-lock.ts";
 export { Folder } from "./folders/folder.ts";
 export { forgetNewestLog, hasLostLog, missingLog } from "./folders/lost-log.ts";
 export { refuseMissingLog } from "./folders/missing-log.ts";
-export { nodeFiles } from "./folders/node-files.ts";
+export { nodeFiles, publicFiles } from "./folders/node-files.ts";
 export { peekEpochs, peekFolders, peekVolume, volumeFileOf } from "./folders/peek-folders.ts";
 export { peekMembers } from "./folders/peek-members.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";

@@ -11,7 +11,12 @@ import {
   parseLogNames,
   peekFolders,
 } from "../../storage/index.ts";
-import { PRIVATE_FILE_MODE, copyOwnership, pathExists } from "../../system/files/index.ts";
+import {
+  DATA_FILE_MODE,
+  PRIVATE_FILE_MODE,
+  copyOwnership,
+  pathExists,
+} from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { freeAsideName, isAsideName, readAsideNote } from "../point-in-time/aside-folders.ts";
 import {
@@ -146,12 +151,12 @@ async function hasOnlyOurs({ data, log }: ServerFolders): Promise<boolean> {
   return names.flat().every((name) => isHistoryFile(name) || records.includes(name));
 }
 
-/** Gives the new files the owner of the server's directory, and the mode of its files. */
+/** Gives the new files the owner of the server's directory, and its files' group mode. */
 async function copyOwnerAndMode(files: Folder, home: Folder): Promise<void> {
   const model = (await home.names()).filter(isHistoryFile).sort().at(-1);
   const mode = model === undefined ? PRIVATE_FILE_MODE : (await stat(home.fileOf(model))).mode;
   for (const name of await files.names()) {
-    await chmod(files.fileOf(name), (mode & 0o777) | PRIVATE_FILE_MODE);
+    await chmod(files.fileOf(name), (mode & DATA_FILE_MODE) | PRIVATE_FILE_MODE);
     await copyOwnership(home.path, files.fileOf(name));
   }
 }

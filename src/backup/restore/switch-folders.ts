@@ -17,7 +17,7 @@ import {
   VERSION_FOLDER,
 } from "../../storage/index.ts";
 import { moveAside, moveFiles, type Folder } from "../../storage/index.ts";
-import { copyOwnership } from "../../system/files/index.ts";
+import { DATA_FOLDER_MODE, copyOwnership } from "../../system/files/index.ts";
 import { BackupError } from "../backup-error.ts";
 import { isAsideName } from "../point-in-time/aside-folders.ts";
 
@@ -104,7 +104,7 @@ export async function rollBackSwitch({ data, log }: ServerFolders): Promise<bool
 }
 
 async function createLike(model: Folder, parent: Folder, name: string): Promise<void> {
-  await mkdir(parent.fileOf(name), { mode: (await stat(model.path)).mode });
+  await mkdir(parent.fileOf(name), { mode: (await stat(model.path)).mode & DATA_FOLDER_MODE });
   await copyOwnership(model.path, parent.fileOf(name));
   await parent.sync();
 }

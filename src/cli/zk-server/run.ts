@@ -8,7 +8,13 @@ import { EnsembleError, type Clock } from "../../base/index.ts";
 import { loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
-import { createFolder, readTextIfExists, writeAtomically } from "../../system/files/index.ts";
+import {
+  PUBLIC_FILE_MODE,
+  createFolder,
+  pathExists,
+  readTextIfExists,
+  writeAtomically,
+} from "../../system/files/index.ts";
 import type { Environment } from "../../system/index.ts";
 import { ExitCode } from "../exit-code.ts";
 import { launchedLoader } from "../server/load-launched.ts";
@@ -105,6 +111,8 @@ async function start(context: Context): Promise<boolean> {
   }
   const log = join(logDir, `zookeeper-${env["USER"] ?? ""}-server-${context.host}.out`);
   for (const folder of [logDir, dirname(pidFile)]) createFolder(resolve(folder));
+  // The shell that appends to the log would create it for everybody to read.
+  if (!pathExists(log)) writeAtomically(log, "");
   const pid = await spawnServer(context, log);
   const hasEnded = (): boolean => !isAlive(pid);
   const isOwner = (): boolean => serverOnFolder(config.dataDir) === pid;
@@ -118,7 +126,7 @@ async function start(context: Context): Promise<boolean> {
     stderr.write(`The end of ${log}:\n${lines.slice(-LOG_LINES_SHOWN).join("\n")}\n`);
     return false;
   }
-  writeAtomically(pidFile, String(pid));
+  writeAtomically(pidFile, String(pid), PUBLIC_FILE_MODE);
   stdout.write("STARTED\n");
   return true;
 }

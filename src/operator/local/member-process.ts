@@ -8,7 +8,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
-import { FileError, readTextIfExists } from "../../system/files/index.ts";
+import { DATA_FILE_MODE, FileError, readTextIfExists } from "../../system/files/index.ts";
 import { podName } from "../desired/member-names.ts";
 import type { MemberPaths } from "./member-files.ts";
 
@@ -102,7 +102,7 @@ function podNameOf(id: number): string {
 
 function openConsole(file: string): number {
   try {
-    return openSync(file, "w");
+    return openSync(file, "w", DATA_FILE_MODE);
   } catch (error) {
     throw FileError.from(error, "write", file);
   }

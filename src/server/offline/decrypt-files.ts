@@ -21,7 +21,12 @@ import {
   readSessionKey,
   type DiskKeys,
 } from "../../storage/index.ts";
-import { PRIVATE_FOLDER_MODE, createFolder, PRIVATE_FILE_MODE } from "../../system/files/index.ts";
+import {
+  PRIVATE_FILE_MODE,
+  PRIVATE_FOLDER_MODE,
+  PUBLIC_FOLDER_MODE,
+  createFolder,
+} from "../../system/files/index.ts";
 import { TreeRecovery } from "../../tree/index.ts";
 import { formatHex } from "../../wire/index.ts";
 
@@ -137,7 +142,7 @@ async function writeThenRename(
     );
   }
   const parent = path.dirname(path.resolve(target));
-  createFolder(parent);
+  createFolder(parent, PUBLIC_FOLDER_MODE);
   const hidden = await mkdtemp(path.join(parent, ".decrypting-"));
   try {
     const temporary = path.join(hidden, "plain");

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { EnsembleError, type Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { Storage, readServerKeys, volumeFileOf, type DiskKeys } from "../../storage/index.ts";
-import { writeAtomically } from "../../system/files/index.ts";
+import { DATA_FILE_MODE, writeAtomically } from "../../system/files/index.ts";
 import { formatVolumeRecord, plainVolume, type VolumeRecord } from "../../wire/index.ts";
 import { assertCommitKept } from "../../zab/index.ts";
 
@@ -53,7 +53,11 @@ export async function withStoppedMember<T>(
       const target = volumeFileOf(dataDir);
       const { mode, uid, gid } =
         statSync(target, { throwIfNoEntry: false }) ?? statSync(dirname(target));
-      writeAtomically(target, formatVolumeRecord(record), { mode: mode & 0o666, uid, gid });
+      writeAtomically(target, formatVolumeRecord(record), {
+        mode: mode & DATA_FILE_MODE,
+        uid,
+        gid,
+      });
     };
     return await use({ config, sid, keys, logger, volume, saveVolume });
   } finally {

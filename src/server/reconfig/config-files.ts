@@ -19,7 +19,7 @@ import { basename, dirname, join } from "node:path";
 import { messageOf, type Logger } from "../../base/index.ts";
 import { decodeProperties, parseProperties, editProperties } from "../../config/index.ts";
 import { findConfigKey } from "../../config/keys/index.ts";
-import { Folder, nodeFiles } from "../../storage/index.ts";
+import { Folder, publicFiles } from "../../storage/index.ts";
 import { readUserBytes } from "../../system/files/index.ts";
 import { formatQuorumConfig, type QuorumConfig } from "../../wire/index.ts";
 import { linesOf } from "./starting-configs.ts";
@@ -82,7 +82,7 @@ export class ConfigFiles {
   async #write({ active, lastSeen }: Known): Promise<void> {
     // The real path, because the name may be a symlink into another directory.
     const file = realpathSync(this.#options.file);
-    const folder = new Folder(nodeFiles, dirname(file));
+    const folder = new Folder(publicFiles, dirname(file));
     const name = basename(file);
     if (!this.#isBackedUp) await backUp(folder, name);
     this.#isBackedUp = true;

@@ -5,7 +5,13 @@
  * Elsewhere O_DSYNC is not used, because its guarantees differ.
  */
 import fs from "node:fs";
-import { PRIVATE_FILE_MODE, pathExists } from "../../system/files/index.ts";
+import {
+  DATA_FILE_MODE,
+  DATA_FOLDER_MODE,
+  PRIVATE_FILE_MODE,
+  PUBLIC_FILE_MODE,
+  pathExists,
+} from "../../system/files/index.ts";
 import { StorageError } from "../storage-error.ts";
 import type { FileOps, OpenMode, OpenedFile } from "./file-ops.ts";
 import { lockDataFolder } from "./folder-lock.ts";
@@ -25,13 +31,7 @@ const flagsOf: Record<OpenMode, number> = {
 
 /** The machine's file system. */
 export const nodeFiles: FileOps = {
-  async open(file, mode) {
-    const fd = await call<number>((done) => {
-      if (mode === "create-private") fs.open(file, flagsOf[mode], PRIVATE_FILE_MODE, done);
-      else fs.open(file, flagsOf[mode], done);
-    });
-    return new NodeFile(fd, mode === "create-synced" && WRITES_CAN_SYNC);
-  },
+  open: (file, mode) => open(file, mode, DATA_FILE_MODE),
   list: (folder) => call((done) => fs.readdir(folder, done)),
   async exists(file) {
     try {
@@ -43,7 +43,7 @@ export const nodeFiles: FileOps = {
   deviceOf: (file) => fs.statSync(file, { throwIfNoEntry: false })?.dev,
   rename: (from, to) => callVoid((done) => fs.rename(from, to, done)),
   remove: (file) => callVoid((done) => fs.unlink(file, done)),
-  createFolder: (folder) => callVoid((done) => fs.mkdir(folder, done)),
+  createFolder: (folder) => callVoid((done) => fs.mkdir(folder, DATA_FOLDER_MODE, done)),
   async syncFolder(folder) {
     const fd = await call<number>((done) => fs.open(folder, O_RDONLY, done));
     try {
@@ -54,6 +54,18 @@ export const nodeFiles: FileOps = {
   },
   lock: lockDataFolder,
 };
+
+/** The same for files without data, which other users may read. */
+export const publicFiles: FileOps = {
+  ...nodeFiles,
+  open: (file, mode) => open(file, mode, PUBLIC_FILE_MODE),
+};
+
+async function open(file: string, mode: OpenMode, usualMode: number): Promise<OpenedFile> {
+  const permissions = mode === "create-private" ? PRIVATE_FILE_MODE : usualMode;
+  const fd = await call<number>((done) => fs.open(file, flagsOf[mode], permissions, done));
+  return new NodeFile(fd, mode === "create-synced" && WRITES_CAN_SYNC);
+}
 
 /**
  * Owns a descriptor. The system gives a closed descriptor's number to the next socket or file, so

@@ -3,7 +3,14 @@ export { ByteSource } from "./byte-source.ts";
 export { cannotSyncFolder } from "./cannot-sync-folder.ts";
 export { FileError } from "./file-error.ts";
 export { FolderInUseError, holderOf, lockFolder, type FolderLock } from "./lock-folder.ts";
-export { PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "./private-modes.ts";
+export {
+  DATA_FILE_MODE,
+  DATA_FOLDER_MODE,
+  PRIVATE_FILE_MODE,
+  PRIVATE_FOLDER_MODE,
+  PUBLIC_FILE_MODE,
+  PUBLIC_FOLDER_MODE,
+} from "./file-modes.ts";
 export { NONCE_BYTES, openBytes, sealBytes, type OpenedBytes } from "./seal-bytes.ts";
 export { SealError } from "./seal-error.ts";
 export { openFrames, sealFrames } from "./seal-frames.ts";

@@ -6,6 +6,7 @@
 import { open, readdir, rename, type FileHandle } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { DATA_FILE_MODE } from "./file-modes.ts";
 import { createFolder } from "./text-files.ts";
 
 /** Further records are lost, and the loss is logged. */
@@ -76,7 +77,7 @@ export class RotatingFile {
   }
 
   async #writeBatch(): Promise<void> {
-    const handle = (this.#handle ??= await open(this.#options.file, "a"));
+    const handle = (this.#handle ??= await open(this.#options.file, "a", DATA_FILE_MODE));
     if (this.#batch.length === 0) {
       let room = this.#options.fileBytesMax - (await handle.stat()).size;
       if (room <= 0) return this.#rotate();

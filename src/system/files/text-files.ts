@@ -20,6 +20,7 @@ import { dirname } from "node:path";
 import { errnoOf } from "../../base/index.ts";
 import { cannotSyncFolder } from "./cannot-sync-folder.ts";
 import { FileError } from "./file-error.ts";
+import { DATA_FILE_MODE, DATA_FOLDER_MODE, PUBLIC_FOLDER_MODE } from "./file-modes.ts";
 
 /** Reads a file of Ensemble or the kernel; null if it does not exist. @throws FileError */
 export function readTextIfExists(file: string): string | null {
@@ -56,19 +57,20 @@ export interface FileAccess {
 /**
  * Replaces a file's content: after a crash the file has the old or the new content, never a part.
  *
- * @param access - permissions and owner, where the defaults of the process must not decide them.
+ * @param access - a mode, which the umask narrows; or the exact permissions and owner.
  * @throws FileError
  */
 export function writeAtomically(
   file: string,
   content: string | Uint8Array,
-  access?: FileAccess,
+  access: FileAccess | number = DATA_FILE_MODE,
 ): void {
   const tempFile = `${file}.tmp`;
+  const isExact = typeof access !== "number";
   try {
-    const descriptor = openSync(tempFile, "w", access?.mode);
+    const descriptor = openSync(tempFile, "w", isExact ? access.mode : access);
     try {
-      if (access !== undefined) setAccess(descriptor, access);
+      if (isExact) setAccess(descriptor, access);
       writeFileSync(descriptor, content);
       fsyncSync(descriptor);
     } catch (error) {
@@ -100,11 +102,11 @@ function setAccess(descriptor: number, { mode, uid = -1, gid = -1 }: FileAccess)
  * @returns the topmost directory that did not exist before; null when all did.
  * @throws FileError
  */
-export function createFolder(folder: string, mode = 0o777): string | null {
+export function createFolder(folder: string, mode = DATA_FOLDER_MODE): string | null {
   // Node's recursive mkdir never returns below a directory that accepts no new ones, such as /proc.
   const parent = dirname(folder);
   if (existsSync(folder)) return null;
-  const topmost = parent === folder ? null : createFolder(parent);
+  const topmost = parent === folder ? null : createFolder(parent, PUBLIC_FOLDER_MODE);
   try {
     mkdirSync(folder, mode);
   } catch (error) {

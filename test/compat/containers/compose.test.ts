@@ -224,7 +224,7 @@ test("the runbooks' steps work on our compose file with the production checklist
   const report = await project.script(variables + page.get("restrict").commands);
   expect(report).toMatchObject({ code: 0 });
   const findings = Array.from(report.text.matchAll(/"code" ?: ?"(\w+)"/gu), ([, code]) => code);
-  expect(findings).toEqual(["plain_metrics_port", "plain_files", "readable_files"]);
+  expect(findings).toEqual(["plain_metrics_port", "plain_files"]);
 
   const valueOf = (name: string) => new RegExp(`^${name}="?([^"\n]+)`, "mu").exec(variables)![1]!;
   const values = { ACCESS: valueOf("ACCESS"), CURL: valueOf("CURL"), ADMIN: valueOf("ADMIN") };

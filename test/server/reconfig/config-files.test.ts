@@ -113,6 +113,17 @@ test("logs an unwritable folder once", async () => {
   expect(warnings).toHaveLength(1);
 });
 
+test("the list of members stays readable for whoever reads zoo.cfg", async () => {
+  const folder = temporaryFolder();
+  const files = filesIn(folder);
+  writeFileSync(join(folder, "zoo.cfg"), "server.1=h1:1:2\n");
+  files.record(config("5"), undefined);
+  await files.drain();
+  expect(statSync(join(folder, "zoo.cfg.dynamic.5")).mode).toBe(
+    statSync(join(folder, "zoo.cfg")).mode,
+  );
+});
+
 test("a zoo.cfg that was read-only is rewritten once it is writable", async () => {
   const folder = temporaryFolder();
   const [file, files] = [join(folder, "zoo.cfg"), filesIn(folder)];

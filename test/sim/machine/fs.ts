@@ -139,7 +139,7 @@ export function unlink(path: string, done: Done): void {
   all.start("change", () => all.disk.remove(path), done);
 }
 
-export function mkdir(path: string, done: Done): void {
+export function mkdir(path: string, _mode: number, done: Done): void {
   const all = operations();
   all.start("change", () => all.disk.makeFolder(path), done);
 }
