@@ -35,8 +35,8 @@ interface PodTemplate {
 
 /** The pods of ensemble `zk` in namespace `default`. */
 export class LoopbackPods {
+  readonly folder = mkdtempSync(path.join(tmpdir(), "ensemble-import-"));
   readonly #server: FakeApiServer;
-  readonly #folder = mkdtempSync(path.join(tmpdir(), "ensemble-import-"));
   /** First part of the pods' addresses, random so that other tests on this machine use others. */
   readonly #net = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   readonly #running = new Map<string, Running>();
@@ -83,15 +83,24 @@ export class LoopbackPods {
 
   /** Returns the log of a pod. */
   async log(pod: string): Promise<string> {
-    const file = path.join(this.#folder, `${pod}.log`);
+    const file = path.join(this.folder, `${pod}.log`);
     return existsSync(file) ? readFile(file, "utf8") : "";
   }
 
-  async close(): Promise<void> {
+  processOf(sid: number): ServerProcess {
+    return this.#running.get(`zk-${sid - 1}`)!.process;
+  }
+
+  /** From now on, a pod that ends stays down. */
+  async stopRestarting(): Promise<void> {
     this.#isClosed = true;
     await this.#loop;
+  }
+
+  async close(): Promise<void> {
+    await this.stopRestarting();
     await Promise.all([...this.#running.values()].map(({ process }) => process.kill()));
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.folder, { recursive: true, force: true });
     if (this.#failure !== null) throw this.#failure;
   }
 
@@ -181,8 +190,8 @@ export class LoopbackPods {
   #launch(pod: Stored, sid: number): Promise<ServerProcess> {
     const { name } = pod.metadata;
     const { containers } = pod["spec"] as PodTemplate["spec"];
-    const configFolder = path.join(this.#folder, `config-${name}`);
-    const dataFolder = path.join(this.#folder, `data-${name}`);
+    const configFolder = path.join(this.folder, `config-${name}`);
+    const dataFolder = path.join(this.folder, `data-${name}`);
     if (this.#lost.delete(name)) rmSync(dataFolder, { recursive: true, force: true });
     for (const folder of [configFolder, dataFolder]) mkdirSync(folder, { recursive: true });
     const data = this.#server.get("configmaps", "zk-config")?.["data"] as Record<string, string>;
@@ -195,7 +204,7 @@ export class LoopbackPods {
       name,
       file: process.execPath,
       args: [ENTRY_POINT, ...(containers[0]?.args ?? []), "--config", configFolder],
-      folder: this.#folder,
+      folder: this.folder,
       clientPort: CLIENT_PORT,
       env: { POD_NAME: name },
     });
