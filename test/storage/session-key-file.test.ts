@@ -34,13 +34,12 @@ function createDisk() {
   return { home, file: `${home}/sessionKey.json`, use, read, save };
 }
 
-test("format 1 is written and read, and only its owner has access", async () => {
+test("format 1 is written and read, and has the mode of the data", async () => {
   const { file, read, save } = createDisk();
   expect(await read()).toBeUndefined();
-  writeFileSync(`${file}.tmp`, "", { mode: 0o666 });
   await save();
   expect(readFileSync(file, "utf8")).toBe(FORMAT_1);
-  expect(statSync(file).mode & 0o777).toBe(0o600);
+  expect(statSync(file).mode & 0o777).toBe(0o660 & ~process.umask());
   expect(await read()).toEqual(STATE);
 });
 

@@ -111,7 +111,10 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
       await decryptFile(file, path.join(temporary, path.basename(file)), keys);
     const copy = new Folder(nodeFiles, temporary);
     const text = sessionKey && (await formatSessionKey(sessionKey, null));
-    if (text !== undefined) await copy.replaceText(SESSION_KEY_NAME, text, { isPrivate: true });
+    if (text !== undefined) {
+      await copy.replaceText(SESSION_KEY_NAME, text);
+      await chmod(copy.fileOf(SESSION_KEY_NAME), PRIVATE_FILE_MODE);
+    }
     await copy.sync();
   });
   const hasLog = files.some((file) => path.basename(file).startsWith("log."));

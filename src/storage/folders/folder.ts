@@ -117,18 +117,15 @@ export class Folder {
   }
 
   /** Durably writes `text` to a file. After a crash the file holds the old text or the new one. */
-  async replaceText(name: string, text: string, { isPrivate = false } = {}): Promise<void> {
-    await this.replaceBytes(name, Buffer.from(text, "utf8"), { isPrivate });
+  async replaceText(name: string, text: string): Promise<void> {
+    await this.replaceBytes(name, Buffer.from(text, "utf8"));
   }
 
   /** Like `replaceText`, for bytes. */
-  async replaceBytes(name: string, bytes: Buffer, { isPrivate = false } = {}): Promise<void> {
+  async replaceBytes(name: string, bytes: Buffer): Promise<void> {
     const temporary = `${name}.tmp`;
     const file = this.fileOf(temporary);
-    // A leftover would keep its mode.
-    if (isPrivate) await this.remove(temporary);
-    const mode = isPrivate ? "create-private" : "replace";
-    await useFile(this.files, { file, mode, doing: "write" }, async (opened) => {
+    await useFile(this.files, { file, mode: "replace", doing: "write" }, async (opened) => {
       await writeFully(opened, bytes, 0);
       await syncFile(opened, file);
     });

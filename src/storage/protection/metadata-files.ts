@@ -67,11 +67,11 @@ export class MetadataFiles {
   async replaceText(name: string, text: string): Promise<void> {
     const { snapshots } = this.#folders;
     try {
-      await snapshots.replaceText(name, text, accessOf(name));
+      await snapshots.replaceText(name, text);
     } catch (error) {
       if (!isMissing(error)) throw error;
       await this.#folders.reclaim();
-      await snapshots.replaceText(name, text, accessOf(name));
+      await snapshots.replaceText(name, text);
     }
     for (const kept of this.#texts) if (kept.name === name) kept.text = text;
   }
@@ -84,8 +84,8 @@ export class MetadataFiles {
   /** Reads the files whose texts are not known. */
   async track(): Promise<void> {
     for (const kept of this.#texts) {
-      // Another user's private file is unreadable. The next epoch replaces it.
-      if (accessOf(kept.name).isPrivate) continue;
+      // The key of another user may be unreadable. The next epoch replaces it.
+      if (kept.name === SESSION_KEY_NAME) continue;
       kept.text ??= await kept.folder.readText(kept.name, TEXT_BYTES_MAX);
     }
   }
@@ -105,11 +105,7 @@ export class MetadataFiles {
   async recreate(files: readonly string[]): Promise<void> {
     for (const { folder, name, text } of this.#texts) {
       if (text === null || !files.includes(folder.fileOf(name))) continue;
-      await folder.replaceText(name, text, accessOf(name));
+      await folder.replaceText(name, text);
     }
   }
-}
-
-function accessOf(name: string): { readonly isPrivate: boolean } {
-  return { isPrivate: name === SESSION_KEY_NAME };
 }
