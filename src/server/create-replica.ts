@@ -6,8 +6,8 @@ import type { ServerConfig } from "../config/index.ts";
 import type { Storage } from "../storage/index.ts";
 import { isDiskFull } from "../system/files/index.ts";
 import type { PrepareOptions, ReconfigGate } from "../tree/index.ts";
-import { ZOOKEEPER_KEY, type SessionKeyState, type VolumeRecord } from "../wire/index.ts";
-import { FrameLimits } from "../zab/index.ts";
+import type { SessionKeyState, VolumeRecord } from "../wire/index.ts";
+import { FrameLimits, type PeerOptions } from "../zab/index.ts";
 import type { SessionKeys } from "./auth/index.ts";
 import { createNodeLimits } from "./limits/index.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
@@ -60,32 +60,16 @@ export function createReplica(
   listener: ReplicaListener,
 ): Replica {
   const { config, sid, view, storage, load, clock, logger, metrics } = options;
-  const { anomalies, lookup, volume, budget, sessionKey, sessionKeys } = options;
-  const { recovered, configText, shownEpoch } = loaded;
-  const hasGap = loaded.gapBeforeZxid !== undefined;
+  const { anomalies, lookup, budget, sessionKeys, unprovenText } = options;
   loaded.tree.setListener(listener.treeListener);
   const { active } = view;
-  const lastSeen = findLastSeen(active, configText);
+  const lastSeen = findLastSeen(active, loaded.configText);
   view.update(active, lastSeen);
   const random = seededRandom(clock.wallMs() ^ Number(sid & 0xffn));
   const frameLimits = new FrameLimits(config.juteMaxBufferBytes, config.zookeeperMaxBufferBytes);
-  const hasSessions = loaded.tree.globalSessions.size > 0;
-  const writeZxid = lastWrite(loaded, volume);
-  const peer = createPeer({
-    budget,
-    frameLimits,
-    config,
-    sid,
-    active,
-    lastSeen,
-    unprovenText: options.unprovenText,
-    disk: { ...recovered, volume, sessionKey, shownEpoch, hasGap, writeZxid, hasSessions },
-    needsZooKeeperPasswords: () =>
-      config.live.hasZooKeeperPasswords || sessionKeys.issuer === ZOOKEEPER_KEY,
-    logger,
-    random,
-    clock,
-  });
+  const own = { config, sid, budget, clock, logger, sessionKeys, unprovenText };
+  const disk = diskOf(loaded, options);
+  const peer = createPeer({ ...own, frameLimits, active, lastSeen, disk, random });
   sessionKeys.generated = () => peer.sessionKey;
   return new Replica(
     loaded,
@@ -130,6 +114,19 @@ export function createReplica(
     },
     listener,
   );
+}
+
+function diskOf(loaded: LoadedState, options: CreateReplicaOptions): PeerOptions["disk"] {
+  const { volume, sessionKey } = options;
+  return {
+    ...loaded.recovered,
+    volume,
+    sessionKey,
+    shownEpoch: loaded.shownEpoch,
+    hasGap: loaded.gapBeforeZxid !== undefined,
+    writeZxid: lastWrite(loaded, volume),
+    hasSessions: loaded.tree.globalSessions.size > 0,
+  };
 }
 
 /** A snapshot counts as a client write, unless the record was saved after it. */

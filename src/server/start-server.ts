@@ -24,7 +24,7 @@ import {
 import { portCheck } from "./admin/port-checks.ts";
 import { Readiness } from "./admin/readiness.ts";
 import { openAuditTrail, type AuditTrail } from "./audit/index.ts";
-import { openKerberos, openTokens } from "./auth/index.ts";
+import { openKerberos, openTokens, type SessionKeys } from "./auth/index.ts";
 import { ClientPorts } from "./clients/client-ports.ts";
 import { createMetricsService } from "./create-metrics-service.ts";
 import { createReplica } from "./create-replica.ts";
@@ -141,7 +141,8 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
     const { quorumSasl } = config;
     const sasl = quorumSasl && (await SaslTransport.open(quorumSasl, { config, clock, tls, gate }));
     const parts = { sid, facts, words, admin, readiness, tls, gate, sasl, budget, unwatchMemory };
-    return await openAndStart({ ...options, lookup, ...parts });
+    const { sessionKeys } = settings;
+    return await openAndStart({ ...options, lookup, sessionKeys, ...parts });
   } catch (error) {
     unwatchMemory();
     tls.stop();
@@ -161,6 +162,7 @@ interface StartContext extends StartServerOptions {
   readonly gate: PeerGate;
   readonly sasl: SaslTransport | null;
   readonly budget: MemoryBudget;
+  readonly sessionKeys: SessionKeys;
   readonly unwatchMemory: () => void;
 }
 
@@ -212,7 +214,6 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const metrics = new ServerMetrics(clock.monotonicMs());
   const { loaded, ...fromDisk } = await loadFromDisk(storage, metrics, context);
   const { fileWatch } = facts;
-  const { sessionKeys } = facts.settings;
   await fileWatch.search();
   const { promise: done, resolve, reject } = Promise.withResolvers<undefined>();
   const limitedLog = new RateLimitedLog(logger, clock);
@@ -233,11 +234,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   };
   const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
-  const newReplica = createReplica.bind(null, loaded, {
-    ...parts,
-    sessionKeys,
-    gate: reach.transport,
-  });
+  const newReplica = createReplica.bind(null, loaded, { ...parts, gate: reach.transport });
   const processor: RequestProcessor = new RequestProcessor({ ...options, ...limits }, newReplica);
   const { replica } = processor;
   processor.leadership.findUnreachable = () => reach.unreachableVoters;

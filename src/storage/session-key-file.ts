@@ -4,7 +4,7 @@
  * the state in base64, as on the wire; `encrypted` wraps it like an encrypted snapshot.
  */
 import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
+import { readStream } from "../system/index.ts";
 import { WireError, decodeSessionKey, encodeSessionKey } from "../wire/index.ts";
 import type { SessionKeyState } from "../wire/index.ts";
 import type { DiskKey } from "./encryption/disk-keys.ts";
@@ -26,7 +26,7 @@ export async function formatSessionKey(
   key: DiskKey | null,
 ): Promise<string> {
   const plain = encodeSessionKey(state);
-  const bytes = key === null ? plain : await buffer(encryptSnapshot(Readable.from([plain]), key));
+  const bytes = key === null ? plain : await collect(encryptSnapshot(Readable.from([plain]), key));
   const field = key === null ? "plain" : "encrypted";
   return `${JSON.stringify({ format: FORMAT, [field]: bytes.toString("base64") })}\n`;
 }
@@ -46,9 +46,13 @@ export async function readSessionKey(folder: Folder): Promise<SessionKeyState | 
   try {
     if (field === "plain") return decodeSessionKey(bytes);
     const chunks = Readable.from([bytes]);
-    return decodeSessionKey(await buffer(decryptSnapshot(file, chunks, folder.keys)));
+    return decodeSessionKey(await collect(decryptSnapshot(file, chunks, folder.keys)));
   } catch (cause) {
     if (!(cause instanceof WireError)) throw cause;
     throw new StorageError("unknown-format", message, { file, cause });
   }
+}
+
+function collect(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
+  return readStream(chunks, BYTES_MAX, "The session key");
 }

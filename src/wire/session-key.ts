@@ -60,7 +60,9 @@ export function encodeSessionKey(state: SessionKeyState): Buffer {
 export function decodeSessionKey(data: Buffer | null): SessionKeyState {
   const reader = readerOf(data);
   const secret = Buffer.from(reader.readBuffer() ?? []);
-  const [epoch, generation, round] = [reader.readInt(), reader.readInt(), reader.readInt()];
+  const epoch = reader.readInt();
+  const generation = reader.readInt();
+  const round = reader.readInt();
   const phase = KEY_PHASES[reader.readInt()];
   if (phase === undefined || secret.length !== SESSION_SECRET_BYTES)
     throw new WireError("bad-value", "Cannot decode session key: invalid key or phase");

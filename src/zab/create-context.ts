@@ -12,7 +12,7 @@ import { RenewalLimiter } from "./leading/renewal-limiter.ts";
 import { LogMarks } from "./log-marks.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { noMasters } from "./observer-options.ts";
-import type { PeerContext } from "./peer-context.ts";
+import type { PeerContext, QuorumContact, SessionKeyCopy } from "./peer-context.ts";
 import { defaultLearnerLimits, type PeerOptions } from "./peer-options.ts";
 import type { Outbox } from "./ready.ts";
 import { Volume } from "./volume.ts";
@@ -43,13 +43,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     },
     timing,
     electionTimeout: new ElectionTimeout(timing.electionTimeoutMs),
-    contact: {
-      confirmedAtMs: Infinity,
-      servingSinceMs: 0,
-      isIsolated: false,
-      isStale: false,
-      awaitsLearners: false,
-    },
+    contact: createContact(),
     leaseSupport: new LeaseSupport(timing),
     learnerLimits: options.learnerLimits ?? defaultLearnerLimits,
     frameLimits: options.frameLimits ?? new FrameLimits(),
@@ -72,13 +66,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     movesLoggedSince: disk.currentEpoch + 1,
     shownEpoch: disk.shownEpoch ?? 0,
     volume,
-    sessionKey: {
-      newSecret: options.newSessionSecret,
-      stored: disk.sessionKey,
-      sessionlessZxid: disk.hasSessions === false ? disk.lastZxid : undefined,
-      isWithheld: false,
-      needsZooKeeper: options.needsZooKeeperPasswords ?? (() => false),
-    },
+    sessionKey: createKeyCopy(options),
     hasServed: false,
     refused: undefined,
     beginsByItself: options.beginsByItself ?? false,
@@ -93,6 +81,26 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     probeDisk: () => true,
     renewals: new RenewalLimiter(),
     nowMs: 0,
+  };
+}
+
+function createContact(): QuorumContact {
+  return {
+    confirmedAtMs: Infinity,
+    servingSinceMs: 0,
+    isIsolated: false,
+    isStale: false,
+    awaitsLearners: false,
+  };
+}
+
+function createKeyCopy({ disk, ...options }: PeerOptions): SessionKeyCopy {
+  return {
+    newSecret: options.newSessionSecret,
+    stored: disk.sessionKey,
+    sessionlessZxid: disk.hasSessions === false ? disk.lastZxid : undefined,
+    isWithheld: false,
+    needsZooKeeper: options.needsZooKeeperPasswords ?? (() => false),
   };
 }
 

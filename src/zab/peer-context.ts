@@ -5,6 +5,7 @@
 import { assert, type Logger } from "../base/index.ts";
 import { decodeLeaderInfo, encodeLeaderInfo, hasClientWrite, zxidEpoch } from "../wire/index.ts";
 import type { Ineligibility, LinkPacket, Run, ServerExtensions } from "../wire/index.ts";
+import type { SessionKeyState } from "../wire/index.ts";
 import type { Configurations } from "./configurations.ts";
 import type { ElectionTimeout } from "./election/election-timeout.ts";
 import type { LeaseSupport } from "./election/lease-support.ts";
@@ -21,7 +22,6 @@ import type { ObserverOptions } from "./observer-options.ts";
 import type { LearnerLimits, PeerTiming } from "./peer-options.ts";
 import type { Voters } from "./quorum.ts";
 import type { DiskOp, LinkId, Outbox, Role } from "./ready.ts";
-import type { SessionKeyCopy } from "./session-key.ts";
 import type { Volume } from "./volume.ts";
 
 export interface PeerContext {
@@ -100,6 +100,20 @@ export interface PeerContext {
   leaderZxid: bigint | undefined;
   /** Time of the current input. */
   nowMs: number;
+}
+
+/** See `session-key.ts`. */
+export interface SessionKeyCopy {
+  /** The key for an ensemble that has none. Undefined on a peer that shares no key. */
+  readonly newSecret: Buffer | undefined;
+  /** The state on the disk, even if it is not durable yet. */
+  stored: SessionKeyState | undefined;
+  /** The end of the history at the start, if no session was open there. */
+  readonly sessionlessZxid: bigint | undefined;
+  /** Whether the server that this one learns from shares no key. */
+  isWithheld: boolean;
+  /** Returns whether this server's settings ask for ZooKeeper's passwords. */
+  readonly needsZooKeeper: () => boolean;
 }
 
 /** A server's contact with the quorum, in its current or last service. */

@@ -12,19 +12,6 @@ import type { KeySupport, SessionKeyState } from "../wire/index.ts";
 import type { Learner } from "./leading/learner-table.ts";
 import { startDiskOp, type PeerContext } from "./peer-context.ts";
 
-export interface SessionKeyCopy {
-  /** The key for an ensemble that has none. Undefined on a peer that shares no key. */
-  readonly newSecret: Buffer | undefined;
-  /** The state on the disk, even if it is not durable yet. */
-  stored: SessionKeyState | undefined;
-  /** The end of the history at the start, if no session was open there. */
-  readonly sessionlessZxid: bigint | undefined;
-  /** Whether the server that this one learns from shares no key. */
-  isWithheld: boolean;
-  /** Returns whether this server's settings ask for ZooKeeper's passwords. */
-  readonly needsZooKeeper: () => boolean;
-}
-
 /** How soon a change of the settings or of the learners is noticed. */
 export const SUPPORT_CHECK_MS = 250;
 
@@ -80,7 +67,7 @@ export function findKeySupport(context: PeerContext, learners: Iterable<Learner>
   for (const learner of learners) {
     const { keySupport, stage } = learner;
     needsZooKeeper ||= lacksKeySupport(learner) || keySupport?.needsZooKeeper === true;
-    if (stage === "synced") able.push(...(keySupport?.able ?? []));
+    if (stage === "synced") for (const sid of keySupport?.able ?? []) able.push(sid);
   }
   return { able, needsZooKeeper };
 }

@@ -80,7 +80,9 @@ test("the key survives restarts, a lost file and a replaced disk, and is nowhere
   await expectClosed(ensemble, login);
   for (const id of ensemble.ids) {
     const home = homeOf(ensemble, id);
-    const { plain } = JSON.parse(readFileSync(`${home}/sessionKey.json`, "utf8"));
+    const { plain } = JSON.parse(readFileSync(`${home}/sessionKey.json`, "utf8")) as {
+      plain: string;
+    };
     const { secret } = decodeSessionKey(Buffer.from(plain, "base64"));
     const history = readdirSync(home).filter((name) => /^(?:log|snapshot)\./u.test(name));
     for (const name of history)

@@ -47,7 +47,7 @@ test("an encrypted disk encrypts it, also with a rotated key", async () => {
   const { home, file, use, read, save } = createDisk();
   await save(keysOf("1"));
   const before = readFileSync(file, "utf8");
-  const bytes = Buffer.from(JSON.parse(before).encrypted, "base64");
+  const bytes = Buffer.from((JSON.parse(before) as { encrypted: string }).encrypted, "base64");
   expect(bytes.includes(STATE.secret)).toBe(false);
   await expect(readSessionKey(new Folder(nodeFiles, home))).rejects.toThrow("needs the key");
   await use(async (storage) => {

@@ -87,13 +87,13 @@ describe("A new leader", () => {
   });
 
   test.each([
-    ["a lost key", undefined, stateOf(), STORED, "keyed"],
-    ["a later state", stateOf(), stateOf({ generation: 6, phase: "renewing" }), STORED, "renewing"],
-    ["no earlier state", stateOf(), stateOf({ generation: 4, phase: "renewing" }), STORED, "keyed"],
-    ["no foreign key", stateOf(), stateOf({ epoch: 9, secret: OTHER }), STORED, "keyed"],
-  ])("takes %s from its quorum", (_, sessionKey, stored, secret, phase) => {
+    ["a lost key", undefined, stateOf(), "keyed"],
+    ["a later state", stateOf(), stateOf({ generation: 6, phase: "renewing" }), "renewing"],
+    ["no earlier state", stateOf(), stateOf({ generation: 4, phase: "renewing" }), "keyed"],
+    ["no foreign key", stateOf(), stateOf({ epoch: 9, secret: OTHER }), "keyed"],
+  ])("takes %s from its quorum", (_, sessionKey, stored, phase) => {
     const { peer } = serving({ ...USED, sessionKey }, { stored });
-    expect(peer.sessionKey).toMatchObject({ secret, phase });
+    expect(peer.sessionKey).toMatchObject({ secret: STORED, phase });
   });
 
   test("accepts ZooKeeper's passwords if a leader without the key came between", () => {

@@ -2,10 +2,10 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, Random, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { clockEpoch, hasVoterBesides, type QuorumConfig } from "../../wire/index.ts";
+import { ZOOKEEPER_KEY, clockEpoch, hasVoterBesides, type QuorumConfig } from "../../wire/index.ts";
 import { Peer, defaultTiming, membershipOf } from "../../zab/index.ts";
 import type { FrameLimits, PeerOptions } from "../../zab/index.ts";
-import { newSessionSecret } from "../auth/index.ts";
+import { newSessionSecret, type SessionKeys } from "../auth/index.ts";
 import type { MemoryBudget } from "../memory/index.ts";
 
 /** Returns the most bytes of committed transactions to keep in memory for learners that lag. */
@@ -44,7 +44,7 @@ export interface CreatePeerOptions {
   readonly frameLimits: FrameLimits;
   readonly budget: MemoryBudget;
   readonly disk: PeerOptions["disk"];
-  readonly needsZooKeeperPasswords: () => boolean;
+  readonly sessionKeys: SessionKeys;
   readonly logger: Logger;
   readonly random: Random;
   readonly clock: Clock;
@@ -52,6 +52,7 @@ export interface CreatePeerOptions {
 
 export function createPeer(options: CreatePeerOptions): Peer {
   const { config, sid, lastSeen, frameLimits, budget, disk, logger, random, clock } = options;
+  const { sessionKeys } = options;
   return new Peer({
     sid,
     incarnation: config.incarnation ?? undefined,
@@ -90,7 +91,8 @@ export function createPeer(options: CreatePeerOptions): Peer {
     newEnsembleId: config.bootstrap === "explicit" ? randomUUID() : undefined,
     newHistoryId: randomUUID(),
     newSessionSecret: newSessionSecret(),
-    needsZooKeeperPasswords: options.needsZooKeeperPasswords,
+    needsZooKeeperPasswords: () =>
+      config.live.hasZooKeeperPasswords || sessionKeys.issuer === ZOOKEEPER_KEY,
     logger,
   });
 }
