@@ -438,10 +438,7 @@ function createElectionNetwork(
       }
       replica.receiveNotification(from, notification);
     },
-    receivedUnproven: (from, notification) => {
-      replica.schedule();
-      replica.peer.answerOutsider(from, notification);
-    },
+    receivedUnproven: (from, notification) => replica.receiveUnproven(from, notification),
     needsVote: (to) => {
       replica.schedule();
       replica.peer.tellVote(to);

@@ -23,6 +23,7 @@ const EXTENSIONS = [
   "isJoining",
   "hasSessionKeys",
   "token",
+  "seal",
 ] as const;
 
 type VoteExtensions = Pick<ServerExtensions, (typeof EXTENSIONS)[number]>;

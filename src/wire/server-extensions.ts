@@ -93,6 +93,8 @@ export interface ServerExtensions {
   readonly hasSessionKeys?: boolean | undefined;
   /** Sent by the server that has dialled: what it confirms at its election port. */
   readonly token?: string | undefined;
+  /** Sent with a vote: shows that its configuration comes from a server with the session key. */
+  readonly seal?: string | undefined;
 }
 
 const MAGIC = 0x454e534d;
@@ -191,6 +193,7 @@ const FIELDS: Fields = {
   movesLoggedSince: [20, int],
   retainsClients: [21, flag],
   token: [22, text],
+  seal: [23, text],
   unconfirmedPings: [24, int],
   isIsolated: [25, flag],
   suspectsLeader: [26, flag],

@@ -362,6 +362,13 @@ export class Peer {
     else if (this.#context.configs.isOutdated(config)) this.#search.answer(from);
   }
 
+  /** Takes a configuration that a server of this ensemble has in force, unless there is a role. */
+  learnMembers(config: string | null): void {
+    if (this.#isFenced() || this.#role !== undefined) return;
+    this.#search.learn(config);
+    this.#settle();
+  }
+
   /** Sends a server this one's vote. Between a role and the next election, there is none. */
   tellVote(to: bigint): void {
     if (this.#isFenced()) return;

@@ -120,6 +120,23 @@ test("a member that was down while its address moved learns the new one", async 
   await (await group.client(3)).create("/written");
 });
 
+test.for(["moved", "new"])("a member that was down forms a quorum with a %s one", async (kind) => {
+  const group = disposed(await layOutReconfigurable(4));
+  for (const id of [1, 2, 3]) await startListing(group, id, [1, 2, 3]);
+  await group.whenServing([1, 2, 3]);
+  await group.kill(1);
+  if (kind === "moved") await group.movePorts(3);
+  else await startListing(group, 4, group.ids);
+  const other = kind === "moved" ? 3 : 4;
+  const change = { add: [group.serverLine(other)], remove: kind === "moved" ? [] : [3] };
+  await reconfigure(group, [2], change);
+  for (const id of [2, other]) await expect.poll(() => group.mode(id)).toBeTypeOf("string");
+  await (await group.client(other)).create("/written");
+  await group.kill(kind === "moved" ? 2 : [2, 3]);
+  await group.start("ensemble", 1);
+  expect(await (await group.client(1)).exists("/written")).not.toBeNull();
+});
+
 test("a vote under an absent member's id moves nobody", async () => {
   const group = disposed(await layOutReconfigurable(3));
   await startListing(group, 1, group.ids);

@@ -18,6 +18,7 @@ import type { Notification, Run, LinkPacket, SnapshotTaker } from "../../wire/in
 import type { Ineligibility } from "../../wire/index.ts";
 import { DigestRequest, isEmptyReady, type Dial } from "../../zab/index.ts";
 import type { Lookup, Peer, PeerEvent, Ready, Replacement, Send, LinkId } from "../../zab/index.ts";
+import { isSealedFor, sealOf } from "../peers/membership-seal.ts";
 import { QuorumLinks } from "../peers/quorum-links.ts";
 import { Joiners } from "../reconfig/index.ts";
 import { Checkpoints } from "./checkpoints.ts";
@@ -187,7 +188,15 @@ export class Replica {
   receiveNotification(from: bigint, notification: Notification): void {
     this.schedule();
     if (this.joiners.mayVote(from)) this.peer.receiveNotification(from, notification);
-    else this.peer.answerOutsider(from, notification);
+    else this.receiveUnproven(from, notification);
+  }
+
+  /** Handles a vote that does not count, because its sender may be anybody. */
+  receiveUnproven(from: bigint, vote: Notification): void {
+    const { own } = this.#options.view;
+    this.schedule();
+    if (own && isSealedFor(own, vote, this.peer.sessionKey)) this.peer.learnMembers(vote.config);
+    this.peer.answerOutsider(from, vote);
   }
 
   /** Returns what a reconfiguration asks for; undefined if it is invalid or not permitted. */
@@ -301,7 +310,10 @@ export class Replica {
     for (const lookup of ready.lookups) void this.#lookUp(lookup);
     for (const send of ready.sends) this.#send(send);
     for (const link of ready.closes) this.links.close(link);
-    for (const { to, notification } of ready.notifications) this.#election?.send(to, notification);
+    for (const { to, notification } of ready.notifications) {
+      const seal = sealOf(notification.config, this.peer.sessionKey);
+      this.#election?.send(to, { ...notification, seal });
+    }
     for (const event of ready.events) this.#handle(event);
   }
 

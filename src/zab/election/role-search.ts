@@ -155,7 +155,6 @@ export class RoleSearch {
    * branch counts for nothing: it would elect a leader that its sender then refuses to follow.
    */
   receive(from: bigint, notification: Notification): void {
-    const { configs } = this.#context;
     const conflict = identityConflict(this.#context, notification.ensembleId);
     if (conflict !== undefined) {
       if (notification.state === PeerState.leading)
@@ -163,13 +162,17 @@ export class RoleSearch {
       return;
     }
     if (!this.#hear(from, notification)) return;
-    if (configs.learn(notification.config)) {
-      // Other voters count from now on, and the designated leader may not be one of them.
-      this.#isElecting = false;
-      this.#designated = undefined;
-    }
+    this.learn(notification.config);
     if (this.#isElecting) this.#count(from, notification);
     else this.keep(from, notification);
+  }
+
+  /** Adopts a committed configuration, if it is newer. */
+  learn(config: string | null): void {
+    if (!this.#context.configs.learn(config)) return;
+    // Other voters count from now on, and the designated leader may not be one of them.
+    this.#isElecting = false;
+    this.#designated = undefined;
   }
 
   /**
