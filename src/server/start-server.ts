@@ -220,18 +220,9 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const anomalies = new PeerAnomalies(limitedLog, metrics, audit?.access);
   const { memory, ...limits } = createMemoryGuard(context, limitedLog, () => processor);
   const options = await processorOptions(context, { limitedLog, metrics, failed: reject });
-  const quotaReport = new QuotaReport(limitedLog);
+  const reporters = { metrics, anomalies, quotaReport: new QuotaReport(limitedLog) };
   const proof = createMemberProof(context, anomalies);
-  const parts = {
-    ...context,
-    ...fromDisk,
-    storage,
-    metrics,
-    quotaReport,
-    anomalies,
-    memory,
-    proof,
-  };
+  const parts = { ...context, ...fromDisk, ...reporters, storage, memory, proof };
   const reach = new PeerReachability(context.sasl ?? context.gate, context);
   // A closure would keep `loaded` in memory after its tree has been replaced.
   const newReplica = createReplica.bind(null, loaded, { ...parts, gate: reach.transport });

@@ -14,7 +14,6 @@ import type { MasterRotation } from "./following/master-rotation.ts";
 import type { Features } from "./features.ts";
 import type { FrameLimits } from "./frame-limits.ts";
 import type { History } from "./history.ts";
-import type { Learner } from "./leading/learner-table.ts";
 import type { RenewalLimiter } from "./leading/renewal-limiter.ts";
 import type { LogMarks } from "./log-marks.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
@@ -83,7 +82,7 @@ export interface PeerContext {
   /** Returns whether the driver holds back the votes, because this id may be another machine's. */
   isDisplaced: () => boolean;
   /** Returns whether a learner that states `sid` may have the data. By default, members may. */
-  mayLearn: (learner: Learner, sid: bigint) => boolean;
+  mayLearn: (learner: { readonly link: LinkId }, sid: bigint) => boolean;
   /** Whether clients wait for the next leader, and would not survive a snapshot transfer. */
   retainsClients: boolean;
   /** Returns why its disk or its tree makes this server ineligible for leadership. */

@@ -1,6 +1,6 @@
 /** The file of the generated session key. */
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { nullLogger } from "../../src/base/index.ts";
 import { Folder, Storage, nodeFiles, parseKeys, readSessionKey } from "../../src/storage/index.ts";
 import type { DiskKeys } from "../../src/storage/index.ts";
@@ -35,11 +35,13 @@ function createDisk() {
 }
 
 test("format 1 is written and read, and has the mode of the data", async () => {
+  const former = process.umask(0o022);
+  onTestFinished(() => void process.umask(former));
   const { file, read, save } = createDisk();
   expect(await read()).toBeUndefined();
   await save();
   expect(readFileSync(file, "utf8")).toBe(FORMAT_1);
-  expect(statSync(file).mode & 0o777).toBe(0o660 & ~process.umask());
+  expect(statSync(file).mode & 0o777).toBe(0o640);
   expect(await read()).toEqual(STATE);
 });
 

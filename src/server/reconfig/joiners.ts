@@ -12,12 +12,14 @@ import type { QuorumConfig, ServerSpec } from "../../wire/index.ts";
 import { ownSid, type Learner } from "../../zab/index.ts";
 import type { EnsembleView } from "./ensemble-view.ts";
 
+type Linked = Pick<Learner, "link">;
+
 export interface JoinersOptions {
   readonly config: ServerConfig;
   readonly view: EnsembleView;
   readonly clock: Clock;
   readonly learners: () => Iterable<Learner>;
-  readonly isAuthenticated: (learner: Learner) => boolean;
+  readonly isAuthenticated: (learner: Linked) => boolean;
   readonly close: (learner: Learner) => void;
 }
 
@@ -38,7 +40,7 @@ export class Joiners {
   /** When each non-member last had a link; the newest last. */
   readonly #seenAtMs = new Map<bigint, number>();
   /** The election addresses at which learners were known when they were admitted. */
-  readonly #admittedAt = new WeakMap<Learner, string>();
+  readonly #admittedAt = new WeakMap<Linked, string>();
   #active: QuorumConfig;
   #scanAtMs = 0;
 
@@ -51,7 +53,7 @@ export class Joiners {
   }
 
   /** Whether a learner that states `sid` may have the data, and forward requests. */
-  mayLearn(learner: Learner, sid: bigint): boolean {
+  mayLearn(learner: Linked, sid: bigint): boolean {
     const { config, isAuthenticated } = this.#options;
     if (config.takesJoiners || (config.reconfigEnabled && isAuthenticated(learner))) return true;
     const line = this.#lineOf(sid);
