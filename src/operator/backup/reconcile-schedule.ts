@@ -1,14 +1,16 @@
 /** Keeps the archiver of an `EnsembleBackupSchedule` running, and reports what it has archived. */
 import { familyOf } from "../../backup/index.ts";
-import { DEPLOYMENT, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
+import { DEPLOYMENT, SECRET, isPodReady, podSpecOf, templateOf } from "../../kube/index.ts";
 import { containerOf, statusOf } from "../../kube/index.ts";
 import type { Container, KubeObject, Manifest, WorkResult } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
 import type { Ensemble } from "../api/index.ts";
 import {
   INHERITED,
+  LOGIN_UID,
   SIZED_BY,
   SOURCES_DIGEST,
+  accessOf,
   type BackupContext,
 } from "../desired/backup-children.ts";
 import { archiverName, buildArchiver, metadataOf, withCommon } from "../desired/backup-children.ts";
@@ -17,10 +19,16 @@ import { buildArchiverMonitoring, buildArchiverService } from "../desired/backup
 import { BACKUP_CONTAINER, PASSWORD_VARIABLE, PIN_OPTION } from "../desired/backup-pods.ts";
 import { encryptionArgs } from "../desired/backup-pods.ts";
 import { buildBackupPolicy } from "../desired/backup-policy.ts";
+import { adminSecretName } from "../desired/identity.ts";
 import { isOldImage } from "../image-tags.ts";
 import { KEY_FILE_KEY } from "../login-settings.ts";
 import { isYes, readSettings } from "../member-settings.ts";
-import { annotationsOf, createdMsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
+import {
+  FreshReader,
+  annotationsOf,
+  createdMsOf,
+  isBeingDeleted,
+} from "../objects/cluster-reader.ts";
 import { findMountFailure } from "../objects/pod-failures.ts";
 import { readStatus, type Report } from "../objects/phase-status.ts";
 import { isUnderWay } from "../plan/fleet.ts";
@@ -131,7 +139,9 @@ export async function reconcileSchedule(
   // A kept image may not know the pin file, which it needs only once it could prune a backup.
   const needsPins =
     readsPins || keptImage === undefined || couldPruneBackup(tools.cache, schedule, context);
-  const options = { ...kept, sourcesDigest: digest, rests, readsPins: needsPins };
+  const keptUid = metadata?.annotations?.[LOGIN_UID];
+  const loginUid = hasLastCopy ? keptUid : await readLoginUid(ensemble, keptUid, tools);
+  const options = { ...kept, sourcesDigest: digest, loginUid, rests, readsPins: needsPins };
   const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
   const newest = build(tools.image);
   // An earlier version may not know an option that the archiver has not had so far.
@@ -154,6 +164,17 @@ export async function reconcileSchedule(
   const message = report.message + describeRetention(spec, kept.keptArgs);
   const full = withWarning({ ...report, message, condition }, pinsFailure);
   return { report: withWarning(full, findPlaintext(context)), requeueAfterMs: POLL_MS };
+}
+
+/** The Secret is immutable. While it is missing, a new pod could not start, so `kept` stays. */
+async function readLoginUid(
+  ensemble: Ensemble,
+  kept: string | undefined,
+  { client }: BackupTools,
+): Promise<string | undefined> {
+  if (!accessOf(ensemble).logsIn) return undefined;
+  const name = { namespace: ensemble.metadata.namespace, name: adminSecretName(ensemble) };
+  return (await new FreshReader(client).get(SECRET, name))?.metadata.uid ?? kept;
 }
 
 /** The archiver continues a plaintext archive that exists, and warns only in its log. */

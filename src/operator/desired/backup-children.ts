@@ -36,6 +36,9 @@ const BACKUP_WAIT_SECONDS_MAX = 60;
 /** Annotation that restarts an archiver when its store's Secrets or ConfigMaps change. */
 export const SOURCES_DIGEST = "ensemble.dev/sources-digest";
 
+/** Annotation that restarts an archiver when the Secret with the operator's password is replaced. */
+export const LOGIN_UID = "ensemble.dev/login-uid";
+
 /** Annotation that says who has set the resources, unless they are derived: `spec` or `members`. */
 export const SIZED_BY = "ensemble.dev/sized-by";
 
@@ -103,6 +106,8 @@ export interface ArchiverOptions {
   /** Whether an archiver that prunes reads a pin file. @default true */
   readonly readsPins?: boolean;
   readonly sourcesDigest?: string | undefined;
+  /** The uid of the Secret with the password, if the pod logs in. */
+  readonly loginUid?: string | undefined;
   /** They replace all that the schedule asks for. */
   readonly keptArgs?: readonly string[] | undefined;
   /** Whether the pod logs in, whatever the ensemble needs. */
@@ -121,6 +126,7 @@ export function buildArchiver(
   { ensemble: latest, store, image, continues = [] }: BackupContext,
   {
     sourcesDigest,
+    loginUid,
     keptArgs,
     keptLogin,
     keptResources,
@@ -167,6 +173,7 @@ export function buildArchiver(
         ...store.spec.podTemplate?.annotations,
         ...(given && { [SIZED_BY]: "spec" }),
         ...(sourcesDigest !== undefined && { [SOURCES_DIGEST]: sourcesDigest }),
+        ...(loginUid !== undefined && { [LOGIN_UID]: loginUid }),
       },
       restartPolicy: "Always",
       isServing: true,
@@ -349,7 +356,10 @@ function offerOrigin(restore: string, namespace: string): string {
  * Returns what a pod needs to follow the members. It gets the operator's password unless its
  * certificate admits it to the quorum port: it then uses the client port, where ACLs apply.
  */
-function accessOf(ensemble: Ensemble): { readonly hasTls: boolean; readonly logsIn: boolean } {
+export function accessOf(ensemble: Ensemble): {
+  readonly hasTls: boolean;
+  readonly logsIn: boolean;
+} {
   const { spec, status } = ensemble;
   const step = Math.max(saslStepOf(spec.config), status?.quorumSaslStep ?? 0);
   const needsLogin = step === SASL_STEP_KEYS.length || requiredSchemesOf(spec.config).length > 0;

@@ -83,6 +83,7 @@ async function recreate(rig: BackupWorld, state: object, spec: object = RESTORIN
   Object.assign(rig.backups, { end: null, ...state });
   if (spec === RESTORING) rig.world.cluster.nodeOf = () => null;
   for (const plural of ["ensembles", "statefulsets"]) rig.server.remove(plural, "zk");
+  rig.server.remove("secrets", "zk-admin");
   for (const index of [0, 1, 2]) {
     rig.server.remove("pods", `zk-${index}`);
     rig.server.remove("persistentvolumeclaims", `data-zk-${index}`);
@@ -105,6 +106,24 @@ test.each([
   expect(podName()).toBe(stays ? holder : undefined);
   Object.assign(rig.backups, { isWriteFailing: false, isSilent: false });
   await rig.world.until(() => podName() === undefined);
+});
+
+test.for([
+  ["that logs in restarts", false],
+  ["with a certificate stays", true],
+] as const)("when the operator's password is replaced, an archiver %s", async ([, enabled]) => {
+  const rig = await archiving({ replicas: 1, tls: { enabled } });
+  const podName = () => rig.backups.podOf("zk-archiver")?.metadata.name;
+  const holder = podName();
+  rig.server.remove("secrets", "zk-admin");
+  await rig.pass(20);
+  expect(podName()).toBe(holder);
+  await rig.world.stopOperators();
+  rig.world.startOperator();
+  await rig.world.until(() => rig.server.get("secrets", "zk-admin") !== undefined);
+  await rig.pass(35);
+  await rig.whenPhase("backupschedule", "zk", "Archiving");
+  expect(podName() === holder).toBe(enabled);
 });
 
 test("an archiver of an old release stays, as it may have the last copy of its buffer", async () => {
