@@ -2134,6 +2134,11 @@ spec:
                   description: >-
                     True if the object and its volumes were created under an operator that restricts
                     clients by default. See spec.networkPolicy.clients.
+                openForImport:
+                  type: boolean
+                  description: >-
+                    True if the ensemble has accessDefaults, but admits all clients because it began
+                    as an import.
                 acceptedSpec:
                   type: string
                   maxLength: 1048576
@@ -2184,9 +2189,7 @@ spec:
                 oldServersLeftTime:
                   type: string
                   maxLength: 64
-                  description: >-
-                    Since when no imported server has followed the members; present only while TLS
-                    waits for it.
+                  description: Since when no imported server has followed the members; absent once TLS is on.
                   format: date-time
                 spreading:
                   type: object

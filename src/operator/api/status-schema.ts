@@ -137,6 +137,9 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
     "True if the object and its volumes were created under an operator that restricts clients " +
       "by default. See spec.networkPolicy.clients.",
   ),
+  openForImport: flag(
+    "True if the ensemble has accessDefaults, but admits all clients because it began as an import.",
+  ),
   acceptedSpec: line(
     "The last accepted spec, as JSON. It stays in effect while a later spec is rejected.",
     2 ** 20,
@@ -165,7 +168,7 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
   updatedReplicas: int32("Voting members that are ready, and run with the accepted spec."),
   quorumLostTime: time("Since when no quorum has served; absent while one serves, or none should."),
   oldServersLeftTime: time(
-    "Since when no imported server has followed the members; present only while TLS waits for it.",
+    "Since when no imported server has followed the members; absent once TLS is on.",
   ),
   spreading: open("What the operator has done by itself to spread the voters over nodes.", {
     moves: int32("The moves to new volumes that it has requested."),

@@ -1,7 +1,6 @@
 /** The Services that are reachable from outside the cluster, and what guards them. */
 import type { Ensemble } from "../api/ensemble.ts";
 import { requiredSchemesOf } from "../login-settings.ts";
-import { isImport } from "../plan/record.ts";
 
 export interface ExposedService {
   /** Its field in `spec.service`. */
@@ -48,9 +47,9 @@ export function needsClientSources(ensemble: Ensemble): boolean {
 }
 
 /** Whether the operator chooses the clients. Those of an import may be anywhere. */
-export function hasDefaultClients(ensemble: Ensemble): boolean {
-  const { enabled, clients } = ensemble.spec.networkPolicy;
-  const isNew = ensemble.status?.accessDefaults === true && !isImport(ensemble);
+export function hasDefaultClients({ spec, status }: Ensemble): boolean {
+  const { enabled, clients } = spec.networkPolicy;
+  const isNew = status?.accessDefaults === true && status.openForImport !== true;
   return enabled && clients.length === 0 && isNew;
 }
 

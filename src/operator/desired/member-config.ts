@@ -4,6 +4,8 @@
  *     zoo.cfg   the settings of all members, without a list of members
  *     members   the `server.N=…` lines of all members, by which a member finds the others if it is
  *               new or has lost its volume. A list on the volume is newer, and takes precedence.
+ *     imported  only from an import until its old servers are gone: their lines. They may follow
+ *               the members without being in the membership.
  *     founders  only while the ensemble forms: the ids of the members that may form it
  *     recovery  only after a recovery, a restore or a copy: how to treat volumes from before
  *     staging   only before the switch of a restore: the data that voters get onto their volumes
@@ -99,6 +101,8 @@ export interface ConfigMapOptions {
   readonly clientPort?: number;
   /** Lines of another ensemble's servers, which are members too while it is imported. */
   readonly importedLines: readonly string[];
+  /** Lines of imported servers that may follow, as members or not. @default none */
+  readonly expectedLines?: readonly string[];
   /** Members that may form the ensemble with an empty volume; null unless it is forming. */
   readonly founders: readonly number[] | null;
   /** Null if the ensemble was never recovered. */
@@ -117,7 +121,7 @@ export function buildConfigMap(
 ): KubeObject & { readonly data: Readonly<Record<string, string>> } {
   const { ensemble } = owner;
   const { settings, members, clientPort, importedLines, founders, recovery } = options;
-  const { staging = null, switchEpoch, verdict } = options;
+  const { expectedLines = [], staging = null, switchEpoch, verdict } = options;
   const isFetching = staging !== null || recovery?.survivor?.source !== undefined;
   const lines = [...members]
     .sort(([left], [right]) => left - right)
@@ -130,6 +134,7 @@ export function buildConfigMap(
       data: {
         "zoo.cfg": settings.text,
         members: [...importedLines.map((line) => `${line}\n`), ...lines].join(""),
+        ...(expectedLines.length > 0 && { imported: `${expectedLines.join("\n")}\n` }),
         ...(founders === null ? {} : { founders: founders.join(",") }),
         ...(verdict && { verdict }),
         ...(recovery === null ? {} : { recovery: formatRecoveryOrder(recovery) }),

@@ -21,7 +21,10 @@ export function isBootstrapping(ensemble: Ensemble): boolean {
   return mayFindData || awaitsFirstData(recorded);
 }
 
-/** Whether an ensemble has replaced other servers, or will. Its ids show that without a status. */
+/**
+ * Whether an ensemble may have replaced other servers, or will. Its ids show that without a status,
+ * but an ensemble that is restored from its archive has the same ones.
+ */
 export function isImport({ spec, status }: Ensemble): boolean {
   return (spec.bootstrap.import ?? status?.importedServers ?? status?.firstId) !== undefined;
 }

@@ -7,6 +7,7 @@ import { TLS_STAGES, type TlsStage } from "../api/tls-schema.ts";
 import type { TlsStatus } from "../api/status-schema.ts";
 import { planCertificates, securing } from "./certificates.ts";
 import type { EnsembleStep } from "./ensemble-action.ts";
+import type { ObservedReport } from "./ensemble-observed.ts";
 import {
   componentOf,
   needsRestart,
@@ -56,7 +57,7 @@ export function planTlsStage(view: EnsembleView): EnsembleStep | null {
   const now: TlsStatus = recorded.tls ?? { ...wanted.clients, enabled: false, stage: "Off" };
   const enabled = wanted.asked ?? now.enabled;
   if (enabled !== now.enabled) return record({ ...now, enabled }, "spec.tls has changed");
-  if (view.observed.isPastImport === true && isAloneAfterImport(view))
+  if (view.observed.isPastImport === true && awaitsTlsAfterImport(view) && isAloneAfterImport(view))
     return record({ ...now, enabled: true }, "The imported servers are gone");
   if (!enabled) return now.stage === "Off" ? null : move(view, now, -1);
   const next = { ...now, ...wanted.clients };
@@ -72,13 +73,21 @@ export function awaitsTlsAfterImport({ wanted: { tls }, observed }: EnsembleView
 }
 
 /**
- * Whether such an ensemble serves without the old servers. They follow the members without a vote
- * until they are stopped, and serve no client once they do not.
+ * Whether an imported ensemble without TLS serves without the old servers. They follow the members
+ * without a vote until they are stopped, and serve no client once they do not.
  */
 export function isAloneAfterImport(view: EnsembleView): boolean {
-  const { phase, firstSid } = view.observed.recorded;
-  if (phase !== "Running" || !awaitsTlsAfterImport(view)) return false;
-  return view.leader?.report?.learners?.every((sid) => sid < 0 || sid >= firstSid) ?? false;
+  const { phase, firstSid, imported, tls } = view.observed.recorded;
+  if (phase !== "Running" || tls?.enabled === true) return false;
+  if (imported.length === 0 && !awaitsTlsAfterImport(view)) return false;
+  return leadsNoOldServer(view.leader?.report, firstSid);
+}
+
+export function leadsNoOldServer(
+  leader: ObservedReport | null | undefined,
+  firstSid: number,
+): boolean {
+  return leader?.learners?.every((sid) => sid < 0 || sid >= firstSid) ?? false;
 }
 
 function move(view: EnsembleView, now: TlsStatus, direction: 1 | -1): EnsembleStep {

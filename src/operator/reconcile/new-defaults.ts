@@ -7,7 +7,7 @@ import { annotationsOf, isBeingDeleted } from "../objects/cluster-reader.ts";
 import { ENSEMBLE_UID } from "../objects/resources.ts";
 import { componentOf } from "../plan/ensemble-view.ts";
 import { memberContainerOf } from "./observe/observe-pods.ts";
-import { hasAccessMark } from "./observe/claim-marks.ts";
+import { hasAccessMark, hasImportMark } from "./observe/claim-marks.ts";
 import type { Observation } from "./observe/observe.ts";
 
 /** Decides once, before anything is created. Pods of a former object are not replaced for it. */
@@ -39,7 +39,17 @@ export function hasAccessDefaults({ ensemble, observed, claims }: Observation): 
   const { accessDefaults = false, target } = ensemble.status ?? {};
   if (observed.recorded.phase !== null) return accessDefaults;
   if (target !== undefined && !accessDefaults) return false;
-  return claims
-    .filter((claim) => ENSEMBLE_UID in annotationsOf(claim) && !isBeingDeleted(claim))
-    .every(hasAccessMark);
+  return resumedOf(claims).every(hasAccessMark);
+}
+
+/** The clients of an import may be anywhere. Its volumes remember that, but its archive does not. */
+export function isOpenForImport(observation: Observation): boolean {
+  const { ensemble, observed, claims } = observation;
+  if (!hasAccessDefaults(observation)) return false;
+  if (observed.recorded.phase !== null) return ensemble.status?.openForImport === true;
+  return ensemble.spec.bootstrap.import !== undefined || resumedOf(claims).some(hasImportMark);
+}
+
+function resumedOf(claims: Observation["claims"]): Observation["claims"] {
+  return claims.filter((claim) => ENSEMBLE_UID in annotationsOf(claim) && !isBeingDeleted(claim));
 }

@@ -72,13 +72,15 @@ test("a policy does not guard an older client Service, which hides the clients' 
 });
 
 const IMPORT = { bootstrap: { import: { servers: ["old:2181"] } } };
+const IMPORTED = { ...NEW, openForImport: true, firstId: 4 };
 
 test.for<[string, object, object, object[] | null, string?]>([
   ["a new ensemble", {}, NEW, [OWN]],
   ["an older one", {}, OLD, null],
-  ["an import", IMPORT, NEW, null],
-  ["a former import", {}, { ...NEW, firstId: 4 }, null],
-  ["an import with clients", { ...IMPORT, ...POLICY }, NEW, [BLOCK]],
+  ["an import", IMPORT, IMPORTED, null],
+  ["a former import", {}, IMPORTED, null],
+  ["a restore from its archive", {}, { ...NEW, firstId: 4 }, [OWN]],
+  ["an import with clients", { ...IMPORT, ...POLICY }, IMPORTED, [BLOCK]],
   ["mutual TLS alone", MUTUAL, NEW, [OWN]],
   ["per-member ranges", { service: { external: RANGED } }, NEW, [OWN, BLOCK]],
   ["client ranges", { service: { client: RANGED } }, NEW, [OWN, BLOCK], "Local"],

@@ -9,7 +9,11 @@ import {
   formatRecoveryOrder,
   formatStagingOrder,
 } from "../../../src/operator/desired/member-orders.ts";
-import { RestoreFollower, followSettings } from "../../../src/operator/in-pod/index.ts";
+import {
+  RestoreFollower,
+  followMembers,
+  followSettings,
+} from "../../../src/operator/in-pod/index.ts";
 import { Folder } from "../../../src/storage/index.ts";
 import { DEADLINE_MS } from "../../support/deadline.ts";
 
@@ -41,6 +45,23 @@ async function follow(mountedUid: string) {
   onTestFinished(() => running.close());
   return { follower, running, checkRestart };
 }
+
+test("a member expects the listed servers, and imported ones while their file exists", async () => {
+  const linesOf = (...ids: number[]) =>
+    ids.map((id) => `server.${id}=zk${id}:2888:3888\n`).join("");
+  await writeFile(join(root, "members"), linesOf(2, 4));
+  await writeFile(join(root, "imported"), linesOf(1, 2));
+  let expected: number[] = [];
+  const watch = followMembers(root, {
+    expect: (lines) => void (expected = lines.map(({ sid }) => Number(sid)).sort()),
+  });
+  onTestFinished(() => watch.close());
+  await expect.poll(() => expected, WAIT).toEqual([1, 2, 4]);
+  await writeFile(join(root, "members"), linesOf(4, 5, 6));
+  await expect.poll(() => expected, WAIT).toEqual([1, 2, 4, 5, 6]);
+  await rm(join(root, "imported"));
+  await expect.poll(() => expected, WAIT).toEqual([4, 5, 6]);
+});
 
 test("a member switches to restored data after transient read errors", async () => {
   const read = vi.spyOn(Folder.prototype, "readText");

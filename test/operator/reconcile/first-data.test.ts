@@ -57,6 +57,7 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     await expectRestoredTo(rig, EARLY);
     expect(rig.backups.readings).toBe(1);
     expect(rig.statusOf("").connectString.match(/zk-\d/gu)).toEqual(["zk-3", "zk-4", "zk-5"]);
+    await rig.world.until(() => rig.world.condition("AccessRestricted") === "True/Restricted");
   });
 
   test("a store that stays empty lets the ensemble form", async () => {

@@ -97,6 +97,12 @@ function stageOf(world: World): unknown {
   return (statusOf(world)["tls"] as Json)["stage"];
 }
 
+/** Returns the ids of the servers that the members let follow them. */
+function expectedOf(world: World): string[] {
+  const data = world.server.get("configmaps", "zk-config")?.["data"] as Record<string, string>;
+  return data["imported"]?.match(/(?<=^server\.)\d+/gmu) ?? [];
+}
+
 /** Lets more time pass than the operator gives old servers to come back. */
 async function passMinutes(world: World): Promise<void> {
   for (let step = 0; step < 300; step += 1) {
@@ -120,6 +126,7 @@ test("an import gets TLS only after the last old server has stopped, and can go 
   members.stop(2);
   await passMinutes(world);
   expect([stageOf(world), statusOf(world)["oldServersLeftTime"]]).toEqual(["Off", undefined]);
+  expect(expectedOf(world)).toEqual(["1", "2", "3"]);
   members.stop(3);
   await world.until(() => "oldServersLeftTime" in statusOf(world));
   await world.stopOperators();
@@ -127,6 +134,7 @@ test("an import gets TLS only after the last old server has stopped, and can go 
   world.startOperator();
   for (let step = 0; step < 100; step += 1) await world.step();
   expect(world.condition("TlsInSync")).toBe("True/Off");
+  expect(expectedOf(world)).toEqual(["1", "2", "3"]);
   world.moveClock(301_000);
   await world.until(() => world.condition("TlsInSync") === "True/InSync");
   expect(statusOf(world)["tls"]).toMatchObject({ stage: "Required", plaintext: true });
@@ -135,6 +143,7 @@ test("an import gets TLS only after the last old server has stopped, and can go 
   world.apply({ tls: { enabled: false } });
   await world.until(() => stageOf(world) === "Off");
   expect([members.quorumLosses, members.refusedPairs]).toEqual([0, []]);
+  expect(expectedOf(world)).toEqual([]);
 });
 
 test("an old server that comes back restarts the wait for TLS", async () => {
@@ -148,6 +157,35 @@ test("an old server that comes back restarts the wait for TLS", async () => {
   world.startOperator();
   await world.until(() => !("oldServersLeftTime" in statusOf(world)));
   expect(statusOf(world)["tls"]).toMatchObject({ enabled: false });
+  for (let step = 0; step < 20; step += 1) await world.step();
+  expect(expectedOf(world)).toEqual(["1", "2", "3"]);
+});
+
+test("old servers are expected from the start, and never again once they were gone", async () => {
+  const world = await open({ tls: { enabled: false } }, { takeOver: false });
+  const members = world.members();
+  await untilImported(world, "False/Joined");
+  expect(expectedOf(world)).toEqual(["1", "2", "3"]);
+  world.apply({ bootstrap: { import: { servers: SERVERS, takeOver: true } } });
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+  const { starts } = members;
+  for (const sid of [1, 2, 3]) members.stop(sid);
+  await passMinutes(world);
+  expect([expectedOf(world), members.starts]).toEqual([[], starts]);
+  members.start(1, { ensembleUid: "elsewhere", founders: [], digest: "", tls: { stage: "Off" } });
+  await world.until(() => !("oldServersLeftTime" in statusOf(world)));
+  await passMinutes(world);
+  expect(expectedOf(world)).toEqual([]);
+});
+
+test("an import keeps its clients when it is recreated without spec.bootstrap", async () => {
+  const world = await openImported({ tls: { enabled: false } });
+  for (const sid of [1, 2, 3]) world.members().stop(sid);
+  world.apply({ bootstrap: {} });
+  await world.recreate();
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+  expect(statusOf(world)).toMatchObject({ accessDefaults: true, openForImport: true });
+  expect(world.condition("AccessRestricted")).toBe("False/OpenToCluster");
 });
 
 test.for<[string, Json]>([
@@ -162,6 +200,7 @@ test.for<[string, Json]>([
   for (const sid of [1, 2, 3]) world.members().stop(sid);
   await passMinutes(world);
   expect(statusOf(world)["tls"]).toMatchObject({ enabled: false, stage: "Off" });
+  expect(expectedOf(world)).toEqual([]);
   world.apply({ tls: {}, config: {}, upgrades: {} });
   await passMinutes(world);
   await world.until(() => stageOf(world) === "Required");

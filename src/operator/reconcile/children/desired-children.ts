@@ -73,6 +73,8 @@ export interface ChildDecisions {
   readonly staging: StagingOrder | null;
   /** Servers of another ensemble that may be members while it is imported. */
   readonly imported: readonly ImportedServer[];
+  /** Imported servers that may still serve clients, also after they have left the membership. */
+  readonly expected: readonly ImportedServer[];
   /** Ids of all pods that must exist. Some may not be in the membership yet. */
   readonly sids: readonly number[];
   /** The CAs that clients must trust, in PEM; absent without TLS. */
@@ -110,6 +112,7 @@ export function buildChildren(owner: Owner, decisions: ChildDecisions): Manifest
     members,
     clientPort,
     importedLines,
+    expectedLines: decisions.expected.map(({ line }) => line),
     founders,
     recovery: orderOf(decisions),
     staging: decisions.staging,
@@ -162,6 +165,11 @@ export function buildMonitoring(owner: Owner): Manifest[] {
 /** Whether a ConfigMap allows founders to form an ensemble. */
 export function isFoundingMap(configMap: KubeObject | undefined): boolean {
   return dataOf(configMap)["founders"] !== undefined;
+}
+
+/** Whether a ConfigMap allows imported servers to follow the members. */
+export function expectsImported(configMap: KubeObject | undefined): boolean {
+  return dataOf(configMap)["imported"] !== undefined;
 }
 
 /** Returns the full reference of the members' image. A new default waits for its upgrade. */

@@ -30,7 +30,12 @@ import type { FileCheck } from "../observe/file-check-cache.ts";
 import type { ImportLogin } from "../observe/import-secret.ts";
 import { observeSet } from "../observe/observe-pods.ts";
 import { buildConnectionMap, connectionName, connectionOf, type Connection } from "./connection.ts";
-import { buildChildren, isFoundingMap, type LiveSets } from "./desired-children.ts";
+import {
+  buildChildren,
+  expectsImported,
+  isFoundingMap,
+  type LiveSets,
+} from "./desired-children.ts";
 
 /** Why the latest spec is not in effect. The cause of `Waiting` may end by itself. */
 export interface Rejection {
@@ -65,7 +70,10 @@ export interface Subject {
 /** A subject with its pods, by server id. */
 export type WithPods = Subject & { readonly pods: ReadonlyMap<number, KubeObject> };
 
-type WithExternal = WithPods & { readonly external: ExternalState };
+type WithExternal = WithPods & {
+  readonly external: ExternalState;
+  readonly areOldServersGone: boolean;
+};
 
 export interface LiveChildren {
   readonly sets: LiveSets;
@@ -172,6 +180,7 @@ export function compareChildren(
     isRecovering: phase === "Recovering",
     staging,
     imported: phase === "Importing" ? imported : [],
+    expected: expectsOldServers(subject, live) ? imported : [],
     clientCas: trusted && formatCertificates(trusted),
     sids: sidsOf(decisions.sizes, firstSid),
     live: {
@@ -190,6 +199,17 @@ export function compareChildren(
   const isSurplus = (child: KubeObject): boolean =>
     !isWanted(child) && !isBundle(child) && isOwnedBy(child, object.metadata.uid);
   return { wanted, surplus: live.optional.filter(isSurplus), connection };
+}
+
+/** Once that has ended, it never begins again: somebody else may get the old addresses. */
+function expectsOldServers(
+  { ensemble, areOldServersGone }: WithExternal,
+  { configMap }: LiveChildren,
+): boolean {
+  const { phase, tls } = readRecord(ensemble);
+  if (phase === "Importing") return true;
+  const isOver = phase !== "Running" || tls?.enabled === true || areOldServersGone;
+  return !isOver && expectsImported(configMap);
 }
 
 /** Returns the existing object for a wanted child. */

@@ -18,6 +18,9 @@ const RECOVERY = "ensemble.dev/recovery";
 /** The field `accessDefaults` of the status. */
 const ACCESS_DEFAULTS = "ensemble.dev/access-defaults";
 
+/** The field `openForImport` of the status. */
+const OPEN_FOR_IMPORT = "ensemble.dev/open-for-import";
+
 type Marks = Pick<ObservedClaim, "ensembleUid" | "firstSid" | "renewal">;
 
 export function readMarks(claim: KubeObject): Marks {
@@ -33,10 +36,18 @@ export function hasAccessMark(claim: KubeObject): boolean {
   return ACCESS_DEFAULTS in annotationsOf(claim);
 }
 
+export function hasImportMark(claim: KubeObject): boolean {
+  return OPEN_FOR_IMPORT in annotationsOf(claim);
+}
+
 /** Whether the marks that describe the `Ensemble`, and not its data, are missing or another's. */
 export function hasStaleMarks(claim: KubeObject, { metadata, status }: Ensemble): boolean {
   const isHome = annotationsOf(claim)[HOME] === homeOf(metadata);
-  return !isHome || hasAccessMark(claim) !== (status?.accessDefaults === true);
+  return (
+    !isHome ||
+    hasAccessMark(claim) !== (status?.accessDefaults === true) ||
+    hasImportMark(claim) !== (status?.openForImport === true)
+  );
 }
 
 export function formatMarks(
@@ -47,6 +58,7 @@ export function formatMarks(
   return {
     [HOME]: homeOf(metadata),
     ...(status?.accessDefaults === true && { [ACCESS_DEFAULTS]: "true" }),
+    ...(status?.openForImport === true && { [OPEN_FOR_IMPORT]: "true" }),
     ...(ensembleUid === null ? {} : { [ENSEMBLE_UID]: ensembleUid }),
     ...(firstSid === 1 ? {} : { [FIRST_ID]: String(firstSid) }),
     ...(record === undefined ? {} : { [RECOVERY]: JSON.stringify(record) }),

@@ -25,6 +25,7 @@ import type {
 } from "../../plan/ensemble-observed.ts";
 import { componentOf, viewEnsemble } from "../../plan/ensemble-view.ts";
 import { readRecord } from "../../plan/record.ts";
+import { leadsNoOldServer } from "../../plan/tls-stages.ts";
 import { isFoundingMap } from "../children/desired-children.ts";
 import type { GrowthRefusals } from "../children/growth-refusals.ts";
 import type { KeptVolume, KeptVolumes } from "../children/kept-volumes.ts";
@@ -36,7 +37,7 @@ import {
 } from "../children/live-children.ts";
 import type { ComparedChildren, LiveChildren, Subject } from "../children/live-children.ts";
 import { hasStaleTemplates, isOutgrown, type GrowthContext } from "../children/volumes.ts";
-import { readTimes } from "../status/timed-records.ts";
+import { haveOldServersLeft, readTimes } from "../status/timed-records.ts";
 import { wantedOf } from "../wanted.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
 import { findCopySources } from "./copy-sources.ts";
@@ -87,6 +88,8 @@ export interface Observation extends Subject {
   /** By server id. */
   readonly pods: ReadonlyMap<number, KubeObject>;
   readonly external: ExternalState;
+  /** Whether no imported server follows the members, nor has for long. */
+  readonly areOldServersGone: boolean;
   readonly claims: readonly KubeObject[];
   readonly kept: readonly KeptVolume[];
   /** The existing children, both those that members need and the optional ones. */
@@ -141,7 +144,12 @@ export async function observe(
   const files = isBeingDeleted(subject.object)
     ? { problems: [] }
     : await options.checkFiles(needsOf(recorded.saslStep, reports.values()));
-  const withPods = { ...subject, files, pods, external };
+  const leaderSid = leaderSidOf(reports);
+  const areOldServersGone =
+    leaderSid !== null &&
+    haveOldServersLeft(ensemble.status, wallMs) &&
+    leadsNoOldServer(reports.get(leaderSid), recorded.firstSid);
+  const withPods = { ...subject, files, pods, external, areOldServersGone };
   const compared = compareAtRest(withPods, { live, committed });
   const placed: EnsembleObserved = {
     recorded,
@@ -150,7 +158,7 @@ export async function observe(
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
     ...readTimes(ensemble.status, wallMs, options.mayRestart),
-    failedHandOvers: options.failedHandOvers(leaderSidOf(reports)),
+    failedHandOvers: options.failedHandOvers(leaderSid),
     isBlocked: options.isBlocked,
     importable: recorded.phase === null ? await readImportable(subject, options, signal) : null,
     certificates: tlsSecrets ? observeCertificates(ensemble, tlsSecrets, wallMs) : undefined,

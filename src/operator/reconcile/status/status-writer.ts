@@ -35,7 +35,7 @@ import type { KnownClaims } from "./tenancy-conditions.ts";
 const ZXID_REFRESH_MS = 600_000;
 
 /** The status fields that the CRD of the previous release lacks. */
-const ADDED_FIELDS = ["oldRelease", "accessDefaults", "oldServersLeftTime"];
+const ADDED_FIELDS = ["oldRelease", "accessDefaults", "openForImport", "oldServersLeftTime"];
 
 /** After failures for so long, the conditions become Unknown, and then the ensemble is stalled. */
 const UNOBSERVED_MS = 30_000;

@@ -39,7 +39,12 @@ import { largestVolumes } from "../children/volumes.ts";
 import { memberContainerOf } from "../observe/observe-pods.ts";
 import type { Observation } from "../observe/observe.ts";
 import { withCauses, type PodCause } from "../observe/pod-causes.ts";
-import { hasAccessDefaults, hasPlacementDefaults, hasResourceDefaults } from "../new-defaults.ts";
+import {
+  hasAccessDefaults,
+  hasPlacementDefaults,
+  hasResourceDefaults,
+  isOpenForImport,
+} from "../new-defaults.ts";
 import { describeAccess } from "./access-condition.ts";
 import { withFault, withChildErrors, withoutOwnSteps } from "./degraded.ts";
 import { describeMemory } from "./memory-condition.ts";
@@ -94,6 +99,7 @@ export function buildStatus(parts: StatusParts): EnsembleStatus {
     ...(hasPlacementDefaults(observation) ? { placementDefaults: true } : {}),
     ...(hasResourceDefaults(observation) ? { resourceDefaults: true } : {}),
     ...(hasAccessDefaults(observation) ? { accessDefaults: true } : {}),
+    ...(isOpenForImport(observation) ? { openForImport: true } : {}),
     ...(acceptedSpec === undefined ? {} : { acceptedSpec }),
     ...(recorded.saslStep === undefined ? {} : { quorumSaslStep: recorded.saslStep }),
     ...observation.compared.connection,

@@ -45,6 +45,11 @@ export function recordTimes(
   };
 }
 
+/** Whether the record says that no imported server has followed for long. */
+export function haveOldServersLeft(status: Records | null, wallMs: number): boolean {
+  return wallMs - Date.parse(status?.oldServersLeftTime ?? "") > OLD_SERVERS_GONE_MS;
+}
+
 /** @param mayRestart - whether a rolling restart that nobody has asked for may begin now. */
 export function readTimes(
   status: Records | null,
@@ -54,8 +59,7 @@ export function readTimes(
   const { moves: ownMoves = 0, restarts = 0, restartTime = "" } = status?.spreading ?? {};
   return {
     isDownForLong: wallMs - Date.parse(status?.quorumLostTime ?? "") > OWN_STEP_SECONDS * 1000,
-    isPastImport:
-      wallMs - Date.parse(status?.oldServersLeftTime ?? "") > OLD_SERVERS_GONE_MS && mayRestart(),
+    isPastImport: haveOldServersLeft(status, wallMs) && mayRestart(),
     hasJustSpread: wallMs - Date.parse(restartTime) < SPREAD_PAUSE_MS * 4 ** (restarts - 1),
     ownMoves,
   };
