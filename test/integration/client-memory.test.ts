@@ -86,9 +86,10 @@ test("a server whose memory the data needs sends its watchers elsewhere", async 
   for (const id of [2, 3]) await ensemble.startServer(id, unguarded);
   await ensemble.whenServing([2, 3]);
   await ensemble.start("ensemble", 1);
-  await fillWithWatches(await ensemble.client(1), "w");
-  const [writer, bystander] = [await ensemble.client(2), await ensemble.client(1)];
+  const bystander = await ensemble.client(1);
   await bystander.exists("/small", { watch: () => undefined });
+  await fillWithWatches(await ensemble.client(1), "w");
+  const writer = await ensemble.client(2);
   for (let batch = 0; batch < 300; batch++) {
     const paths = Array.from({ length: 50 }, (_, at) => pathOf("c", 50 * batch + at, 3900));
     await Promise.all(paths.map((path) => writer.create(path, "", { mode: "container" })));
@@ -111,7 +112,10 @@ test("a survivor without room for restored watches keeps their sessions, and no 
     while ((await metricOf(ensemble, id, "watch_count")) === 0) {
       await client.close();
       client = await ensemble.client([id, ...others]);
-      await client.exists(`/event${id}`, { watch });
+      // It may have chosen a server that is already full.
+      await client.exists(`/event${id}`, { watch }).catch((error: unknown) => {
+        expect(error).toMatchObject(refusal);
+      });
     }
     await client.create(`/lock${id}`, "", { mode: "ephemeral" });
     await fillWithWatches(client, `w${id}-`);
