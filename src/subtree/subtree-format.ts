@@ -301,3 +301,8 @@ function parseEntry(text: string): Acl | null {
   const [, scheme = "", id = "", given = ""] = parts;
   return { perms: parsePerms(given), id: { scheme, id } };
 }
+
+/** Whether two subtrees have a path in common. */
+export function overlap(left: string, right: string): boolean {
+  return subpathIn(left, right) !== null || subpathIn(right, left) !== null;
+}

@@ -222,6 +222,24 @@ describe("refusals", () => {
     );
   });
 
+  test("a mirror does not copy back what an active one copies", async () => {
+    const forth = startMirror(east, west);
+    await forth.reaches("following");
+    await expect(mirrorOnce(west, east)).rejects.toThrow("bring deleted znodes back");
+
+    // A chain, another subtree, and a part of this one
+    await mirrorOnce(west, await Site.start());
+    await mirrorOnce(west, east, { target: east.end("/back") });
+    await mirrorOnce(west, east, { filter: new PathFilter(["/own"], []) });
+
+    // After a failover, the directions change places.
+    const state = await StoredState.open({ client: west.client, root: "/app" });
+    await state.setStopped(true);
+    await startMirror(west, east).reaches("following");
+    await state.setStopped(false);
+    await expect(forth.ended).rejects.toThrow("bring deleted znodes back");
+  });
+
   test.each([
     ['{"format":2}', "format 2"],
     ['{"format":1}', "other data"],

@@ -16,6 +16,7 @@ import { checkOrigin, readOrigin } from "./origin.ts";
 import { PairReader } from "./pair-reader.ts";
 import { ensurePath, prepareTarget } from "./prepare-target.ts";
 import { Replay } from "./replay.ts";
+import { refuseReverseMirror } from "./reverse-mirror.ts";
 import type { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 
@@ -60,6 +61,8 @@ export class MirrorRun {
     await this.#checkSource(state);
     const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
+    // With filters, each direction may have its own part of the subtree.
+    if (options.filter.hasAll) await refuseReverseMirror(this.#sides);
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target.root, fence);
     // The copier begins with all paths, so it needs no earlier events.

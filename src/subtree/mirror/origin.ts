@@ -36,17 +36,18 @@ export async function readOrigin({ client, root }: Side): Promise<Origin> {
 
 /** @throws MirrorError `source` unless the source still has one of the known landmarks. */
 export async function checkOrigin({ client, root }: Side, known: Origin): Promise<void> {
-  const stats = await Promise.all(known.landmarks.map(({ path }) => statOf(client, path)));
-  const isKnown = stats.some(
-    (stat, at) => stat && creationIdOf(stat) === known.landmarks[at]!.birth,
-  );
-  if (isKnown && root === known.root) return;
+  if ((await hasLandmark(client, known)) && root === known.root) return;
   const reason =
     root === known.root
       ? "it was recreated, or this is a different ensemble"
       : `the target is a copy of '${known.root}'`;
   const advice = "If intended, add --accept-source, which deletes copies missing from this source";
   throw refusal(root, `${reason}.\n${advice}`);
+}
+
+export async function hasLandmark(client: EnsembleClient, { landmarks }: Origin): Promise<boolean> {
+  const stats = await Promise.all(landmarks.map(({ path }) => statOf(client, path)));
+  return stats.some((stat, at) => stat && creationIdOf(stat) === landmarks[at]!.birth);
 }
 
 function statOf(client: EnsembleClient, path: string): Promise<Stat | null> {

@@ -19,6 +19,10 @@ export class PathFilter {
     this.#excludes = excludes.map((text) => parsePattern("--exclude", text));
   }
 
+  get hasAll(): boolean {
+    return this.#includes.length + this.#excludes.length === 0;
+  }
+
   /** Whether the node is copied. The nodes on the way to an included one are copied, too. */
   has(subpath: string): boolean {
     if (subpath === "") return true;

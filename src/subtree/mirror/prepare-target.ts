@@ -4,7 +4,7 @@ import { hasCode, type EnsembleClient } from "../../client/index.ts";
 import { childrenOf, orNull } from "../../recipes/index.ts";
 import { openAcl, parentPath } from "../../wire/index.ts";
 import { hasNode } from "../read-subtree.ts";
-import { subpathIn } from "../subtree-format.ts";
+import { overlap } from "../subtree-format.ts";
 import { MirrorError } from "./mirror-error.ts";
 import type { Side, Sides } from "./mirror-options.ts";
 import type { PairReader } from "./pair-reader.ts";
@@ -61,8 +61,4 @@ async function refuseOtherMirrors({ client, root }: Side): Promise<void> {
     const advice = `If that mirror is no longer used, delete '${STATES_PATH}/${name}'`;
     throw new MirrorError("usage", `${what}.\n${advice}`);
   }
-}
-
-function overlap(left: string, right: string): boolean {
-  return subpathIn(left, right) !== null || subpathIn(right, left) !== null;
 }

@@ -1,0 +1,52 @@
+/** Two mirrors in opposite directions would bring back the znodes that either side deletes. */
+import { hasCode } from "../../client/index.ts";
+import { childrenOf } from "../../recipes/index.ts";
+import { overlap } from "../subtree-format.ts";
+import { MirrorError } from "./mirror-error.ts";
+import type { Side, Sides } from "./mirror-options.ts";
+import { hasLandmark } from "./origin.ts";
+import { STATES_PATH } from "./state-format.ts";
+import { StoredState, targetOf } from "./stored-state.ts";
+
+/**
+ * Call this with the lock held, so that of two mirrors that start together, one sees the other.
+ *
+ * @throws MirrorError `usage` if an active mirror copies the target into the source.
+ */
+export async function refuseReverseMirror({ source, target }: Sides): Promise<void> {
+  const { client } = source;
+  try {
+    await client.sync();
+    for (const name of await childrenOf(client, STATES_PATH, {})) {
+      const root = targetOf(name);
+      if (root === null || !overlap(root, source.root)) continue;
+      if (!(await isCopying(target, { client, root }))) continue;
+      throw new MirrorError(
+        "usage",
+        `Cannot mirror '${source.root}': another mirror copies the target into '${root}' there, ` +
+          "and together they would bring deleted znodes back.\n" +
+          "Stop that one with 'ensemble mirror stop', or give each direction its own subtree",
+      );
+    }
+  } catch (error) {
+    // Reading the states is no requirement for a source.
+    if (!hasCode(error, "noAuth")) throw error;
+  }
+}
+
+/** False also if the state of the mirror into `to` is closed, or has just been deleted. */
+async function isCopying(from: Side, to: Side): Promise<boolean> {
+  try {
+    const state = await StoredState.open(to);
+    const [origin, stop, holders] = await Promise.all([
+      state.read("origin"),
+      state.read("switch"),
+      childrenOf(to.client, state.pathOf("lock"), {}),
+    ]);
+    if (holders.length === 0 || stop.value.isStopped) return false;
+    return overlap(origin.value.root, from.root) && (await hasLandmark(from.client, origin.value));
+  } catch (error) {
+    if (error instanceof MirrorError || hasCode(error, "noAuth", "noNode")) return false;
+    throw error;
+  }
+}
