@@ -41,7 +41,7 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
   const isInitial = existsSync(dataFolder.fileOf(INITIALISE_NAME));
   const load = loadOptions(context, isInitial);
   const othersHaveIt = hasOtherVoters(config);
-  const sessionKey = await storage.readSessionKey({ isSoleVoter: !othersHaveIt });
+  await storage.readSessionKey({ isSoleVoter: !othersHaveIt });
   let loaded = await loadStateOrQuarantine(storage, { ...load, othersHaveIt });
   if (!config.extendedTypesEnabled) warnOfKeptTtlNodes(loaded.tree, logger);
   metrics.loadMs.add(clock.monotonicMs() - metrics.startedAtMs);
@@ -72,7 +72,7 @@ export async function loadFromDisk(storage: Storage, metrics: ServerMetrics, con
     });
   }
   const mismatchSince = volume.wrongDigestZxid;
-  return { load, loaded: { ...loaded, mismatchSince }, volume, sessionKey };
+  return { load, loaded: { ...loaded, mismatchSince }, volume, sessionKey: storage.sessionKey };
 }
 
 function loadOptions(context: LoadContext, isInitial: boolean): LoadOptions {

@@ -4,12 +4,14 @@
  * the state in base64, as on the wire; `encrypted` wraps it like an encrypted snapshot.
  */
 import { Readable } from "node:stream";
+import type { Logger } from "../base/index.ts";
 import { readStream } from "../system/index.ts";
 import { WireError, decodeSessionKey, encodeSessionKey } from "../wire/index.ts";
 import type { SessionKeyState } from "../wire/index.ts";
 import type { DiskKey } from "./encryption/disk-keys.ts";
 import { decryptSnapshot, encryptSnapshot } from "./encryption/snapshot-cipher.ts";
 import type { Folder } from "./folders/folder.ts";
+import { isCorruption } from "./recovery/quarantine.ts";
 import { StorageError } from "./storage-error.ts";
 
 export const SESSION_KEY_NAME = "sessionKey.json";
@@ -50,6 +52,35 @@ export async function readSessionKey(folder: Folder): Promise<SessionKeyState | 
   } catch (cause) {
     if (!(cause instanceof WireError)) throw cause;
     throw new StorageError("unknown-format", message, { file, cause });
+  }
+}
+
+/**
+ * Like `readSessionKey`, for a start, which replaces a missing key. Only an invalid file counts as
+ * missing, and only if other voters have the key. A read error may pass, and may affect them all.
+ * @throws StorageError
+ */
+export async function loadSessionKey(
+  folder: Folder,
+  isSoleVoter: boolean,
+  logger: Logger,
+): Promise<SessionKeyState | undefined> {
+  try {
+    return await readSessionKey(folder);
+  } catch (cause) {
+    if (!(cause instanceof StorageError)) throw cause;
+    const file = folder.fileOf(SESSION_KEY_NAME);
+    if (isSoleVoter || !(cause.code === "unknown-format" || isCorruption(cause))) {
+      const message =
+        `${cause.message}. Make the session key readable, or delete '${file}', ` +
+        "which ends all sessions unless another member has the key";
+      throw new StorageError(cause.code, message, { file, cause });
+    }
+    logger.warn("Ignoring the stored session key", {
+      reason: cause.message,
+      advice: "Unless another member has the key, the clients must open new sessions",
+    });
+    return undefined;
   }
 }
 

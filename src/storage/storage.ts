@@ -15,7 +15,7 @@
  * `cancelled`, and must not overlap with `append`.
  */
 import { assert } from "../base/index.ts";
-import { formatHex, zxidEpoch, type Run } from "../wire/index.ts";
+import { formatHex, outdatedKey, zxidEpoch, type Run } from "../wire/index.ts";
 import type { SessionKeyState, VolumeRecord } from "../wire/index.ts";
 import { readActiveConfig, saveActiveConfig } from "./config-file.ts";
 import type { DiskKeys } from "./encryption/disk-keys.ts";
@@ -30,8 +30,8 @@ import { RETAINED_NAME, formatRetained, readRetained } from "./log/retained-logs
 import { TxnLog } from "./log/txn-log.ts";
 import { MARK_NAME, Quarantine, type QuarantineReason } from "./recovery/quarantine.ts";
 import { recoverHistory, type RecoverySink } from "./recovery/recovery.ts";
-import { NEWEST_LOG_NAME, hasUnnotedLog } from "./folders/lost-log.ts";
-import { SESSION_KEY_NAME, formatSessionKey, readSessionKey } from "./session-key-file.ts";
+import { NEWEST_LOG_NAME, mayHaveForeignLog } from "./folders/lost-log.ts";
+import { SESSION_KEY_NAME, formatSessionKey, loadSessionKey } from "./session-key-file.ts";
 import { SnapshotStore, type SnapshotInfo } from "./snapshots/snapshot-store.ts";
 import { StorageError, isOutOfSpace } from "./storage-error.ts";
 import type { RecoveredState, StorageOptions, StorageStats } from "./storage-options.ts";
@@ -61,7 +61,6 @@ export class Storage {
   /** Resolves when the last of the operations that run one after the other has ended. */
   #queue: Promise<void> = Promise.resolve();
   #isClosed = false;
-  /** The state of the session key that was read or saved last. */
   #sessionKey: SessionKeyState | undefined;
 
   private constructor(options: StorageOptions, folders: DataFolders) {
@@ -376,22 +375,35 @@ export class Storage {
     return this.#saveEpoch(() => saveVolumeRecord(this.#protector.texts, record));
   }
 
+  /** The state of the generated session key that was read or saved last. */
+  get sessionKey(): SessionKeyState | undefined {
+    return this.#sessionKey;
+  }
+
   /**
-   * Returns the state of the generated session key, if the disk has a readable one. A sole voter's
-   * has the epoch -1 if ZooKeeper may have opened sessions since. Call before `recover`.
+   * Reads that state, and outdates it if a standalone ZooKeeper may have opened sessions since.
+   * Call before `recover`, after which the sign of that is lost.
+   * @throws StorageError as `loadSessionKey`.
    */
   async readSessionKey({ isSoleVoter = true } = {}): Promise<SessionKeyState | undefined> {
     const { snapshots, logs } = this.#folders;
-    const state = await readSessionKey(snapshots).catch((error: unknown) => {
-      if (!(error instanceof StorageError)) throw error;
-      this.#options.logger.warn("Ignoring the stored session key", {
-        reason: error.message,
-        advice: "Unless another member has the key, the clients must open new sessions",
+    const state = await loadSessionKey(snapshots, isSoleVoter, this.#options.logger);
+    this.#sessionKey = state;
+    if (state === undefined) return undefined;
+    const wasAlone = isSoleVoter || (await this.readVolume())?.branch?.isAlone === true;
+    if (wasAlone && (await mayHaveForeignLog(snapshots, logs, state.epoch))) {
+      // A full disk must not prevent the start. It takes no note of the log either.
+      await this.outdateSessionKey().catch((error: unknown) => {
+        if (!isOutOfSpace(error)) throw error;
       });
-      return undefined;
-    });
-    const isOutdated = state !== undefined && isSoleVoter && (await hasUnnotedLog(snapshots, logs));
-    return (this.#sessionKey = isOutdated ? { ...state, epoch: -1 } : state);
+    }
+    return this.#sessionKey;
+  }
+
+  /** Durably records that the state may not cover the sessions of the history. */
+  async outdateSessionKey(): Promise<void> {
+    const state = this.#sessionKey;
+    if (state !== undefined && state.epoch >= 0) await this.saveSessionKey(outdatedKey(state));
   }
 
   /** Durably replaces the state of the generated session key. */

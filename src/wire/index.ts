@@ -175,7 +175,7 @@ export { GENERATED_KEY, type SessionKeyIds } from "./session-password.ts";
 export { KEY_PHASES, NO_ROUND, SESSION_SECRET_BYTES, type KeyPhase } from "./session-key.ts";
 export { decodeKeySupport, encodeKeySupport, type KeySupport } from "./session-key.ts";
 export { decodePasswordNews, encodePasswordNews } from "./session-key.ts";
-export { decodeSessionKey, encodeSessionKey } from "./session-key.ts";
+export { decodeSessionKey, encodeSessionKey, outdatedKey } from "./session-key.ts";
 export type { PasswordNews, SessionKeyState } from "./session-key.ts";
 export {
   readAuthPacket,

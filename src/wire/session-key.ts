@@ -26,6 +26,13 @@ export interface SessionKeyState {
   readonly round: number;
   readonly phase: KeyPhase;
   readonly exempt: ReadonlySet<bigint>;
+  /** In the phase `zookeeper`: whether older servers wait for clients to drop keyed passwords. */
+  readonly isReturning: boolean;
+}
+
+/** Returns a state that keeps its key, but says nothing about the sessions of any history. */
+export function outdatedKey(state: SessionKeyState): SessionKeyState {
+  return { ...state, epoch: -1 };
 }
 
 /** What a server knows of its clients' passwords. */
@@ -53,6 +60,7 @@ export function encodeSessionKey(state: SessionKeyState): Buffer {
   writer.writeInt(state.round);
   writer.writeInt(KEY_PHASES.indexOf(state.phase));
   writeIds(writer, [...state.exempt]);
+  writer.writeBool(state.isReturning);
   return writer.takeCopy();
 }
 
@@ -66,7 +74,8 @@ export function decodeSessionKey(data: Buffer | null): SessionKeyState {
   const phase = KEY_PHASES[reader.readInt()];
   if (phase === undefined || secret.length !== SESSION_SECRET_BYTES)
     throw new WireError("bad-value", "Cannot decode session key: invalid key or phase");
-  return { secret, epoch, generation, round, phase, exempt: new Set(readIds(reader)) };
+  const exempt = new Set(readIds(reader));
+  return { secret, epoch, generation, round, phase, exempt, isReturning: reader.readBool() };
 }
 
 export function encodeKeySupport({ able, needsZooKeeper }: KeySupport): Buffer {

@@ -6,6 +6,7 @@
  *    server that has a session in its log accepts that session's password.
  * 2. A state is written before its epoch is entered. So a disk with a later epoch has had a leader
  *    that issued ZooKeeper's passwords.
+ * 3. A state does not outlast its history: it is marked as outdated before another history follows.
  */
 import { NO_ROUND, PacketType, encodeSessionKey } from "../wire/index.ts";
 import type { KeySupport, SessionKeyState } from "../wire/index.ts";
@@ -19,7 +20,7 @@ export const SUPPORT_CHECK_MS = 250;
 export function keyInForce({ sessionKey, currentEpoch }: PeerContext): SessionKeyState | undefined {
   const { stored, isWithheld } = sessionKey;
   if (stored === undefined || (stored.epoch >= currentEpoch && !isWithheld)) return stored;
-  return { ...stored, phase: "zookeeper", round: NO_ROUND };
+  return { ...stored, phase: "zookeeper", round: NO_ROUND, isReturning: false };
 }
 
 /** Whether this server announces the key in its handshakes. */
@@ -58,6 +59,17 @@ export function servesClients({ isArchiver, stage }: Learner): boolean {
 export function lacksKeySupport(learner: Learner): boolean {
   const hasEpoch = learner.stage !== "identified" && learner.stage !== "informed";
   return servesClients(learner) && hasEpoch && !learner.supports.hasSessionKeys;
+}
+
+/** Whether a learner would refuse clients that still have keyed passwords, and so should wait. */
+export function isTooEarly(context: PeerContext, learner: Learner): boolean {
+  const key = keyInForce(context);
+  return lacksKeySupport(learner) && key !== undefined && mayBeKeyed(key);
+}
+
+/** Whether clients may hold keyed passwords that they have had no time to give up. */
+export function mayBeKeyed({ phase, isReturning }: SessionKeyState): boolean {
+  return phase !== "zookeeper" || isReturning;
 }
 
 /** Returns what this server and its learners can do. A learner counts once its key is durable. */

@@ -8,6 +8,7 @@ import {
   sessionPassword,
   type ConnectResponse,
 } from "../../src/wire/index.ts";
+import { runAlone } from "../support/ensemble/mistakes.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import {
   passwordsOf,
@@ -70,7 +71,7 @@ test.for([
 
 test("the key survives restarts, a lost file and a replaced disk, and is nowhere else", async () => {
   const ensemble = await start(3, LONG);
-  const login = (await visit(ensemble, 1))!;
+  const login = (await visit(ensemble, 2))!;
   await ensemble.kill();
   // With equal logs, the server with the highest id leads.
   rmSync(`${homeOf(ensemble, 3)}/sessionKey.json`);
@@ -89,6 +90,43 @@ test("the key survives restarts, a lost file and a replaced disk, and is nowhere
       expect(readFileSync(`${home}/${name}`).includes(secret)).toBe(false);
     expect(ensemble.logText(id)).not.toMatch(/secret/u);
   }
+});
+
+test("a member that has run alone refuses no session of the history that it returns to", async () => {
+  const ensemble = await start(3, ZOOKEEPERS);
+  const login = (await visit(ensemble, 3))!;
+  await wantPasswords(ensemble, "keyed", 1);
+  await ensemble.stop();
+  await runAlone(ensemble, 3, async () => {
+    const client = await RawClient.session({ port: ensemble.clientPort(3), resume: login });
+    await client.call(1, OpCode.closeSession);
+    await client.destroy();
+    await untilPasswords(ensemble, "keyed");
+  });
+  await ensemble.start("ensemble", [2, 3]);
+  for (const id of [2, 3])
+    expect((await visit(ensemble, id, login))?.sessionId).toBe(login.sessionId);
+});
+
+test("a single server without fsync knows its own logs from ZooKeeper's", async () => {
+  const ensemble = await start(1, { ...LONG, forceSync: "no", txnLogSizeLimitInKb: 1 });
+  const login = (await visit(ensemble, 1))!;
+  const client = await ensemble.client(1);
+  for (const path of ["/a", "/b", "/c"]) await client.create(path, Buffer.alloc(2048));
+  await client.close();
+  await ensemble.stop();
+  const home = homeOf(ensemble, 1);
+  expect(readdirSync(home).filter((name) => name.startsWith("log.")).length).toBeGreaterThan(1);
+  const note = readFileSync(`${home}/newestLog`, "utf8");
+  await ensemble.start("ensemble");
+  await expectClosed(ensemble, login);
+  for (const path of ["/d", "/e", "/f"])
+    await (await ensemble.client(1)).create(path, Buffer.alloc(2048));
+  await ensemble.stop();
+  // With the earlier note, the newest log is like one that ZooKeeper has added.
+  writeFileSync(`${home}/newestLog`, note);
+  await ensemble.start("ensemble");
+  expect((await visit(ensemble, 1, computed(login.sessionId)))?.sessionId).toBe(login.sessionId);
 });
 
 test("connected clients move to the key and back, and keep their sessions", async () => {

@@ -1,6 +1,6 @@
 /** How the core makes, stores and passes on the generated session key. */
 import { describe, expect, test } from "vitest";
-import { PacketType, decodeKeySupport, decodeSessionKey } from "../../src/wire/index.ts";
+import { PacketType, PeerState, decodeKeySupport, decodeSessionKey } from "../../src/wire/index.ts";
 import { encodeKeySupport, encodeLeaderInfo, encodeSessionKey } from "../../src/wire/index.ts";
 import type { ServerExtensions, SessionKeyState } from "../../src/wire/index.ts";
 import { ScriptedPeer, int, learnerInfo, z, type ScriptedOptions } from "./scripted-peer.ts";
@@ -15,7 +15,7 @@ const DOWNGRADE = encodeKeySupport({ able: [], needsZooKeeper: true });
 const USED = { log: [z(1, 1)], currentEpoch: 1 };
 
 function stateOf(changes: Partial<SessionKeyState> = {}): SessionKeyState {
-  const order = { epoch: 1, generation: 5, round: 5 };
+  const order = { epoch: 1, generation: 5, round: 5, isReturning: false };
   return { secret: STORED, ...order, phase: "keyed", exempt: new Set(), ...changes };
 }
 
@@ -23,6 +23,7 @@ interface Joiner {
   readonly says?: ServerExtensions;
   readonly stored?: SessionKeyState;
   readonly needsZooKeeper?: boolean;
+  readonly lastZxid?: bigint;
 }
 
 /** Takes a server through discovery. Its link is twice its id. */
@@ -35,7 +36,7 @@ function introduce(host: ScriptedPeer, sid: number, joiner: Joiner = {}): Script
   if (stored) host.receive(link, "sessionKey", -1n, encodeSessionKey(stored));
   const support = encodeKeySupport({ able: [BigInt(sid)], needsZooKeeper });
   if (says.hasSessionKeys === true) host.receive(link, "keySupport", -1n, support);
-  return host.receive(link, "ackEpoch", host.peer.lastZxid, int(0));
+  return host.receive(link, "ackEpoch", joiner.lastZxid ?? host.peer.lastZxid, int(0));
 }
 
 function join(host: ScriptedPeer, sid: number, joiner?: Joiner): ScriptedPeer {
@@ -94,6 +95,37 @@ describe("A new leader", () => {
   ])("takes %s from its quorum", (_, sessionKey, stored, phase) => {
     const { peer } = serving({ ...USED, sessionKey }, { stored });
     expect(peer.sessionKey).toMatchObject({ secret: STORED, phase });
+  });
+
+  test.each([
+    ["lost", undefined, "renewing"],
+    ["outdated", stateOf({ epoch: -1 }), "renewing"],
+    ["current", stateOf({ generation: 4 }), "keyed"],
+  ])("with a %s state, and one from a shorter log", (_, sessionKey, phase) => {
+    const options = { log: [z(1, 1), z(1, 2)], currentEpoch: 1, sessionKey };
+    expect(phaseOf(serving(options, { stored: stateOf(), lastZxid: z(1, 1) }))).toBe(phase);
+  });
+
+  test.each([
+    [true, []],
+    [false, ["NEWLEADER 0x200000000 on 4"]],
+  ])("continues the hold of its predecessor: %s", (isReturning, sent) => {
+    const leader = serving({ ...USED, sessionKey: stateOf({ phase: "zookeeper", isReturning }) });
+    const newLeaders = () => leader.sent.filter((line) => line.startsWith("NEWLEADER"));
+    introduce(leader, 2, { says: {} });
+    expect(newLeaders()).toEqual(sent);
+    settle(leader).wait(10);
+    expect(newLeaders()).toHaveLength(1 - sent.length);
+  });
+
+  test("holds an older server back before its service, while the others are a quorum", () => {
+    const leader = introduce(elected({ ...USED, sessionKey: stateOf() }), 1);
+    expect(introduce(leader, 2, { says: {} }).sent.join()).not.toContain("NEWLEADER");
+    expect(leader.closed(2).wait(10).sent).toContain("NEWLEADER 0x200000000 on 4");
+  });
+
+  test("holds nobody back in an ensemble that has never used the key", () => {
+    expect(introduce(serving(USED), 2, { says: {} }).sent.join()).toContain("NEWLEADER");
   });
 
   test("accepts ZooKeeper's passwords if a leader without the key came between", () => {
@@ -183,6 +215,33 @@ describe("A follower", () => {
     const peer = following(SHARES);
     expect(decodeSessionKey(peer.sends[0]!.packet.data)).toEqual(stateOf());
     expect(reported(peer)).toEqual({ able: [1n], needsZooKeeper: false });
+  });
+
+  test.each([
+    ["a newer", SHARES, [-1]],
+    ["an older", {}, []],
+  ])("outdates the state of a history that it has given up, under %s leader", (_, says, epochs) => {
+    const own = { newSessionSecret: NEW, sessionKey: stateOf({ epoch: 9 }) };
+    const peer = new ScriptedPeer({ ...own, volume: { isIncomplete: true } });
+    const vote = { leader: 3, zxid: z(1, 1), epoch: 1 };
+    peer
+      .vote(3, { ...vote, state: PeerState.leading })
+      .vote(2, { ...vote, state: PeerState.following });
+    peer.wait(210).opened(1).receive(1, "leaderInfo", z(2, 0), encodeLeaderInfo(says));
+    expect(peer.disk).toContain("session-key -1");
+    const offers = peer.sends.filter(({ packet }) => packet.type === PacketType.sessionKey);
+    expect(offers.map(({ packet }) => decodeSessionKey(packet.data).epoch)).toEqual(epochs);
+  });
+
+  test("holds an older observer back until the leader ends the return", () => {
+    const peer = introduce(master(), 4, { says: {} });
+    const sentAfter = (isReturning: boolean): string => {
+      const state = stateOf({ epoch: 2, phase: "zookeeper", isReturning });
+      return peer.receive(1, "sessionKey", -1n, encodeSessionKey(state)).wait(10).sent.join();
+    };
+    expect(peer.sent.join()).not.toContain("NEWLEADER");
+    expect(sentAfter(true)).not.toContain("NEWLEADER");
+    expect(sentAfter(false)).toContain("NEWLEADER");
   });
 
   test("tells an older leader nothing, and returns to ZooKeeper's passwords", () => {

@@ -95,7 +95,7 @@ async function copyFolders(source: Source, target: string): Promise<DecryptedFol
   const files: string[] = [];
   const leftOut: string[] = [];
   const home = new Folder(nodeFiles, path.join(dataDir, VERSION_FOLDER), keys);
-  // A server starts without an unreadable session key too.
+  // An unreadable key is reported as left out. The source keeps it.
   const sessionKey = await readSessionKey(home).catch(() => undefined);
   for (const each of new Set([dataDir, dataLogDir])) {
     const folder = new Folder(nodeFiles, path.join(each, VERSION_FOLDER));

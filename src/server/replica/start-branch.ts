@@ -104,6 +104,7 @@ export async function rollBackBranch(
     if (isPurged || isCorruption(error)) return undefined;
     throw error;
   }
+  await storage.outdateSessionKey();
   await storage.saveCurrentEpoch(before.currentEpoch);
   // It has promised the later epochs only to itself.
   if (branch?.origin?.cause === "alone") await storage.saveAcceptedEpoch(branch.origin.epoch - 1);

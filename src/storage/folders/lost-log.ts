@@ -11,7 +11,7 @@
  */
 import { randomUUID } from "node:crypto";
 import path from "node:path";
-import { formatHex, plainVolume, withState, zxidEpoch } from "../../wire/index.ts";
+import { formatHex, makeZxid, plainVolume, withState, zxidEpoch } from "../../wire/index.ts";
 import { readEpochs } from "../epoch-files.ts";
 import { MARK_NAME } from "../recovery/quarantine.ts";
 import { StorageError } from "../storage-error.ts";
@@ -29,33 +29,49 @@ const ID_BYTES_MAX = 64;
 
 export const NEWEST_LOG_NAME = "newestLog";
 const NOTE_BYTES_MAX = 128;
-const notePattern = /^\{"version":1,"first":"(0x[0-9a-f]+)","last":"(0x[0-9a-f]+)"\}\n$/u;
+const notePattern =
+  /^\{"version":1,"first":"(0x[0-9a-f]+)","last":"(0x[0-9a-f]+)"(,"synced":false)?\}\n$/u;
 
-/** Returns the record that the log starting at `first` has transactions up to `last`. */
-export function formatNewestLog(first: bigint, last: bigint): string {
-  return `${JSON.stringify({ version: 1, first: formatHex(first), last: formatHex(last) })}\n`;
+interface LogNote {
+  readonly first: bigint;
+  readonly last: bigint;
+  /** Without fsync, the user has accepted that a power failure may lose the log. */
+  readonly isSynced: boolean;
 }
 
-async function readNewestLog(snapshots: Folder): Promise<{ first: bigint; last: bigint } | null> {
+/** Returns the record that the log starting at `first` has transactions up to `last`. */
+export function formatNewestLog({ first, last, isSynced }: LogNote): string {
+  const note = { version: 1, first: formatHex(first), last: formatHex(last) };
+  return `${JSON.stringify(isSynced ? note : { ...note, synced: false })}\n`;
+}
+
+async function readNewestLog(snapshots: Folder): Promise<LogNote | null> {
   const note = notePattern.exec((await snapshots.readText(NEWEST_LOG_NAME, NOTE_BYTES_MAX)) ?? "");
-  return note && { first: BigInt(note[1]!), last: BigInt(note[2]!) };
+  return note && { first: BigInt(note[1]!), last: BigInt(note[2]!), isSynced: !note[3] };
 }
 
 /**
  * Whether ZooKeeper may have continued the log without beginning an epoch, as a standalone server
- * does. A crash right after this server has begun a log file looks the same.
+ * does. That is so unless the newest log is the noted one, or the first of this server's last
+ * `epoch`. A crash right after this server has begun a further log file looks the same.
  */
-export async function hasUnnotedLog(snapshots: Folder, logs: Folder): Promise<boolean> {
-  const { first, last } = (await readNewestLog(snapshots)) ?? { first: 0n, last: 0n };
-  const newest = parseLogNames(await logs.names()).at(-1)?.zxid ?? first;
-  return newest > first && zxidEpoch(newest) === zxidEpoch(last);
+export async function mayHaveForeignLog(
+  snapshots: Folder,
+  logs: Folder,
+  epoch: number,
+): Promise<boolean> {
+  const newest = parseLogNames(await logs.names()).at(-1)?.zxid;
+  if (newest === undefined || newest === (await readNewestLog(snapshots))?.first) return false;
+  if (zxidEpoch(newest) !== epoch || newest !== makeZxid(epoch, 1)) return true;
+  // ZooKeeper gets into an epoch only by a snapshot of it.
+  return parseSnapshotNames(await snapshots.names()).some(({ zxid }) => zxid === newest - 1n);
 }
 
 /** Returns the noted log if it is gone, and no later file has taken its place. */
 async function findDeletedLog(options: Folders): Promise<string | null> {
   const { snapshots, logs } = foldersOf(options);
   const note = await readNewestLog(snapshots);
-  if (note === null) return null;
+  if (note?.isSynced !== true) return null;
   const { first, last } = note;
   let names = await snapshots.names();
   if (await logs.files.exists(logs.path)) names = names.concat(await logs.names());

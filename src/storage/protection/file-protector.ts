@@ -241,13 +241,13 @@ export class FileProtector {
     return kept.release();
   }
 
-  /** Lets the next start notice logs that are deleted while no server runs. */
+  /** Lets the next start notice logs that are deleted or added while no server runs. */
   async #noteNewestLog(isLast: boolean): Promise<void> {
     const newest = this.#logs.findLast((one) => one.hasRecords());
-    // With forceSync off, the user has accepted that a power failure may lose a log.
-    if (newest === undefined || !this.#isDurable) return;
+    if (newest === undefined) return;
     if (newest.kept.name === this.#notedLog && !isLast) return;
-    const text = formatNewestLog(newest.zxid, this.#log.lastZxid());
+    const last = this.#log.lastZxid();
+    const text = formatNewestLog({ first: newest.zxid, last, isSynced: this.#isDurable });
     try {
       await this.texts.serialize(() => this.texts.replaceText(NEWEST_LOG_NAME, text));
       this.#notedLog = newest.kept.name;

@@ -84,8 +84,6 @@ export class MetadataFiles {
   /** Reads the files whose texts are not known. */
   async track(): Promise<void> {
     for (const kept of this.#texts) {
-      // The key of another user may be unreadable. The next epoch replaces it.
-      if (kept.name === SESSION_KEY_NAME) continue;
       kept.text ??= await kept.folder.readText(kept.name, TEXT_BYTES_MAX);
     }
   }

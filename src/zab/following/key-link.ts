@@ -1,5 +1,5 @@
 /** Exchanges the session key and its reports with the leader or observer master (decision 0039). */
-import { PacketType, decodeKeySupport, decodeSessionKey } from "../../wire/index.ts";
+import { PacketType, decodeKeySupport, decodeSessionKey, outdatedKey } from "../../wire/index.ts";
 import { encodeKeySupport, encodeSessionKey, type QuorumPacket } from "../../wire/index.ts";
 import type { Learner } from "../leading/learner-table.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -23,7 +23,10 @@ export class KeyLink {
 
   /** Call after LEADERINFO and before ACKEPOCH, because a new leader may lack the key. */
   open(link: LinkId, isSharedThere: boolean): void {
-    const { sessionKey, outbox } = this.#context;
+    const { sessionKey, outbox, volume } = this.#context;
+    // The state may be of a history that this disk has given up.
+    if (!volume.isComplete && sessionKey.stored !== undefined && sessionKey.stored.epoch >= 0)
+      adoptKey(this.#context, outdatedKey(sessionKey.stored), []);
     sessionKey.isWithheld = !isSharedThere;
     this.#link = sharesKey(this.#context) ? link : undefined;
     if (this.#link !== undefined && sessionKey.stored !== undefined)

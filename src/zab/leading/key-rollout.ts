@@ -12,7 +12,7 @@ import {
 import type { KeyPhase, QuorumPacket, SessionKeyState } from "../../wire/index.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { SUPPORT_CHECK_MS, adoptKey, findKeySupport, lacksKeySupport } from "../session-key.ts";
-import { servesClients } from "../session-key.ts";
+import { isTooEarly, mayBeKeyed, servesClients } from "../session-key.ts";
 import type { Learner, LearnerTable } from "./learner-table.ts";
 
 /** With more unsettled sessions, all may use ZooKeeper's passwords. The state must fit a packet. */
@@ -24,11 +24,12 @@ export class KeyRollout {
   readonly #learners: LearnerTable;
   /** The newest state of the quorum that chooses the epoch. */
   #inherited: SessionKeyState | undefined;
+  /** The learner that has offered it. */
+  #donor: Learner | undefined;
   /** Undefined until discovery ends. */
   #state: SessionKeyState | undefined;
   #reviewedAtMs = -Infinity;
-  /** Until then, servers that could not verify keyed passwords wait for their history. */
-  #holdsUntilMs = -Infinity;
+  #roundBeganAtMs = -Infinity;
 
   constructor(context: PeerContext, learners: LearnerTable) {
     this.#context = context;
@@ -44,7 +45,7 @@ export class KeyRollout {
       learner.keySupport = decodeKeySupport(data);
       this.#review();
     } else if (type === PacketType.sessionKey) {
-      if (learner.stage === "informed") this.#inherit(decodeSessionKey(data));
+      if (learner.stage === "informed") this.#inherit(decodeSessionKey(data), learner);
     } else if (learner.stage === "synced") {
       const news = decodePasswordNews(data);
       this.#context.outbox.pending.events.push({ kind: "password-news", news });
@@ -57,8 +58,10 @@ export class KeyRollout {
     if (newSecret === undefined) return;
     const { secret = newSecret, generation: last = 0, exempt = NOBODY } = this.#inherited ?? {};
     const phase = this.#nextPhase(this.#firstPhase());
+    const isReturning =
+      phase === "zookeeper" && this.#inherited !== undefined && mayBeKeyed(this.#inherited);
     const generation = last + 1;
-    const first = { secret, epoch, generation, round: generation, phase };
+    const first = { secret, epoch, generation, round: generation, phase, isReturning };
     this.#publish({ ...first, exempt: phase === "keyed" ? exempt : NOBODY });
   }
 
@@ -66,11 +69,14 @@ export class KeyRollout {
     if (this.#context.nowMs - this.#reviewedAtMs >= SUPPORT_CHECK_MS) this.#review();
   }
 
-  /** Whether a learner must wait, because it would refuse clients that still have the key's. */
+  /** Whether an older learner must wait for its history. One that the quorum needs does not. */
   holdsBack(learner: Learner): boolean {
     if (!lacksKeySupport(learner)) return false;
     this.#review();
-    return this.#context.nowMs < this.#holdsUntilMs;
+    if (!isTooEarly(this.#context, learner)) return false;
+    if (!this.#learners.hasVote(learner)) return true;
+    const others = this.#learners.votersWhere(({ supports }) => supports.hasSessionKeys);
+    return this.#context.voters.isQuorum(others & this.#learners.presentVoters(), "new-leader");
   }
 
   /** Takes all sessions that may hold a password of another kind than this round issues. */
@@ -78,7 +84,7 @@ export class KeyRollout {
     const state = this.#state;
     if (state === undefined) return;
     if (state.phase === "zookeeper") {
-      if (sessions.size === 0) this.#holdsUntilMs = -Infinity;
+      if (sessions.size === 0) this.#endReturn(state);
     } else if (sessions.size > EXEMPT_MAX) {
       if (state.phase === "keyed") this.#change(state, "renewing", NOBODY);
     } else if (state.phase === "renewing" || !areEqual(sessions, state.exempt)) {
@@ -86,12 +92,14 @@ export class KeyRollout {
     }
   }
 
-  #inherit(offered: SessionKeyState): void {
+  #inherit(offered: SessionKeyState, learner: Learner): void {
     const own = this.#inherited;
     // A disk that has run elsewhere may have another key.
     if (this.#isCurrent(own) && own?.secret.equals(offered.secret) === false) return;
     const lead = own && (offered.epoch - own.epoch || offered.generation - own.generation);
-    if (lead === undefined || lead > 0) this.#inherited = offered;
+    if (lead !== undefined && lead <= 0) return;
+    this.#inherited = offered;
+    this.#donor = learner;
   }
 
   #isCurrent(state: SessionKeyState | undefined): boolean {
@@ -101,7 +109,12 @@ export class KeyRollout {
   #firstPhase(): KeyPhase {
     const { history, leaseSupport, sessionKey } = this.#context;
     const inherited = this.#inherited;
-    if (inherited !== undefined && this.#isCurrent(inherited)) return inherited.phase;
+    if (inherited !== undefined && this.#isCurrent(inherited)) {
+      // A state is known to cover only the sessions in the log beside it.
+      const covers =
+        this.#isCurrent(sessionKey.stored) || (this.#donor?.lastZxid ?? -1n) >= history.last;
+      return inherited.phase === "keyed" && !covers ? "renewing" : inherited.phase;
+    }
     const hasOlderMember = leaseSupport.all().some((member) => !member.hasSessionKeys);
     const hasNoSessions = history.last <= 0n || history.last === sessionKey.sessionlessZxid;
     return hasNoSessions && !hasOlderMember ? "keyed" : "zookeeper";
@@ -116,16 +129,21 @@ export class KeyRollout {
   }
 
   #review(): void {
-    const { nowMs, timing, hasServed } = this.#context;
+    const { nowMs, timing } = this.#context;
     const state = this.#state;
     if (state === undefined) return;
     this.#reviewedAtMs = nowMs;
     const phase = this.#nextPhase(state.phase);
-    if (phase === state.phase) return;
-    // A learner gives up after `initLimit`. Before service, the quorum may need it.
-    const holds = phase === "zookeeper" && hasServed;
-    this.#holdsUntilMs = holds ? nowMs + (timing.initLimitTicks * timing.tickMs) / 2 : -Infinity;
-    this.#change({ ...state, round: state.generation + 1 }, phase, NOBODY);
+    // A learner gives up after `initLimit`.
+    const isOverdue = nowMs - this.#roundBeganAtMs >= (timing.initLimitTicks * timing.tickMs) / 2;
+    if (phase !== state.phase) {
+      const isReturning = phase === "zookeeper";
+      this.#change({ ...state, round: state.generation + 1, isReturning }, phase, NOBODY);
+    } else if (isOverdue) this.#endReturn(state);
+  }
+
+  #endReturn(state: SessionKeyState): void {
+    if (state.isReturning) this.#change({ ...state, isReturning: false }, state.phase, NOBODY);
   }
 
   #change(state: SessionKeyState, phase: KeyPhase, exempt: ReadonlySet<bigint>): void {
@@ -135,6 +153,7 @@ export class KeyRollout {
   }
 
   #publish(state: SessionKeyState): void {
+    if (state.round !== this.#state?.round) this.#roundBeganAtMs = this.#context.nowMs;
     this.#state = state;
     adoptKey(this.#context, state, this.#learners.all());
   }

@@ -285,21 +285,22 @@ export class LearnerTable {
 
   /** Returns the connected voters that get history or have it, with this server, as a mask. */
   joinedVoters(): number {
-    return this.#votersWhere(
+    return this.votersWhere(
       ({ stage }) => stage === "syncing" || stage === "acked-new-leader" || stage === "synced",
     );
   }
 
   /** Returns the connected voters that have sent their id, with this server, as a mask. */
   presentVoters(): number {
-    return this.#votersWhere(({ stage }) => stage !== "connected");
+    return this.votersWhere(({ stage }) => stage !== "connected");
   }
 
   votersHeardSince(sinceMs: number): number {
-    return this.#votersWhere(({ heardAtMs }) => heardAtMs >= sinceMs);
+    return this.votersWhere(({ heardAtMs }) => heardAtMs >= sinceMs);
   }
 
-  #votersWhere(isMeant: (learner: Learner) => boolean): number {
+  /** Returns this server and the learners with a vote that `isMeant` accepts, as a mask. */
+  votersWhere(isMeant: (learner: Learner) => boolean): number {
     const { voters, sid } = this.#context;
     let mask = voters.bit(sid);
     for (const learner of this.#byLink.values()) {

@@ -14,6 +14,7 @@ import type { QuorumPacket, Run } from "../../wire/index.ts";
 import type { KeyLink } from "../following/key-link.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LearnerHost, LinkId, LogPlace } from "../ready.ts";
+import { isTooEarly } from "../session-key.ts";
 import { admitLearner } from "./admit-learner.ts";
 import { sendEpoch } from "./discovery.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -152,6 +153,7 @@ export class ObserverMaster implements LearnerHost {
   #synchronise(learner: Learner): void {
     if (learner.stage !== "acked-epoch" || this.#isBehind(learner)) return;
     this.#keyLink.reportChanges();
+    if (isTooEarly(this.#parts.context, learner)) return;
     synchroniseLearner(learner, this.#parts, this.#initialState());
   }
 
