@@ -118,7 +118,8 @@ export async function askCommand(
 ): Promise<Answer<AdminBody>> {
   if (login !== undefined) {
     const { method, needsLogin = method === "POST" } = options;
-    const ask = (authorization?: string) => askCommand(admin, name, { ...options, authorization });
+    const ask = (at: AdminAddress, authorization?: string) =>
+      askCommand(at, name, { ...options, authorization });
     return needsLogin ? login.try(admin, ask) : login.reveal(admin, ask);
   }
   const confirmed = await confirmPort(admin, options);

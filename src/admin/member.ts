@@ -51,18 +51,15 @@ export interface AskOptions {
   readonly login?: AdminLogin | undefined;
 }
 
+/** Sends one request. A login may add TLS to the address. */
+export type AskAdmin<Value> = (at: AdminAddress, authorization?: string) => Promise<Answer<Value>>;
+
 /** Both methods call `ask` with one `Authorization` header after the other. */
 export interface AdminLogin {
   /** Stops at the first login that is accepted. A failure lists why each was rejected. */
-  try<Value>(
-    admin: AdminAddress,
-    ask: (authorization: string) => Promise<Answer<Value>>,
-  ): Promise<Answer<Value>>;
+  try<Value>(admin: AdminAddress, ask: AskAdmin<Value>): Promise<Answer<Value>>;
   /** Returns the answer that hides least. It begins without a header. */
-  reveal(
-    admin: AdminAddress,
-    ask: (authorization?: string) => Promise<Answer<AdminBody>>,
-  ): Promise<Answer<AdminBody>>;
+  reveal(admin: AdminAddress, ask: AskAdmin<AdminBody>): Promise<Answer<AdminBody>>;
 }
 
 export type AdminBody = Readonly<Record<string, unknown>>;

@@ -6,19 +6,20 @@ import { isLoopback, messageOf } from "../base/index.ts";
 import { negotiatorOf, type Access, type Negotiator } from "../client/index.ts";
 import { readUserText } from "../system/files/index.ts";
 import { failure } from "./member.ts";
-import type { AdminAddress, AdminBody, AdminLogin, Answer } from "./member.ts";
+import type { AdminAddress, AdminBody, AdminLogin, Answer, AskAdmin } from "./member.ts";
 
-/** The certificate is not among them: it comes with the address. */
-export type AdminLogins = Omit<Access, "tls">;
+/** With `tls`, no secret travels in clear text. A certificate to log in comes with the address. */
+export type AdminLogins = Access;
 
 interface Login {
   readonly scheme: string;
   /** Returns what follows the scheme. Tokens and tickets are made for each request. */
   readonly credentials?: () => string | Promise<string>;
+  /** For a port that is otherwise asked by HTTP: it may speak both. */
+  readonly tls?: Access["tls"];
 }
 
-/** The client port takes `digest` in clear text too. The others need HTTPS or loopback. */
-const SENT_IN_CLEAR = new Set(["ip", "digest"]);
+const NEEDS_HTTPS = "not sent without HTTPS; see admin.portUnification";
 const BY_ADDRESS: Login = { scheme: "ip" };
 
 export class RootLogin implements AdminLogin {
@@ -32,14 +33,10 @@ export class RootLogin implements AdminLogin {
     this.#logins = logins;
   }
 
-  async try<Value>(
-    admin: AdminAddress,
-    ask: (authorization: string) => Promise<Answer<Value>>,
-  ): Promise<Answer<Value>> {
+  async try<Value>(admin: AdminAddress, ask: AskAdmin<Value>): Promise<Answer<Value>> {
     const refusals: string[] = [];
     for await (const [index, login] of this.#inTurn(admin)) {
-      const header = await headerOf(login, admin);
-      const answer = header.ok ? await ask(header.value) : header;
+      const answer = await askAs(login, admin, ask);
       if (answer.ok || answer.code !== "notAllowed") {
         this.#lastAccepted = index;
         return answer;
@@ -49,17 +46,13 @@ export class RootLogin implements AdminLogin {
     return failure("notAllowed", refusals.join("; "));
   }
 
-  async reveal(
-    admin: AdminAddress,
-    ask: (authorization?: string) => Promise<Answer<AdminBody>>,
-  ): Promise<Answer<AdminBody>> {
-    let best = await ask();
+  async reveal(admin: AdminAddress, ask: AskAdmin<AdminBody>): Promise<Answer<AdminBody>> {
+    let best = await ask(admin);
     if (withheldBy(best) === 0) return best;
     for await (const [, login] of this.#inTurn(admin)) {
       // A report counts the address without a header too.
       if (login === BY_ADDRESS && best.ok) continue;
-      const header = await headerOf(login, admin);
-      const answer = header.ok ? await ask(header.value) : header;
+      const answer = await askAs(login, admin, ask);
       if (answer.ok && withheldBy(answer) < withheldBy(best)) best = answer;
       if (withheldBy(best) === 0) break;
     }
@@ -74,10 +67,11 @@ export class RootLogin implements AdminLogin {
     yield* all.filter(([index]) => index !== first);
   }
 
-  #list({ auth, tokenFile, sasl }: AdminLogins, { host, tls }: AdminAddress): Login[] {
+  #list(given: AdminLogins, { host, tls }: AdminAddress): Login[] {
+    const { auth, tokenFile, sasl } = given;
     const logins = [BY_ADDRESS];
     const add = (scheme: string, credentials: Required<Login>["credentials"]): void => {
-      logins.push({ scheme, credentials });
+      logins.push({ scheme, credentials, tls: given.tls });
     };
     if ((tls?.cert ?? tls?.pfx) !== undefined) logins.push({ scheme: "x509" });
     for (const { scheme, auth: bytes } of auth) {
@@ -101,13 +95,25 @@ function withheldBy(answer: Answer<AdminBody>): number {
   return typeof hidden === "number" ? hidden : 0;
 }
 
-async function headerOf(
-  { scheme, credentials }: Login,
-  { host, tls }: AdminAddress,
-): Promise<Answer<string>> {
-  if (tls === undefined && !isLoopback(host) && !SENT_IN_CLEAR.has(scheme)) {
-    return failure("notAllowed", "not sent without HTTPS; see admin.forceHttps");
-  }
+/** A secret needs HTTPS or loopback, unless the client port gets it in clear text too. */
+async function askAs<Value>(
+  login: Login,
+  admin: AdminAddress,
+  ask: AskAdmin<Value>,
+): Promise<Answer<Value>> {
+  const { scheme, credentials, tls } = login;
+  const isExposed = credentials !== undefined && admin.tls === undefined && !isLoopback(admin.host);
+  if (isExposed && tls === undefined && scheme !== "digest")
+    return failure("notAllowed", NEEDS_HTTPS);
+  const header = await headerOf(login);
+  if (!header.ok) return header;
+  if (!isExposed || tls === undefined) return ask(admin, header.value);
+  const answer = await ask({ ...admin, tls }, header.value);
+  if (answer.ok || answer.code !== "tlsFailed") return answer;
+  return failure("notAllowed", `${NEEDS_HTTPS} (${answer.message})`);
+}
+
+async function headerOf({ scheme, credentials }: Login): Promise<Answer<string>> {
   try {
     const text = credentials === undefined ? scheme : `${scheme} ${await credentials()}`;
     if (/\p{Cc}/u.test(text)) return failure("notAllowed", "not sent: it has a control character");
