@@ -1,7 +1,10 @@
 /** In a cluster, the console gives each user only what Kubernetes RBAC allows that user. */
 import { expect, test, vi } from "vitest";
 import { ClusterAuthorizer } from "../../src/console/kubernetes/cluster-authorizer.ts";
+import { createClusterContext } from "../../src/console/kubernetes/cluster-context.ts";
+import { insideCluster } from "../../src/console/kubernetes/transports.ts";
 import type { ResourceType } from "../../src/kube/index.ts";
+import { requiredHost, tlsEntries } from "../../src/operator/desired/tls.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
 
 interface Review {
@@ -21,6 +24,7 @@ function gateWith(rules: readonly string[], lacks = {}) {
   const object = {
     metadata: { name: "zk", namespace: "shop", uid: "1" },
     spec: { ensemble: "zk", store: "zk", recipients: [], volume: { claimName: "backups" } },
+    data: { password: btoa("secret"), [tlsEntries("quorum").trusted]: btoa("quorum") },
     status: { archive: "zk", conditions: [] },
   };
   const review = async (
@@ -43,7 +47,7 @@ function gateWith(rules: readonly string[], lacks = {}) {
     as: vi.fn((): object => cluster),
   };
   return {
-    cluster,
+    ...{ cluster, object },
     gate: new ClusterAuthorizer({ cluster: cluster as never, namespaces: ["shop"], lacks, clock }),
   };
 }
@@ -81,3 +85,29 @@ test.for([
     expect(cluster.as).toHaveBeenCalledWith("ada");
   },
 );
+
+test("the operator's password serves only a user who may edit, and while they may", async () => {
+  const rules = [LOOK, READ, EDIT];
+  const { gate } = gateWith(rules);
+  const loginsOfAda = async () => {
+    const { ensemble } = await gate.admit("ada", "shop/zk");
+    return (await ensemble.options.adminLogins?.())?.auth;
+  };
+  expect(await loginsOfAda()).toHaveLength(1);
+  rules.pop();
+  await expect.poll(loginsOfAda, { timeout: 10_000 }).toEqual([]);
+});
+
+test("the operator's password goes to the admin port by TLS if the members have it", async () => {
+  const { cluster, object } = gateWith([]);
+  const tlsAt = async (stage: string) => {
+    const ensemble = { ...object, spec: { clusterDomain: "k8s" }, status: { tls: { stage } } };
+    const target = { cluster, ensemble, name: "zk" } as never;
+    const transport = insideCluster(async () => target);
+    const logins = await createClusterContext(target, transport, clock).options.adminLogins?.();
+    return { tls: logins?.tls, servername: requiredHost(ensemble as never, "quorum") };
+  };
+  const { tls, servername } = await tlsAt("Required");
+  expect(tls).toMatchObject({ ca: "quorum", servername });
+  expect((await tlsAt("Off")).tls).toBeUndefined();
+});

@@ -33,6 +33,13 @@ export interface ClusterAuthorizerOptions {
   readonly clock: Clock;
 }
 
+/** A context shares its answers. Those that need the operator's password are only for editors. */
+interface Contexts {
+  readonly uid: string;
+  readonly ofEditors: EnsembleContext;
+  readonly ofOthers: EnsembleContext;
+}
+
 /** A user's connections to the API server are reused for this time. */
 const CONNECTION_MS = 300_000;
 const REVIEW_CONCURRENCY = 16;
@@ -45,10 +52,7 @@ export class ClusterAuthorizer implements Authorizer {
   readonly #users: TimedCache<{ readonly name: string; readonly may: AccessCheck }>;
   readonly #clusters: TimedCache<Cluster>;
   readonly #targets: TimedCache<ClusterEnsemble>;
-  readonly #contexts = new Map<
-    string,
-    { readonly uid: string; readonly ensemble: EnsembleContext }
-  >();
+  readonly #contexts = new Map<string, Contexts>();
 
   constructor(options: ClusterAuthorizerOptions) {
     this.#options = options;
@@ -70,9 +74,10 @@ export class ClusterAuthorizer implements Authorizer {
     if (lacks.look !== undefined) throw new ConsoleError("notAllowed", lacks.look);
     const read = () => this.#targets.get(key, () => this.#read(namespace, name));
     const target = await read();
+    const contexts = this.#contexts.get(key) ?? this.#addEnsemble(key, target, read);
     return {
       caller: { name: user.name, lacks: { ...lacks, ...this.#options.lacks } },
-      ensemble: this.#contexts.get(key)?.ensemble ?? this.#addEnsemble(key, target, read),
+      ensemble: lacks.edit === undefined ? contexts.ofEditors : contexts.ofOthers,
       // Backups use the caller's token, so the console needs no permission for them.
       findBackups: async () => {
         const own = await this.#clusters.get(token, async () => cluster.as(token));
@@ -102,7 +107,8 @@ export class ClusterAuthorizer implements Authorizer {
 
   /** Closes the sessions of all ensembles. */
   async release(): Promise<void> {
-    await Promise.all([...this.#contexts.values()].map(({ ensemble }) => ensemble.release()));
+    const all = [...this.#contexts.values()].flatMap((one) => [one.ofEditors, one.ofOthers]);
+    await Promise.all(all.map((ensemble) => ensemble.release()));
   }
 
   #identify(token: string): Promise<{ readonly name: string; readonly may: AccessCheck }> {
@@ -152,14 +158,14 @@ export class ClusterAuthorizer implements Authorizer {
     key: string,
     target: ClusterEnsemble,
     read: () => Promise<ClusterEnsemble>,
-  ): EnsembleContext {
-    const ensemble = createClusterContext(target, insideCluster(read), this.#options.clock);
+  ): Contexts {
+    const create = (mayAdminister: boolean): EnsembleContext =>
+      createClusterContext(target, insideCluster(read), this.#options.clock, mayAdminister);
     const { object } = target;
-    this.#contexts.set(key, {
-      ensemble,
-      uid: object instanceof EnsembleError ? "" : object.metadata.uid,
-    });
-    return ensemble;
+    const uid = object instanceof EnsembleError ? "" : object.metadata.uid;
+    const contexts = { uid, ofEditors: create(true), ofOthers: create(false) };
+    this.#contexts.set(key, contexts);
+    return contexts;
   }
 }
 

@@ -26,15 +26,19 @@ export interface Transport {
   /** Returns `host:port` of a pod for a session, which may outlive the pod. */
   readonly serverOf: (target: ClusterEnsemble, pod: MemberPod) => Promise<string>;
   readonly chooseTls: (target: ClusterEnsemble) => Promise<Access["tls"]>;
+  /** Returns the TLS without which no password goes to an admin port. */
+  readonly chooseAdminTls: (target: ClusterEnsemble) => Promise<Access["tls"]>;
 }
 
 const REQUEST_TIMEOUT_MS = 5000;
 const SESSION_TIMEOUT_MS = 10_000;
 
+/** @param mayAdminister - whether the context's users may benefit from the operator's password. */
 export function createClusterContext(
   { cluster, name, ensemble }: ClusterEnsemble,
   transport: Transport,
   clock: Clock,
+  mayAdminister = true,
 ): EnsembleContext {
   const options = { ...transport.access, timeoutMs: REQUEST_TIMEOUT_MS };
   const discover = cached(clock, async () => {
@@ -61,10 +65,13 @@ export function createClusterContext(
     });
   };
   const adminLogins = cached(clock, async () => {
+    if (!mayAdminister) return transport.access;
     const secret = await attempt(cluster.get(SECRET, adminSecretName(ensemble)));
     if (secret instanceof EnsembleError) return transport.access;
     const auth = operatorCredentials(secretEntry(secret, "password"));
-    return { ...transport.access, auth: [...transport.access.auth, { scheme: "digest", auth }] };
+    const tls = await transport.chooseAdminTls(await transport.read());
+    const all = [...transport.access.auth, { scheme: "digest", auth }];
+    return { ...transport.access, auth: all, ...(tls && { tls }) };
   });
   const doctor = `kubectl ensemble doctor ${name} -n ${cluster.namespace}`;
   return new EnsembleContext({
@@ -76,7 +83,9 @@ export function createClusterContext(
     },
     connect: () => withConsoleErrors(connect()),
     adminLogins,
-    rootFix: `Grant it access to the operator's password in Secret ${adminSecretName(ensemble)}`,
+    rootFix: mayAdminister
+      ? `Grant it access to the operator's password in Secret ${adminSecretName(ensemble)}`
+      : "It does so only for users who may update ensembles/data",
   });
 }
 

@@ -1,9 +1,10 @@
 /** The two transports from a console to an Ensemble's members. */
 import { EnsembleError } from "../../base/index.ts";
 import type { Access } from "../../client/index.ts";
+import { SECRET } from "../../kube/index.ts";
 import { attempt } from "../../kube/user/index.ts";
 import { MEMBER_PORTS, dialsTls, memberTlsName, membersServiceName } from "../../operator/index.ts";
-import { readTarget, MemberPorts, chooseTls } from "../../operator/inspect/index.ts";
+import { readTarget, MemberPorts, chooseTls, secretEntry } from "../../operator/inspect/index.ts";
 import type { ClusterEnsemble } from "../../operator/inspect/index.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Transport } from "./cluster-context.ts";
@@ -17,6 +18,8 @@ export function overForwardedPorts(first: ClusterEnsemble, access: Access): Tran
     reach: (pods) => ports.reach(pods),
     serverOf: async (_, { name, clientPort }) => `127.0.0.1:${await ports.open(name, clientPort)}`,
     chooseTls: (target) => chooseTls(target, access.tls),
+    // The tunnel is encrypted.
+    chooseAdminTls: async () => undefined,
   };
 }
 
@@ -37,6 +40,7 @@ export function insideCluster(read: Transport["read"]): Transport {
       return `${name}.${membersServiceName(ensemble)}.${cluster.namespace}.svc:${clientPort}`;
     },
     chooseTls: chooseTlsInside,
+    chooseAdminTls,
   };
 }
 
@@ -55,4 +59,18 @@ async function chooseTlsInside(target: ClusterEnsemble): Promise<Access["tls"]> 
       `Let its ServiceAccount get the Secret ${memberTlsName(ensemble)}, or run ` +
       `'kubectl ensemble console ${target.name} -n ${cluster.namespace} --local'`,
   );
+}
+
+/** The admin port shows the quorum's certificate. Its CA is the clients', unless they have two. */
+async function chooseAdminTls(target: ClusterEnsemble): Promise<Access["tls"]> {
+  const { ensemble, cluster } = target;
+  if (!dialsTls(ensemble)) return undefined;
+  const domain = `${cluster.namespace}.svc.${ensemble.spec.clusterDomain}`;
+  const servername = `*.${membersServiceName(ensemble)}.${domain}`;
+  const tls = { servername, allowPartialTrustChain: true };
+  const secret = await attempt(cluster.get(SECRET, memberTlsName(ensemble)));
+  if (!(secret instanceof EnsembleError))
+    return { ...tls, ca: secretEntry(secret, "quorum-ca.pem") };
+  const ofClients = await attempt(chooseTls(target, {}));
+  return ofClients instanceof EnsembleError ? tls : { ...ofClients, ...tls };
 }
