@@ -95,11 +95,17 @@ export class RequestRouter {
 
   /** Proposes a session's move record, and returns its zxid. Requires `canPropose`. */
   logMove(sessionId: bigint): bigint {
+    // Its connection is gone. If it were carried out, it could replace this leader.
+    const held = this.#reconfig.takeFrom(sessionId);
+    if (held !== undefined) this.#proposeMoved(held);
+    const record = { sessionId, cxid: MOVE_CXID, type: OpCode.error };
+    return this.#proposeMoved({ ...record, body: Buffer.alloc(0), authInfo: [] });
+  }
+
+  #proposeMoved(submission: Submission): bigint {
     const { replica, clock } = this.#options;
-    this.#reconfig.endFor(sessionId);
     const zxid = replica.peer.newestZxid + 1n;
-    const header = { sessionId, cxid: MOVE_CXID, type: OpCode.error, zxid, timeMs: clock.wallMs() };
-    replica.propose({ ...header, body: Buffer.alloc(0), authInfo: [] }, ErrorCode.sessionMoved);
+    replica.propose({ ...submission, zxid, timeMs: clock.wallMs() }, ErrorCode.sessionMoved);
     return zxid;
   }
 

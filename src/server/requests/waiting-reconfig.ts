@@ -60,6 +60,14 @@ export class WaitingReconfig {
     if (this.#held?.submission.sessionId === sessionId) this.#end(this.#held);
   }
 
+  /** Returns the request of a session that moves, which the caller must answer. */
+  takeFrom(sessionId: bigint): Submission | undefined {
+    const { submission } = this.#held ?? {};
+    if (submission?.sessionId !== sessionId) return undefined;
+    this.#held = undefined;
+    return submission;
+  }
+
   /** Call at each turn. */
   tick(nowMs: number): void {
     const held = this.#held;

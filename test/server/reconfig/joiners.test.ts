@@ -3,8 +3,9 @@ import { describe, expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import type { ServerConfig } from "../../../src/config/index.ts";
 import { EnsembleView, Joiners } from "../../../src/server/reconfig/index.ts";
+import { RequestRouter } from "../../../src/server/requests/request-router.ts";
 import { WaitingReconfig } from "../../../src/server/requests/waiting-reconfig.ts";
-import { OpCode, parseQuorumConfig } from "../../../src/wire/index.ts";
+import { ErrorCode, OpCode, parseQuorumConfig } from "../../../src/wire/index.ts";
 import type { Learner } from "../../../src/zab/index.ts";
 import { configText } from "../../zab/scripted-peer.ts";
 
@@ -163,6 +164,35 @@ describe("A reconfiguration that adds a voter", () => {
     expect(resumed).toEqual([]);
     reconfig.endFor(9n);
     expect([resumed, reconfig.isOn]).toEqual([[7], false]);
+  });
+
+  test("fails when its session moves, so that the move record follows no new leader", () => {
+    const { joiners, learners } = open();
+    learners.add(learner({ waitsAs: 4n }));
+    const proposed: unknown[] = [];
+    const peer = { newestZxid: 10n, features: {}, leader: { isBeingReplaced: false } };
+    const replica = {
+      ...{ joiners, peer, requestBytesMax: 1000 },
+      authorisedConfig: () => ({ next: configOf(2, 3, 4), isInvitation: false }),
+      propose: ({ type, zxid }: { type: number; zxid: bigint }, err: number) => {
+        proposed.push([type, zxid, err]);
+        peer.newestZxid = zxid;
+      },
+    };
+    const sessions = { leading: {}, admit: () => 0, ephemeralProblem: () => 0 };
+    const clock = { monotonicMs: () => 0, wallMs: () => 0 };
+    const metrics = { prepareMs: { add() {} } };
+    const options = { replica, sessions, clock, metrics, logger: nullLogger };
+    const router = new RequestRouter(options as never);
+    const type = OpCode.reconfig;
+    router.route({ sessionId: 9n, cxid: 7, type, body: Buffer.of(), authInfo: [] });
+    expect([router.logMove(8n), router.logMove(9n)]).toEqual([11n, 13n]);
+    router.tick(2 * PATIENCE_MS);
+    expect(proposed).toEqual([
+      [OpCode.error, 11n, ErrorCode.sessionMoved],
+      [type, 12n, ErrorCode.sessionMoved],
+      [OpCode.error, 13n, ErrorCode.sessionMoved],
+    ]);
   });
 
   test("is dropped with the link that has brought it", () => {
