@@ -178,10 +178,9 @@ export class Configurations {
     return quorumAddresses(told, sender) !== quorumAddresses(active, sender);
   }
 
-  /** Whether a vote has an older configuration than the one in force. */
-  isOutdated(text: string | null): boolean {
-    const { version } = this.#readVote(text, this.#active) ?? this.#active;
-    return version < this.#active.version;
+  /** Returns the version of a vote's configuration, or else of the one in force. */
+  versionIn(text: string | null): bigint {
+    return (this.#readVote(text, this.#active) ?? this.#active).version;
   }
 
   /** Records a proposed configuration from a vote. Returns whether it was new. */

@@ -89,6 +89,11 @@ export class Peer {
     return (isLooking ? this.#search.rejection : undefined) ?? this.#context.rejection;
   }
 
+  /** Without a role: a server that states a newer configuration, but cannot be believed. */
+  get newerOutsider(): bigint | undefined {
+    return this.#role === undefined ? this.#search.newerOutsider : undefined;
+  }
+
   get failedJoins(): FailedJoins | undefined {
     return this.#search.failedJoins;
   }
@@ -355,11 +360,9 @@ export class Peer {
   }
 
   /** Tells a server whose votes count for nothing who leads, or at least who the members are. */
-  answerOutsider(from: bigint, { state, config }: Notification): void {
-    if (state !== PeerState.looking) return;
-    if (this.#role !== undefined) this.#sendVote(from);
-    // Two servers that do not know each other must not answer each other forever.
-    else if (this.#context.configs.isOutdated(config)) this.#search.answer(from);
+  answerOutsider(from: bigint, vote: Notification): void {
+    if (this.#role === undefined) this.#search.hearOutsider(from, vote);
+    else if (vote.state === PeerState.looking) this.#sendVote(from);
   }
 
   /** Takes a configuration that a server of this ensemble has in force, unless there is a role. */

@@ -79,6 +79,12 @@ const wordings = {
     "cannot listen",
     (who) => `correct the myid file of ${who}, its server.N line, or its DNS name, and restart it`,
   ],
+  missedReconfig: [
+    "missed reconfig",
+    (who) =>
+      `start a member that ${who} knows; or, if the members did change, give it their current ` +
+      "server.N lines: see 'ensemble docs operate/members#edge-cases'",
+  ],
   idUnproven: [
     "id not confirmed",
     (who) =>

@@ -44,6 +44,7 @@ export class Probes {
     this.#readiness = readiness;
     readiness.add(() => this.#checkService());
     readiness.add(() => this.#checkJoins());
+    readiness.add(() => this.#checkMembers());
     readiness.add(() => this.#checkVolume());
     readiness.add(() => this.#checkQuorumOfDisks());
     readiness.add(() => this.#checkEnsemble());
@@ -126,6 +127,17 @@ export class Probes {
       ...(failed === undefined ? [] : [describeStreak(failed, clock.monotonicMs())]),
     ];
     return { code: "join-fails", message: `${what}: ${facts.join(", and ")}` };
+  }
+
+  #checkMembers(): ReadinessCause | null {
+    const sender = this.#facts.parts?.replica.peer.newerOutsider;
+    if (sender === undefined) return null;
+    return {
+      code: "missed-reconfig",
+      message:
+        `It may have missed a reconfiguration: server ${sender} states a newer membership, ` +
+        "but this server cannot check the sender",
+    };
   }
 
   #checkVolume(): ReadinessCause | null {

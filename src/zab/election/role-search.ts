@@ -46,6 +46,8 @@ export class RoleSearch {
   /** The result of the last search. */
   #found = { leader: 0n, atMs: 0, hasClaimed: false };
   #failedJoins: FailedJoins | undefined;
+  /** The last vote since this server has served that did not count, and had newer members. */
+  #outsider: { readonly from: bigint; readonly version: bigint } | undefined;
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -86,6 +88,12 @@ export class RoleSearch {
 
   get failedJoins(): FailedJoins | undefined {
     return this.#context.hasServed ? undefined : this.#failedJoins;
+  }
+
+  /** See `Peer.newerOutsider`. */
+  get newerOutsider(): bigint | undefined {
+    const { from, version = 0n } = this.#outsider ?? {};
+    return version > this.#context.configs.active.version ? from : undefined;
   }
 
   /** Number of the newest election. */
@@ -138,6 +146,7 @@ export class RoleSearch {
     if (isUnjoined) failedWinners.noteWin(leader, this.round);
     if (isUnjoined || electionTimeout.isDeposed(leader, nowMs)) failedWinners.add(leader);
     this.#others.clear();
+    if (hasServed) this.#outsider = undefined;
     this.#designated = designated;
     this.#successor = successor;
   }
@@ -165,6 +174,19 @@ export class RoleSearch {
     this.learn(notification.config);
     if (this.#isElecting) this.#count(from, notification);
     else this.keep(from, notification);
+  }
+
+  /** Handles a vote that does not count. Its sender may be anybody. */
+  hearOutsider(from: bigint, { state, config, ensembleId }: Notification): void {
+    const { configs, logger } = this.#context;
+    const version = configs.versionIn(config);
+    const own = configs.active.version;
+    // Two servers that do not know each other must not answer each other forever.
+    if (version < own && state === PeerState.looking) this.answer(from);
+    if (version <= own || identityConflict(this.#context, ensembleId) !== undefined) return;
+    if (this.newerOutsider === undefined)
+      logger.warn("Ignoring a newer membership from a server that cannot be checked", { from });
+    this.#outsider = { from, version };
   }
 
   /** Adopts a committed configuration, if it is newer. */
