@@ -6,6 +6,7 @@ import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
 import { operatorDigest } from "../../src/operator/index.ts";
 import { rightsOf } from "../../src/server/admin/caller-of.ts";
 import { CallerRights } from "../../src/server/admin/caller-rights.ts";
+import { createSessionCommands } from "../../src/server/admin/commands/session-commands.ts";
 import { createSnapshotCommands } from "../../src/server/admin/commands/snapshot-commands.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
 import { OpCode, formatHex, type Acl } from "../../src/wire/index.ts";
@@ -161,6 +162,27 @@ test("an administrator ends only sessions whose ephemeral znodes it may delete",
   for (const session of [ada, idle, former]) expect(await mayEnd(session)).toBe(false);
   expect([await mayEnd(stranger), await mayEnd(ada, AS_SUPER)]).toEqual([true, true]);
   expect([await root.exists("/lock"), await root.exists("/team/secret")]).toEqual([null, null]);
+});
+
+test.for([false, true])("a lagging learner ends a session by current ACLs (%s)", async (closes) => {
+  const rig = new LeaderRig();
+  let isEnded = false;
+  const catchUp = (done: () => void) => {
+    rig.run(OpCode.create, createBody("/late", { acl: closes ? ofAda : openAcl }));
+    done();
+  };
+  const sessions = { knows: () => !isEnded, end: () => (isEnded = true) };
+  const clients = { sessions, leadership: {}, feeds: { catchUp } };
+  const facts = { tree: rig.tree, clock, clients, replica: { peer: {}, isServing: true } };
+  const config = { auth: { operatorDigest: null }, skipAcl: false } as never;
+  const rights = new CallerRights(
+    { config, tree: () => rig.tree, idsOf: () => undefined },
+    { ids: [], isAdmitted: true },
+  );
+  expect(rights.isAdministrator).toBe(true);
+  const [, end] = createSessionCommands(facts as never);
+  await end?.run({ facts, rights, parameters: new Map([["target", "0x9"]]) } as never);
+  expect(isEnded).toBe(!closes);
 });
 
 test("reports hide the names and sessions of a closed subtree, and say so", async () => {

@@ -54,7 +54,7 @@ export interface ClientSide {
   readonly traffic: Traffic;
   readonly leadership: Leadership;
   readonly closer: GracefulClose;
-  readonly feeds: { readonly count: number };
+  readonly feeds: { readonly count: number; catchUp(done: () => void): void };
   readonly inheritance: Inheritance;
   readonly renewal: { readonly unsettledCount: number | undefined };
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;

@@ -113,12 +113,32 @@ async function end({
   const text = parameters.get("target") ?? "";
   const id = parseSessionId(text);
   if (id === null) return refuseParameter("target", AN_ID, text);
+  if (!(await catchUp(facts))) {
+    const error = `The leader did not answer within ${END_MS_MAX} ms; the session was not ended`;
+    return { statusCode: 503, data: { error } };
+  }
+  if (!rights.isAdministrator) return refuseCaller("the caller is no longer an administrator");
   if (facts.clients.sessions.knows(id) && !rights.mayDeleteEphemerals(id)) {
     return refuseCaller(
       "the session has, or could create, ephemeral znodes that the caller may not delete",
     );
   }
   return endSession(facts, id, text);
+}
+
+/**
+ * The leader ends a session without a check, so a learner must not judge by old ACLs. Returns
+ * whether this server has applied all that was committed before.
+ */
+function catchUp({ replica, clients }: ServerFacts): Promise<boolean> {
+  if (replica.peer.leader !== undefined) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(false), END_MS_MAX).unref();
+    clients.feeds.catchUp(() => {
+      clearTimeout(timer);
+      resolve(true);
+    });
+  });
 }
 
 /** @param name - the id as the caller wrote it. */
