@@ -2,12 +2,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { TenantReport } from "../../src/admin/index.ts";
+import { askMember, type TenantReport } from "../../src/admin/index.ts";
+import { adviseOnTenants, describeTenancy } from "../../src/diagnose/status/tenants.ts";
 import { Perms, connect, digestAcl, openAcl, type ZkError } from "../../src/index.ts";
+import { operatorDigest } from "../../src/operator/index.ts";
 import { askAdmin, askAdminJson } from "../support/clients/admin-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { DEADLINE_MS } from "../support/deadline.ts";
 import { eventually } from "../support/eventually.ts";
+import { findFreePorts } from "../support/processes/ports.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { SigningKey, TOKEN_LINES, keySetOf } from "../support/token-issuer.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
@@ -360,4 +363,52 @@ test("srvr does not help to guess passwords, and names tenants only to readers o
   expect(await ask()).toContain('"name":"shop"');
   await root.setAcl("/", own);
   expect(await ask()).toMatch(/^(?!.*shop).*"name":"#1"/su);
+});
+
+test("a caller that the client port refuses gets tenants by number, not by name", async () => {
+  const [metricsPort = 0] = await findFreePorts(1);
+  const { whenStates, port, adminPort } = await start(
+    `${SHOP}shop.znodes=9\n${BANK}bank.znodes=7`,
+    `enforce.auth.enabled=true\nenforce.auth.schemes=digest\n4lw.commands.whitelist=*
+metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort=${metricsPort}`,
+  );
+  await whenStates("Ready", "Ready");
+  const read = async (name: string, headers = {}) =>
+    String((await askAdmin(adminPort, `/commands/${name}`, { headers })).body);
+  const metrics = String((await askAdmin(metricsPort, "/metrics")).body);
+  const answers = await Promise.all([
+    ...["member_state", "monitor", "settings", "safety", "host"].map((name) => read(name)),
+    ...["mntr", "srvr more tenants"].map((word) => askFourLetterWord("127.0.0.1", port, word)),
+  ]);
+  for (const text of [metrics, ...answers]) expect(text).not.toMatch(/shop|bank/u);
+  expect(metrics).toContain('ensemble_tenant_znodes_limit{tenant="#1"} 9');
+  expect(metrics).toContain('ensemble_tenant_znodes_limit{tenant="#2"} 7');
+  expect(metrics).toContain('ensemble_rule_requests_total{rule="tenant:#2"} 0');
+  for (const name of ["member_state", "monitor"])
+    expect(await read(name, { authorization: `digest ${SUPER}` })).toMatch(/shop.*bank/su);
+});
+
+test("a managed member tells the operator its tenants' names and revisions", async () => {
+  const { report, root } = await start(
+    `${SHOP}shop.revision=7`,
+    `ensemble.operatorDigest=${operatorDigest("operator")}`,
+  );
+  await root.setAcl("/", own);
+  expect(await report()).toMatchObject([{ name: "shop", revision: "7", path: "/*" }]);
+});
+
+test("status does not advise to adopt a hidden path", async () => {
+  const { edit, whenStates, port, root } = await start("");
+  await root.create("/teams", "", { acl: own });
+  await root.create("/teams/bank");
+  await root.create("/shop");
+  edit(SHOP + BANK);
+  await whenStates("PathTaken", "PathTaken");
+  const target = { name: "one", id: null, address: { host: "127.0.0.1", port } };
+  const probe = { member: target, report: await askMember(target, {}), monitor: null };
+  expect(adviseOnTenants(describeTenancy(probe, [probe]))).toEqual([
+    expect.stringContaining("shop another path, or let it adopt /shop:"),
+    expect.stringContaining("bank another path, or let it adopt its present one:"),
+  ]);
 });

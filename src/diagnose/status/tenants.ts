@@ -42,7 +42,9 @@ function joinTenants(head: Probe | undefined, probes: readonly Probe[]): TenantS
 export function adviseOnTenants({ tenants, withOtherTenants }: TenancyStatus): string[] {
   const steps = tenants
     .filter(({ state }) => state === "PathTaken")
-    .map(({ name, path }) => `give tenant ${name} another path, or let it adopt ${path}`)
+    // A server shows `/teams/*` for a path below a znode that the caller cannot list.
+    .map(({ name, path }) => ({ name, own: path.endsWith("/*") ? "its present one" : path }))
+    .map(({ name, own }) => `give tenant ${name} another path, or let it adopt ${own}`)
     .map((step) => `${step}: see 'ensemble docs security/teams#adopt-an-existing-subtree'`);
   if (withOtherTenants.length === 0) return steps;
   const differ = `the tenants of ${withOtherTenants.join(", ")} differ from the leader's`;

@@ -49,7 +49,7 @@ export function rightsOfWord(server: Server, caller: ClientConnection): CallerRi
   });
 }
 
-function isManaged({ auth }: ServerConfig): boolean {
+export function isManaged({ auth }: ServerConfig): boolean {
   return auth.operatorDigest !== null;
 }
 

@@ -14,7 +14,7 @@ import {
   formatStanding,
   participantsOf,
 } from "../../wire/index.ts";
-import { showPaths } from "../metrics/index.ts";
+import { showPaths, showTenants } from "../metrics/index.ts";
 import { reportTenants } from "../tenants/index.ts";
 import type { CallerRights } from "./caller-rights.ts";
 import type { ReadinessCause } from "./readiness.ts";
@@ -99,11 +99,8 @@ export function formatTenants(facts: ServerFacts, rest: Buffer, rights: CallerRi
     JSON.stringify({ ...one, password: !one.password, previousPassword: !one.previousPassword }),
   );
   const digest = hashText(`${tenancy.closeRoot}${grants.sort().join()}`);
-  const tenants = reportTenants(config, facts.tree, facts.clients).map((tenant, at) => {
-    const maySee = config.live.fourLetterWords.has("conf") || rights.may(Perms.read, "/");
-    const hidden = !maySee && { name: `#${at + 1}`, path: "hidden", revision: null };
-    return JSON.stringify({ ...tenant, path: rights.showPath(tenant.path), ...hidden });
-  });
+  const reports = showTenants(reportTenants(config, facts.tree, facts.clients), rights.showPath);
+  const tenants = reports.map((tenant) => JSON.stringify(tenant));
   const root = tenancy.closeRoot ? "closed" : "open";
   return formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants });
 }

@@ -1,5 +1,7 @@
 /** Takes the names that a caller may not learn out of the labels. The totals stay whole. */
+import type { TenantReport } from "../../admin/index.ts";
 import { Summary } from "../../base/index.ts";
+import { ruleOfTenant } from "../../config/index.ts";
 import type { NamespaceLoad } from "../../tree/index.ts";
 import type { ServerGauges, ShowPath } from "./server-gauges.ts";
 
@@ -24,13 +26,38 @@ export function hideInGauges(gauges: ServerGauges, show: ShowPath): ServerGauges
     ...memory.room,
     largest: firstByPath(showPaths(memory.room.largest, show)),
   };
+  const tenants = showTenants(gauges.tenants, show);
   return {
     ...gauges,
+    tenants,
+    usageByRule: showRules(gauges, tenants),
     busyParents: firstByPath(showPaths(busyParents, show)),
     memory: { ...memory, room },
     quotas: showPaths(quotas, show),
     quotaRefusals,
   };
+}
+
+/** A caller that cannot list the root gets a tenant's place in the list instead of its name. */
+export function showTenants(tenants: readonly TenantReport[], show: ShowPath): TenantReport[] {
+  return showPaths(tenants, show).map((one, at) =>
+    one.path === "/*" ? { ...one, name: `#${at + 1}`, revision: null } : one,
+  );
+}
+
+/** The rule of a removed tenant lasts until the next turn, and is left out. */
+function showRules(
+  { tenants, usageByRule }: ServerGauges,
+  shown: readonly TenantReport[],
+): ServerGauges["usageByRule"] {
+  const names = new Map(tenants.map(({ name }, at) => [ruleOfTenant(name), shown[at]?.name]));
+  return new Map(
+    [...usageByRule].flatMap(([rule, usage]) => {
+      if (!rule.startsWith(ruleOfTenant(""))) return [[rule, usage] as const];
+      const name = names.get(rule);
+      return name === undefined ? [] : [[ruleOfTenant(name), usage] as const];
+    }),
+  );
 }
 
 export function hideNamespaces(all: readonly NamespaceRow[], show: ShowPath): NamespaceRow[] {

@@ -4,4 +4,4 @@ export { MetricsService } from "./metrics-service.ts";
 export { readQuotaGauges } from "./quota-gauges.ts";
 export type { LeaderGauges, ServerGauges } from "./server-gauges.ts";
 export { ServerMetrics } from "./server-metrics.ts";
-export { showPaths } from "./hide-names.ts";
+export { showPaths, showTenants } from "./hide-names.ts";

@@ -7,8 +7,10 @@
 import { toSnakeCase } from "../../../admin/index.ts";
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
-import { showPaths } from "../../metrics/index.ts";
+import { showPaths, showTenants } from "../../metrics/index.ts";
 import { reportTenants } from "../../tenants/index.ts";
+import { isManaged } from "../caller-of.ts";
+import type { CallerRights } from "../caller-rights.ts";
 import type { ServerFacts, ServerParts } from "../server-facts.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 import { summariseTls } from "./tls-commands.ts";
@@ -56,9 +58,7 @@ function memberState({ facts, rights }: CommandContext): CommandResult<"member_s
           : toSnakeCase({ ...room, largest: showPaths(room.largest, rights.showPath) }),
       alerts: alertsOf(facts),
       load: loadOf(facts),
-      ...(facts.config.auth.tenancy && {
-        tenants: showPaths(reportTenants(facts.config, facts.tree, facts.clients), rights.showPath),
-      }),
+      ...(facts.config.auth.tenancy && { tenants: tenantsOf(facts, rights) }),
       ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
     },
   };
@@ -71,6 +71,12 @@ function memberState({ facts, rights }: CommandContext): CommandResult<"member_s
 function settingsOf({ settings }: ServerFacts) {
   const { digest, awaitingRestart } = settings;
   return digest === null ? null : { digest, awaiting_restart: awaitingRestart };
+}
+
+/** The operator asks without a login, and knows tenants by their names and revisions. */
+function tenantsOf({ config, tree, clients }: ServerFacts, { showPath }: CallerRights) {
+  const tenants = reportTenants(config, tree, clients);
+  return isManaged(config) ? showPaths(tenants, showPath) : showTenants(tenants, showPath);
 }
 
 /** Returns the step of docs/security/kerberos.md that this server has taken; 0 for none. */
