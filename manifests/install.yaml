@@ -2147,7 +2147,7 @@ spec:
                 openForImport:
                   type: boolean
                   description: >-
-                    True if the ensemble has accessDefaults, but admits all clients because it began
+                    True if the ensemble has accessDefaults, but admits all clients since it began
                     as an import.
                 acceptedSpec:
                   type: string

@@ -138,7 +138,7 @@ export const STATUS_SCHEMA = open("The observed state. The operator writes it.",
       "by default. See spec.networkPolicy.clients.",
   ),
   openForImport: flag(
-    "True if the ensemble has accessDefaults, but admits all clients because it began as an import.",
+    "True if the ensemble has accessDefaults, but admits all clients since it began as an import.",
   ),
   acceptedSpec: line(
     "The last accepted spec, as JSON. It stays in effect while a later spec is rejected.",

@@ -36,7 +36,7 @@ const BACKUP_WAIT_SECONDS_MAX = 60;
 /** Annotation that restarts an archiver when its store's Secrets or ConfigMaps change. */
 export const SOURCES_DIGEST = "ensemble.dev/sources-digest";
 
-/** Annotation that restarts an archiver when the Secret with the operator's password is replaced. */
+/** Annotation that restarts an archiver when the operator's password is replaced. */
 export const LOGIN_UID = "ensemble.dev/login-uid";
 
 /** Annotation that says who has set the resources, unless they are derived: `spec` or `members`. */

@@ -42,7 +42,7 @@ export function hasAccessDefaults({ ensemble, observed, claims }: Observation): 
   return resumedOf(claims).every(hasAccessMark);
 }
 
-/** The clients of an import may be anywhere. Its volumes remember that, but its archive does not. */
+/** The clients of an import may be anywhere. Its volumes record that; its archive does not. */
 export function isOpenForImport(observation: Observation): boolean {
   const { ensemble, observed, claims } = observation;
   if (!hasAccessDefaults(observation)) return false;
