@@ -1,13 +1,12 @@
-/** What a failed start of `ensemble up` removes while other runs use the same directories. */
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+/** The directory of `ensemble up`: who may read it, and what a failed start removes. */
+import { existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { defaultSpec } from "../../../src/operator/index.ts";
 import { LocalFolder, lockEnsembleFolder } from "../../../src/operator/local/local-folder.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
-/** Creates the directory at once, and fails later: there is no room for three ports. */
-function failToOpen(folder: string): Promise<LocalFolder> {
+function open(folder: string, clientPortBase: number): Promise<LocalFolder> {
   return LocalFolder.open({
     ensemble: {
       apiVersion: "ensemble.dev/v1",
@@ -17,12 +16,23 @@ function failToOpen(folder: string): Promise<LocalFolder> {
       status: null,
     },
     folder,
-    clientPortBase: 65_535,
+    clientPortBase,
     peerPortBase: 0,
     onWait: () => undefined,
     onNote: () => undefined,
   });
 }
+
+/** Creates the directory at once, and fails later: there is no room for three ports. */
+const failToOpen = (folder: string): Promise<LocalFolder> => open(folder, 65_535);
+
+test("only its owner can read the superuser's login", async () => {
+  const folder = temporaryFolder();
+  const local = await open(folder, 0);
+  onTestFinished(() => local.close());
+  local.saveLogin("operator:secret");
+  expect(statSync(join(folder, "superuser.auth")).mode & 0o777).toBe(0o600);
+});
 
 test("a failed start removes the directories that it created", async () => {
   const base = temporaryFolder();

@@ -18,4 +18,5 @@ test("a trial of the quorum port is no link without TLS", async () => {
   learner.write("FOLLOWERINFO");
   await once(socket, "data");
   expect(gate.plainLinks).toMatchObject([{ kind: "quorum", isTls: false }]);
+  expect(gate.isAuthenticated(socket)).toBe(false);
 });

@@ -96,6 +96,8 @@ test.each([
     learner.sasl.dial("quorum", leader.at, () => socket.end("the first packet")),
   );
   expect((await (await leader.taken).toArray()).join("")).toBe("the first packet");
+  // From step 2 on, a server logs in.
+  expect(leader.sasl.isAuthenticated(await leader.taken)).toBe(from >= 2);
 });
 
 test("a wrong password fails on both sides", async () => {
