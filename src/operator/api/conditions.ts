@@ -115,6 +115,12 @@ const TABLE = {
         status: "False",
         meaning: "The spec is invalid. The last accepted spec stays in effect.",
       },
+      TooFewClones: {
+        status: "False",
+        meaning:
+          "Some PVCs of a new ensemble are clones, but no majority. Seed the others too, or " +
+          "delete the clones.",
+      },
       Paused: { status: "False", meaning: PAUSED },
       Hibernated: { status: "False", meaning: HIBERNATED },
     },
@@ -130,6 +136,7 @@ const TABLE = {
       ReleaseUnsupported: { status: "True", meaning: AS_PROGRESSING },
       RestoreRefused: { status: "True", meaning: AS_PROGRESSING },
       SpecRefused: { status: "True", meaning: AS_PROGRESSING },
+      TooFewClones: { status: "True", meaning: AS_PROGRESSING },
     },
   },
   Degraded: {

@@ -43,6 +43,26 @@ function findSource({ observed }: EnsembleView): CopySource | undefined {
   });
 }
 
+/**
+ * Keeps founders with empty volumes from outvoting clones; null if there are none, or enough. This
+ * precedes the first pod, because a quorum may serve before a member has reported its clone.
+ */
+export function planTooFewClones(
+  view: EnsembleView,
+  founders: readonly number[],
+): EnsembleStep | null {
+  const { clonedClaims = [] } = view.observed;
+  const others = founders.filter((sid) => clonedClaims.every((claim) => claim.sid !== sid));
+  if (clonedClaims.length === 0 || isMajority(founders.length - others.length, founders.length))
+    return null;
+  const names = clonedClaims.map(({ name }) => name).join(", ");
+  const reason =
+    `Too few PVCs have cloned data: ${names}. ${nameMembers(view, others)} would start empty. ` +
+    "To keep the data, create their PVCs from a snapshot too; one snapshot can seed all. " +
+    `To start empty, delete ${names}`;
+  return { action: { kind: "wait" }, reason, progress: "TooFewClones" };
+}
+
 /** Replaces the source's certificates before a member of the copy starts. */
 export function planCopyCertificates(view: EnsembleView): EnsembleStep | null {
   const { recorded, certificates } = view.observed;

@@ -282,6 +282,12 @@ export interface ObservedMember {
   readonly settingsDigest?: string | undefined;
 }
 
+/** A claim that was made from existing data. It may lack the labels of the ensemble. */
+export interface ClonedClaim {
+  readonly name: string;
+  readonly sid: number;
+}
+
 export interface EnsembleObserved {
   readonly recorded: Recorded;
   readonly children: ObservedChildren;
@@ -312,4 +318,6 @@ export interface EnsembleObserved {
   readonly fileProblems?: readonly string[];
   /** The other ensembles that claims and settings were written for. @default none */
   readonly copiedFrom?: readonly CopySource[];
+  /** Known only until a phase is recorded. @default none */
+  readonly clonedClaims?: readonly ClonedClaim[];
 }

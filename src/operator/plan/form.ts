@@ -8,6 +8,7 @@ import type { EnsembleStep } from "./ensemble-action.ts";
 import type { Sizes } from "./ensemble-recorded.ts";
 import { planAdoption, planMarking } from "./adopt.ts";
 import { planRestoreBootstrap } from "./bootstrap.ts";
+import { planTooFewClones } from "./copy.ts";
 import { hasQuorum, nameMembers, sidsOf, type EnsembleView } from "./ensemble-view.ts";
 
 const FIRST_SID = 1;
@@ -25,11 +26,13 @@ function planFounding(view: EnsembleView): EnsembleStep {
   }
   const sizes: Sizes = { members: wanted.replicas, observers: 0 };
   const founders = sidsOf(sizes, FIRST_SID);
-  return {
-    action: { kind: "recordForming", founders, sizes },
-    reason: `${nameMembers(view, founders)} may form the ensemble`,
-    progress: "Forming",
-  };
+  return (
+    planTooFewClones(view, founders) ?? {
+      action: { kind: "recordForming", founders, sizes },
+      reason: `${nameMembers(view, founders)} may form the ensemble`,
+      progress: "Forming",
+    }
+  );
 }
 
 /**

@@ -20,6 +20,12 @@ import type { EnsembleWanted } from "./ensemble-wanted.ts";
 import { outdatedMembers } from "./roll.ts";
 import { saslStepsLeft } from "./sasl-steps.ts";
 
+/** These stall at once, and the wait does not count against the members' time to start. */
+const AWAITS_USER: ReadonlySet<EnsembleStep["progress"]> = new Set([
+  "RestoreRefused",
+  "TooFewClones",
+]);
+
 /** The progress of an ensemble towards its spec. */
 export interface Progress {
   /** The lowest number of differences from the spec so far. */
@@ -44,7 +50,7 @@ export interface ProgressContext {
  */
 export function followProgress(context: ProgressContext, before: Progress | null): Progress | null {
   const { wanted, observed, step, now } = context;
-  if (step.action.kind === "none" || step.progress === "RestoreRefused") return null;
+  if (step.action.kind === "none" || AWAITS_USER.has(step.progress)) return null;
   const remaining = countRemaining(viewEnsemble(wanted, observed));
   // The wait for restored data does not count against the members' time to start.
   if (step.action.kind === "recordRecovery") return { remaining, since: now };

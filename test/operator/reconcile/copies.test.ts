@@ -138,6 +138,80 @@ test("clones without labels and marks become a copy if most founders have one", 
   expect(status().recovery?.earlierEnsembleUids).toEqual(["uid-of-ensemble-2"]);
 });
 
+const SNAPSHOT = { apiGroup: "snapshot.storage.k8s.io", kind: "VolumeSnapshot", name: "monday" };
+const CLONE = { spec: { dataSource: SNAPSHOT } };
+
+function createClaim(
+  name: string,
+  { spec, metadata }: { spec?: Json; metadata?: Json } = {},
+): void {
+  const requests = { storage: "100Gi" };
+  world.server.create(CLAIMS, {
+    ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+    metadata: { name, namespace: "default", ...metadata },
+    spec: { resources: { requests }, ...spec },
+    status: { phase: "Bound", capacity: requests },
+  });
+}
+
+async function expectHeld(claim: string): Promise<void> {
+  await world.until(() => world.condition("Stalled") === "True/TooFewClones");
+  for (let step = 0; step < 20; step += 1) await world.step();
+  const { message } = status().conditions!.find(({ type }) => type === "Stalled")!;
+  expect(message).toContain(`To start empty, delete ${claim}`);
+  expect(world.server.all("statefulsets")).toEqual([]);
+}
+
+test.each([
+  ["a data source", "data-zk-1", CLONE],
+  ["a reference to one", "data-zk-1", { spec: { dataSourceRef: SNAPSHOT } }],
+  ["a mark", "data-zk-1", { metadata: { annotations: { "ensemble.dev/ensemble-uid": "other" } } }],
+  ["an ordinal that no member has", "data-zk-4", CLONE],
+])("one claim with %s keeps it from forming until that is deleted", async (_, name, fields) => {
+  world = await World.open();
+  createClaim("data-zk-0");
+  createClaim(name, fields);
+  begin();
+  await expectHeld(name);
+  world.server.remove(CLAIMS, name);
+  await world.until(() => world.condition("Ready") === "True/AsWanted");
+});
+
+test("too few clones become a copy once a majority is seeded, with restarts", async () => {
+  world = await World.open();
+  world.restartsOperator = true;
+  createClaim("data-zk-0", CLONE);
+  for (const sid of [1, 2, 3]) world.members().stuck.add(sid);
+  begin();
+  await expectHeld("data-zk-0");
+  createClaim("data-zk-2", CLONE);
+  await world.until(() => world.members().alive.length === 3);
+  refuse("zk-0", "zk-2");
+  await world.until(() => status().recovery !== undefined);
+  expect(status().recovery?.copiedFrom).toEqual(SOURCE);
+});
+
+test("it forms with empty claims, beside clones of others, and without one member", async () => {
+  world = await World.open();
+  createClaim("data-zk-0");
+  for (const name of ["data-other-0", "data-zk-1-0"]) createClaim(name, CLONE);
+  world.cluster.nodeOf = (pod) => (pod === "zk-2" ? null : undefined);
+  begin();
+  await world.until(() => status().phase === "Running");
+});
+
+test("a running ensemble only excludes a member with a clone", async () => {
+  world = await World.open();
+  begin();
+  await untilReady();
+  world.server.remove(CLAIMS, "data-zk-0");
+  createClaim("data-zk-0", CLONE);
+  world.members().stuck.add(1);
+  refuse("zk-0");
+  await world.until(() => world.condition("Degraded") === "True/VolumeForeign");
+  expect([status().phase, world.condition("Stalled")]).toEqual(["Running", "False/NotStalled"]);
+});
+
 test("pods stay until Velero has filled their volumes", async () => {
   const waiting = '"initContainers":[{"name":"restore-wait"}],"containers":';
   await restore(KINDS, (text) => fromProd(text).replace('"containers":', waiting));

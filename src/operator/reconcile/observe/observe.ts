@@ -40,7 +40,7 @@ import { hasStaleTemplates, isOutgrown, type GrowthContext } from "../children/v
 import { haveOldServersLeft, readTimes } from "../status/timed-records.ts";
 import { wantedOf } from "../wanted.ts";
 import { clientPortOf, declaredPortOf } from "./client-port.ts";
-import { findCopySources } from "./copy-sources.ts";
+import { findCopySources, readClonedClaims } from "./copy-sources.ts";
 import type { FileCheck } from "./file-check-cache.ts";
 import type { NodeCache } from "./node-cache.ts";
 import { observeExternal } from "./observe-external.ts";
@@ -157,6 +157,7 @@ export async function observe(
     committed,
     members,
     copiedFrom: findCopySources(homeOf(name), claims, live.configMap),
+    clonedClaims: recorded.phase === null ? await readClonedClaims(ensemble, options.client) : [],
     ...readTimes(ensemble.status, wallMs, options.mayRestart),
     failedHandOvers: options.failedHandOvers(leaderSid),
     isBlocked: options.isBlocked,

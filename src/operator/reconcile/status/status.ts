@@ -282,6 +282,7 @@ function describeStall({
     case "ReleaseUnsupported":
     case "RestoreRefused":
     case "SpecRefused":
+    case "TooFewClones":
       return { reason, message };
     default:
       return { reason: "NotStalled", message: "The operator can continue" };
