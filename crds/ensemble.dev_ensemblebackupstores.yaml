@@ -583,7 +583,25 @@ spec:
                         description: The restorable time ranges; the last ten, if there are gaps.
                         x-kubernetes-list-type: atomic
                   maxItems: 500
-                  description: 'The archives: those of this namespace first, and then the newest first.'
+                  description: >-
+                    The latest archives of new Ensembles, then those of this namespace, then the
+                    newest.
+                  x-kubernetes-list-type: atomic
+                newEnsembles:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 1024
+                        description: The name of the Ensemble.
+                      omitted:
+                        type: integer
+                        description: The number of its latest archives that do not fit into the list.
+                        format: int64
+                  maxItems: 500
+                  description: The Ensembles of its schedules that had not started when it was listed.
                   x-kubernetes-list-type: atomic
                 listedTime:
                   type: string

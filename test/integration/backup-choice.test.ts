@@ -68,6 +68,14 @@ const BEFORE =
 const AFTER = "  after (shop/zk-1): 2026-12-01T01:01:00.000Z to 2026-12-01T01:05:00.000Z; SIZE";
 const PLAIN = "  plain: 2026-12-01T05:01:00.000Z to 2026-12-01T05:05:00.000Z; SIZE";
 
+test("a listing counts the latest histories of new Ensembles", async () => {
+  const { folder } = await layOut();
+  const options = ["--report", "report", "--namespace", "shop", "--new-ensembles", "fresh,zk-1"];
+  expect(await new CommandRun(folder, "backup", "summary", "archive", ...options).exit).toBe(0);
+  const listing = parseListing(readFileSync(path.join(folder, "report"), "utf8"));
+  expect(listing?.latestCounts).toEqual([0, 1]);
+});
+
 test("a store is listed with namespaces, names and times", async () => {
   const { folder } = await layOut();
   const options = ["--report", "report", "--namespace", "shop"];

@@ -213,6 +213,7 @@ function registerSummary(backup: Command, deps: CommandDeps): void {
     .argument("<archive>", ARCHIVE)
     .requiredOption("--report <file>", "the file for the report")
     .option(...NAMESPACE_OPTION)
+    .option("--new-ensembles <names>", "count the latest histories of these Ensembles")
     .action(async (archive: string, flags: SummaryFlags) => {
       const { runSummary } = await import("./run-summary.ts");
       await runSummary(archive, flags, new Output(flags, deps));

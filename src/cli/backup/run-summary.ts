@@ -8,6 +8,7 @@ import { awaitCredentials, openArchiveStore } from "./open-archive-store.ts";
 export interface ReportFlags {
   readonly report: string;
   readonly namespace: string;
+  readonly newEnsembles?: string;
 }
 
 export type SummaryFlags = ReportFlags & OutputFlags;
@@ -26,10 +27,10 @@ export async function runSummary(
 /** Returns the number of histories. */
 export async function writeSummary(
   store: ArchiveStore,
-  { report, namespace }: ReportFlags,
+  { report, namespace, newEnsembles }: ReportFlags,
   refusal?: PodRefusal,
 ): Promise<number> {
   const found = await summariseHistories(store);
-  await writeFile(report, formatListing(found, namespace, refusal));
+  await writeFile(report, formatListing(found, namespace, refusal, newEnsembles?.split(",")));
   return found.histories.length;
 }

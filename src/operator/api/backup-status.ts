@@ -20,8 +20,11 @@ function longLine(description: string) {
   return line(description, 1024);
 }
 
+/** The most entries of a list. */
+export const LIST_LENGTH_MAX = 500;
+
 function listOf<Fields extends Entries>(description: string, fields: Fields) {
-  return optionalList(description, open("", fields), 500);
+  return optionalList(description, open("", fields), LIST_LENGTH_MAX);
 }
 
 const RECOVERY_POINT = {
@@ -41,16 +44,23 @@ export const ARCHIVE_ENDS = optionalStringMap(
 );
 
 export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
-  archives: listOf("The archives: those of this namespace first, and then the newest first.", {
-    archive: longLine("Its name, for spec.archive of a restore."),
-    namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
-    ensemble: longLine("The name of that Ensemble."),
-    sizeBytes: int64("The stored size of its newest base backup and the log after it."),
-    latest: flag("False if a later archive of that Ensemble continues or supersedes it."),
-    ranges: listOf("The restorable time ranges; the last ten, if there are gaps.", {
-      from: time("Start of the range."),
-      to: time("End of the range when it was listed. A running schedule extends it."),
-    }),
+  archives: listOf(
+    "The latest archives of new Ensembles, then those of this namespace, then the newest.",
+    {
+      archive: longLine("Its name, for spec.archive of a restore."),
+      namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
+      ensemble: longLine("The name of that Ensemble."),
+      sizeBytes: int64("The stored size of its newest base backup and the log after it."),
+      latest: flag("False if a later archive of that Ensemble continues or supersedes it."),
+      ranges: listOf("The restorable time ranges; the last ten, if there are gaps.", {
+        from: time("Start of the range."),
+        to: time("End of the range when it was listed. A running schedule extends it."),
+      }),
+    },
+  ),
+  newEnsembles: listOf("The Ensembles of its schedules that had not started when it was listed.", {
+    name: longLine("The name of the Ensemble."),
+    omitted: int64("The number of its latest archives that do not fit into the list."),
   }),
   listedTime: time("When the archives were listed."),
   triedTime: time("When a listing was last attempted."),

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from "../../kube/index.ts";
 import type { ScheduleSpec } from "../api/backup-schemas.ts";
+import type { StoreStatus } from "../api/backup-status.ts";
 import { readAccepted } from "../api/index.ts";
 import { createdMsOf } from "../objects/cluster-reader.ts";
 import { readStatus } from "../objects/phase-status.ts";
@@ -42,7 +43,10 @@ function checkStoreOf(schedule: KubeObject, tools: BackupTools): RefusedRestore 
   const { name, namespace, spec } = readOwner<ScheduleSpec>(schedule);
   const title = `EnsembleBackupStore ${spec.store}`;
   const store = tools.cache.get(STORE, { namespace, name: spec.store });
-  if (store === undefined || !isListingCurrent(store, tools)) {
+  const { newEnsembles }: StoreStatus =
+    store && isListingCurrent(store, tools) ? readStatus(store) : {};
+  const omitted = newEnsembles?.find((one) => one.name === spec.ensemble)?.omitted;
+  if (omitted === undefined) {
     const problem =
       `Waiting for a listing of ${title}, which may have this Ensemble's data` +
       `${describeFailure(store)}. To start empty without it, delete EnsembleBackupSchedule ` +
@@ -50,11 +54,15 @@ function checkStoreOf(schedule: KubeObject, tools: BackupTools): RefusedRestore 
     return { problem, isPending: true };
   }
   const orphans = findOrphans(findArchivesOf(schedule, tools.cache) ?? [], spec);
-  if (orphans.length === 0) return null;
+  if (orphans.length === 0 && omitted === 0) return null;
+  const kept = [
+    ...orphans,
+    ...(omitted === 0 ? [] : [`the ${omitted} that the store's status omits`]),
+  ];
   const problem =
     `${title} has data of ${namespace}/${spec.ensemble}, so the Ensemble does not start empty. ` +
     `To restore it, set spec.bootstrap.restore.store to ${spec.store}. To start empty and keep ` +
-    `${orphans.join(", ")}, delete EnsembleBackupSchedule ${name} until the Ensemble is ready. ` +
+    `${kept.join(", ")}, delete EnsembleBackupSchedule ${name} until the Ensemble is ready. ` +
     "To let it expire, list it in the schedule's spec.retention.formerArchives, beside " +
     "spec.retention.all";
   return { problem };

@@ -5,11 +5,16 @@
  */
 import { JOB, type KubeObject, type Manifest, type WorkResult } from "../../kube/index.ts";
 import type { StoreSpec } from "../api/backup-schemas.ts";
-import type { StoreStatus } from "../api/backup-status.ts";
+import { LIST_LENGTH_MAX, type StoreStatus } from "../api/backup-status.ts";
 import { API_VERSION, ENSEMBLE_KIND } from "../api/ensemble.ts";
 import { defaultSpec, readAccepted, type Ensemble } from "../api/index.ts";
 import type { BackupOwner } from "../desired/backup-children.ts";
-import { LISTED_FOR, LISTING_RESOURCES, buildListingJob } from "../desired/listing-job.ts";
+import {
+  LISTED_FOR,
+  LISTING_RESOURCES,
+  NEW_ENSEMBLES,
+  buildListingJob,
+} from "../desired/listing-job.ts";
 import { hashOf } from "../objects/applied-children.ts";
 import { deleteChild, isOurs } from "../objects/child-writer.ts";
 import { annotationsOf, createdMsOf } from "../objects/cluster-reader.ts";
@@ -54,7 +59,12 @@ export async function reconcileStore(object: KubeObject, tools: BackupTools): Pr
   const user = findUser(object, tools);
   const digest = digestOf(object, tools);
   const ensemble = user ? readAccepted(user) : placeholderEnsemble(owner);
-  const wanted = buildListingJob(owner, { ensemble, store, image }, digest) as Manifest;
+  const newEnsembles = findNewEnsembles(object, tools).map(({ metadata }) => metadata.name);
+  const wanted = buildListingJob(
+    owner,
+    { ensemble, store, image },
+    { digest, newEnsembles },
+  ) as Manifest;
   const job = cache.get(JOB, wanted.metadata);
   if (job !== undefined && isOurs(job, wanted)) return follow(job, { object, digest }, tools);
   const pauseMs =
@@ -77,7 +87,33 @@ export function isListingCurrent(store: KubeObject, tools: BackupTools): boolean
 function digestOf(store: KubeObject, tools: BackupTools): string {
   const { spec, memberResources } = readOwner<StoreSpec>(store);
   const triggers = findUsers(store, tools).flatMap(relistTriggersOf).sort();
-  return hashOf([spec, findUser(store, tools)?.metadata.uid, triggers, memberResources]);
+  const uids = [findUser(store, tools), ...findNewEnsembles(store, tools)].map(
+    (one) => one?.metadata.uid,
+  );
+  return hashOf([spec, ...uids, triggers, memberResources]);
+}
+
+/** Returns the Ensembles of a store's schedules that have yet to start. */
+function findNewEnsembles(store: KubeObject, tools: BackupTools): KubeObject[] {
+  const schedules = findUsers(store, tools).filter(({ kind }) => kind === SCHEDULE.kind);
+  return [...new Set(schedules.flatMap((schedule) => findUser(schedule, tools) ?? []))]
+    .filter((ensemble) => readStatus(ensemble).phase === undefined)
+    .sort((left, right) => (left.metadata.name < right.metadata.name ? -1 : 1))
+    .slice(0, LIST_LENGTH_MAX);
+}
+
+/** Returns how many latest archives are omitted, for each Ensemble that a Job has counted. */
+function countOmitted(
+  job: KubeObject,
+  { archives, latestCounts = [] }: StoreListing,
+): StoreStatus["newEnsembles"] {
+  const names = annotationsOf(job)[NEW_ENSEMBLES]?.split(",");
+  const near = archives.filter(({ namespace }) => namespace === job.metadata.namespace);
+  return names?.flatMap((name, index) => {
+    const count = latestCounts[index];
+    const shown = near.filter(({ ensemble, latest }) => ensemble === name && latest === true);
+    return count === undefined ? [] : { name, omitted: count - shown.length };
+  });
 }
 
 /** A placeholder without user and group ids, so that a listing sets no wrong volume ownership. */
@@ -111,7 +147,8 @@ async function follow(
   if (status.triedTime === triedTime) return remove();
   const listing = parseListing(resultOf(pod) ?? "");
   if (listing !== null) {
-    const facts = { archives: listing.archives, listedTime: triedTime, triedTime, triedFor };
+    const found = { archives: listing.archives, newEnsembles: countOmitted(job, listing) };
+    const facts = { ...found, listedTime: triedTime, triedTime, triedFor };
     return { report: { phase: "Listed", message: describe(listing), facts } };
   }
   const { hasFailed, problem } = await inspectJob(tools, job, pod);

@@ -21,10 +21,12 @@ export interface PodRefusal {
 type ListedArchive = ArchiveStatus & { readonly start?: string };
 
 export interface StoreListing {
-  /** Those of the pod's namespace first, and then the newest first. */
+  /** The latest of new Ensembles first, then those of the pod's namespace, then the newest. */
   readonly archives: readonly ListedArchive[];
   /** Histories that did not fit. */
   readonly omitted: number;
+  /** For each new Ensemble that the pod was given: its latest histories, omitted or not. */
+  readonly latestCounts?: readonly number[] | undefined;
   /** About the first directory that cannot be read. */
   readonly warning?: string | undefined;
   readonly refusal?: PodRefusal | undefined;
@@ -34,7 +36,9 @@ export interface StoreListing {
 type Entry = readonly [string, string, HistorySummary["spans"], number, number, string?];
 
 /** The first line. The operator of 0.6.0 requires `entries`, which is always empty. */
-type Head = Pick<StoreListing, "omitted" | "refusal"> & { readonly entries: readonly [] };
+type Head = Pick<StoreListing, "omitted" | "latestCounts" | "refusal"> & {
+  readonly entries: readonly [];
+};
 
 const MESSAGE_BYTES_MAX = 4096;
 /** Even if each character takes three bytes, a refusal and a warning fit. */
@@ -46,7 +50,16 @@ const CUT_OFF = "The reason does not fit into the status: see the log of the res
 /** The most ranges of one history; these are the newest. */
 const RANGES_MAX = 10;
 
-export function formatListing(found: Found, namespace: string, refusal?: PodRefusal): string {
+/** @param newEnsembles names in `namespace`, whose histories are counted even if none fits. */
+export function formatListing(
+  found: Found,
+  namespace: string,
+  refusal?: PodRefusal,
+  newEnsembles: readonly string[] = [],
+): string {
+  const newHomes = newEnsembles.map((name) => `${namespace}/${name}`);
+  const isAwaited = ([, owner, , isLatest]: Entry): number =>
+    newHomes.includes(owner) ? isLatest : 0;
   const isNear = ([, owner]: Entry): number => Number(owner.startsWith(`${namespace}/`));
   const endOf = ([, , spans]: Entry): number => spans.at(-1)?.[1] ?? 0;
   const homes = new Set(found.histories.map(homeOf));
@@ -55,11 +68,19 @@ export function formatListing(found: Found, namespace: string, refusal?: PodRefu
     .map((one) =>
       toEntry(one, latest.includes(one), refusal && describeStart(one, found.histories)),
     )
-    .sort((left, right) => isNear(right) - isNear(left) || endOf(right) - endOf(left));
+    .sort(
+      (left, right) =>
+        isAwaited(right) - isAwaited(left) ||
+        isNear(right) - isNear(left) ||
+        endOf(right) - endOf(left),
+    );
   const message = refusal?.message.slice(0, REFUSAL_LENGTH_MAX) ?? "";
   const head: Head = {
     entries: [],
     omitted: all.length,
+    ...(newHomes.length > 0 && {
+      latestCounts: newHomes.map((home) => latest.filter((one) => homeOf(one) === home).length),
+    }),
     refusal: refusal && { ...refusal, message: "" },
   };
   const warning = found.warnings[0]?.slice(0, WARNING_LENGTH_MAX) ?? "";
@@ -72,13 +93,14 @@ export function formatListing(found: Found, namespace: string, refusal?: PodRefu
 export function parseListing(text: string): StoreListing | null {
   const [head, message, warning, ...rest] = text.split("\n").map(parseJson);
   try {
-    const { omitted, refusal } = head as Head;
+    const { omitted, latestCounts, refusal } = head as Head;
     if (!Number.isInteger(omitted)) return null;
     const entries = rest.filter((entry) => entry !== undefined) as Entry[];
     const words = typeof message === "string" ? message : CUT_OFF;
     return {
       omitted: omitted - entries.length,
       archives: entries.map(toStatus),
+      ...(latestCounts && { latestCounts }),
       ...(refusal && { refusal: { ...refusal, message: words } }),
       ...(typeof warning === "string" && warning !== "" && { warning }),
     };

@@ -6,6 +6,9 @@ import { REPORT_ARGS, buildBackupPod } from "./backup-pods.ts";
 /** The annotation of the Job with a digest of what has made the listing due. */
 export const LISTED_FOR = "ensemble.dev/listed-for";
 
+/** The annotation of the Job with the Ensembles whose histories it counts, in their order. */
+export const NEW_ENSEMBLES = "ensemble.dev/new-ensembles";
+
 /** The annotation of a Job that mounts a store's volume without the group of an Ensemble. */
 export const WITHOUT_GROUP = "ensemble.dev/without-group";
 
@@ -25,21 +28,27 @@ export function listingName(store: string): string {
 export function buildListingJob(
   owner: BackupOwner<StoreSpec>,
   context: BackupContext,
-  digest: string,
+  { digest, newEnsembles }: { readonly digest: string; readonly newEnsembles: readonly string[] },
 ): object {
   const { namespace } = owner;
   const instance = listingName(owner.name);
+  const names = newEnsembles.join();
+  const options = ["--namespace", namespace, ...(names ? ["--new-ensembles", names] : [])];
   const template = buildBackupPod({
     ...context,
     instance,
-    args: (location) => ["backup", "summary", location, "--namespace", namespace, ...REPORT_ARGS],
+    args: (location) => ["backup", "summary", location, ...options, ...REPORT_ARGS],
     bounds: LISTING_RESOURCES,
     memberResources: owner.memberResources,
     restartPolicy: "Never",
     isServing: false,
   });
   const lacksGroup = context.ensemble.metadata.name === "" && owner.spec.volume !== undefined;
-  const annotations = { [LISTED_FOR]: digest, ...(lacksGroup && { [WITHOUT_GROUP]: "true" }) };
+  const annotations = {
+    [LISTED_FOR]: digest,
+    ...(names !== "" && { [NEW_ENSEMBLES]: names }),
+    ...(lacksGroup && { [WITHOUT_GROUP]: "true" }),
+  };
   return {
     apiVersion: "batch/v1",
     kind: "Job",

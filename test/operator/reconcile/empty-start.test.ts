@@ -12,6 +12,13 @@ const historyOf = (name: string, namespace = "default") => ({
   endMs: 2000,
 });
 
+/** More than a listing holds, and newer than those of `historyOf`. */
+const crowd = (nameOf = (index: number) => `other${index}`) =>
+  Array.from({ length: 200 }, (_, index) => ({
+    ...historyOf(nameOf(index)),
+    ...{ name: String(index).padStart(36, "0"), spans: [[3000, 4000]], endMs: 4000 },
+  }));
+
 async function begin(listed: object[] | null, restarts = false, spec = {}): Promise<BackupWorld> {
   const rig = await openBackupWorld(restarts);
   rig.backups.listed = listed;
@@ -41,8 +48,8 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     expect([rig.backups.taken, rig.world.members().foundings]).toEqual([rig.backups.end, 0]);
   });
 
-  test("it starts empty once the schedule gives the archive up", async () => {
-    const rig = await begin([historyOf("zk")], restarts);
+  test("it starts empty once the schedule gives up the oldest of many archives", async () => {
+    const rig = await begin([...crowd(), historyOf("zk")], restarts);
     await expectHeld(rig);
     const schedule = rig.server.get("ensemblebackupschedules", "zk")!;
     const spec = {
@@ -58,11 +65,30 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
 test.each([
   ["no archive", []],
   ["another name's archive", [historyOf("other")]],
+  ["more archives than a listing holds", crowd()],
   ["another namespace's archive", [historyOf("zk", "other")]],
 ])("it starts beside %s", async (_, listed) => {
   const rig = await begin(listed);
   await rig.whenReady();
   expect(rig.backups.readings).toBe(0);
+});
+
+test("it waits if the archives of another new Ensemble fill the listing", async () => {
+  const rig = await openBackupWorld();
+  rig.backups.listed = [...crowd(() => "busy"), historyOf("zk")];
+  rig.want({ replicas: 1 });
+  const { apiVersion, kind, spec } = rig.world.ensemble();
+  for (const name of ["busy", "fresh"]) {
+    const metadata = { name, namespace: "default", creationTimestamp: rig.world.now() };
+    rig.server.create("ensembles", { apiVersion, kind, metadata, spec });
+  }
+  for (const name of ["busy", "fresh", "zk"])
+    rig.create("EnsembleBackupSchedule", name, { ensemble: name });
+  rig.world.startOperator();
+  await rig.world.until(() => rig.world.condition("Stalled") === "True/RestoreRefused");
+  expect(messageOf(rig)).toContain("keep the 1 that the store's status omits");
+  await rig.whenPhase("", "fresh", "Running");
+  for (const name of ["busy", "zk"]) expect(rig.server.get("statefulsets", name)).toBeUndefined();
 });
 
 test("a suspended schedule that follows it in the same file counts", async () => {

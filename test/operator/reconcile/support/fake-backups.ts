@@ -129,7 +129,7 @@ export class FakeBackups {
     if (isRefused) return;
     const pod = this.podOf(owner.metadata.name) ?? this.#createPod(owner);
     this.#server.patch("pods", pod, {
-      status: this.#statusOf(template.spec.containers[0].args[1]),
+      status: this.#statusOf(template.spec.containers[0].args),
     });
   }
 
@@ -144,13 +144,17 @@ export class FakeBackups {
     });
   }
 
-  #statusOf(command: string): Json {
+  #statusOf(args: readonly string[]): Json {
+    const command = args[1];
+    const names = args.find((_, index) => args[index - 1] === "--new-ensembles")?.split(",");
     const serves = this.#members.leader !== null;
     const end = (message: string) => ({
       containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
     });
     if (command === "summary" && this.listed !== null)
-      return end(formatListing({ histories: this.listed, warnings: [] }, "default"));
+      return end(
+        formatListing({ histories: this.listed, warnings: [] }, "default", undefined, names),
+      );
     if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
     const containerStatuses = [
       { name: "backup", state: { running: {} }, lastState: this.lastState },
