@@ -1,6 +1,6 @@
 /** A server that is encrypted at rest gets no new plaintext archive without consent. */
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createBase, createSource, openStore } from "../../src/backup/index.ts";
 import type { ArchiverOptions } from "../../src/backup/index.ts";
 import { createIdentity } from "../../src/backup/stores/seal-keys.ts";
@@ -21,7 +21,7 @@ async function start(settings = "") {
     (
       await createBase({ store, source, name: "zk", clock: systemTimers, ...options })
     ).notices.join();
-  return { folder, store, backUp };
+  return { folder, store, source, backUp };
 }
 
 test("a plaintext archive begins only with consent, and then goes on with a warning", async () => {
@@ -33,6 +33,31 @@ test("a plaintext archive begins only with consent, and then goes on with a warn
   // Another ensemble's archive in the store is no consent, unless this one was restored from it.
   await expect(backUp({ name: "other" })).rejects.toThrow(ADVICE);
   expect(await backUp({ name: "other", continues: ["other", "zk~1"] })).toContain(ADVICE);
+});
+
+test("another ensemble's history of the same name is no consent", async () => {
+  const [{ store, backUp }, other] = [await start(), await start()];
+  await backUp({ allowsPlaintext: true });
+  await expect(other.backUp({ store })).rejects.toThrow(ADVICE);
+  await expect(other.backUp({ store, continues: ["zk", "gone"] })).rejects.toThrow(ADVICE);
+  const named = await start("ensemble.id=named");
+  await expect(named.backUp({ store })).rejects.toThrow(ADVICE);
+  expect(await store.listFolders()).toEqual(["zk"]);
+  expect(await other.backUp({ store, continues: ["zk~2", "zk~1"] })).toContain(ADVICE);
+  expect(await other.backUp({ store })).toContain(ADVICE);
+});
+
+test("an ensemble that has got an id keeps its plaintext archive", async () => {
+  const { store, source, backUp } = await start();
+  await backUp({ allowsPlaintext: true });
+  const open = source.open.bind(source);
+  vi.spyOn(source, "open").mockImplementation(async () => {
+    const tail = await open();
+    Object.assign(tail.leader, { ensembleId: "named" });
+    return tail;
+  });
+  expect(await backUp()).toContain(ADVICE);
+  expect(await store.listFolders()).toContain("named");
 });
 
 test("an encrypted archive needs no consent", async () => {

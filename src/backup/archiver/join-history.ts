@@ -6,7 +6,7 @@ import {
   type Archive,
   type BadObject,
 } from "../archive/archive.ts";
-import { claimHistory, familyOf, membersOfFamily } from "../archive/histories.ts";
+import { claimHistory, membersOfFamily } from "../archive/histories.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { scanArchive } from "../archive/open-archive.ts";
@@ -24,6 +24,7 @@ import type { ArchiveStore } from "../stores/store.ts";
 import { ArchiveLink, LogUnavailableError, OtherHistoryError } from "./archive-link.ts";
 import type { ArchivePosition, LinkDeps } from "./archive-link.ts";
 import type { EnsembleSource, Leader, OpenTail } from "./ensemble-source.ts";
+import { findPlaintextProblem, hasArchive } from "./plaintext-consent.ts";
 import { evaluateByLog, evaluateBySnapshot, readCandidate, readEarlier } from "./prove-history.ts";
 import { findResumeZxid, type Candidate } from "./prove-history.ts";
 
@@ -77,7 +78,8 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
   const leader = await connections.findLeader();
   const name = leader.ensembleId ?? options.name;
   const family = membersOfFamily(folders, name);
-  const warnings = checkPlaintext(options, folders, leader);
+  const plaintext = findPlaintextProblem(options);
+  const warnings = plaintext === null ? [] : [plaintext];
   const open = (): Promise<OpenTail> => connections.open();
   const follow = async (
     place: Omit<ArchivePosition, "store">,
@@ -124,6 +126,8 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     }
   }
   if (failure !== null) throw failure;
+  if (plaintext !== null && !(await hasArchive(options, folders, leader)))
+    throw new BackupError("usage", plaintext);
   const origin = originOf(leader);
   const ensemble = await claimHistory(store, name, origin, taken);
   const notices =
@@ -136,29 +140,6 @@ export async function joinHistory(options: ArchiverOptions, how: JoinOptions): P
     { ensemble, lastZxid: null, lineage: { origin, follows: 0n, latestMs: 0 } },
     notices,
   );
-}
-
-/**
- * An ensemble that is encrypted at rest gets no new plaintext archive without consent. One that it
- * has already goes on, also after a restore or with a new id, because a refusal would leave a gap.
- *
- * @returns a warning in that case.
- */
-function checkPlaintext(
-  { store, source, allowsPlaintext, name, continues = [] }: ArchiverOptions,
-  folders: readonly string[],
-  { ensembleId }: Leader,
-): string[] {
-  if (source.encryptsAtRest !== true || store.encrypts === true || allowsPlaintext === true)
-    return [];
-  const problem =
-    `The ensemble is encrypted at rest, but the archive ${store.title} is not. ` +
-    "Give --recipient or --allow-plaintext; on Kubernetes, set spec.recipients or " +
-    "spec.allowPlaintext in the EnsembleBackupStore";
-  const families = new Set(folders.map(familyOf));
-  const own = [ensembleId ?? name, name, ...continues];
-  if (own.some((history) => families.has(familyOf(history)))) return [problem];
-  throw new BackupError("usage", problem);
 }
 
 /** Records what a history continues. Returns a warning if that fails. */
