@@ -70,6 +70,12 @@ export function withRecipient(command: Command): Command {
   return command.option("--recipient <key>", description, collect);
 }
 
+/** Adds `--recipient` and its alternative, for commands that archive a server's data. */
+export function withEncryption(command: Command): Command {
+  const description = "do not encrypt, although the servers are encrypted at rest";
+  return withRecipient(command).option("--allow-plaintext", description);
+}
+
 function collect(value: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, value];
 }

@@ -18,6 +18,7 @@ import {
   addRetentionOptions,
   withIdentity,
   withQuorumAccess,
+  withEncryption,
   withRecipient,
 } from "./archive-options.ts";
 import type { ArchiveFlags, CreateFlags } from "./run-archive.ts";
@@ -66,8 +67,7 @@ function onArchive(backup: Command, name: string, description: string): Command 
 function registerFollowing(backup: Command, deps: CommandDeps): void {
   const following = (name: string, description: string): Command =>
     withQuorumAccess(
-      withRecipient(onArchive(backup, name, description))
-        .option("--allow-plaintext", "do not encrypt, although the servers are encrypted at rest")
+      withEncryption(onArchive(backup, name, description))
         .addOption(serverOption("host:port,host:port of members"))
         .option("--name <name>", "name in the archive, for servers without an ensemble id", UNNAMED)
         .option("--continues <new=old,...>", "record which earlier histories a history continues")

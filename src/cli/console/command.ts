@@ -4,7 +4,7 @@ import {
   ARCHIVE,
   withIdentity,
   withQuorumAccess,
-  withRecipient,
+  withEncryption,
 } from "../backup/archive-options.ts";
 import { addServerOptions } from "../shared/access/server-options.ts";
 import { addExamples } from "../shared/examples.ts";
@@ -61,7 +61,7 @@ function addArchiveOptions(command: Command): void {
     .optionsGroup("Backups:")
     .option("--archive <archive>", `the archive to show and to restore from: ${ARCHIVE}`)
     .option("--ensemble <name>", "history to use in the archive (default: the running one)");
-  withQuorumAccess(withRecipient(withIdentity(command))).optionsGroup("");
+  withQuorumAccess(withEncryption(withIdentity(command))).optionsGroup("");
 }
 
 /** The other options name one ensemble or one user, but this console has many of both. */

@@ -23,6 +23,7 @@ export interface ConsoleFlags extends ServingFlags, MemberFlags {
   readonly ensemble?: string;
   readonly identity?: readonly string[];
   readonly recipient?: readonly string[];
+  readonly allowPlaintext?: boolean;
   readonly quorumTls?: string;
   readonly quorumConfig?: string;
   readonly forUp?: boolean;

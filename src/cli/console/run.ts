@@ -66,8 +66,9 @@ async function openBackups(
   const { archive, ensemble, server, quorumTls, identity = [], recipient = [] } = flags;
   if (archive === undefined) {
     const given = ensemble ?? quorumTls ?? flags.quorumConfig ?? identity[0] ?? recipient[0];
-    if (given === undefined) return {};
-    const options = "--ensemble, --identity, --recipient, --quorum-config and --quorum-tls";
+    if (given === undefined && flags.allowPlaintext !== true) return {};
+    const options =
+      "--ensemble, --identity, --recipient, --allow-plaintext, --quorum-config and --quorum-tls";
     throw new EnsembleError("usage", `${options} require --archive`);
   }
   if (await isServerFolder(archive)) {
@@ -83,6 +84,7 @@ async function openBackups(
     archive,
     keys,
     store: await openStore(archive, keys, { patienceMs: SHORT_RETRY_TIMEOUT_MS }),
+    allowsPlaintext: flags.allowPlaintext,
     named: ensemble,
     name: UNNAMED,
     target,
