@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { errnoOf, messageOf, type Logger } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { VERSION_FOLDER } from "../storage/index.ts";
-import { createFolder } from "../system/files/index.ts";
+import { OUTER_FOLDER_MODE, createFolder } from "../system/files/index.ts";
 
 const USUAL_OWNER = { uid: 1000, gid: 1000 };
 
@@ -21,7 +21,7 @@ export function dropRoot(
 ): void {
   if (process.getuid?.() !== 0) return;
   const folders = [...new Set([dataDir, dataLogDir])];
-  for (const folder of folders) createFolder(folder);
+  for (const folder of folders) createFolder(folder, OUTER_FOLDER_MODE);
   const signs = [join(dataDir, VERSION_FOLDER), dataDir];
   const owners = signs.flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
   const { uid, gid } = owners.find((one) => one.uid !== 0) ?? USUAL_OWNER;

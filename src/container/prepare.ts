@@ -10,6 +10,7 @@ import type { ConfigSource, ConfigWarning, ServerConfig } from "../config/index.
 import { formatProperty } from "../config/keys/index.ts";
 import { LOCK_GUARD_NAME, VERSION_FOLDER, serverOnFolder } from "../storage/index.ts";
 import {
+  OUTER_FOLDER_MODE,
   PRIVATE_FILE_MODE,
   PUBLIC_FILE_MODE,
   PUBLIC_FOLDER_MODE,
@@ -132,7 +133,7 @@ export async function prepareContainer(
     rejectEphemeral(config, choice.root);
   }
 
-  if (isStart || storedId === null) createFolder(dataDir);
+  if (isStart || storedId === null) createFolder(dataDir, OUTER_FOLDER_MODE);
   const isNew = isStart && storedId === null && !pathExists(join(dataDir, VERSION_FOLDER));
   if (isNew && config.myId === 1n && draft.rootUsers.length > 0) {
     requireRootUser(draft, config);

@@ -1,14 +1,17 @@
 /** `zkServer.sh`, and the unit for systemd. */
 import { spawn } from "node:child_process";
 import { appendFileSync, copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { statSync } from "node:fs";
+import { hostname } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { askFourLetterWord, askServerMode } from "../support/clients/four-letter-word.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { writeEnsembleScript } from "../support/ensemble-script.ts";
 import { runCommand } from "../support/processes/run-command.ts";
 import { startServerProcess, waitUntilServing } from "../support/processes/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
 import { installZkServer } from "../support/zk-server-script.ts";
 
 async function layOut(count = 1) {
@@ -51,6 +54,18 @@ test("zkServer.sh starts, asks, reloads, restarts and stops a server", async () 
   expect(await run("stop")).toBe("0: Stopping zookeeper ... STOPPED");
   expect(existsSync(pidFile)).toBe(false);
   expect(await run("status")).toMatch(/^1: .*\nError contacting service\. It is probably not/u);
+});
+
+test("zkServer.sh lets other users open its pid file, but not its log", async () => {
+  const { run } = await layOut();
+  const pidFile = join(temporaryFolder(), "run", "zk.pid");
+  const former = process.umask(0o022);
+  vi.stubEnv("ZOOPIDFILE", pidFile).stubEnv("ZOO_LOG_DIR", dirname(pidFile)).stubEnv("USER", "zk");
+  onTestFinished(() => void [process.umask(former), vi.unstubAllEnvs()]);
+  expect(await run("start")).toBe("0: Starting zookeeper ... STARTED");
+  const log = join(dirname(pidFile), `zookeeper-zk-server-${hostname()}.out`);
+  const modes = [dirname(pidFile), pidFile, log].map((path) => statSync(path).mode & 0o777);
+  expect(modes).toEqual([0o751, 0o644, 0o640]);
 });
 
 test("zkServer.sh starts a member without a quorum, and reports a start that fails", async () => {

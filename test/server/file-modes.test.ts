@@ -1,8 +1,10 @@
 /** What a server creates is closed to others, and the umask decides about its group. */
-import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { loadServerConfig } from "../../src/config/index.ts";
+import { loadAsItsServer } from "../../src/config/index.ts";
+import { prepareContainer } from "../../src/container/prepare.ts";
+import { Folder, nodeFiles } from "../../src/storage/index.ts";
 import { createFolder, writeAtomically } from "../../src/system/files/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -34,7 +36,7 @@ test.for([
     await eventually("the audit log exists", () => readdirSync(audit).length > 0);
     createFolder(kept);
     writeAtomically(join(kept, "settings"), "");
-    expect(modeOf(logs)).toBe(ofFolder);
+    expect(modeOf(logs)).toBe((0o771 & ~mask).toString(8));
     for (const one of [join(dirname(file), "data/version-2"), join(logs, "version-2"), audit, kept])
       expect([modeOf(one), ...modesIn(one)], one).toEqual([ofFolder, ofFile]);
   },
@@ -59,16 +61,22 @@ test("a setgid volume passes its group on", async () => {
   expect([modeOf(volume), modeOf(home), ...modesIn(home)]).toEqual(["2775", "2770", "660"]);
 });
 
-test("a user to whom the data is closed can still read the configuration", () => {
-  const folder = temporaryFolder();
-  chmodSync(folder, 0o755);
-  writeFileSync(join(folder, "zoo.cfg"), `dataDir=${folder}\nclientPort=2181\n`);
-  chmodSync(join(folder, "zoo.cfg"), 0o644);
-  mkdirSync(join(folder, "version-2"), 0o100);
+test.for(["server", "image"])("others can read the configuration of a new %s", async (kind) => {
+  useUmask(0o022);
+  const root = temporaryFolder();
+  chmodSync(root, 0o755);
+  const [file, folder] = [join(root, "conf/zoo.cfg"), join(root, "data")];
+  await prepareContainer({}, { root });
+  if (kind === "server") rmSync(folder, { recursive: true });
+  await new Folder(nodeFiles, join(folder, "version-2")).create();
+  expect(modeOf(folder)).toBe("751");
+  chmodSync(join(folder, "version-2"), 0o100);
   onTestFinished(() => chmodSync(join(folder, "version-2"), 0o700));
   if (process.geteuid?.() === 0) {
     process.seteuid?.(65_534);
     onTestFinished(() => process.seteuid?.(0));
   }
-  expect(loadServerConfig(join(folder, "zoo.cfg")).dataDir).toBe(folder);
+  expect(loadAsItsServer(file, { env: {}, isManaged: false }).myId).toBe(
+    kind === "image" ? 1n : null,
+  );
 });

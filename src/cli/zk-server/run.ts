@@ -9,6 +9,7 @@ import { loadAsItsServer, type ServerConfig } from "../../config/index.ts";
 import { findProcess } from "../../diagnose/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import {
+  OUTER_FOLDER_MODE,
   PUBLIC_FILE_MODE,
   createFolder,
   pathExists,
@@ -110,7 +111,7 @@ async function start(context: Context): Promise<boolean> {
     return false;
   }
   const log = join(logDir, `zookeeper-${env["USER"] ?? ""}-server-${context.host}.out`);
-  for (const folder of [logDir, dirname(pidFile)]) createFolder(resolve(folder));
+  for (const folder of [logDir, dirname(pidFile)]) createFolder(resolve(folder), OUTER_FOLDER_MODE);
   // The shell that appends to the log would create it for everybody to read.
   if (!pathExists(log)) writeAtomically(log, "");
   const pid = await spawnServer(context, log);

@@ -36,7 +36,7 @@ export interface FileOps {
   rename(from: string, to: string): Promise<void>;
   remove(file: string): Promise<void>;
   /** Creates one directory in an existing one. Fails with `EEXIST` when it exists. */
-  createFolder(folder: string): Promise<void>;
+  createFolder(folder: string, mode?: number): Promise<void>;
   /** Makes created, renamed and removed names of a directory durable. */
   syncFolder(folder: string): Promise<void>;
   /** Locks a directory against other servers. @throws StorageError `locked` */

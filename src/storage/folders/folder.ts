@@ -6,7 +6,7 @@
  */
 import path from "node:path";
 import { errnoOf } from "../../base/index.ts";
-import { cannotSyncFolder } from "../../system/files/index.ts";
+import { OUTER_FOLDER_MODE, cannotSyncFolder } from "../../system/files/index.ts";
 import { WireError } from "../../wire/index.ts";
 import { noKeys, type DiskKeys } from "../encryption/disk-keys.ts";
 import { StorageError, isOutOfSpace } from "../storage-error.ts";
@@ -42,13 +42,13 @@ export class Folder {
   }
 
   /** Creates the directory and its missing parents, and makes their names durable. */
-  async create(): Promise<void> {
+  async create(mode?: number): Promise<void> {
     // Node's recursive mkdir never ends in a directory that accepts no new ones, such as /proc.
     if (await this.files.exists(this.path)) return;
     const parent = new Folder(this.files, path.dirname(this.path));
-    if (parent.path !== this.path) await parent.create();
+    if (parent.path !== this.path) await parent.create(OUTER_FOLDER_MODE);
     try {
-      await this.files.createFolder(this.path);
+      await this.files.createFolder(this.path, mode);
     } catch (error) {
       if (errnoOf(error) === "EEXIST") return;
       throw StorageError.from(error, "create directory", this.path);

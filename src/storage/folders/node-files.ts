@@ -43,7 +43,8 @@ export const nodeFiles: FileOps = {
   deviceOf: (file) => fs.statSync(file, { throwIfNoEntry: false })?.dev,
   rename: (from, to) => callVoid((done) => fs.rename(from, to, done)),
   remove: (file) => callVoid((done) => fs.unlink(file, done)),
-  createFolder: (folder) => callVoid((done) => fs.mkdir(folder, DATA_FOLDER_MODE, done)),
+  createFolder: (folder, mode = DATA_FOLDER_MODE) =>
+    callVoid((done) => fs.mkdir(folder, mode, done)),
   async syncFolder(folder) {
     const fd = await call<number>((done) => fs.open(folder, O_RDONLY, done));
     try {

@@ -10,6 +10,9 @@
 export const DATA_FILE_MODE = 0o660;
 export const DATA_FOLDER_MODE = 0o770;
 
+/** A directory around those, such as `dataDir`. Others can open `myid` and the pid file by name. */
+export const OUTER_FOLDER_MODE = 0o771;
+
 /** Copies for one user: exports, restored directories, archives, temporary files, keys, reports. */
 export const PRIVATE_FILE_MODE = 0o600;
 export const PRIVATE_FOLDER_MODE = 0o700;

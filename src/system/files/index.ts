@@ -6,6 +6,7 @@ export { FolderInUseError, holderOf, lockFolder, type FolderLock } from "./lock-
 export {
   DATA_FILE_MODE,
   DATA_FOLDER_MODE,
+  OUTER_FOLDER_MODE,
   PRIVATE_FILE_MODE,
   PRIVATE_FOLDER_MODE,
   PUBLIC_FILE_MODE,
