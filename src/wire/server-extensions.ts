@@ -93,7 +93,7 @@ export interface ServerExtensions {
   readonly hasSessionKeys?: boolean | undefined;
   /** Sent by the server that has dialled: what it confirms at its election port. */
   readonly token?: string | undefined;
-  /** Sent with a vote: shows that its configuration comes from a server with the session key. */
+  /** Sent with a vote: shows that a server with the session key has this configuration. */
   readonly seal?: string | undefined;
 }
 

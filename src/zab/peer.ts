@@ -365,10 +365,10 @@ export class Peer {
     else if (vote.state === PeerState.looking) this.#sendVote(from);
   }
 
-  /** Takes a configuration that a server of this ensemble has in force, unless there is a role. */
-  learnMembers(config: string | null): void {
+  /** Takes the configuration of a genuine vote that does not count, unless there is a role. */
+  learnMembers(vote: Notification): void {
     if (this.#isFenced() || this.#role !== undefined) return;
-    this.#search.learn(config);
+    this.#search.learnFrom(vote);
     this.#settle();
   }
 

@@ -17,6 +17,7 @@ import {
   ScriptedPeer,
   activeFollower,
   activeLeader,
+  configText,
   followerAt,
   join,
   z,
@@ -217,4 +218,19 @@ test("records of format 1 are read as they were written, and others are refused"
   expect(() => parseVolumeRecord(text.replace('"format":1', '"format":2'))).toThrow("format 1");
   const empty = { currentEpoch: 0, lastZxid: -1n };
   expect([begun, empty].map(formatStanding).map(parseStanding)).toEqual([begun, empty]);
+});
+
+test.for([
+  ["a newer membership", z(2, 20), {}, true],
+  ["an older membership", 4n, {}, false],
+  ["another ensemble", z(2, 20), { ensembleId: "other" }, false],
+  ["another branch", z(2, 20), { standing: { ...old, historyId: "staging" } }, false],
+] as const)("a sealed vote of %s", ([, version, more, isAdopted]) => {
+  const volume = { historyId: "old", branch: old.branch, ensembleId: "own", isIdSettled: true };
+  const disk = { volume, currentEpoch: 2, snapshot: old.lastZxid, newHistoryId: "unused" };
+  const { peer } = new ScriptedPeer({ ...disk, config: configText(5n, [1, 2, 3]) });
+  const config = configText(version, [1, 4, 5]);
+  const vote = { state: PeerState.looking, leader: 4n, zxid: 0n, electionEpoch: 1n, peerEpoch: 2n };
+  peer.learnMembers({ ...vote, config, ensembleId: "own", standing: old, ...more });
+  expect(peer.membership.text === config).toBe(isAdopted);
 });

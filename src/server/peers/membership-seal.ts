@@ -1,27 +1,40 @@
 /**
  * Lets a server believe a membership from a sender that it cannot check. After a long absence, the
  * voters that it needs may be new, or at new addresses. They still share the generated session key.
+ *
+ * A copy of the data and a diverged branch have the key too, and anybody can repeat their votes. So
+ * the seal also covers what tells them apart: the ensemble's id and the sender's history.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { parseQuorumConfig, type Notification, type ServerSpec } from "../../wire/index.ts";
+import { QuorumConfigError, formatStanding, parseQuorumConfig } from "../../wire/index.ts";
+import { parseStanding, type Notification, type ServerSpec } from "../../wire/index.ts";
 
-type Key = { readonly secret: Buffer } | undefined;
+type Key = { readonly secret: Buffer };
+type Sealed = Pick<Notification, "config" | "ensembleId" | "standing">;
 
-/** Returns what a vote carries with the text of its configuration. */
-export function sealOf(config: string | null, key: Key): string | undefined {
-  if (config === null || key === undefined) return undefined;
-  return createHmac("sha256", key.secret).update(`membership ${config}`).digest("base64");
+/** Returns the seal of a vote that is about to be sent. */
+export function sealOf(vote: Sealed, key: Key | undefined): string | undefined {
+  if (key === undefined) return undefined;
+  // The receiver knows the standing only as it was parsed.
+  const standing = vote.standing && parseStanding(formatStanding(vote.standing));
+  return macOf({ ...vote, standing }, key);
 }
 
-/** A copy of the data has the key too, so the membership must list this server's own address. */
-export function isSealedFor(
-  own: ServerSpec,
-  { config, seal = "" }: Notification,
-  key: Key,
-): boolean {
-  const [found, expected] = [Buffer.from(seal), Buffer.from(sealOf(config, key) ?? "")];
-  if (found.length === 0 || found.length !== expected.length) return false;
-  if (!timingSafeEqual(found, expected)) return false;
-  const listed = parseQuorumConfig(config ?? "").servers.get(own.sid);
-  return JSON.stringify(listed?.addresses) === JSON.stringify(own.addresses);
+/** Whether a received vote has a valid seal, and its membership lists this server's own address. */
+export function isSealedFor(own: ServerSpec, vote: Notification, key: Key | undefined): boolean {
+  if (key === undefined) return false;
+  const [found, expected] = [Buffer.from(vote.seal ?? ""), Buffer.from(macOf(vote, key))];
+  if (found.length !== expected.length || !timingSafeEqual(found, expected)) return false;
+  try {
+    const listed = parseQuorumConfig(vote.config ?? "").servers.get(own.sid);
+    return JSON.stringify(listed?.addresses) === JSON.stringify(own.addresses);
+  } catch (error) {
+    if (error instanceof QuorumConfigError) return false;
+    throw error;
+  }
+}
+
+function macOf({ config, ensembleId, standing }: Sealed, { secret }: Key): string {
+  const fields = ["membership", config, ensembleId, standing && formatStanding(standing)];
+  return createHmac("sha256", secret).update(JSON.stringify(fields)).digest("base64");
 }

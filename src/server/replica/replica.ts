@@ -195,7 +195,7 @@ export class Replica {
   receiveUnproven(from: bigint, vote: Notification): void {
     const { own } = this.#options.view;
     this.schedule();
-    if (own && isSealedFor(own, vote, this.peer.sessionKey)) this.peer.learnMembers(vote.config);
+    if (own && isSealedFor(own, vote, this.peer.sessionKey)) this.peer.learnMembers(vote);
     this.peer.answerOutsider(from, vote);
   }
 
@@ -311,7 +311,7 @@ export class Replica {
     for (const send of ready.sends) this.#send(send);
     for (const link of ready.closes) this.links.close(link);
     for (const { to, notification } of ready.notifications) {
-      const seal = sealOf(notification.config, this.peer.sessionKey);
+      const seal = sealOf(notification, this.peer.sessionKey);
       this.#election?.send(to, { ...notification, seal });
     }
     for (const event of ready.events) this.#handle(event);

@@ -66,15 +66,14 @@ export class OtherVoters {
 
   /** Notes the sender of a vote, and returns whether its vote counts. */
   hear(from: bigint, vote: Notification): boolean {
-    const { standing: told, state, leader, zxid, peerEpoch } = vote;
+    const { standing: told, state, leader, zxid } = vote;
     const { configs, sid, nowMs } = this.#context;
     const { unprovenText, version } = configs.active;
     // A retired machine has served, but lacks the reconfiguration that gave its id to another one.
     const mayBeRetired = told === undefined || (told.currentEpoch > 0 && told.lastZxid < version);
     const isVoting = state === PeerState.looking || leader === sid;
     if (unprovenText !== undefined && mayBeRetired && isVoting) return false;
-    // If the sender reports no standing, only its candidate's history is known.
-    const standing = told ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
+    const standing = standingIn(vote);
     const heard = { standing, state, leader, isIncomplete: zxid === -1n, atMs: nowMs };
     if (configs.isMember(from)) this.#heard.set(from, heard);
     if (state === PeerState.leading && vote.isJoining === true && configs.isMember(from))
@@ -83,6 +82,11 @@ export class OtherVoters {
     const isBehind = state === PeerState.looking && (told?.lastZxid ?? -1n) < version;
     if (isBehind && configs.hasMoved(from, vote.config)) this.doubt(from);
     return this.#isCompatible(heard);
+  }
+
+  /** Whether the history of a vote's sender fits this server's. Notes nothing. */
+  isOfOwnBranch(vote: Notification): boolean {
+    return this.#isCompatible({ standing: standingIn(vote), state: vote.state });
   }
 
   /** A server that leads on another branch. */
@@ -329,7 +333,7 @@ export class OtherVoters {
     return heard?.isDoubtful === true ? undefined : heard;
   }
 
-  #isCompatible({ standing, state }: Heard): boolean {
+  #isCompatible({ standing, state }: Pick<Heard, "standing" | "state">): boolean {
     const own = standingOf(this.#context);
     return state === PeerState.looking ? mayVoteTogether(own, standing) : mayFollow(own, standing);
   }
@@ -341,6 +345,11 @@ export class OtherVoters {
       if (heard.isDoubtful !== true && counts(heard)) mask |= configs.electors.bit(voter);
     return configs.electors.isQuorum(mask, "election");
   }
+}
+
+/** If the sender reports no standing, only its candidate's history is known. */
+function standingIn({ standing, zxid, peerEpoch }: Notification): Standing {
+  return standing ?? { lastZxid: zxid, currentEpoch: Number(peerEpoch) };
 }
 
 /** Returns the highest zxid of these servers, and at least 0. */

@@ -171,7 +171,7 @@ export class RoleSearch {
       return;
     }
     if (!this.#hear(from, notification)) return;
-    this.learn(notification.config);
+    this.#learn(notification.config);
     if (this.#isElecting) this.#count(from, notification);
     else this.keep(from, notification);
   }
@@ -189,8 +189,14 @@ export class RoleSearch {
     this.#outsider = { from, version };
   }
 
+  /** Takes only the configuration of a vote, unless it is from another ensemble or branch. */
+  learnFrom(vote: Notification): void {
+    const isForeign = identityConflict(this.#context, vote.ensembleId) !== undefined;
+    if (!isForeign && this.#others.isOfOwnBranch(vote)) this.#learn(vote.config);
+  }
+
   /** Adopts a committed configuration, if it is newer. */
-  learn(config: string | null): void {
+  #learn(config: string | null): void {
     if (!this.#context.configs.learn(config)) return;
     // Other voters count from now on, and the designated leader may not be one of them.
     this.#isElecting = false;
