@@ -61,7 +61,10 @@ test("zkServer.sh lets other users open its pid file, but not its log", async ()
   const pidFile = join(temporaryFolder(), "run", "zk.pid");
   const former = process.umask(0o022);
   vi.stubEnv("ZOOPIDFILE", pidFile).stubEnv("ZOO_LOG_DIR", dirname(pidFile)).stubEnv("USER", "zk");
-  onTestFinished(() => void [process.umask(former), vi.unstubAllEnvs()]);
+  onTestFinished(() => {
+    process.umask(former);
+    vi.unstubAllEnvs();
+  });
   expect(await run("start")).toBe("0: Starting zookeeper ... STARTED");
   const log = join(dirname(pidFile), `zookeeper-zk-server-${hostname()}.out`);
   const modes = [dirname(pidFile), pidFile, log].map((path) => statSync(path).mode & 0o777);

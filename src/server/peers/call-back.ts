@@ -4,6 +4,9 @@
  * ZooKeeper and Ensemble 0.6 close the connection instead of answering the question. So does a
  * proxy whose server is down. A second connection tells them apart: only a server keeps it open
  * while its greeting is incomplete, and closes it when the greeting turns out to be invalid.
+ *
+ * ZooKeeper reads one greeting at a time, and a proxy may reorder connections. So the second one is
+ * dialled only after the first has closed.
  */
 import { isIP, type Socket } from "node:net";
 import { errnoOf } from "../../base/index.ts";
@@ -21,7 +24,7 @@ export interface CallOptions {
   readonly host: string;
   readonly dial: (connected: () => void) => Socket;
   readonly question: Buffer;
-  /** How long the second connection must stay open. Without it, no older server is recognised. */
+  /** How much longer the second connection must last. Without it, no older server is recognised. */
   readonly holdMs: number | undefined;
 }
 
@@ -38,9 +41,6 @@ export class CallBack {
   #done: ((finding: Finding) => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isConnected = false;
-  #isFirstClosed = false;
-  /** The second connection once it is open, and how long that took. */
-  #second: { readonly socket: Socket; readonly setupMs: number } | undefined;
   #isTold = false;
 
   constructor(options: CallOptions, done: (finding: Finding) => void) {
@@ -61,10 +61,10 @@ export class CallBack {
     const { question, holdMs } = this.#options;
     let received = Buffer.alloc(0);
     let error: Error | undefined;
+    let askedAtMs: number | undefined;
     const socket = this.#dial(() => {
+      askedAtMs = performance.now();
       socket.write(question);
-      // ZooKeeper reads one greeting at a time, so the incomplete one must come second.
-      if (holdMs !== undefined) this.#dialSecond();
     });
     socket.on("lookup", (failure: Error | null, ip: string) => {
       if (failure === null) this.#ips.push(ip);
@@ -79,12 +79,16 @@ export class CallBack {
     });
     socket.on("error", (cause) => (error = cause));
     socket.once("close", () => {
-      this.#isFirstClosed = true;
+      if (this.#done === undefined) return;
       if (!this.#isConnected) {
         const code = errnoOf(error) ?? NO_RESPONSE;
         this.#notConnected(code, FILTERED_CODES.includes(code));
-      } else if (this.#sockets.length === 1 || received.length > 0) this.#fail(NO_ANSWER);
-      else this.#hold();
+      } else if (holdMs === undefined || askedAtMs === undefined || received.length > 0) {
+        this.#fail(NO_ANSWER);
+      } else {
+        // A proxy without a server takes about as long to close the second one.
+        this.#dialSecond(holdMs + Math.ceil(performance.now() - askedAtMs));
+      }
     });
   }
 
@@ -98,12 +102,11 @@ export class CallBack {
     }
   }
 
-  #dialSecond(): void {
-    const beganMs = performance.now();
+  #dialSecond(holdMs: number): void {
+    this.#after(STEP_MS, () => this.#fail(NO_RESPONSE));
     const socket = this.#dial(() => {
       socket.write(INVALID_GREETING.start);
-      this.#second = { socket, setupMs: performance.now() - beganMs };
-      this.#hold();
+      this.#hold(socket, holdMs);
     });
     socket.on("data", () => this.#fail("another program answers there"));
     socket.on("error", () => socket.destroy());
@@ -113,12 +116,12 @@ export class CallBack {
     });
   }
 
-  /** A close that the first connection's cause has brought about takes a round trip to arrive. */
-  #hold(): void {
-    if (!this.#isFirstClosed || this.#second === undefined) return;
-    const { socket, setupMs } = this.#second;
-    this.#after((this.#options.holdMs ?? 0) + Math.ceil(setupMs), () => {
-      if (socket.readableEnded || socket.destroyed) return this.#fail(NO_ANSWER);
+  #hold(socket: Socket, holdMs: number): void {
+    this.#after(holdMs, () => {
+      if (socket.readableEnded || socket.destroyed) {
+        this.#fail(NO_ANSWER);
+        return;
+      }
       this.#isTold = true;
       socket.write(INVALID_GREETING.end);
       this.#after(STEP_MS, () => this.#fail(NO_RESPONSE));

@@ -8,7 +8,7 @@
  * that does not answer is dialled again, and the new connection replaces the old one.
  *
  * Votes count only on a connection that is dialled at the member's address, authenticated, or
- * confirmed by the member. Any other sender may be anybody, and can only ask for this server's vote.
+ * confirmed by the member. Other senders may be anybody, and can only ask for this server's vote.
  */
 import type { LookupFunction, Socket } from "node:net";
 import { formatAddress, type Logger } from "../../base/index.ts";
@@ -91,6 +91,8 @@ interface Connection {
   readonly socket: Socket;
   /** Whether the other end is known to be the server with its id. */
   readonly isProven: boolean;
+  /** The address that its id had, if that is the proof. */
+  readonly provenAt?: Endpoint | undefined;
   /** What this server presents, if it has dialled. */
   readonly token?: string | undefined;
 }
@@ -172,7 +174,10 @@ export class ElectionNetwork {
       this.#dialled.delete(sid);
       this.#connections.get(sid)?.socket.destroy();
     }
-    for (const [sid, { isProven }] of this.#connections) if (!isProven) this.#redialIfMember(sid);
+    for (const [sid, { isProven, provenAt }] of this.#connections) {
+      const hasMoved = provenAt && this.#options.proof?.isAddressOf(sid, provenAt) === false;
+      if (!isProven || hasMoved === true) this.#redialIfMember(sid);
+    }
     if (address !== this.#address) this.#isDisplaced = isHearsay;
     this.#address = address;
     await this.#port.hold(own);
@@ -314,7 +319,8 @@ export class ElectionNetwork {
       holdVotes(socket, rest, {
         sid: from,
         proof,
-        confirmed: (bytes) => admit({ socket, isProven: true }, bytes),
+        confirmed: (bytes) =>
+          admit({ socket, isProven: true, provenAt: proof.addressOf(from) }, bytes),
         refused: (vote) => this.#answerOnce(socket, from, vote),
         invalid: (error) => this.#refuse(socket, error),
       });
@@ -380,9 +386,8 @@ export class ElectionNetwork {
       const notification = decodeNotification(buffer.subarray(offset, end));
       // A displaced machine has taken the connection of the member, which has not answered.
       if (notification.leader !== DISPLACED_VOTE) this.#unanswered.delete(peer);
-      if (isProven) return received(peer, notification);
-      receivedUnproven(peer, notification);
-      if (!socket.destroyed) this.#redialIfMember(peer);
+      (isProven ? received : receivedUnproven)(peer, notification);
+      if (!isProven && !socket.destroyed) this.#redialIfMember(peer);
     };
     const push = (chunk: Buffer): void => {
       try {

@@ -13,7 +13,7 @@ export interface HeldVotesOptions {
   readonly invalid: (error: unknown) => void;
 }
 
-/** The token comes with the first vote. After so many ms, the server may be an older, silent one. */
+/** The token comes with the first vote. After so many ms, its server may be older, and silent. */
 const SILENCE_MS = 50;
 const FIRST_VOTE_MS_MAX = 5000;
 const HELD_BYTES_MAX = 2 * NOTIFICATION_BYTES_MAX;

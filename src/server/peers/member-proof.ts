@@ -11,6 +11,7 @@ import type { PeerFailure } from "../../admin/index.ts";
 import { describeStreak, extendStreak, formatAddress } from "../../base/index.ts";
 import { isLoopback, isWildcard, type Clock, type Streak } from "../../base/index.ts";
 import { encodeIdAnswer, encodeIdQuestion, type IdQuestion } from "../../wire/index.ts";
+import type { ServerSpec } from "../../wire/index.ts";
 import { isSameEndpoint, type Endpoint } from "../net/endpoint.ts";
 import { peerAddress } from "../net/socket-address.ts";
 import type { EnsembleView } from "../reconfig/index.ts";
@@ -21,7 +22,7 @@ import { plainTransport, type PeerPortKind, type PeerTransport } from "./peer-tr
 
 export interface MemberProofOptions {
   readonly sid: bigint;
-  readonly view: Pick<EnsembleView, "lines" | "electionEndpoints" | "onChange">;
+  readonly view: Pick<EnsembleView, "active" | "lines" | "electionEndpoints" | "onChange">;
   /** Whether the ports are open to any server, which makes a check pointless. */
   readonly isOpen: boolean;
   /** Makes the calls for connections with TLS. */
@@ -49,6 +50,15 @@ interface Claim {
   readonly isTls: boolean;
 }
 
+/** A token that was confirmed. */
+interface Proof {
+  readonly digest: Buffer;
+  /** The configured address at which it was. */
+  readonly endpoint: Endpoint;
+  /** Whether that address has been in force for its id. */
+  isOfMember: boolean;
+}
+
 type Verdict = (refusal: Refusal | undefined) => void;
 
 /**
@@ -62,8 +72,7 @@ const FRESH_MS = 10_000;
 export class MemberProof {
   readonly #options: MemberProofOptions;
   readonly #secret = randomBytes(32);
-  /** Of each member's token. It stays valid for the life of the member's process. */
-  readonly #digests = new Map<bigint, Buffer>();
+  readonly #proofs = new Map<bigint, Proof>();
   /** Members at whose address the last call has found no older server. */
   readonly #notOlder = new Set<bigint>();
   readonly #refused = new Map<bigint, Streak & Pick<Refusal, "address">>();
@@ -73,9 +82,12 @@ export class MemberProof {
   constructor(options: MemberProofOptions) {
     this.#options = options;
     options.view.onChange(() => {
-      // A member keeps its token when it moves, so that a wrong address can be corrected.
-      for (const sid of this.#digests.keys())
-        if (!options.view.electionEndpoints.has(sid)) this.#digests.delete(sid);
+      for (const [sid, proof] of this.#proofs) {
+        // A member keeps its token when it moves, so that a wrong address can be corrected.
+        if (proof.isOfMember && options.view.active.servers.has(sid)) continue;
+        proof.isOfMember = this.#isInForce(sid, proof.endpoint);
+        if (!this.isAddressOf(sid, proof.endpoint)) this.#proofs.delete(sid);
+      }
       for (const table of [this.#notOlder, this.#refused])
         for (const sid of table.keys()) if (!this.appliesTo(sid)) table.delete(sid);
     });
@@ -104,6 +116,11 @@ export class MemberProof {
     return !this.isOpen && sid !== this.#options.sid && this.#endpointsOf(sid).length > 0;
   }
 
+  /** Returns the first election address that is known for an id. */
+  addressOf(sid: bigint): Endpoint | undefined {
+    return this.#endpointsOf(sid)[0];
+  }
+
   isAddressOf(sid: bigint, endpoint: Endpoint): boolean {
     return this.#endpointsOf(sid).some((known) => isSameEndpoint(known, endpoint));
   }
@@ -120,7 +137,7 @@ export class MemberProof {
     return createHmac("sha256", this.#secret).update(`${to} ${address}`).digest("base64");
   }
 
-  /** Returns the answer to a question. It also checks the asker, which saves a call in a failover. */
+  /** Answers a question. It also checks the asker, which saves a call in a failover. */
   answer(socket: Socket, { sid, address, digest }: IdQuestion): Buffer {
     if (this.appliesTo(sid)) this.#check(claimOf(socket, sid, digest), () => undefined);
     const own = digestOf(this.tokenFor(sid, address));
@@ -151,53 +168,59 @@ export class MemberProof {
   #check(claim: Claim, done: Verdict): void {
     const { sid, digest } = claim;
     if (this.#isStopped) return;
-    if (digest !== undefined && this.#digests.get(sid)?.equals(digest) === true) {
+    if (digest !== undefined && this.#proofs.get(sid)?.digest.equals(digest) === true) {
       done(undefined);
       return;
     }
-    const endpoints = this.#endpointsToCall(claim);
+    const endpoints = new Map(
+      this.#endpointsOf(sid).map((it) => [formatAddress(this.#targetOf(claim, it)), it]),
+    );
     let openCount = endpoints.size;
     for (const [address, endpoint] of endpoints) {
       this.#queueFor(claim, endpoint).add({
-        objection: (finding) => objectionTo(claim, finding),
+        objection: (finding) =>
+          this.isAddressOf(sid, endpoint) ? objectionTo(claim, finding) : "its address has changed",
         done: (reason) => {
           if (openCount === 0) return;
           openCount = reason === undefined ? 0 : openCount - 1;
-          if (reason === undefined) this.#remember(claim);
+          if (reason === undefined) {
+            this.#refused.delete(sid);
+            this.#remember(sid, digest, endpoint);
+          }
           if (openCount === 0) done(reason === undefined ? undefined : { address, reason });
         },
       });
     }
   }
 
-  #remember({ sid, digest }: Claim): void {
-    this.#refused.delete(sid);
-    if (digest === undefined) this.#digests.delete(sid);
-    else this.#digests.set(sid, digest);
+  #remember(sid: bigint, digest: Buffer | undefined, endpoint: Endpoint): void {
+    // The id may have lost the address during the call.
+    if (!this.isAddressOf(sid, endpoint)) return;
+    if (digest === undefined) this.#proofs.delete(sid);
+    else this.#proofs.set(sid, { digest, endpoint, isOfMember: this.#isInForce(sid, endpoint) });
+  }
+
+  #isInForce(sid: bigint, endpoint: Endpoint): boolean {
+    const line = this.#options.view.active.servers.get(sid);
+    return endpointsIn(line).some((known) => isSameEndpoint(known, endpoint));
   }
 
   /** During a reconfiguration, a member may listen at its old address or at its new one. */
   #endpointsOf(sid: bigint): Endpoint[] {
-    return this.#options.view.lines
-      .flatMap((line) => (line.sid === sid ? line.addresses : []))
-      .map(({ host, electionPort: port }) => ({ host, port }));
+    return this.#options.view.lines.flatMap((line) => (line.sid === sid ? endpointsIn(line) : []));
   }
 
-  #endpointsToCall({ sid, ip }: Claim): Map<string, Endpoint> {
+  /** A leader may spread its own line. With a wildcard, that would lead to this server's port. */
+  #targetOf({ ip }: Claim, { host, port }: Endpoint): Endpoint {
     const { view, sid: own } = this.#options;
     const ownPort = view.electionEndpoints.get(own)?.port;
-    // A leader may spread its own line. With a wildcard, that would lead to this server's port.
-    const endpoints = this.#endpointsOf(sid).map(({ host, port }) => ({
-      host: isWildcard(host) && port === ownPort ? ip : host,
-      port,
-    }));
-    return new Map(endpoints.map((endpoint) => [formatAddress(endpoint), endpoint]));
+    return { host: isWildcard(host) && port === ownPort ? ip : host, port };
   }
 
   #queueFor(claim: Claim, endpoint: Endpoint): CallQueue {
     const key = [
       claim.sid,
-      formatAddress(endpoint),
+      formatAddress(this.#targetOf(claim, endpoint)),
       claim.isTls,
       claim.digest === undefined,
     ].join();
@@ -218,10 +241,11 @@ export class MemberProof {
     const transport = claim.isTls ? gate : plainTransport;
     const address = formatAddress(view.electionEndpoints.get(own) ?? { host: "0.0.0.0", port: 0 });
     const holdMs = this.#notOlder.has(sid) ? HOLD_MS.long : HOLD_MS.short;
+    const target = this.#targetOf(claim, endpoint);
     return new CallBack(
       {
-        host: endpoint.host,
-        dial: (connected) => transport.dial("election", { ...endpoint, lookup }, connected),
+        host: target.host,
+        dial: (connected) => transport.dial("election", { ...target, lookup }, connected),
         question: encodeIdQuestion({ sid: own, address, digest: digestOf(this.tokenFor(sid)) }),
         holdMs: claim.digest === undefined ? Math.min(holdMs, greetingTimeoutMs / 2) : undefined,
       },
@@ -230,11 +254,15 @@ export class MemberProof {
         else this.#notOlder.add(sid);
         // The member's own connection may not be among those that wait.
         if (finding.kind === "answer" && finding.sid === sid)
-          this.#digests.set(sid, finding.digest);
+          this.#remember(sid, finding.digest, endpoint);
         done(finding);
       },
     );
   }
+}
+
+function endpointsIn(line: ServerSpec | undefined): Endpoint[] {
+  return line?.addresses.map(({ host, electionPort: port }) => ({ host, port })) ?? [];
 }
 
 function digestOf(token: string): Buffer {

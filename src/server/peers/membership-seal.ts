@@ -23,7 +23,8 @@ export function sealOf(vote: Sealed, key: Key | undefined): string | undefined {
 /** Whether a received vote has a valid seal, and its membership lists this server's own address. */
 export function isSealedFor(own: ServerSpec, vote: Notification, key: Key | undefined): boolean {
   if (key === undefined) return false;
-  const [found, expected] = [Buffer.from(vote.seal ?? ""), Buffer.from(macOf(vote, key))];
+  const found = Buffer.from(vote.seal ?? "");
+  const expected = Buffer.from(macOf(vote, key));
   if (found.length !== expected.length || !timingSafeEqual(found, expected)) return false;
   try {
     const listed = parseQuorumConfig(vote.config ?? "").servers.get(own.sid);

@@ -22,7 +22,8 @@ const messages: Readonly<Record<Exclude<PeerAnomaly, "archiver">, string>> = {
     "a member of this ensemble, restart it with an empty disk",
   unproven:
     "Refusing a server whose id is not confirmed at the member's election address: if it is that " +
-    "member, check its myid, its server.N line, DNS and firewall",
+    "member, check its myid and its server.N line, and look for stale DNS, an unpublished " +
+    "election port, or a firewall that rejects connections to it",
   "odd-vote": "Ignoring an invalid vote",
 };
 

@@ -17,7 +17,10 @@ async function layOut() {
 
 /** Returns why a connection from `ip` does not get the id 2. */
 function objection(proof: MemberProof, token?: string, ip = "127.0.0.1") {
-  const socket = { remoteAddress: ip, localAddress: "192.0.2.1" } as Socket;
+  const socket = Object.defineProperties(new Socket(), {
+    remoteAddress: { value: ip },
+    localAddress: { value: "192.0.2.1" },
+  });
   return new Promise((resolve) => proof.check(socket, 2n, token, (it) => resolve(it?.reason)));
 }
 
@@ -73,6 +76,34 @@ describe("a current member", () => {
     one.view.update(configOf({ 1: ports[1] }), undefined);
     one.view.update(configOf({ 1: ports[1], 2: ports[3] }), undefined);
     expect(await objection(one.proof, two.proof.tokenFor(1n))).toBe("nothing listens there");
+  });
+
+  test.for([
+    ["in force", undefined],
+    ["proposed, and then in force", undefined],
+    ["proposed", "nothing listens there"],
+    ["expected", "nothing listens there"],
+  ] as const)("moves from an address that was %s: %s", async ([how, reason]) => {
+    const { ports, config } = await layOut();
+    const alone = configOf({ 1: ports[1] });
+    const [one, two] = [await startProving(1n, alone), await startProving(2n, config)];
+    if (how === "expected") one.view.expect([config.servers.get(2n)!]);
+    else one.view.update(how === "in force" ? config : alone, config);
+    const token = two.proof.tokenFor(1n);
+    expect(await objection(one.proof, token)).toBeUndefined();
+    if (how.includes("then")) one.view.update(config, undefined);
+    one.view.update(configOf({ 1: ports[1], 2: ports[3] }), undefined);
+    expect(await objection(one.proof, token)).toBe(reason);
+  });
+
+  test("is not confirmed at an address that it has lost during the call", async () => {
+    const { ports, config } = await layOut();
+    const [one, two] = [await startProving(1n, config), await startProving(2n, config)];
+    const token = two.proof.tokenFor(1n);
+    const pending = objection(one.proof, token);
+    one.view.update(configOf({ 1: ports[1], 2: ports[3] }), undefined);
+    expect(await pending).toBe("its address has changed");
+    expect(await objection(one.proof, token)).toBe("nothing listens there");
   });
 
   test("is confirmed once its name resolves", async () => {
@@ -134,16 +165,22 @@ describe("a connection without a token", () => {
     await expect.poll(() => objection(proof)).toContain("without an answer");
   });
 
+  test("is admitted if a proxy delays the first connection to a ZooKeeper", async () => {
+    let served = Promise.resolve();
+    let count = 0;
+    const serveInTurn = (socket: Socket): void => {
+      served = served.then(() => new Promise((next) => actOlder(socket.on("close", () => next()))));
+    };
+    const accept = (socket: Socket) => setTimeout(serveInTurn, count++ === 0 ? 100 : 0, socket);
+    expect(await objectionWith(accept)).toBeUndefined();
+  });
+
   test("is refused if a proxy closes at once", async () => {
     expect(await objectionWith((socket) => socket.destroy())).toContain("without an answer");
   });
 
   test("is refused if a proxy closes when it finds its server down", async () => {
-    const sockets: Socket[] = [];
-    const accept = (socket: Socket): void => {
-      if (sockets.push(socket.resume()) === 2)
-        setTimeout(() => sockets.forEach((it) => it.end()), 200);
-    };
+    const accept = (socket: Socket) => setTimeout(() => socket.resume().end(), 200);
     expect(await objectionWith(accept)).toContain("without an answer");
   });
 
@@ -259,6 +296,22 @@ describe("the election port", () => {
     );
     await expect.poll(() => socket.destroyed).toBe(true);
     expect(one.received).not.toHaveBeenCalled();
+  });
+
+  test.for([2, 3] as const)("keeps a connection only if its address stays (%i)", async (at) => {
+    const { ports, config } = await layOut();
+    const one = await startProving(1n, configOf({ 1: ports[1] }), { takesJoiners: true });
+    one.view.expect([config.servers.get(2n)!]);
+    const token = (await startProving(2n, config)).proof.tokenFor(1n);
+    const socket = connect(one.electionPort, "127.0.0.1").on("error", vi.fn()).resume();
+    socket.write(greetingOf(2n, { token }));
+    await expect.poll(() => one.received).toHaveBeenCalled();
+    one.view.expect([]);
+    one.view.update(configOf({ 1: ports[1], 2: ports[at] }), undefined);
+    await one.election.move({ host: "127.0.0.1", port: ports[1] }, `127.0.0.1:${ports[1]}`);
+    one.election.send(2n, VOTE);
+    await expect.poll(() => socket.destroyed || socket.bytesRead > 0).toBe(true);
+    expect(socket.bytesRead > 0).toBe(at === 2);
   });
 
   test("ignores the votes at the address that a joiner announces", async () => {
