@@ -18,6 +18,8 @@ type Group = keyof typeof TABLE;
 const sourceOf = (file: string): string => readFileSync(`src/${file}.ts`, "utf8");
 const routesIn = (file: string): string[] =>
   Array.from(sourceOf(file).matchAll(/"(\/[\w*/.:-]*)"/gu), ([, route]) => route!);
+const namesIn = (file: string): string[] =>
+  Array.from(sourceOf(file).matchAll(/\bname === "(\w+)"/gu), ([, name]) => name!);
 
 test.for<[Group, string[]]>([
   ["client port", OPERATIONS.map(({ name }) => name)],
@@ -26,6 +28,7 @@ test.for<[Group, string[]]>([
   ["four-letter words", [...FOUR_LETTER_WORDS]],
   ["metrics port", routesIn("server/metrics/metrics-endpoint")],
   ["console", [...Object.keys(calls), ...routesIn("console/http/console-server")]],
+  ["console", namesIn("console/http/console-server")],
   ["archiver", routesIn("system/http/text-server")],
   ["kubernetes", Object.keys(MEMBER_PORTS)],
 ])("%s: each entry point of the source has a row", ([group, names]) => {

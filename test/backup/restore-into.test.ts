@@ -237,7 +237,8 @@ test("owner, modes, membership and identity stay, and damaged former data is a w
   writeFileSync(join(home, "activeConfig"), "version=7");
   writeFileSync(join(home, "snapshot.0"), "damaged");
   writeFileSync(join(home, "currentEpoch"), "damaged");
-  chmodSync(join(home, "snapshot.0"), 0o640);
+  chmodSync(join(home, "snapshot.0"), 0o644);
+  chmodSync(home, 0o755);
   const uid = process.getuid?.() === 0 ? 65_534 : statSync(home).uid;
   chownSync(home, uid, statSync(home).gid);
   const [source = "", ...flags] = olderSource();
@@ -250,6 +251,7 @@ test("owner, modes, membership and identity stay, and damaged former data is a w
   for (const name of readdirSync(home)) {
     expect(statSync(join(home, name)), name).toMatchObject({ uid, mode: 0o100640 });
   }
+  expect(statSync(aside!).mode & 0o007).toBe(0);
   for (const each of [aside!, join(server.data, "ensemble.lock.guard")]) {
     expect(statSync(each).uid, each).toBe(uid);
   }

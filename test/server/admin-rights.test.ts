@@ -1,5 +1,5 @@
 /** The admin port, four-letter words and metrics give a caller no more than the client port. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { AdminContext, findSession, listClients } from "../../src/admin/actions/index.ts";
 import { RootLogin, askAdmin as askAs } from "../../src/admin/index.ts";
 import { Perms, connect, digestAcl, openAcl } from "../../src/index.ts";
@@ -8,8 +8,11 @@ import { rightsOf } from "../../src/server/admin/caller-of.ts";
 import { CallerRights } from "../../src/server/admin/caller-rights.ts";
 import { createSessionCommands } from "../../src/server/admin/commands/session-commands.ts";
 import { createSnapshotCommands } from "../../src/server/admin/commands/snapshot-commands.ts";
+import { MemoryGuard } from "../../src/server/memory/memory-guard.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
+import { DataTree } from "../../src/tree/index.ts";
 import { OpCode, formatHex, type Acl } from "../../src/wire/index.ts";
+import { RawClient } from "../integration/support/raw-client.ts";
 import { askAdmin } from "../support/clients/admin-client.ts";
 import { askFourLetterWord } from "../support/clients/four-letter-word.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
@@ -258,6 +261,34 @@ test("settings and findings hide identities and closed paths", async () => {
     expect(await read(name), name).toMatch(/^(?!.*secret).*"hidden"/su);
     expect(await read(name, AS_SUPER), name).toContain("secret");
   }
+});
+
+test("reports hide the closed names of large subtrees and busy parents", async () => {
+  const { read, word } = await startClosed();
+  const [path, bytes] = ["/team/secret", 2 ** 30];
+  const room = { usedBytes: bytes, maxBytes: bytes, memoryBytes: bytes, serverId: 1 };
+  const largest = [{ path, bytes, nodes: 1 }];
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(DataTree.prototype, "busyParents", "get").mockReturnValue([{ path, counter: 2 ** 30 }]);
+  vi.spyOn(MemoryGuard.prototype, "room", "get").mockReturnValue({
+    state: "low",
+    ...room,
+    largest,
+  });
+  for (const name of ["host", "member_state", "monitor"]) {
+    expect(await read(name), name).not.toContain("secret");
+    if (name !== "monitor") expect(await read(name, AS_SUPER), name).toContain("secret");
+  }
+  expect(await word("srvr more")).toMatch(/^(?!.*secret).*\/team\/\*/su);
+});
+
+test("reports hide sessions that are connected elsewhere", async () => {
+  const { port, read } = await startClosed();
+  const { client, session } = await RawClient.open(port, { timeoutMs: 30_000 });
+  await client.destroy();
+  const id = formatHex(session.sessionId);
+  await expect.poll(() => read("sessions?others=true", AS_SUPER)).toContain(id);
+  expect(await read("sessions?others=true")).not.toContain(id);
 });
 
 test("metrics hide closed names, and keep their totals", async () => {

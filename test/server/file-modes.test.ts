@@ -2,9 +2,12 @@
 import { chmodSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { nullLogger } from "../../src/base/index.ts";
 import { loadAsItsServer } from "../../src/config/index.ts";
 import { prepareContainer } from "../../src/container/prepare.ts";
-import { Folder, nodeFiles } from "../../src/storage/index.ts";
+import { MemberProcess } from "../../src/operator/local/member-process.ts";
+import { decryptFolders } from "../../src/server/offline/decrypt-files.ts";
+import { Folder, nodeFiles, parseKeys } from "../../src/storage/index.ts";
 import { createFolder, writeAtomically } from "../../src/system/files/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -59,6 +62,26 @@ test("a setgid volume passes its group on", async () => {
   await root.create("/a", "secret");
   const home = join(volume, "version-2");
   expect([modeOf(volume), modeOf(home), ...modesIn(home)]).toEqual(["2775", "2770", "660"]);
+});
+
+test("the console log of a local member is closed to others", async () => {
+  useUmask(0o022);
+  const folder = temporaryFolder();
+  const paths = { id: 1, folder, logFile: "log", consoleFile: join(folder, "console") };
+  const server = { command: [process.execPath, "-e", "", "--"], env: {} };
+  await new Promise((ended) => new MemberProcess(server, paths as never, ended));
+  expect(modeOf(paths.consoleFile)).toBe("640");
+});
+
+test("a decrypted copy and its session key are private", async () => {
+  useUmask(0o022);
+  const { server, root, file } = await startLocal();
+  await root.close();
+  await server.stop();
+  const [dataDir, keys] = [join(dirname(file), "data"), parseKeys("1".repeat(64), "keys")];
+  const source = { dataDir, dataLogDir: dataDir, keys, logger: nullLogger };
+  const { target } = await decryptFolders(source, temporaryFolder());
+  expect([modeOf(target), modeOf(target, "sessionKey.json")]).toEqual(["700", "600"]);
 });
 
 test.for(["server", "image"])("others can read the configuration of a new %s", async (kind) => {

@@ -10,7 +10,10 @@ import { answers, running, settingsWith } from "./healthy-facts.ts";
 const dead = { state: { kind: "silent", code: "connectionRefused", message: "refused" } } as const;
 const noWords = new UnavailableFact("the word 'mntr' is not allowed", "allow it");
 const warned = running({ 1: { refusedWords: ["ruok"] } });
-const logins = { settings: settingsWith({ sessionRequireClientSASLAuth: "true" }) };
+const logins = {
+  state: answers({ isEnsemble: false }),
+  settings: settingsWith({ sessionRequireClientSASLAuth: "true", "db.autocreate": "false" }),
+};
 
 function textOf(facts: Facts, isVerbose = false, chosen?: string[]): string[] {
   return printReport(evaluate(facts, chosen), (_tone, text) => text, isVerbose);

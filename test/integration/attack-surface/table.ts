@@ -193,6 +193,8 @@ const CONSOLE: Rows = {
     "access",
   ),
   "/api/page": call("page"),
+  // Only a console for a cluster has it, and test/cluster/charts-console.test.ts checks that one.
+  ensembles: row(askingConsole("/api/ensembles", "absent")),
   ...each("/api/logout /", (path) => row(askingConsole(path))),
 };
 

@@ -90,7 +90,7 @@ export const samplingTraffic: Probe = async (visit) => {
 /** Asks the console, with no token and with a wrong one. The insider has the printed one. */
 export function askingConsole(
   path: string,
-  guarded?: "guarded",
+  kind?: "guarded" | "absent",
   inputOf: (visit: Visit, token: string) => object = () => ({}),
 ): Probe {
   return async (visit) => {
@@ -100,14 +100,16 @@ export function askingConsole(
       const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
       const post = { method: "POST", headers, body: JSON.stringify(inputOf(visit, token)) };
       const response = await fetch(origin + base + path, path.startsWith("/api/") ? post : {});
-      if (guarded && response.status !== 401) answers.push(ACCESS);
+      if (kind === "guarded" && response.status !== 401) answers.push(ACCESS);
       let text = "";
       for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
         text += chunk;
         // A call may stream until the page leaves.
         if (path.startsWith("/api/") && text.includes("}\n")) break;
       }
-      if (guarded ? text.includes("Unknown call") : !response.ok) throw new Error(text);
+      const isUnknown = text.includes("Unknown call");
+      if (kind === undefined ? !response.ok : isUnknown !== (kind === "absent"))
+        throw new Error(text);
       answers.push(Buffer.from(text));
     }
     return answers;

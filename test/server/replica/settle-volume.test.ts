@@ -1,5 +1,5 @@
 /** What a voter concludes from its log and its volume record at startup. */
-import { globSync, rmSync } from "node:fs";
+import { chmodSync, globSync, rmSync, statSync } from "node:fs";
 import { expect, test } from "vitest";
 import { nullLogger } from "../../../src/base/index.ts";
 import { parseServerConfig } from "../../../src/config/index.ts";
@@ -184,6 +184,19 @@ test("an offline command lowers the known commit only if it gives up the history
     });
   await expect(erase()).rejects.toThrow("decreases only");
   expect([await erase({ givesUp: true }), await erase()]).toEqual([0x100000001n, undefined]);
+});
+
+test("an offline command closes the record that it replaces to others", async () => {
+  const { folder, storage } = await diskInEpoch2();
+  await storage.saveVolume(plainVolume);
+  await storage.close();
+  const file = `${folder}/version-2/volume.json`;
+  chmodSync(file, 0o644);
+  const config = parseServerConfig(text.replace("/data", folder), "zoo.cfg", () => "1");
+  await withStoppedMember(config, "recover", nullLogger, async ({ saveVolume }) => {
+    saveVolume(plainVolume);
+  });
+  expect(statSync(file).mode & 0o777).toBe(0o640);
 });
 
 test("a short member that is accepted as a single server begins a branch", async () => {

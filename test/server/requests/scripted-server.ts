@@ -208,7 +208,8 @@ export class ScriptedServer {
     };
     const parts = { tree, peer, links, turns, isServing: true, requestBytesMax: 1_000_000 };
     Object.assign(parts, { ensembleRequestBytesMax: parts.requestBytesMax });
-    return { ...parts, schedule: () => undefined } as unknown as Replica;
+    const joiners = { tick: () => undefined };
+    return { ...parts, joiners, schedule: () => undefined } as unknown as Replica;
   }
 }
 

@@ -104,16 +104,16 @@ test("each threat that a server can judge has a finding", () => {
   const rows = /## Threat model\n\n.*\n.*\n((?:\|.*\n)+)/u.exec(page)![1]!.trim().split("\n");
   const findings: Record<string, string[]> = {
     "client port": ["anonymous_clients", "open_sessions"],
-    "quorum port": ["anonymous_servers"],
-    "admin port": ["anonymous_admin"],
+    "quorum and election ports": ["anonymous_servers"],
+    "admin and metrics ports": ["anonymous_admin"],
     "network path": ["plain_client_port"],
     disk: ["plain_files"],
   };
   const others = rows.flatMap((row) => {
     const access = row.split("|")[1]!.trim();
-    return SAFETY_CODES.includes(findings[access]?.shift() ?? "") ? [] : access;
+    return findings[access]?.every((code) => SAFETY_CODES.includes(code)) ? [] : access;
   });
-  expect(others).toEqual(["backup", "request flooding", "console"]);
+  expect(others).toEqual(["another user of the machine", "backup", "request flooding", "console"]);
 });
 
 test.each([
