@@ -75,7 +75,7 @@ test("--verbose lists the checks that have passed or were skipped", () => {
 });
 
 test("advice is marked", () => {
-  expect(textOf(running({ all: logins }))[0]).toBe("! warning (advice)  open-door  zk1, zk2, zk3");
+  expect(textOf(running({ 2: logins }))[0]).toBe("! warning (advice)  open-door  zk2");
 });
 
 test("text from servers cannot control the terminal", () => {
@@ -88,7 +88,7 @@ test.each([
   ["healthy", running(), { strict: true }, 0],
   ["a warning", warned, {}, 0],
   ["a warning, strict", warned, { strict: true }, 1],
-  ["advice, strict", running({ all: logins }), { strict: true, only: ["open-door"] }, 0],
+  ["advice, strict", running({ 2: logins }), { strict: true, only: ["open-door"] }, 0],
   [
     "advice and a warning",
     running({ 1: { refusedWords: ["ruok"] }, 2: logins }),

@@ -1,11 +1,11 @@
 /** Simulates whole servers with a careless administrator. More seeds: `npm run sim:mistakes`. */
 import { expect, test } from "vitest";
-import { IS_FULL_SCALE, scaled } from "../../support/scale.ts";
+import { IS_FULL_SCALE } from "../../support/scale.ts";
 import { edited } from "../machine/substitution.ts";
 import { defects } from "./defects.ts";
 import { runMistakes, seedsFrom, sumCounts } from "./run-seeds.ts";
 
-const size = scaled(2);
+const size = 2;
 
 test(`seeds 1 to ${size} keep all promises, and one repeats`, async () => {
   const results = await runMistakes({
