@@ -103,7 +103,7 @@ export class BackupController extends ControllerBase {
       this.#options.wake(keyOf({ ...name, name: readOwner<RestoreSpec>(restore).spec.ensemble }));
     }
     if (type === STORE || type === ENSEMBLE) this.#wakeDependents(type, name);
-    if (type === SCHEDULE || type === BACKUP || type === RESTORE) this.#wakeAll(STORE, name);
+    if ([ENSEMBLE, SCHEDULE, BACKUP, RESTORE].includes(type)) this.#wakeAll(STORE, name);
     if (type === BACKUP) this.#wakeAll(SCHEDULE, name);
     // If a user deletes a restore that has failed, its ensemble gets another one.
     const bootstrapped = type === RESTORE ? bootstrappedBy(name.name) : null;
