@@ -240,6 +240,13 @@ describe("refusals", () => {
     await expect(forth.ended).rejects.toThrow("bring deleted znodes back");
   });
 
+  test("a mirror with filters is no obstacle to one in the other direction", async () => {
+    await west.create({ "/app/west/x": "1" });
+    await startMirror(east, west, { filter: new PathFilter([], ["/west"]) }).reaches("following");
+    await mirrorOnce(west, east, { source: west.end("/app/west"), target: east.end("/app/west") });
+    expect(await east.nodes()).toMatchObject({ "/app/west/x": "1" });
+  });
+
   test.each([
     ['{"format":2}', "format 2"],
     ['{"format":1}', "other data"],

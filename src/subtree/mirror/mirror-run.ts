@@ -17,6 +17,7 @@ import { PairReader } from "./pair-reader.ts";
 import { ensurePath, prepareTarget } from "./prepare-target.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
+import type { Origin } from "./state-format.ts";
 import type { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 
@@ -53,11 +54,11 @@ export class MirrorRun {
   }
 
   async #work(): Promise<void> {
-    const { source, target } = this.#sides;
+    const { target } = this.#sides;
     const options = this.#options;
     const status = this.#status;
     const ending = this.#ending;
-    const state = await prepareTarget(this.#sides, await readOrigin(source));
+    const state = await prepareTarget(this.#sides, await this.#readOrigin());
     await this.#checkSource(state);
     const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
@@ -150,6 +151,11 @@ export class MirrorRun {
     throw this.#ending.signal.reason as unknown;
   }
 
+  async #readOrigin(): Promise<Origin> {
+    const origin = await readOrigin(this.#sides.source);
+    return this.#options.filter.hasAll ? { ...origin, isWhole: true } : origin;
+  }
+
   async #checkSource(state: StoredState): Promise<void> {
     const { value } = await state.read("origin");
     if (this.#options.acceptsSource && !this.#status.wasActive) return;
@@ -158,7 +164,7 @@ export class MirrorRun {
 
   /** Stores the present landmarks, if the source is still the known one. */
   async #recordSource(state: StoredState, writer: TargetWriter): Promise<void> {
-    const origin = await readOrigin(this.#sides.source);
+    const origin = await this.#readOrigin();
     this.#landmarks = origin.landmarks.map(({ path }) => path);
     await this.#checkSource(state);
     await writer.commit(state.toWrite("origin", origin));

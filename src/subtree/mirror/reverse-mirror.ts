@@ -11,7 +11,7 @@ import { StoredState, targetOf } from "./stored-state.ts";
 /**
  * Call this with the lock held, so that of two mirrors that start together, one sees the other.
  *
- * @throws MirrorError `usage` if an active mirror copies the target into the source.
+ * @throws MirrorError `usage` if an active mirror without filters copies the target into the source.
  */
 export async function refuseReverseMirror({ source, target }: Sides): Promise<void> {
   const { client } = source;
@@ -43,7 +43,7 @@ async function isCopying(from: Side, to: Side): Promise<boolean> {
       state.read("switch"),
       childrenOf(to.client, state.pathOf("lock"), {}),
     ]);
-    if (holders.length === 0 || stop.value.isStopped) return false;
+    if (holders.length === 0 || stop.value.isStopped || !origin.value.isWhole) return false;
     return overlap(origin.value.root, from.root) && (await hasLandmark(from.client, origin.value));
   } catch (error) {
     if (error instanceof MirrorError || hasCode(error, "noAuth", "noNode")) return false;

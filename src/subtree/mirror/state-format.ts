@@ -37,7 +37,12 @@ const PROBLEM = v.object({
 const SCHEMAS = {
   switch: v.object({ isStopped: v.boolean() }),
   /** The source that the target is a copy of. */
-  origin: v.object({ root: v.string(), landmarks: v.array(LANDMARK) }),
+  origin: v.object({
+    root: v.string(),
+    landmarks: v.array(LANDMARK),
+    /** Present if the mirror has no filters. */
+    isWhole: v.optional(v.literal(true)),
+  }),
   /** What the active process publishes. */
   progress: v.object({
     process: v.string(),
