@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { readAnswer } from "../../../src/admin/ask-admin.ts";
 import { printReport } from "../../../src/cli/doctor/print-report.ts";
 import { exitCodeOfReport } from "../../../src/cli/doctor/run.ts";
+import { generalWarning } from "../../../src/config/index.ts";
 import { evaluate } from "../../../src/diagnose/doctor/evaluate.ts";
 import { UnavailableFact, type Facts } from "../../../src/diagnose/doctor/facts.ts";
 import { answers, running, settingsWith } from "./healthy-facts.ts";
@@ -10,10 +11,8 @@ import { answers, running, settingsWith } from "./healthy-facts.ts";
 const dead = { state: { kind: "silent", code: "connectionRefused", message: "refused" } } as const;
 const noWords = new UnavailableFact("the word 'mntr' is not allowed", "allow it");
 const warned = running({ 1: { refusedWords: ["ruok"] } });
-const logins = {
-  state: answers({ isEnsemble: false }),
-  settings: settingsWith({ sessionRequireClientSASLAuth: "true", "db.autocreate": "false" }),
-};
+const emptied = generalWarning("empty_value", "ensemble.id: is empty");
+const advised = { settings: { ...settingsWith(), warnings: [emptied] } };
 
 function textOf(facts: Facts, isVerbose = false, chosen?: string[]): string[] {
   return printReport(evaluate(facts, chosen), (_tone, text) => text, isVerbose);
@@ -75,7 +74,7 @@ test("--verbose lists the checks that have passed or were skipped", () => {
 });
 
 test("advice is marked", () => {
-  expect(textOf(running({ 2: logins }))[0]).toBe("! warning (advice)  open-door  zk2");
+  expect(textOf(running({ 2: advised }))[0]).toBe("! warning (advice)  unsafe-settings  zk2");
 });
 
 test("text from servers cannot control the terminal", () => {
@@ -88,10 +87,10 @@ test.each([
   ["healthy", running(), { strict: true }, 0],
   ["a warning", warned, {}, 0],
   ["a warning, strict", warned, { strict: true }, 1],
-  ["advice, strict", running({ 2: logins }), { strict: true, only: ["open-door"] }, 0],
+  ["advice, strict", running({ 2: advised }), { strict: true }, 0],
   [
     "advice and a warning",
-    running({ 1: { refusedWords: ["ruok"] }, 2: logins }),
+    running({ 1: { refusedWords: ["ruok"] }, 2: advised }),
     { strict: true },
     1,
   ],

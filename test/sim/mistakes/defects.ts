@@ -128,8 +128,8 @@ export const defects: readonly Defect[] = [
     override: only("restore"),
     edits: edit(
       otherVoters,
-      "standing, state }: Heard): boolean {",
-      "standing, state }: Heard): boolean { return true;",
+      '"standing" | "state">): boolean {',
+      '"standing" | "state">): boolean { return true;',
     ),
   },
   {
