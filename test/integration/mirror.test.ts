@@ -226,6 +226,7 @@ describe("refusals", () => {
     const forth = startMirror(east, west);
     await forth.reaches("following");
     await expect(mirrorOnce(west, east)).rejects.toThrow("bring deleted znodes back");
+    expect(await east.client.exists(STATE)).toBeNull();
 
     // A chain, another subtree, and a part of this one
     await mirrorOnce(west, await Site.start());

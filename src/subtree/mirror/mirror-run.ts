@@ -18,7 +18,7 @@ import { ensurePath, prepareTarget } from "./prepare-target.ts";
 import { Replay } from "./replay.ts";
 import { refuseReverseMirror } from "./reverse-mirror.ts";
 import type { Origin } from "./state-format.ts";
-import type { StoredState } from "./stored-state.ts";
+import { StoredState } from "./stored-state.ts";
 import { TargetWriter } from "./target-writer.ts";
 
 const MEASURE_MS = 250;
@@ -58,12 +58,16 @@ export class MirrorRun {
     const options = this.#options;
     const status = this.#status;
     const ending = this.#ending;
-    const state = await prepareTarget(this.#sides, await this.#readOrigin());
+    const origin = await this.#readOrigin();
+    // A refused mirror must leave no state, which would keep others from its target.
+    if (origin.isWhole && !(await StoredState.exists(target)))
+      await refuseReverseMirror(this.#sides);
+    const state = await prepareTarget(this.#sides, origin);
     await this.#checkSource(state);
     const switchVersion = await this.#checkStopSwitch(state);
     const { path: lockNode } = await this.#takeLock(state);
     // With filters, each direction may have its own part of the subtree.
-    if (options.filter.hasAll) await refuseReverseMirror(this.#sides);
+    if (origin.isWhole) await refuseReverseMirror(this.#sides);
     const fence = { lockNode, switchVersion, signal: ending.signal };
     const writer = new TargetWriter(state, target.root, fence);
     // The copier begins with all paths, so it needs no earlier events.

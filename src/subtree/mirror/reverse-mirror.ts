@@ -9,7 +9,7 @@ import { STATES_PATH } from "./state-format.ts";
 import { StoredState, targetOf } from "./stored-state.ts";
 
 /**
- * Call this with the lock held, so that of two mirrors that start together, one sees the other.
+ * Of two mirrors that start together, one sees the other only if both call this with their lock.
  *
  * @throws MirrorError `usage` if an active mirror without filters copies the target into the source.
  */

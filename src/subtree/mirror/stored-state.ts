@@ -101,6 +101,10 @@ export class StoredState {
     }
   }
 
+  static exists({ client, root }: Side): Promise<boolean> {
+    return hasNode(client, `${STATES_PATH}/${nameOf(root)}`);
+  }
+
   /** Opens the state, and creates it if needed. A client with an identity keeps others out. */
   static async ensure(target: Side, origin: Origin): Promise<StoredState> {
     const path = `${STATES_PATH}/${nameOf(target.root)}`;
