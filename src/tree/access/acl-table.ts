@@ -50,9 +50,11 @@ export class AclTable {
 
   /** Whether all ACLs pass a test. That of the number `skipped` need not, if one node has it. */
   every(test: (acl: readonly Acl[]) => boolean, skipped?: number): boolean {
-    return this.#entries
-      .entries()
-      .every(([index, { acl, uses }]) => (index === skipped && uses === 1) || test(acl));
+    for (const [index, { acl, uses }] of this.#entries) {
+      const isSkipped = index === skipped && uses === 1;
+      if (!isSkipped && !test(acl)) return false;
+    }
+    return true;
   }
 
   /** Whether ACLs name the last digest user of `ids`, but only with other passwords. */
