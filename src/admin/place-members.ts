@@ -17,7 +17,7 @@ export type SameAddress = (left: ServerAddress, right: ServerAddress) => boolean
 
 /** Returns the newest configuration of the first seed's ensemble. */
 export function chooseConfig(seeds: readonly Seed[]): QuorumConfig | null {
-  const current = seeds.filter((seed) => !hasStaleLines(seed, seeds));
+  const current = seeds.filter((seed) => !hasStaleLines(seed, seeds) && !isJoiner(seed, seeds));
   const [first, ...others] = current.flatMap(({ config }) => config ?? []);
   if (first === undefined) return null;
   // A server that was started with only its own line has the same version as the others.
@@ -38,6 +38,18 @@ function hasStaleLines({ config: own, report }: Seed, seeds: readonly Seed[]): b
       config !== null &&
       config.version >= own.version &&
       !sharesMember(own, config),
+  );
+}
+
+/** Whether a seed has added its own line to a reconfigured membership that a quorum serves. */
+function isJoiner({ id, config: own, report }: Seed, seeds: readonly Seed[]): boolean {
+  if (id === null || own === null || own.version === 0n || report?.mode !== null) return false;
+  return seeds.some(
+    ({ config, report: other }) =>
+      (other?.mode === "leader" || other?.mode === "follower") &&
+      config?.version === own.version &&
+      sharesMember(own, config) &&
+      !config.servers.has(BigInt(id)),
   );
 }
 

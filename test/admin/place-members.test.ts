@@ -64,3 +64,13 @@ test("the newest configuration counts, and another ensemble's server stands apar
 test("without a configuration the members are the seeds, each once", () => {
   expect(place([seed("a"), seed("b", 2), seed("a:2181")])).toEqual(["? a:2181", "2 b:2181"]);
 });
+
+test("a server that has added its own line is no member while a quorum serves without it", () => {
+  const lines = ["a:1:2", "b:1:2", "c:1:2"];
+  const sizeWith = (mode: string | null, version: number) =>
+    chooseConfig([
+      { ...seed("d", 4, ...lines, "d:1:2:observer", `version=${version}`), report: { mode: null } },
+      { ...seed("a", 1, ...lines, `version=${version}`), report: { mode, historyId: "h" } },
+    ] as Seed[])?.servers.size;
+  expect([sizeWith("follower", 5), sizeWith(null, 5), sizeWith("leader", 0)]).toEqual([3, 4, 4]);
+});

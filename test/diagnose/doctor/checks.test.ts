@@ -395,6 +395,15 @@ test("service names a diverged member, even if it is unconfirmed", () => {
 
 const fixesOf = (facts: Facts) => evaluate(facts).checks[0]!.findings.map(({ cure }) => cure);
 
+test("a server that waits for reconfig gets no advice about its network or its lines", () => {
+  const { status } = running();
+  const members = status.members.map((it) => (it.id === 3 ? { ...it, problem: "notMember" } : it));
+  const waiting = { state: answers({ mode: null }), members: listOf(["zk1", "zk2", "zk4"]) };
+  const facts = { ...running({ 3: waiting }), status: { ...status, members } };
+  expect(fixesOf(facts)).toContainEqual(expect.stringMatching(/^Add server 3 with 'reconfig'/u));
+  expect(findingsOf(facts, "lists")).toEqual([]);
+});
+
 test("service offers a new ensemble 'initialize', and no recovery from an empty disk", () => {
   const causes = ["looking-for-leader", "incomplete-disk", "too-few-whole-disks"].map((code) => ({
     code,

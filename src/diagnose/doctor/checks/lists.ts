@@ -75,6 +75,9 @@ function compareLists(facts: Facts): Outcome[] {
   const usual = known.toSorted((a, b) => agreeing(a.members) - agreeing(b.members)).at(-1);
   return subjectsOf(facts).flatMap((subject): Outcome[] => {
     if (subject.members instanceof UnavailableFact) return [gap(subject, subject.members)];
+    // A server that waits for `reconfig` must have its own line; the check `service` reports it.
+    const member = facts.status?.members.find(({ name }) => name === subject.name);
+    if (member?.problem === "notMember") return [];
     return usual === undefined ? [] : report(subject, subject.members, usual);
   });
 }

@@ -93,9 +93,10 @@ function evaluateServer(server: ServerFacts, status: Status | null): Outcome[] {
   const [cause] = state.causes
     .map(({ code, message }) => ({ problem: problemOfCause(code), message }))
     .sort((left, right) => rankOf(left.problem) - rankOf(right.problem));
-  const own = seen === "wrongId" ? FIND_COPIED_ID : fixFor(cause?.problem ?? "lookingForLeader");
+  const urgent = seen === "notMember" ? seen : (cause?.problem ?? "lookingForLeader");
+  const own = seen === "wrongId" ? FIND_COPIED_ID : fixFor(urgent);
   const blamed = status?.members.find(({ problem }) => isLinkFault(problem));
-  const isEffect = blamed !== undefined && followsFromLinks(cause?.problem ?? "lookingForLeader");
+  const isEffect = blamed !== undefined && followsFromLinks(urgent);
   const fix = isEffect ? `Fix the peer connections of ${blamed.name} first` : own;
   if (state.mode === null || state.mode === "read-only") {
     const what = state.mode === null ? "not serving" : "read-only";
