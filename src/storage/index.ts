@@ -37,7 +37,7 @@ export {
 export { LogHistory } from "./log/log-history.ts";
 export { inspectLogFile, repairLogFile } from "./log/log-inspection.ts";
 export type { InspectedRecord, LogInspection } from "./log/log-inspection.ts";
-export { isCorruption, MARK_NAME } from "./recovery/quarantine.ts";
+export { MARK_NAME } from "./recovery/quarantine.ts";
 export type { RecoverySink } from "./recovery/recovery.ts";
 export {
   ASIDE_DRAFT_NAME,
@@ -52,7 +52,7 @@ export { SnapshotFileDecoder, SnapshotFileEncoder } from "./snapshots/snapshot-f
 export type { SnapshotDigest, SnapshotTrailer } from "./snapshots/snapshot-format.ts";
 export { readSnapshotFile } from "./snapshots/snapshot-reader.ts";
 export { writeSnapshotFile } from "./snapshots/snapshot-store.ts";
-export { StorageError, isOutOfSpace } from "./storage-error.ts";
+export { StorageError, isCorruption, isOutOfSpace } from "./storage-error.ts";
 export type { RecoveredState, StorageOptions } from "./storage-options.ts";
 export { Storage } from "./storage.ts";
 export { readVolumeRecord, saveVolumeRecord } from "./volume-file.ts";

@@ -11,8 +11,7 @@ import type { SessionKeyState } from "../wire/index.ts";
 import type { DiskKey } from "./encryption/disk-keys.ts";
 import { decryptSnapshot, encryptSnapshot } from "./encryption/snapshot-cipher.ts";
 import type { Folder } from "./folders/folder.ts";
-import { isCorruption } from "./recovery/quarantine.ts";
-import { StorageError } from "./storage-error.ts";
+import { StorageError, isCorruption } from "./storage-error.ts";
 
 export const SESSION_KEY_NAME = "sessionKey.json";
 

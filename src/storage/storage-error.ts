@@ -108,6 +108,16 @@ export function isOutOfSpace(error: unknown): boolean {
   return error instanceof StorageError && error.code === "no-space";
 }
 
+/** Whether an error means that files contradict their format or each other. */
+export function isCorruption(error: unknown): error is StorageError {
+  if (!(error instanceof StorageError)) return false;
+  return (
+    error.code === "corrupt-log" ||
+    error.code === "corrupt-snapshot" ||
+    error.code === "corrupt-epoch"
+  );
+}
+
 function codeOf(error: unknown): StorageErrorCode {
   switch (errnoOf(error)) {
     case "ENOSPC":

@@ -18,7 +18,7 @@ import type { Logger } from "../../base/index.ts";
 import { readEpochs } from "../epoch-files.ts";
 import { isHistoryFile } from "../folders/file-names.ts";
 import { readFile, type Folder } from "../folders/folder.ts";
-import { StorageError } from "../storage-error.ts";
+import { isCorruption, type StorageError } from "../storage-error.ts";
 import { isQuarantineName, moveAside, type FolderPair } from "./set-aside.ts";
 
 export const MARK_NAME = "quarantined";
@@ -33,16 +33,6 @@ const KEPT_MAX = 3;
 
 /** Larger than any mark. */
 const MARK_BYTES_MAX = 64;
-
-/** Whether an error means that files contradict their format or each other. */
-export function isCorruption(error: unknown): error is StorageError {
-  if (!(error instanceof StorageError)) return false;
-  return (
-    error.code === "corrupt-log" ||
-    error.code === "corrupt-snapshot" ||
-    error.code === "corrupt-epoch"
-  );
-}
 
 /** Why a history is set aside. */
 export interface QuarantineReason extends Partial<Pick<StorageError, "file" | "offset">> {
