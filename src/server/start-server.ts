@@ -278,10 +278,15 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const recorder = recordHistory(facts, context.readiness, storage.stats.syncMs);
   processor.authenticator.tokens?.keys.start();
   audit?.serverStarted();
-  const { plainPort: clientPort, securePort: secureClientPort } = clients;
-  const ports = { clientPort, secureClientPort, adminPort: admin.port };
   const expect = (lines: readonly ServerSpec[]): void => replica.joiners.list(lines);
-  return { ...ports, ...controlsOf(context), expect, stop, done: done.then() };
+  return { ...portsOf(clients, admin), ...controlsOf(context), expect, stop, done: done.then() };
+}
+
+function portsOf(
+  { plainPort, securePort }: ReturnType<typeof createClientPorts>,
+  admin: MemberContext["admin"],
+): Pick<RunningServer, "clientPort" | "secureClientPort" | "adminPort"> {
+  return { clientPort: plainPort, secureClientPort: securePort, adminPort: admin.port };
 }
 
 function controlsOf(

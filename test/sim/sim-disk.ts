@@ -181,6 +181,7 @@ export class SimDisk {
         content.volume = op.record;
         return undefined;
       case "active-config":
+      case "session-key":
         return undefined;
       case "install-snapshot":
         if (body === undefined) throw new Violation("contract", "a snapshot without a body");

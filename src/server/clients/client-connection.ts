@@ -404,7 +404,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     const sizeErr = this.#clickHouse?.check(type, end - offset) ?? ErrorCode.ok;
     let isQueued = false;
     if (sizeErr === ErrorCode.ok && (type === OpCode.auth || type === OpCode.sasl)) {
-      answerLogin(this, this.#gate, xid, type, reader);
+      answerLogin(this, this.#gate, { xid, type }, reader);
     } else if (!this.identity.isAdmitted) {
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();

@@ -31,8 +31,7 @@ type Reports = Pick<ConnectionGate<Client>, "metrics" | "audit">;
 export function answerLogin(
   client: Client,
   reports: Reports,
-  xid: number,
-  type: typeof OpCode.auth | typeof OpCode.sasl,
+  { xid, type }: { readonly xid: number; readonly type: typeof OpCode.auth | typeof OpCode.sasl },
   body: JuteReader,
 ): void {
   const { identity, frames, meter } = client;

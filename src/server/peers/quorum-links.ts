@@ -317,14 +317,20 @@ export class QuorumLinks {
     const read = dialect.read(packet);
     const pass = (): void => this.#handlers.packet(id, read);
     // The core refuses an introduction without an id.
-    if (packet.data === null) return pass();
+    if (packet.data === null) {
+      pass();
+      return;
+    }
     const { sid: stated, token } = readLearnerInfo(new JuteReader(packet.data));
     const sid = ownSid(stated);
     if (!this.transport.confirm(socket, sid)) {
       throw new WireError("bad-value", `The learner's credentials are not those of server ${sid}`);
     }
     const proof = this.#proof;
-    if (proof?.appliesTo(sid) !== true || this.isAuthenticated(id)) return pass();
+    if (proof?.appliesTo(sid) !== true || this.isAuthenticated(id)) {
+      pass();
+      return;
+    }
     link.isUnproven = true;
     proof.check(socket, sid, token, (refusal) => {
       if (refusal === undefined) {
