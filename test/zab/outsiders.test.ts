@@ -8,8 +8,14 @@ import type { Peer } from "../../src/zab/index.ts";
 import { ScriptedPeer, activeFollower, configText } from "./scripted-peer.ts";
 
 const options = { config: configText(5n, [1, 2, 3]) };
-const voteWith = (version: bigint) =>
-  ({ state: PeerState.looking, config: configText(version, [1, 2, 4]) }) as Notification;
+const voteWith = (version: bigint): Notification => ({
+  state: PeerState.looking,
+  leader: 4n,
+  zxid: 0n,
+  electionEpoch: 1n,
+  peerEpoch: 0n,
+  config: configText(version, [1, 2, 4]),
+});
 
 function problemsOf(peer: Peer): string[] {
   const readiness = new Readiness();
@@ -26,7 +32,7 @@ test("a newer membership of an outsider is reported until it is learned", () => 
     expect(problemsOf(peer)).toEqual(["lookingForLeader"]);
     peer.answerOutsider(4n, voteWith(6n));
     expect(problemsOf(peer)).toEqual(["lookingForLeader", "missedReconfig"]);
-    peer.learnMembers(voteWith(6n).config);
+    peer.learnMembers(voteWith(6n));
     expect(problemsOf(peer)).toEqual(["lookingForLeader"]);
   });
 });

@@ -11,7 +11,7 @@ import { StoredState, targetOf } from "./stored-state.ts";
 /**
  * Of two mirrors that start together, one sees the other only if both call this with their lock.
  *
- * @throws MirrorError `usage` if an active mirror without filters copies the target into the source.
+ * @throws MirrorError `usage` if an active mirror without filters copies in the other direction.
  */
 export async function refuseReverseMirror({ source, target }: Sides): Promise<void> {
   const { client } = source;
