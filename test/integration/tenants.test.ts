@@ -220,12 +220,14 @@ describe.each([
     const node = await site.first("followNode", { path: "/shop/secret-name" }).catch(String);
     expect(JSON.stringify(node).includes("secret-value")).toBe(isOwner);
     const session = `0x${shop.sessionId.toString(16)}`;
+    const ephemerals = await all("ephemerals", { session });
+    expectShown(ephemerals, "ephemerals");
+    // A session that the user may not see looks like one that does not exist.
+    if (!isOwner) expect(ephemerals).toEqual(await all("ephemerals", { session: "0x1" }));
     const reports = [
-      await all("ephemerals", { session }),
       await site.first("clients", { filter: "", sort: "watches", after: "" }),
       await site.first("overview", { events: 100 }),
     ];
-    expect(JSON.stringify(reports[0])).toContain("/shop/*");
     expect(JSON.stringify(reports)).not.toContain(SECRET);
   });
 });
