@@ -139,8 +139,9 @@ export async function reconcileSchedule(
   // A kept image may not know the pin file, which it needs only once it could prune a backup.
   const needsPins =
     readsPins || keptImage === undefined || couldPruneBackup(tools.cache, schedule, context);
-  const keptUid = metadata?.annotations?.[LOGIN_UID];
-  const loginUid = hasLastCopy ? keptUid : await readLoginUid(ensemble, keptUid, tools);
+  // While no member serves, a new password is of no use, and a restart could lose the buffer.
+  const keepsLogin = hasLastCopy || buffer === "inUse" || buffer === "unknown";
+  const loginUid = keepsLogin ? loginUidOf(live) : await readLoginUid(ensemble, live, tools);
   const options = { ...kept, sourcesDigest: digest, loginUid, rests, readsPins: needsPins };
   const build = (image: string) => buildArchiver(owner, { ...context, image, continues }, options);
   const newest = build(tools.image);
@@ -166,15 +167,19 @@ export async function reconcileSchedule(
   return { report: withWarning(full, findPlaintext(context)), requeueAfterMs: POLL_MS };
 }
 
-/** The Secret is immutable. While it is missing, a new pod could not start, so `kept` stays. */
+function loginUidOf(deployment: KubeObject | undefined): string | undefined {
+  return templateOf(deployment).metadata?.annotations?.[LOGIN_UID];
+}
+
+/** The Secret is immutable. While it is missing, a new pod could not start, so the uid stays. */
 async function readLoginUid(
   ensemble: Ensemble,
-  kept: string | undefined,
+  live: KubeObject | undefined,
   { client }: BackupTools,
 ): Promise<string | undefined> {
   if (!accessOf(ensemble).logsIn) return undefined;
   const name = { namespace: ensemble.metadata.namespace, name: adminSecretName(ensemble) };
-  return (await new FreshReader(client).get(SECRET, name))?.metadata.uid ?? kept;
+  return (await new FreshReader(client).get(SECRET, name))?.metadata.uid ?? loginUidOf(live);
 }
 
 /** The archiver continues a plaintext archive that exists, and warns only in its log. */
