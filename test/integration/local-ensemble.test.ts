@@ -142,7 +142,7 @@ describe("LocalEnsemble", () => {
     await run.stop();
     expect(run.kinds().slice(-2)).toEqual([`memberStopping ${leader}`, `memberStopped ${leader}`]);
     const names = ["ensemble.json", "lock.guard", "member-1", "member-2", "member-3"];
-    expect(readdirSync(folder).sort()).toEqual(names);
+    expect(readdirSync(folder).sort()).toEqual([...names, "superuser.auth"]);
   });
 
   test("keeps its ports after a restart, and lets no member without data form the ensemble", async () => {
