@@ -55,6 +55,7 @@ describe("The members' reports", () => {
         lag: 0,
         configVersion: 0x100000000n,
         voters: [1, 2, 3],
+        learners: id === leader ? [1, 2, 3].filter((other) => other !== id) : undefined,
         isSynced: true,
         ensembleUid: configMap.ensembleUid,
         diskProblem: null,
@@ -113,9 +114,9 @@ describe("The committed membership", () => {
     };
     configMap.write([4], { ...roles, 4: "observer" });
     await pods.startServer(4);
-    await pods.whenServing(4);
     const observer = { sid: 4, role: "observer", fromVersion: before.version } as const;
     await access.addMember(target, observer, never);
+    await pods.whenServing(4);
     const grown = (await access.readMembership(target, never))!;
     const misled = new NetworkMemberAccess({
       portsOf: (_, sid) => ({
