@@ -66,7 +66,9 @@ test("doctor and inspect lead from a damaged log to its fix", async () => {
 });
 
 test("on one host, a copied myid is named, and servers that are down count once", async () => {
-  const ensemble = await TestEnsemble.layOut(3, { preAllocSize: 64, syncLimit: 600 });
+  // The copy cannot bind the election port of server 2, and must still be there to be asked.
+  const settings = { preAllocSize: 64, syncLimit: 600, electionPortBindRetry: 0 };
+  const ensemble = await TestEnsemble.layOut(3, settings);
   onTestFinished(() => ensemble.dispose());
   const [servers, { zooCfgPath, dataFolder }] = [ensemble.connectString(), ensemble.member(3)];
   writeFileSync(path.join(dataFolder, "myid"), "2\n");
