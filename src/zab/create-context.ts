@@ -76,6 +76,7 @@ export function createContext(options: PeerOptions, outbox: Outbox): PeerContext
     isReachable: true,
     isDisplaced: () => false,
     mayLearn: (_learner, sid) => configs.isMember(sid),
+    expectsFormerMember: () => false,
     retainsClients: false,
     findIneligibility: () => undefined,
     probeDisk: () => true,

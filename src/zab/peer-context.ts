@@ -83,6 +83,8 @@ export interface PeerContext {
   isDisplaced: () => boolean;
   /** Returns whether a learner that states `sid` may have the data. By default, members may. */
   mayLearn: (learner: { readonly link: LinkId }, sid: bigint) => boolean;
+  /** Returns whether a server that was just removed may still come back with its clients. */
+  expectsFormerMember: () => boolean;
   /** Whether clients wait for the next leader, and would not survive a snapshot transfer. */
   retainsClients: boolean;
   /** Returns why its disk or its tree makes this server ineligible for leadership. */

@@ -267,6 +267,10 @@ export class Peer {
     this.#context.mayLearn = mayLearn;
   }
 
+  set expectsFormerMember(expects: PeerContext["expectsFormerMember"]) {
+    this.#context.expectsFormerMember = expects;
+  }
+
   set retainsClients(retainsClients: boolean) {
     this.#context.retainsClients = retainsClients;
   }

@@ -142,6 +142,15 @@ describe("A leader in service", () => {
     expect(phaseOf(leader.receive(8, "ack", z(2, 0)).wait(300))).toBe("renewing");
   });
 
+  test("does not introduce the key while a removed server may come back", () => {
+    const leader = serving(USED);
+    let isExpected = true;
+    leader.peer.expectsFormerMember = () => isExpected;
+    expect(phaseOf(join(leader, 2).wait(300))).toBe("zookeeper");
+    isExpected = false;
+    expect(phaseOf(leader.wait(300))).toBe("renewing");
+  });
+
   test("exempts the unsettled sessions, unless they are too many", () => {
     const leader = serving({ ...USED, sessionKey: stateOf({ phase: "renewing" }) });
     const many = Array.from({ length: 5000 }, (_, at) => BigInt(at));

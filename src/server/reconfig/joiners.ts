@@ -43,6 +43,7 @@ export class Joiners {
   readonly #admittedAt = new WeakMap<Linked, string>();
   #active: QuorumConfig;
   #scanAtMs = 0;
+  #formerUntilMs = -Infinity;
 
   constructor(options: JoinersOptions) {
     const { config, view } = options;
@@ -50,6 +51,11 @@ export class Joiners {
     this.patienceMs = config.initLimitTicks * config.tickTimeMs;
     this.#active = view.active;
     view.onChange(() => this.#followMembers());
+  }
+
+  /** Whether a server was removed so recently that it may still connect. */
+  get expectsFormerMember(): boolean {
+    return this.#options.clock.monotonicMs() < this.#formerUntilMs;
   }
 
   /** Whether a learner that states `sid` may have the data, and forward requests. */
@@ -134,7 +140,10 @@ export class Joiners {
     const { active } = this.#options.view;
     if (active === before) return;
     this.#active = active;
-    this.#expect([...before.servers.values()].filter(({ sid }) => !active.servers.has(sid)));
+    const removed = [...before.servers.values()].filter(({ sid }) => !active.servers.has(sid));
+    if (removed.length > 0)
+      this.#formerUntilMs = this.#options.clock.monotonicMs() + this.patienceMs;
+    this.#expect(removed);
   }
 
   #expect(lines: readonly ServerSpec[]): void {

@@ -113,6 +113,7 @@ export class Replica {
     this.links = this.#createLinks();
     this.joiners = this.#createJoiners();
     this.peer.mayLearn = (learner, sid) => this.joiners.mayLearn(learner, sid);
+    this.peer.expectsFormerMember = () => this.joiners.expectsFormerMember;
     this.ports = new LearnerPorts(options, this.peer, this.links, options.logger);
   }
 

@@ -124,6 +124,8 @@ export class KeyRollout {
     const { able, needsZooKeeper } = findKeySupport(this.#context, this.#learners.all());
     if (needsZooKeeper) return "zookeeper";
     if (phase !== "zookeeper") return phase;
+    // It may be older. It would then be held back, while its clients' sessions expire.
+    if (this.#context.expectsFormerMember()) return phase;
     const { voters, observers } = this.#context.configs.newest;
     return [...voters, ...observers].every((sid) => able.includes(sid)) ? "renewing" : phase;
   }

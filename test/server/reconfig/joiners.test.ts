@@ -106,6 +106,17 @@ describe("A non-member", () => {
     expect([admits(4n), admits(5n)]).toEqual([true, false]);
   });
 
+  test("counts as a former member for initLimit after its removal, and an added one never", () => {
+    const { joiners, view, wait } = open();
+    view.update(configOf(1, 2, 3, 4), undefined);
+    expect(joiners.expectsFormerMember).toBe(false);
+    view.update(configOf(1, 2, 4), undefined);
+    wait(PATIENCE_MS - 100);
+    expect(joiners.expectsFormerMember).toBe(true);
+    wait(100);
+    expect(joiners.expectsFormerMember).toBe(false);
+  });
+
   test("loses its link when its id is given to another address", () => {
     const { joiners, view, learners } = open();
     const removed = learner({ sid: 3n, stage: "synced" });
