@@ -43,7 +43,9 @@ await describeWithPeers("One disk for Apache's server and ours", [installApacheZ
   }
 
   test("standalone servers take turns on one folder and keep its tree and sessions", async () => {
-    group = await layOutSteady(1, { ...busyTreeConfig, snapCount: SNAPSHOT_EVERY });
+    // A single server needs this setting for a rollback that keeps its sessions.
+    const passwords = { "ensemble.session.passwords": "zookeeper" };
+    group = await layOutSteady(1, { ...busyTreeConfig, ...passwords, snapCount: SNAPSHOT_EVERY });
     const turns: [Program, "stop" | "kill"][] = [
       ["ensemble", "stop"],
       ["ensemble", "kill"],

@@ -5,7 +5,9 @@ import { Cable } from "../integration/support/cable.ts";
 import { layOutSteady } from "../support/ensemble/presets.ts";
 
 test("ZooKeeper takes over a keyed session and its log, and no write is repeated", async () => {
-  const ensemble = await layOutSteady(1, { maxSessionTimeout: 90_000 });
+  // A single server needs this setting for a rollback that keeps its sessions.
+  const settings = { maxSessionTimeout: 90_000, "ensemble.session.passwords": "zookeeper" };
+  const ensemble = await layOutSteady(1, settings);
   onTestFinished(() => ensemble.dispose());
   await ensemble.start("ensemble");
   const cable = new Cable();

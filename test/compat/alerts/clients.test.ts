@@ -152,7 +152,8 @@ describeWithPrometheus("Alerts of a server", () => {
 
   describeWithSmallDisks("in a container", () => {
     test("report nodes that use up the memory", async () => {
-      const servers = await WatchedServers.layOut(1);
+      // The guard follows the limit, and would refuse these nodes.
+      const servers = await WatchedServers.layOut(1, { "ensemble.memoryGuard": false });
       const { folder, zooCfgPath, ports } = servers.ensemble.member(1);
       // In its own mount namespace the server finds a limit, which nothing enforces.
       const limits = temporaryFolder();

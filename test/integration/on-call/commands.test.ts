@@ -47,7 +47,8 @@ test.each([["localhost:2181"], ["zk1:2181"], [SERVERS]])(
 );
 
 test("top shows paths, errors and short sessions", async () => {
-  await zk1.must("ensemble shell create /shop '' digest:shop:x:cdrwa");
+  // Reports hide the names below a znode that the caller cannot list.
+  await zk1.must("ensemble shell create /shop '' digest:shop:x:cdrwa,world:anyone:r");
   zk1.write(
     "loop.mjs",
     `import { connect } from "${process.cwd()}/src/index.ts";
