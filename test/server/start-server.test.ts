@@ -13,6 +13,7 @@ import { ElectionNetwork } from "../../src/server/peers/election-network.ts";
 import { Replica } from "../../src/server/replica/replica.ts";
 import { Storage, StorageError } from "../../src/storage/index.ts";
 import { systemTimers } from "../../src/system/timers.ts";
+import { RawClient } from "../integration/support/raw-client.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -39,6 +40,14 @@ test("a disk failure during a graceful shutdown fails the command", async () => 
   onTestFinished(() => server.stop({ handsOver: false }));
   const deps = { startServer: () => Promise.resolve(server) } as unknown as ServeDeps;
   await expect(serve({ ...options, stopWanted: Promise.resolve() }, deps)).rejects.toBe(failure);
+});
+
+test("a single server answers a client that connects before it serves", async () => {
+  const server = await startServer(optionsOf());
+  onTestFinished(() => server.stop({ handsOver: false }));
+  const { client, session } = await RawClient.open(server.clientPort);
+  await client.destroy();
+  expect(session.timeoutMs).toBeGreaterThan(0);
 });
 
 test("a failed accept on the client port is only logged", async () => {

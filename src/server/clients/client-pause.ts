@@ -1,6 +1,6 @@
 /**
- * Pauses clients during a leadership transfer (decision 0007). The server works as before, but new
- * requests and connects stay unread in their sockets.
+ * Pauses clients during a leadership transfer (decision 0007), and while a single server starts.
+ * The server works as before, but new requests and connects stay unread in their sockets.
  */
 import type { ClientConnection } from "./client-connection.ts";
 import { PauseReason } from "./framed-socket.ts";

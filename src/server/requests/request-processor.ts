@@ -172,6 +172,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.leadership = new Leadership({ replica, router, hold: this.#hold, clock, logger });
     this.drain = new Drain({ replica, router, closer, connections });
     this.feeds = new Feeds({ config, replica, logger, limitedLog, audit, catchUp });
+    // A single server is about to serve, and its first clients may not try again.
+    if (!config.replicated) this.#hold.hold(this.nowMs());
   }
 
   get room(): ClientRoom | undefined {
@@ -556,6 +558,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     this.#readOnly.roleChanged(role, this.nowMs());
     this.suspend(isHandOver);
+    if (!this.#options.config.replicated && this.#hold.isOn) return;
     if (!this.#retention.isOn) this.#dropClients();
     // Connects wait only for a leader that is already chosen.
     else if (isHandOver) this.#hold.hold(this.nowMs());
