@@ -218,6 +218,12 @@ const table = {
     options: idle,
     begin: (stage) => isolate(stage, stage.others.slice(-1)),
   },
+  // Its clients get answers for a while, so by themselves they would give up too late.
+  "an observer with busy readers is partitioned": {
+    costs: "connections",
+    options: { ...idle, requestEveryMs: 200, writeShare: 0, syncShare: 0 },
+    begin: (stage) => isolate(stage, stage.others.slice(-1)),
+  },
   "an observer and its master are partitioned": {
     costs: "connections",
     options: { ...idle, observerMasters: true },

@@ -72,7 +72,7 @@ export const detectionMutations: readonly Mutation[] = [
     name: "no-lease",
     defect: "a partitioned server keeps its clients until syncLimit",
     seenIn: "ZooKeeper 3.9",
-    override: withIncident("an observer is partitioned"),
+    override: withIncident("an observer with busy readers is partitioned"),
     edits: [
       {
         file: "src/server/sessions/session-service.ts",
@@ -140,7 +140,7 @@ export const detectionMutations: readonly Mutation[] = [
     name: "unaware-winner-stands",
     defect: "voters keep electing a server that never hears of it",
     seenIn: "this server, up to 0.5.0",
-    override: withStaticFault(cellNamed("election/inbound/refused/longest-log/5")),
+    override: withStaticFault(cellNamed("by-peer/0/refused/longest-log/5")),
     edits: [
       {
         file: search,

@@ -70,6 +70,15 @@ export const cells: readonly StaticFault[] = [
   ...Array.from({ length: 120 }, (_, index) => byPeer(index + 1)),
   // Here a healthy voter sees a quorum for another one, which does not see it.
   byPeer(385),
+  // Here only server 1 hears the winner, and passes its vote on.
+  {
+    port: "election",
+    direction: "inbound",
+    failure: "refused",
+    victim: "longest-log",
+    voters: 5,
+    map: { seed: 0, failing: ["3>2:3888", "4>2:3888", "5>2:3888"] },
+  },
 ];
 
 export function nameOf({ port, direction, failure, victim, voters, map }: StaticFault): string {
