@@ -416,6 +416,7 @@ function createElectionNetwork(
     address: formatAddress(own),
     peers: view.electionEndpoints,
     takesJoiners: config.takesJoiners || config.reconfigEnabled,
+    hasKeyFile: sessionKeys.hasFile,
     currentEpoch: () => replica.peer.currentEpoch,
     connectTimeoutMs: config.electionConnectTimeoutMs,
     tcpKeepAlive: config.tcpKeepAlive,
@@ -430,7 +431,7 @@ function createElectionNetwork(
       if (replica.joiners.mayVote(from)) {
         if (notification.leader !== DISPLACED_VOTE)
           reach.heard(from, capabilitiesOf(notification).isEnsemble);
-        sessionKeys.hasKeyedPeer ||= notification.hasSessionKeys === true;
+        sessionKeys.notePeer(notification);
       }
       replica.receiveNotification(from, notification);
     },

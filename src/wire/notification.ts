@@ -22,6 +22,7 @@ const EXTENSIONS = [
   "isMutual",
   "isJoining",
   "hasSessionKeys",
+  "lacksKeyFile",
   "token",
   "seal",
 ] as const;

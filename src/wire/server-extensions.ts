@@ -91,6 +91,8 @@ export interface ServerExtensions {
   readonly isJoining?: boolean | undefined;
   /** The sender takes or gives the generated session key. 0.6.0 votes so with a key file. */
   readonly hasSessionKeys?: boolean | undefined;
+  /** Sent with a vote: `hasSessionKeys` does not stand for a key file. @default false */
+  readonly lacksKeyFile?: boolean | undefined;
   /** Sent by the server that has dialled: what it confirms at its election port. */
   readonly token?: string | undefined;
   /** Sent with a vote: shows that a server with the session key has this configuration. */
@@ -190,6 +192,7 @@ const FIELDS: Fields = {
   leastFrameBytes: [16, limit],
   inheritance: [17, pairs],
   hasSessionKeys: [18, flag],
+  lacksKeyFile: [19, flag],
   movesLoggedSince: [20, int],
   retainsClients: [21, flag],
   token: [22, text],

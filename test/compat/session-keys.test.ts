@@ -103,7 +103,7 @@ await describeWithPeers("Session keys", [install], () => {
       await untilConnected();
     }
     for (const id of sessions)
-      await expect(resumeWithComputedPassword(id)).rejects.toThrow(/closed|ended/u);
+      expect(await resumeWithComputedPassword(id)).toMatchObject({ timeoutMs: 0 });
   });
 
   test("a key is introduced, and ends the use of computed passwords", async () => {

@@ -88,8 +88,16 @@ describe("A session", () => {
   test("cannot be resumed with a wrong password, and the connection is closed", async () => {
     const { client, session } = await RawClient.open(port(leader));
     for (const id of ensemble.ids) {
-      const wrong = { sessionId: session.sessionId, password: Buffer.alloc(16, 7) };
-      await expect(RawClient.open(port(id), wrong)).rejects.toThrow("closed");
+      const wrong = await RawClient.open(port(id), {
+        sessionId: session.sessionId,
+        password: Buffer.alloc(16, 7),
+      });
+      expect(wrong.session).toMatchObject({
+        sessionId: 0n,
+        timeoutMs: 0,
+        password: Buffer.alloc(16),
+      });
+      await wrong.client.closed;
     }
     expect((await client.call(1, OpCode.exists, body.read("/"))).err).toBe(ErrorCode.ok);
     await client.destroy();

@@ -9,7 +9,7 @@ import { ConfigError, SESSION_KEY_FILE_KEY, type ServerConfig } from "../../conf
 import { StorageError, readSessionKeys, type SessionKey } from "../../storage/index.ts";
 import { GENERATED_KEY, SESSION_SECRET_BYTES, ZOOKEEPER_KEY } from "../../wire/index.ts";
 import { lackingKeys, sessionPassword } from "../../wire/index.ts";
-import type { SessionKeyIds, SessionKeyState } from "../../wire/index.ts";
+import type { Notification, SessionKeyIds, SessionKeyState } from "../../wire/index.ts";
 
 const PASSWORD_BYTES = 16;
 const NO_FILE: readonly SessionKey[] = [{ id: GENERATED_KEY, secret: null }];
@@ -32,8 +32,6 @@ export function newSessionSecret(): Buffer {
 }
 
 export class SessionKeys {
-  /** Whether another server has had a key since this one started. */
-  hasKeyedPeer = false;
   /** Returns the generated key. Without one, passwords are ZooKeeper's. */
   generated: () => GeneratedKey | undefined = () => undefined;
   readonly #config: Pick<ServerConfig, "file" | "sessionKeyFile">;
@@ -42,6 +40,9 @@ export class SessionKeys {
   readonly #holders = new Map<string, Set<object>>();
   #cipher: { readonly secret: Buffer; readonly blocks: Cipheriv } | undefined;
   readonly #block = Buffer.alloc(PASSWORD_BYTES);
+  /** What the other servers' votes have shown since this one started. */
+  #hasKeyedPeer = false;
+  #hasPeerFile = false;
 
   /** @throws ConfigError */
   constructor(config: Pick<ServerConfig, "file" | "sessionKeyFile">) {
@@ -62,6 +63,21 @@ export class SessionKeys {
   get isGuessable(): boolean {
     const key = this.generated();
     return this.acceptsZooKeeper(key?.phase !== "keyed" || key.exempt.size > 0);
+  }
+
+  /** Whether this server or another one may issue passwords that are not ZooKeeper's. */
+  get mayBeKeyed(): boolean {
+    return this.hasFile || this.#hasKeyedPeer;
+  }
+
+  /** Whether all servers accept the same passwords, as far as this one has caught up. */
+  get isUniform(): boolean {
+    return !this.hasFile && !this.#hasPeerFile && this.generated()?.phase === "keyed";
+  }
+
+  notePeer({ hasSessionKeys = false, lacksKeyFile = false }: Notification): void {
+    this.#hasKeyedPeer ||= hasSessionKeys;
+    this.#hasPeerFile ||= hasSessionKeys && !lacksKeyFile;
   }
 
   /** Undefined without a key file. */

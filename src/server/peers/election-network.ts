@@ -44,6 +44,8 @@ export interface ElectionNetworkOptions {
   readonly peers: ReadonlyMap<bigint, Endpoint>;
   /** Whether servers that are not among `peers` may connect. */
   readonly takesJoiners: boolean;
+  /** Whether this server has a file with session keys. @default false */
+  readonly hasKeyFile?: boolean;
   /** Returns the epoch whose history this server holds. */
   readonly currentEpoch: () => number;
   readonly connectTimeoutMs: number;
@@ -189,7 +191,8 @@ export class ElectionNetwork {
     // This counts neither as a vote nor as a pre-vote, but its answer brings the membership.
     const question = { leader: DISPLACED_VOTE, zxid: -1n };
     // 0.6.0 then passes on a client whose password it cannot verify, and does not expire it.
-    const vote = { ...notification, hasSessionKeys: true, ...(this.#isDisplaced && question) };
+    const keys = { hasSessionKeys: true, lacksKeyFile: this.#options.hasKeyFile !== true };
+    const vote = { ...notification, ...keys, ...(this.#isDisplaced && question) };
     this.#newest.set(to, { vote, epoch: this.#options.currentEpoch() });
     for (const [asker, sid] of this.#askers)
       if (sid === to && this.#askers.delete(asker)) asker.end(frameOf(vote));

@@ -87,7 +87,6 @@ export class SessionProofs {
   }
 
   #refuse(connection: ClientConnection, sessionId: bigint): void {
-    const { sessionKeys } = this.#options;
     connection.sessionId = 0n;
     this.#options.limitedLog.warn("Refusing session: wrong password", {
       session: formatHex(sessionId),
@@ -96,19 +95,22 @@ export class SessionProofs {
     const reason = `wrong password for session ${formatHex(sessionId)}`;
     this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
     this.#options.metrics.noteRejection("session", connection.remoteAddress);
-    const mayHaveKey = sessionKeys.hasFile || sessionKeys.hasKeyedPeer;
-    if (mayHaveKey) this.#refuseUnverified(connection, sessionId);
+    if (this.#options.sessionKeys.mayBeKeyed) this.#refuseUnverified(connection, sessionId);
     else connection.sendConnectResponse(0n, 0);
   }
 
   /** Another server may have the key. If none has, the session expires, and the client is told. */
   #refuseUnverified(connection: ClientConnection, sessionId: bigint): void {
+    const { sessionKeys } = this.#options;
+    const wasUniform = sessionKeys.isUniform;
+    const mayResumeElsewhere = (): boolean =>
+      this.#host.mayBeAlive(sessionId) && !(wasUniform && sessionKeys.isUniform);
     const answer = (): void => {
-      if (this.#host.mayBeAlive(sessionId)) connection.destroy();
+      if (mayResumeElsewhere()) connection.destroy();
       else connection.sendConnectResponse(0n, 0);
     };
-    // This server may not have applied the session's creation yet.
-    if (this.#host.mayBeAlive(sessionId)) answer();
+    // This server may not have the session's creation, or the key's newest state, yet.
+    if (mayResumeElsewhere()) answer();
     else this.#host.catchUp(answer);
   }
 }

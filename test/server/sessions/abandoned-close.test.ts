@@ -51,7 +51,7 @@ test.each([
 ])("has no effect behind a handshake with a wrong password %s", (_, unapplied) => {
   const { server, client, closesAfter } = start();
   const { sessionKeys } = server.processor.authenticator;
-  sessionKeys.hasKeyedPeer = true;
+  sessionKeys.notePeer({ hasSessionKeys: true });
   vi.spyOn(sessionKeys, "verify").mockReturnValue(undefined);
   const other = server.client();
   other.connect(client.sessionId + unapplied);
