@@ -23,8 +23,9 @@ export interface SessionProofOptions {
 interface SessionProofHost {
   /** Returns whether a handshake that had to wait can go on. If not, it closes the connection. */
   mayGoOn(connection: ClientConnection): boolean;
-  /** Whether the session may be alive, as far as this server can tell. */
-  mayBeAlive(sessionId: bigint): boolean;
+  knows(sessionId: bigint): boolean;
+  /** Whether it serves without a leader, and so cannot tell whether a session is alive. */
+  isReadOnly(): boolean;
   /** Whether it is a local session whose client may hold ZooKeeper's password. */
   isExempt(sessionId: bigint): boolean;
   catchUp(synced: () => void): void;
@@ -51,9 +52,10 @@ export class SessionProofs {
   verify(connection: ClientConnection, { sessionId, password, recovery }: ConnectRequest): void {
     const { sessionKeys } = this.#options;
     const isMalformed = recovery !== undefined && recovery.key.length !== KEY_BYTES;
-    const kind = sessionKeys.verify(sessionId, password, this.#host.isExempt(sessionId));
+    const kindNow = () => sessionKeys.verify(sessionId, password, this.#host.isExempt(sessionId));
+    const kind = kindNow();
     if (kind === undefined || isMalformed) {
-      this.#refuse(connection, sessionId);
+      this.#refuse(connection, sessionId, () => !isMalformed && kindNow() !== undefined);
       return;
     }
     connection.passwordKind = kind;
@@ -86,7 +88,8 @@ export class SessionProofs {
     );
   }
 
-  #refuse(connection: ClientConnection, sessionId: bigint): void {
+  /** @param passesNow checks the proof again. */
+  #refuse(connection: ClientConnection, sessionId: bigint, passesNow = () => false): void {
     connection.sessionId = 0n;
     this.#options.limitedLog.warn("Refusing session: wrong password", {
       session: formatHex(sessionId),
@@ -95,16 +98,20 @@ export class SessionProofs {
     const reason = `wrong password for session ${formatHex(sessionId)}`;
     this.#options.audit?.loginRefused("client", connection, { scheme: "session", reason });
     this.#options.metrics.noteRejection("session", connection.remoteAddress);
-    if (this.#options.sessionKeys.mayBeKeyed) this.#refuseUnverified(connection, sessionId);
+    if (this.#options.sessionKeys.mayBeKeyed)
+      this.#refuseUnverified(connection, sessionId, passesNow);
     else connection.sendConnectResponse(0n, 0);
   }
 
   /** Another server may have the key. If none has, the session expires, and the client is told. */
-  #refuseUnverified(connection: ClientConnection, sessionId: bigint): void {
-    const { sessionKeys } = this.#options;
-    const wasUniform = sessionKeys.isUniform;
+  #refuseUnverified(
+    connection: ClientConnection,
+    sessionId: bigint,
+    passesNow: () => boolean,
+  ): void {
     const mayResumeElsewhere = (): boolean =>
-      this.#host.mayBeAlive(sessionId) && !(wasUniform && sessionKeys.isUniform);
+      this.#host.isReadOnly() ||
+      (this.#host.knows(sessionId) && (!this.#options.sessionKeys.isUniform || passesNow()));
     const answer = (): void => {
       if (mayResumeElsewhere()) connection.destroy();
       else connection.sendConnectResponse(0n, 0);

@@ -120,7 +120,8 @@ export class SessionService {
     this.#ids = new SessionIds(options.sid, options.clock.wallMs(), (id) => this.knows(id));
     this.#proofs = new SessionProofs(options, {
       mayGoOn: (connection) => this.#mayGoOn(connection),
-      mayBeAlive: (id) => this.#isReadOnly || this.knows(id),
+      knows: (id) => this.knows(id),
+      isReadOnly: () => this.#isReadOnly,
       isExempt: (id) => this.#local.guessable.has(id),
       catchUp: (synced) => host.catchUp(synced),
       reopen: (connection, recovery) => this.#reopen(connection, recovery),
