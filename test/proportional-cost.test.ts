@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { assert } from "../src/base/index.ts";
 import { readTextLines } from "../src/cli/shared/read-text-lines.ts";
-import { parseServerConfig } from "../src/config/index.ts";
+import { parseServerConfig, parseTenancy } from "../src/config/index.ts";
 import { jsonLines } from "../src/kube/json-lines.ts";
 import { parseEnsemble } from "../src/operator/api/parse-ensemble.ts";
 import { parseKeys } from "../src/storage/index.ts";
@@ -226,6 +226,19 @@ const FILES: Case[] = [
     "rules with limits",
     500,
     (n) => zooCfg(linesOf(n, (i) => `ensemble.limits.r${i}.identity=sasl:u${i}`)),
+  ],
+  [
+    "tenants",
+    500,
+    (n) => {
+      const text = linesOf(n, (i) => `t${i}.path=/teams/t${i}\nt${i}.identity=x509:CN=t${i}, O=a`);
+      return () => parseTenancy(text, "f");
+    },
+  ],
+  [
+    "levels of a tenant's path",
+    5000,
+    (n) => () => parseTenancy(`a.acl=Open\na.path=${"/a".repeat(n)}`, "f"),
   ],
   [
     "disk keys",

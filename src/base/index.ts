@@ -27,6 +27,7 @@ export { Fifo } from "./fifo.ts";
 export { formatErrors } from "./format-errors.ts";
 export { withContext, type ContextFlags } from "./kubectl-context.ts";
 export { shellWord } from "./shell-word.ts";
+export { SUBJECT_KEYWORDS, escapeSubjectValue } from "./subject-syntax.ts";
 export { hashText } from "./hash-text.ts";
 export { HIDDEN, hideSecrets } from "./hide-secrets.ts";
 export { HIDDEN_CHARACTER, escapeJson, markHidden, markOf } from "./hidden-characters.ts";

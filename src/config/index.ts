@@ -53,7 +53,8 @@ export type {
   QuorumSaslSettings,
 } from "./security/quorum-sasl-settings.ts";
 export { parseQuorumTls } from "./security/quorum-tls-settings.ts";
-export { findPathProblem, formatTenancy, parseLogin } from "./security/tenants.ts";
+export { TenantPaths } from "./security/tenant-paths.ts";
+export { formatTenancy, parseLogin } from "./security/tenants.ts";
 export {
   parseTenancy,
   ruleOfTenant,

@@ -1,9 +1,9 @@
 /** Turns the grants of `spec.tenancy` into the tenants of a server. */
 import { randomBytes } from "node:crypto";
-import { findPathProblem, parseLogin, type Tenant } from "../config/index.ts";
+import { TenantPaths, parseLogin, type Tenant } from "../config/index.ts";
 import type { EnsembleSpec } from "./api/spec-schema.ts";
 import type { Grant } from "./api/tenancy-schema.ts";
-import { bytesOf } from "./desired/quantity.ts";
+import { bytesOf, findBytesProblem } from "./desired/quantity.ts";
 
 export function randomSecret(): string {
   return randomBytes(24).toString("hex");
@@ -18,7 +18,7 @@ export function tenantOf(grant: Grant): Tenant {
   const { path, acl = "Enforced", adopt = false, identities = [], quota, limits } = grant;
   return {
     ...{ name: userOf(grant), path, acl, adopt, ...limits },
-    identities: identities.flatMap((text) => parseLogin(text) ?? []),
+    identities: identities.map(parseLogin).filter((login) => "id" in login),
     ...(quota?.znodes !== undefined && { znodes: quota.znodes }),
     ...(quota?.bytes !== undefined && { bytes: bytesOf(quota.bytes) }),
   };
@@ -26,18 +26,27 @@ export function tenantOf(grant: Grant): Tenant {
 
 /** Returns a sentence for each grant that members would refuse. */
 export function findGrantProblems({ tenancy }: EnsembleSpec): string[] {
-  const tenants = (tenancy?.tenants ?? []).map(tenantOf);
-  return tenants.flatMap(({ name, path, bytes = 1, identities }, index) => {
-    const earlier = tenants.slice(0, index);
-    const isComplete = identities.length === (tenancy?.tenants?.[index]?.identities?.length ?? 0);
+  const names = new Set<string>();
+  const paths = new TenantPaths();
+  return (tenancy?.tenants ?? []).flatMap((grant, index) => {
+    const name = userOf(grant);
+    const refused = grant.identities?.map(parseLogin).find((login) => "expected" in login);
     const expected = {
-      name: earlier.some((one) => one.name === name) ? `only one grant for ${name}` : null,
-      path: findPathProblem(path, earlier),
-      identities: isComplete ? null : "sasl, x509, uri or jwt, a colon and an id",
-      "quota.bytes": bytes >= 1 && bytes < 1e15 ? null : "at least 1, and less than 1P",
+      name: names.has(name) ? `only one grant for ${name}` : null,
+      path: paths.claim({ name, path: grant.path }),
+      identities: refused?.expected ?? null,
+      "quota.bytes": findQuotaProblem(grant.quota?.bytes),
     };
+    names.add(name);
     return Object.entries(expected).flatMap(([field, text]) =>
       text === null ? [] : `spec.tenancy.tenants.${index}.${field}: expected ${text}`,
     );
   });
+}
+
+function findQuotaProblem(quantity: string | undefined): string | null {
+  if (quantity === undefined) return null;
+  const bytes = bytesOf(quantity);
+  const isInRange = bytes >= 1 && bytes < 1e15;
+  return findBytesProblem(quantity) ?? (isInRange ? null : "at least 1, and less than 1P");
 }

@@ -1,6 +1,8 @@
 /** The file of tenants: what it means, and what it refuses. */
 import { expect, test } from "vitest";
-import { formatTenancy, parseServerConfig, parseTenancy } from "../../src/config/index.ts";
+import { formatTenancy, parseLogin } from "../../src/config/index.ts";
+import { parseServerConfig, parseTenancy } from "../../src/config/index.ts";
+import { formatProperty } from "../../src/config/keys/format-property.ts";
 
 const SHOP = "shop.path=/shop\nshop.password=s3cret\n";
 
@@ -58,11 +60,94 @@ test.each([
   ["shop.bytes=10Mi", "a whole number above 0"],
   ["shop.znodes=0", "leave the key out for no limit"],
   ["shop.acl=closed", "expected Enforced or Open"],
+  [
+    String.raw`shop.previousPassword=s3cret\Q`,
+    ":3: shop.previousPassword: expected each backslash",
+  ],
+  [String.raw`shop.previousPassword=s3cret\t`, "each backslash to be doubled"],
+  [String.raw`shop.previousPassword=s3cret\\\#`, "each backslash to be doubled"],
+  [String.raw`shop.previousPassword=\us3cret`, "four hexadecimal digits"],
+  ["shop.previousPassword=s3cret\\\nshop.znodes=5", "each backslash to be doubled"],
+  ['shop.previousPassword="s3cret"', "a value without quotes"],
+  ["shop.previousPassword : 's3cret' ", "a value without quotes"],
+  ["shop.previousPassword=\u201cs3cret\u201d", "a value without quotes"],
+  ["shop.previousPassword=s3cret # until May", "a comment on its own line"],
+  ["shop.previousPassword=s3cret\t; until May", "a comment on its own line"],
+  ["shop.previousPassword= # s3cret", "a comment on its own line"],
+  ["shop.previousPassword=${s3cret}", "variables are not expanded"],
+  ["shop.identity=jwt:web # the shop", "a comment on its own line"],
+  ['shop.identity=x509:"CN=shop"', "an id without quotes"],
+  [String.raw`shop.identity=x509:CN=a\,O=b`, "each backslash to be doubled"],
+  ["shop.identity=x509:shop", "a subject such as x509:CN=shop,O=Example"],
+  ["shop.identity=x509:CN=shop,", "a subject such as"],
+  ["shop.identity=x509:/O=Example/CN=shop", "-nameopt RFC2253"],
+  ["shop.identity=x509:O = Example, CN = shop", "the opposite order"],
+  ["shop.identity=x509:C=US, O=Example, CN=shop", "the opposite order"],
+  ["shop.identity=x509:CN=shop, SURNAME=Smith", "OID=#DER for other types"],
   ["shop.identity=ip:10.0.0.1", "sasl, x509, uri or jwt"],
   ["shop.identity=digest:shop:s3cret", "sasl, x509, uri or jwt"],
 ])("%s is refused, without showing a password", (line, message) => {
   expect(() => parse(SHOP + line)).toThrow(message);
-  expect(() => parse(SHOP + line)).not.toThrow("s3cret");
+  expect(() => parse(SHOP + line)).not.toThrow("s3cr");
+});
+
+test.each(["", "\n", "\uFEFF# All tenants\n"])("the file %j is refused as empty", (text) => {
+  expect(() => parse(text)).toThrow("/tenants: expected tenants, but the file has no entries");
+});
+
+test("no tenants are written as an entry", () => {
+  const none = { closeRoot: false, tenants: [] };
+  expect(parseTenancy(formatTenancy(none), "tenants")).toEqual(none);
+});
+
+test("a path may lie beside another, but not above it", () => {
+  const read = (...paths: string[]) =>
+    parse(paths.map((path, at) => `t${at}.path=${path}\nt${at}.acl=Open\n`).join(""));
+  expect(read("/a/b", "/a/bc", "/a/c/d", "/b").auth.tenancy?.tenants).toHaveLength(4);
+  expect(() => read("/a/b", "/a/c/d", "/a/c")).toThrow("nor lies in /a/c/d of t1");
+  expect(() => read("/a/b", "/a/c", "/a/c/d")).toThrow("nor lies in /a/c of t1");
+});
+
+const passwordIn = (text: string) => parseTenancy(text, "tenants").tenants[0]?.password;
+
+test.each([
+  ["#a;b//c", "#a;b//c"],
+  ['it\'s "so"', 'it\'s "so"'],
+  ["two words ", "two words"],
+  ["$a{b}", "$a{b}"],
+  [String.raw`\"a"`, '"a"'],
+  [String.raw`a \#b`, "a #b"],
+  [String.raw` \#b`, "#b"],
+  ["\\${a}", "${a}"],
+  [String.raw`a\\`, "a\\"],
+])("the password %s is accepted", (written, password) => {
+  expect(passwordIn(`shop.path=/shop\nshop.password=${written}\n`)).toBe(password);
+});
+
+test.each(['"a"', "'a'", "a #b", "a\tb\\", "${a}", "\u{1F511} ; a"])(
+  "the password %j is written so that it reads back, also as 0.6.0 wrote it",
+  (password) => {
+    const shop = { name: "shop", path: "/shop", acl: "Open", adopt: false } as const;
+    const tenants = [{ ...shop, identities: [], password }];
+    expect(passwordIn(formatTenancy({ closeRoot: true, tenants }))).toBe(password);
+    const head = "closeRoot=true\ns.a.path=/shop\ns.a.acl=Enforced\ns.a.adopt=false\n";
+    const line = formatProperty("s.a.password", password);
+    expect(passwordIn(`${head}${line}\ns.a.identity1=x509:shop\n`)).toBe(password);
+  },
+);
+
+test.each([
+  ["CN=shop, O=Example", "CN=shop,O=Example"],
+  ["cn = shop", "CN=shop"],
+  ["O=Example,CN=shop", "O=Example,CN=shop"],
+  ['CN=shop ; O="Acme, Inc.", S=NY', String.raw`CN=shop,O=Acme\, Inc.,ST=NY`],
+  [String.raw`CN=J\C3\BCrgen+UID=a=b`, String.raw`CN=Jürgen+UID=a\=b`],
+  [String.raw`OID.2.5.4.3=\ a\ ,2.5.4.12=#0C0161`, String.raw`CN=\ a\ ,2.5.4.12=#0c0161`],
+  ["EMAILADDRESS=a@b, CN=shop", "1.2.840.113549.1.9.1=#1603614062,CN=shop"],
+  ["SERIALNUMBER=7, CN=shop", "2.5.4.5=#130137,CN=shop"],
+])("the subject %s is %s", (written, id) => {
+  expect(parseLogin(`x509:${written}`)).toEqual({ scheme: "x509", id });
+  expect(parseLogin(`x509:${id}`)).toEqual({ scheme: "x509", id });
 });
 
 test("settings that would defeat the isolation are refused", () => {

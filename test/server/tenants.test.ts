@@ -196,7 +196,7 @@ test("a listed identity proves the tenant until it is removed", async () => {
 });
 
 test("a subtree is adopted only by consent, and the root last", async () => {
-  const { open, edit, whenStates, root } = await start("");
+  const { open, edit, whenStates, root } = await start("closeRoot=false");
   const legacy = await open(digest("shop:one"));
   await legacy.create("/shop", "top");
   await Promise.all(Array.from({ length: 700 }, (_, index) => legacy.create(`/shop/${index}`)));
@@ -308,7 +308,7 @@ test.each(["connections=1", "watches=3"])("a late login is held to %s", async (l
 });
 
 test("an ephemeral znode above a tenant's path is reported", async () => {
-  const { open, edit, whenStates } = await start("");
+  const { open, edit, whenStates } = await start("closeRoot=false");
   const other = await open();
   await other.create("/teams", "", { mode: "ephemeral" });
   edit(BANK);
@@ -320,7 +320,7 @@ test("an ephemeral znode above a tenant's path is reported", async () => {
 test("a removed tenant's data stays closed, and is checked when it returns", async () => {
   const { open, edit, whenStates, root } = await start(SHOP);
   await whenStates("Ready");
-  edit("");
+  edit("closeRoot=false");
   await root.create("/shop/open", "kept");
   await refused((await open(digest("shop:one"))).getChildren("/shop"));
   expect(() => edit("shop.path=/shop")).toThrow("shop.password or shop.identity");
@@ -399,7 +399,7 @@ test("a managed member tells the operator its tenants' names and revisions", asy
 });
 
 test("status does not advise to adopt a hidden path", async () => {
-  const { edit, whenStates, port, root } = await start("");
+  const { edit, whenStates, port, root } = await start("closeRoot=false");
   await root.create("/teams", "", { acl: own });
   await root.create("/teams/bank");
   await root.create("/shop");

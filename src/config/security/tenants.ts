@@ -2,12 +2,14 @@
  * The file of `ensemble.tenants.file`: who owns which subtree, with which logins and limits. Its
  * keys are `closeRoot` and `<tenant>.<field>`, in the syntax of `zoo.cfg`.
  */
-import { nearestName } from "../../base/index.ts";
-import { isInSubtree, isValidPath, type Id } from "../../wire/index.ts";
+import { LINE_END, nearestName } from "../../base/index.ts";
+import type { Id } from "../../wire/index.ts";
 import { ConfigError } from "../config-error.ts";
-import { formatProperty } from "../keys/format-property.ts";
+import { findMisreading, formatLiteral } from "../syntax/literal-values.ts";
 import { parseProperties, type Property } from "../syntax/properties.ts";
 import { LIMIT_NAMES, type IdentityLimits, type Limits } from "./identity-limits.ts";
+import { normaliseSubject } from "./normalise-subject.ts";
+import { TenantPaths } from "./tenant-paths.ts";
 
 export interface Tenant extends Partial<Limits> {
   /** Its user name. Each of its logins proves the identity `sasl:<name>`. */
@@ -39,33 +41,36 @@ const TEXTS = ["password", "previousPassword", "revision"] as const;
 const NUMBERS = ["znodes", "bytes", ...LIMIT_NAMES] as const;
 const FIELDS = ["path", "acl", "adopt", "identity", ...TEXTS, ...NUMBERS];
 const NAME = /^(?!super$)[A-Za-z0-9][\w.-]{0,127}$/u;
-const RESERVED_PATHS = ["/zookeeper", "/keeper", "/ensemble-mirror"];
 
-/** Returns what is expected of a tenant's path instead; null if it is valid beside `others`. */
-export function findPathProblem(
-  path: string,
-  others: readonly Pick<Tenant, "name" | "path">[],
-): string | null {
-  if (!isValidPath(path) || path === "/" || /\s/u.test(path)) return "a path such as /shop";
-  const overlaps = (top: string): boolean => isInSubtree(path, top) || isInSubtree(top, path);
-  const reserved = RESERVED_PATHS.find(overlaps);
-  if (reserved !== undefined) return `a path outside ${reserved}`;
-  const other = others.find((one) => overlaps(one.path));
-  return other ? `a path that neither contains nor lies in ${other.path} of ${other.name}` : null;
-}
+/**
+ * The start of a file that the operator or `ensemble up` of 0.6.0 wrote. Its values are meant as
+ * they are read, and a subject in it may be one that no certificate has.
+ */
+const GENERATED = /^closeRoot=\w+\n([a-z\d-]+\.[a-z\d-]+)\.path=\S+\n\1\.acl=\w+\n\1\.adopt=\w+\n/u;
 
-/** Returns null unless `text` is the scheme and id of a login that proves something. */
-export function parseLogin(text: string): Id | null {
+/** Returns the login as a server names it, or what is expected instead. */
+export function parseLogin(text: string): Id | { readonly expected: string } {
   const [, scheme, id] = /^(sasl|x509|uri|jwt):(\S.*)$/u.exec(text) ?? [];
-  return scheme === undefined || id === undefined ? null : { scheme, id };
+  if (scheme === undefined || id === undefined)
+    return { expected: "sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop" };
+  if (/^["']/u.test(id)) return { expected: "an id without quotes" };
+  const normalised = scheme === "x509" ? normaliseSubject(id) : id;
+  return typeof normalised === "string" ? { scheme, id: normalised } : normalised;
 }
 
 /** @throws ConfigError, which quotes no value that could be a password. */
 export function parseTenancy(text: string, file: string): Tenancy {
   const refuse = ({ key, line }: Property, expected: string, found?: string): ConfigError =>
     new ConfigError({ file, line, key, expected, ...(found !== undefined && { found }) });
+  const entries = parseProperties(text, file);
+  if (entries.length === 0) {
+    const expected = "tenants, but the file has no entries; for no tenants, write closeRoot=false";
+    throw new ConfigError({ file, expected });
+  }
+  const lines = text.split(LINE_END);
+  const isGenerated = GENERATED.test(text);
   const byName = new Map<string, Map<string, Property>>();
-  for (const entry of parseProperties(text, file)) {
+  for (const entry of entries) {
     const [, name = "", field = entry.key] = /^(.+)\.([^.]+)$/u.exec(entry.key) ?? [];
     const isKnown = FIELDS.includes(field.replace(/^identity\d+$/u, "identity")) && NAME.test(name);
     if (!isKnown && entry.key !== "closeRoot") {
@@ -78,28 +83,37 @@ export function parseTenancy(text: string, file: string): Tenancy {
     const fields = byName.get(name) ?? new Map<string, Property>();
     if (fields.has(field)) throw refuse(entry, "each key only once");
     if (entry.value === "") throw refuse(entry, "a value");
+    const isAnyText = isGenerated || field === "revision";
+    const misreading = isAnyText ? null : findMisreading(lines[entry.line - 1] ?? "");
+    if (misreading !== null) throw refuse(entry, misreading);
     byName.set(name, fields.set(field, entry));
   }
   const closeRoot = readChoice(byName.get("")?.get("closeRoot"), BOOLEANS, refuse) === "true";
   byName.delete("");
-  const tenants: Tenant[] = [];
-  for (const [name, fields] of byName) tenants.push(readTenant(name, fields, tenants, refuse));
+  const reading = { paths: new TenantPaths(), isGenerated, refuse };
+  const tenants = Array.from(byName, ([name, fields]) => readTenant(name, fields, reading));
   return { closeRoot, tenants };
 }
 
 type Refuse = (entry: Property, expected: string, found?: string) => ConfigError;
+
+interface Reading {
+  /** Those of the earlier tenants. */
+  readonly paths: TenantPaths;
+  readonly isGenerated: boolean;
+  readonly refuse: Refuse;
+}
 
 const BOOLEANS = ["false", "true"] as const;
 
 function readTenant(
   name: string,
   fields: ReadonlyMap<string, Property>,
-  earlier: readonly Tenant[],
-  refuse: Refuse,
+  { paths, isGenerated, refuse }: Reading,
 ): Tenant {
   const path = fields.get("path");
   if (path === undefined) throw refuse([...fields.values()][0]!, `${name}.path to be set too`);
-  const problem = findPathProblem(path.value, earlier);
+  const problem = paths.claim({ name, path: path.value });
   if (problem !== null) throw refuse(path, problem, path.value);
   const numbers = NUMBERS.flatMap((field): [string, number][] => {
     const entry = fields.get(field);
@@ -112,10 +126,11 @@ function readTenant(
     return entry === undefined ? [] : [[field, entry.value]];
   });
   const logins = [...fields].filter(([field]) => field.startsWith("identity"));
-  const identities = logins.map(([, entry]) => {
-    const id = parseLogin(entry.value);
-    if (id !== null) return id;
-    throw refuse(entry, "sasl, x509, uri or jwt, a colon and an id, such as x509:CN=shop");
+  const identities = logins.flatMap(([, entry]) => {
+    const login = parseLogin(entry.value);
+    if (!("expected" in login)) return [login];
+    if (isGenerated) return [];
+    throw refuse(entry, login.expected);
   });
   const acl = readChoice(fields.get("acl"), ["Enforced", "Open"] as const, refuse);
   if (acl === "Enforced" && !fields.has("password") && identities.length === 0)
@@ -140,9 +155,9 @@ function readChoice<T extends string>(
 /** Returns the text that `parseTenancy` reads as `tenancy`. */
 export function formatTenancy({ closeRoot, tenants }: Tenancy): string {
   const lines = tenants.flatMap(({ name, identities, ...fields }) => [
-    ...Object.entries(fields).map(([key, value]) => formatProperty(`${name}.${key}`, `${value}`)),
+    ...Object.entries(fields).map(([key, value]) => formatLiteral(`${name}.${key}`, `${value}`)),
     ...identities.map(({ scheme, id }, index) =>
-      formatProperty(`${name}.identity${index + 1}`, `${scheme}:${id}`),
+      formatLiteral(`${name}.identity${index + 1}`, `${scheme}:${id}`),
     ),
   ]);
   return [`closeRoot=${closeRoot}`, ...lines, ""].join("\n");

@@ -72,14 +72,14 @@ function parseEntry(logical: string, file: string, line: number): Property {
 const ESCAPES: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
 
 function unescapeText(text: string, file: string, line: number): string {
-  return text.replaceAll(/\\(u.{0,4}|.)/gsu, (escape, body: string) => {
+  return text.replaceAll(/\\(u.{0,4}|.)/gsu, (_, body: string) => {
     if (!body.startsWith("u")) return ESCAPES[body] ?? body;
     if (!/^u[0-9a-fA-F]{4}$/u.test(body)) {
+      // The escape is not quoted, because it may be part of a password.
       throw new ConfigError({
         file,
         line,
         expected: "four hexadecimal digits after '\\u' ('\\\\' stands for one backslash)",
-        found: escape,
       });
     }
     return String.fromCharCode(Number.parseInt(body.slice(1), 16));

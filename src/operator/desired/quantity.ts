@@ -32,6 +32,16 @@ export function bytesOf(quantity: string): number {
   return Math.ceil(amountOf(quantity));
 }
 
+/** Returns what is expected instead of a quantity that counts fractions of a byte, or null. */
+export function findBytesProblem(quantity: string): string | null {
+  const [, number = "", suffix] = PATTERN.exec(quantity) ?? [];
+  // Kubernetes itself prints a fraction of a larger unit in this way: 1.2Gi as 1288490188800m.
+  if (suffix === "m" && amountOf(quantity) < 2 ** 10)
+    return `${number}M or ${number}Mi, because m means thousandths of a byte`;
+  const isWhole = suffix !== undefined || Number.isInteger(Number(number));
+  return isWhole ? null : "whole bytes, or a unit such as Mi";
+}
+
 /** Returns thousandths, the precision of resources; NaN if the text is no quantity. */
 export function millisOf(quantity: string): number {
   return Math.round(amountOf(quantity) * 1000);

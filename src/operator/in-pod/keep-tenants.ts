@@ -1,5 +1,5 @@
 /** Keeps a member independent of the Secret with its tenants, which may be missing at any time. */
-import { readTextFile } from "../../config/index.ts";
+import { formatTenancy, readTextFile } from "../../config/index.ts";
 import { TENANTS_FILE } from "../desired/tenancy.ts";
 
 /**
@@ -7,7 +7,7 @@ import { TENANTS_FILE } from "../desired/tenancy.ts";
  * without it has none: nobody can log in as one, and their znodes keep their ACLs.
  */
 export function keepTenants(read = readTextFile): typeof readTextFile {
-  let last = "";
+  let last = formatTenancy({ closeRoot: false, tenants: [] });
   return (path, kind) => {
     const text = read(path, kind);
     if (path !== TENANTS_FILE) return text;

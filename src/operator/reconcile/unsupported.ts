@@ -6,7 +6,7 @@ import type { Ensemble } from "../api/index.ts";
 import { findPodProblems } from "../container-problems.ts";
 import { findMetadataProblems } from "../desired/addition-problems.ts";
 import { externalPorts } from "../desired/external.ts";
-import { millisOf } from "../desired/quantity.ts";
+import { findBytesProblem, millisOf } from "../desired/quantity.ts";
 import { findTlsKeys, needsCertificates } from "../desired/tls.ts";
 import { SASL_STEP_KEYS } from "../login-settings.ts";
 import { isYes, readSettings } from "../member-settings.ts";
@@ -28,6 +28,7 @@ export function findUnsupported(ensemble: Ensemble, clusterDomain: string | null
     ...findPodProblems(ensemble),
     ...findMetadataProblems(ensemble.spec.commonMetadata),
     ...findResourceProblems(ensemble),
+    ...findSizeProblems(ensemble),
     ...findWindowProblems(ensemble),
     ...findPortClashes(ensemble),
     ...findFlagProblems(ensemble),
@@ -51,6 +52,19 @@ function findResourceProblems({ spec }: Ensemble): string[] {
   return Object.entries(limits)
     .filter(([name, limit]) => millisOf(String(requests[name] ?? 0)) > millisOf(String(limit)))
     .map(([name, limit]) => `spec.resources.requests.${name}: must not exceed the limit, ${limit}`);
+}
+
+function findSizeProblems({ spec: { storage, resources } }: Ensemble): string[] {
+  const sizes = {
+    "storage.size": storage.size,
+    "storage.logVolume.size": storage.logVolume?.size,
+    "resources.requests.memory": resources.requests["memory"],
+    "resources.limits.memory": resources.limits["memory"],
+  };
+  return Object.entries(sizes).flatMap(([field, size]) => {
+    const expected = size === undefined ? null : findBytesProblem(String(size));
+    return expected === null ? [] : `spec.${field}: expected ${expected}`;
+  });
 }
 
 function findWindowProblems({ spec }: Ensemble): string[] {

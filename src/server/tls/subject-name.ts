@@ -4,21 +4,8 @@
  * character. Node's own text form does not distinguish all names.
  */
 import type { X509Certificate } from "node:crypto";
-import type { DerField } from "../../base/index.ts";
+import { SUBJECT_KEYWORDS, escapeSubjectValue, type DerField } from "../../base/index.ts";
 import { childrenOf, malformed, oidOf, signedFields } from "./signed-fields.ts";
-
-/** Attribute types that have a keyword in RFC 2253. */
-const keywords: ReadonlyMap<string, string> = new Map([
-  ["2.5.4.3", "CN"],
-  ["2.5.4.6", "C"],
-  ["2.5.4.7", "L"],
-  ["2.5.4.8", "ST"],
-  ["2.5.4.9", "STREET"],
-  ["2.5.4.10", "O"],
-  ["2.5.4.11", "OU"],
-  ["0.9.2342.19200300.100.1.1", "UID"],
-  ["0.9.2342.19200300.100.1.25", "DC"],
-]);
 
 const BMP_STRING = 0x1e;
 
@@ -39,7 +26,7 @@ function formatAttribute(attribute: DerField): string {
   const [oid, value] = childrenOf(attribute);
   if (oid === undefined || value === undefined) throw malformed("a type and a value");
   const type = oidOf(oid);
-  const keyword = keywords.get(type);
+  const keyword = SUBJECT_KEYWORDS.get(type);
   if (keyword === undefined || !textTypes.has(value.tag)) {
     return `${keyword ?? type}=#${value.encoded.toString("hex")}`;
   }
@@ -47,13 +34,5 @@ function formatAttribute(attribute: DerField): string {
   const text = isWide
     ? Buffer.from(value.body).swap16().toString("utf16le")
     : value.body.toString();
-  return `${keyword}=${escape(text)}`;
-}
-
-/** Escapes characters that have a meaning in names, and white space at both ends. */
-function escape(text: string): string {
-  const escaped = text.replaceAll(/[,=+<>#;"\\]/gu, "\\$&").replaceAll("\0", "\\00");
-  return escaped.replaceAll(/^[ \r]+|(?<![ \r])[ \r]+$/gu, (spaces) =>
-    spaces.replaceAll(/./gsu, "\\$&"),
-  );
+  return `${keyword}=${escapeSubjectValue(text)}`;
 }

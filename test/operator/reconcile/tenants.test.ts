@@ -203,6 +203,19 @@ describe("The spec", () => {
         "spec.tenancy.tenants.1.path: expected",
       ],
     ),
+    ...(
+      [
+        [{ quota: { bytes: "100m" } }, "quota.bytes: expected 100M or 100Mi, because m means"],
+        [{ quota: { bytes: "2000m" } }, "quota.bytes: expected 2000M or 2000Mi"],
+        [{ quota: { bytes: "1.5" } }, "quota.bytes: expected whole bytes"],
+        [{ identities: ["x509:shop"] }, "identities: expected a subject such as"],
+      ] as const
+    ).map(([grant, words]): [Json, string] => [
+      { tenancy: { tenants: [grantOf("shop", grant)] } },
+      words,
+    ]),
+    [{ storage: { size: "500m" } }, "spec.storage.size: expected 500M or 500Mi"],
+    [{ resources: { limits: { memory: "512m" } } }, "limits.memory: expected 512M or 512Mi"],
     [{ config: { skipACL: "yes" } }, "spec.config.skipACL: must not be set with"],
     [{ config: { "ensemble.tenants.file": "/own" } }, "ensemble.tenants.file"],
     [{ config: { superUser: "shop.app" } }, "must not name a tenant"],
