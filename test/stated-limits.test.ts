@@ -28,6 +28,7 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
     "server/admin/four-letter-word-service ANSWER_LENGTH_MAX",
     "server/admin/four-letter-word-service ANSWER_TIME_MAX_MS",
   ],
+  "reports in progress on": ["server/admin/four-letter-word-service STEPPED_ANSWERS_MAX"],
   "the headers": [maxHeaderSize],
   "a body": [
     "system/http/without-body BODY_BYTES_MAX",
@@ -35,6 +36,9 @@ const SOURCES: Readonly<Record<string, readonly (string | number)[]>> = {
   ],
   "connections to the admin": ["server/admin/admin-server CONNECTIONS_MAX"],
   "connections to the metrics": ["server/metrics/metrics-endpoint CONNECTIONS_MAX"],
+  "pipelined requests": ["system/http/one-at-a-time PIPELINED_MAX"],
+  "long reports": ["server/steps/answer-sender LONG_ANSWERS_MAX"],
+  "the wait for": ["server/steps/http-reader HTTP_READER_MS_MAX"],
   "a login to the console": ["console/http/console-server LOGIN_BYTES_MAX"],
   "a call of the console": [
     "console/http/run-call READER_BYTES_MAX",

@@ -44,6 +44,9 @@ export { randomInt, seededRandom, type Random } from "./random.ts";
 export { nextRate, type Rate } from "./rate.ts";
 export { PREVIOUS_RELEASE, isOutsideSupportWindow, nameRelease, releaseOf } from "./releases.ts";
 export { SampledTimer } from "./sampled-timer.ts";
+export { ascending, finishSteps, forEachInSteps, groupInSteps } from "./steps.ts";
+export { listInSteps, mapInSteps, sortInSteps } from "./steps.ts";
+export type { Stepped, Steps, Stream } from "./steps.ts";
 export {
   describeStreak,
   extendStreak,

@@ -2,7 +2,7 @@
  * Assembles a server's metrics: its counters, and the gauges that are read at each request for
  * metrics (role, tree, clients, learners).
  */
-import type { Clock, Logger } from "../base/index.ts";
+import { listInSteps, type Clock, type Logger, type Steps } from "../base/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { Storage } from "../storage/index.ts";
 import { participantsOf } from "../wire/index.ts";
@@ -12,13 +12,14 @@ import { readFindings } from "./admin/commands/safety-commands.ts";
 import type { QuotaReport } from "./limits/quota-report.ts";
 import type { MemoryGuard } from "./memory/index.ts";
 import { MetricsService, readFileDescriptors, readQuotaGauges } from "./metrics/index.ts";
-import type { LeaderGauges, ServerGauges } from "./metrics/index.ts";
+import type { LeaderGauges, ServerGauges, Survey } from "./metrics/index.ts";
 import { readTlsGauges } from "./metrics/tls-gauges.ts";
 import type { PeerGate } from "./peers/peer-gate.ts";
 import type { EnsembleView } from "./reconfig/index.ts";
 import type { Replica } from "./replica/replica.ts";
 import type { RequestProcessor } from "./requests/request-processor.ts";
 import type { FileWatch } from "./safety/index.ts";
+import type { StepRunner } from "./steps/index.ts";
 import { reportTenants } from "./tenants/index.ts";
 import type { ServerTls } from "./tls/index.ts";
 
@@ -40,10 +41,11 @@ export interface ServerParts {
 }
 
 /** Creates the metrics service of an assembled server. */
-export function createMetricsService(parts: ServerParts): MetricsService {
-  const { config, storage, processor, logger } = parts;
+export function createMetricsService(parts: ServerParts, steps: StepRunner): MetricsService {
+  const { config, storage, processor, logger, tls, clock } = parts;
   const { syncMs, snapshotMs } = storage.stats;
   const gauges = (): ServerGauges => readGauges(parts);
+  const survey = (): Steps<Survey> => readSurvey(parts);
   const folders = new Map([["data", config.dataDir]]);
   if (config.dataLogDir !== config.dataDir) folders.set("log", config.dataLogDir);
   const disk = { folders, recount: () => storage.recountQuarantines() };
@@ -52,8 +54,22 @@ export function createMetricsService(parts: ServerParts): MetricsService {
     parts: { replica: parts.replica, ensemble: parts.view, clients: processor },
   };
   const pathsFor = (remoteAddress: string) => rightsOf(server, remoteAddress).showPath;
-  const sources = { counters: processor.metrics, syncMs, snapshotMs, gauges, disk, pathsFor };
-  return new MetricsService(config.metrics, sources, logger, parts.tls);
+  const sources = {
+    counters: processor.metrics,
+    syncMs,
+    snapshotMs,
+    gauges,
+    survey,
+    disk,
+    pathsFor,
+  };
+  return new MetricsService(config.metrics, sources, { logger, tls, steps, clock });
+}
+
+function* readSurvey({ config, replica, processor }: ServerParts): Steps<Survey> {
+  const tenants = yield* listInSteps(reportTenants(config, replica.tree, processor));
+  const quotas = yield* readQuotaGauges(replica.tree, tenants);
+  return { tenants, quotas, fileDescriptors: yield* readFileDescriptors() };
 }
 
 function readGauges(parts: ServerParts): ServerGauges {
@@ -65,7 +81,6 @@ function readGauges(parts: ServerParts): ServerGauges {
   const findings = readFindings(parts, { replica, ensemble: view, clients: processor });
   processor.metrics.namespaces.makeRoom((path) => tree.getNode(path) !== undefined);
   const { room } = memory;
-  const tenants = reportTenants(config, tree, processor);
   return {
     latencyMinMs: statistics.latency.minMs,
     latencyMeanMs: statistics.latency.meanMs,
@@ -78,7 +93,6 @@ function readGauges(parts: ServerParts): ServerGauges {
     largeReplies: statistics.longReplies,
     largeRequestsRefused: limits.largeRefusedCount,
     requestsHeld: limits.heldCount,
-    fileDescriptors: readFileDescriptors(),
     uptimeMs: processor.nowMs() - processor.metrics.startedAtMs,
     nodes: tree.nodeCount,
     watches: watches.watchCount,
@@ -101,8 +115,6 @@ function readGauges(parts: ServerParts): ServerGauges {
       room,
       refusedCount: memory.refusedCount,
     },
-    quotas: readQuotaGauges(tree, tenants),
-    tenants,
     quotaRefusals: quotaReport.refusals,
     isQuorumPortMissing: replica.ports.problem !== undefined,
     tls: readTlsGauges(parts.tls, parts.gate, parts.clock.wallMs()),

@@ -44,6 +44,7 @@ function watchHealth(facts: ServerFacts): HealthWatch {
   const reader = new VitalsReader({
     clock,
     sources: facts.metrics.sources,
+    steps: facts.steps,
     hasDiverged: () => replica.hasDiverged,
     isDiskStalled: () => replica.isDiskStalled,
   });

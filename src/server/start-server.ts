@@ -125,6 +125,8 @@ export async function startServer(options: StartServerOptions): Promise<RunningS
     sid: config.myId,
     commands: new AdminCommands(facts, traceMask, logger),
     probes: new Probes(facts, readiness),
+    steps: facts.steps,
+    clock,
     tls,
     logger,
   });
@@ -229,7 +231,10 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const processor: RequestProcessor = new RequestProcessor({ ...options, ...limits }, newReplica);
   const { replica } = processor;
   processor.leadership.findUnreachable = () => reach.unreachableVoters;
-  const metricsService = createMetricsService({ ...parts, processor, replica, fileWatch });
+  const metricsService = createMetricsService(
+    { ...parts, processor, replica, fileWatch },
+    facts.steps,
+  );
   facts.attach({
     replica,
     reach,
@@ -315,6 +320,7 @@ async function processorOptions(
     clock,
     logger,
     events: facts.events,
+    steps: facts.steps,
     requestBytesMax: budget.requestBytes,
     audit,
     sessionKeys: facts.settings.sessionKeys,

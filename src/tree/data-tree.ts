@@ -203,6 +203,12 @@ export class DataTree implements SnapshotSource {
     return Array.from(ephemerals.ofSession(sessionId), (row) => nodes.memory.pathOf(row));
   }
 
+  /** Yields the same paths one by one. The tree may change between two of them. */
+  *eachEphemeralOf(sessionId: bigint): Generator<string, void, undefined> {
+    const { ephemerals, nodes } = this.#store;
+    for (const row of ephemerals.ofSession(sessionId)) yield nodes.memory.pathOf(row);
+  }
+
   ephemeralCountOf(sessionId: bigint): number {
     return this.#store.ephemerals.ofSession(sessionId).size;
   }

@@ -7,7 +7,7 @@
  *
  * Invariant: a session is in exactly the bucket of its deadline, or in none if it is closing.
  */
-import { assert } from "../base/index.ts";
+import { assert, groupInSteps, listInSteps, sortInSteps, type Steps } from "../base/index.ts";
 import { ErrorCode } from "../wire/index.ts";
 
 /** Id of the server that the client is connected to, and that may send requests for the session. */
@@ -133,8 +133,14 @@ export class SessionTracker {
   }
 
   /** Returns the sessions that are not closing, grouped by deadline, earliest first. */
-  deadlines(): readonly (readonly [deadlineMs: number, ids: Iterable<bigint>])[] {
-    return Array.from(this.#buckets).sort(([left], [right]) => left - right);
+  *deadlines(): Steps<(readonly [deadlineMs: number, ids: readonly bigint[]])[]> {
+    // A session may move to another bucket between two steps, but keeps its place in this map.
+    const groups = yield* groupInSteps(this.#sessions, ([id, { deadlineMs, closing }]) => [
+      closing ? Infinity : deadlineMs,
+      id,
+    ]);
+    groups.delete(Infinity);
+    return yield* sortInSteps(yield* listInSteps(groups), ([left], [right]) => left - right);
   }
 
   /** Returns the time of the next expiry; undefined if no session has a deadline. */

@@ -412,3 +412,16 @@ test("status does not advise to adopt a hidden path", async () => {
     expect.stringContaining("bank another path, or let it adopt its present one:"),
   ]);
 });
+
+test("the session search confirms no part of a tenant's names", async () => {
+  const { open, whenStates, root, adminPort } = await start(SHOP);
+  await whenStates("Ready");
+  const shop = await open(digest("shop:one"));
+  await shop.create("/shop/merger", "", { mode: "ephemeral" });
+  // A visible znode makes its owner visible, but not the owner's other znodes.
+  await root.create("/public");
+  await shop.create("/public/flag", "", { mode: "ephemeral" });
+  const search = (text: string) => askAdminJson(adminPort, `/commands/sessions?filter=${text}`);
+  expect(await search("merg")).toEqual({ ...(await search("merx")), matching: 0 });
+  expect(await search("flag")).toMatchObject({ matching: 1 });
+});

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { finishSteps } from "../../src/base/index.ts";
 import { SessionTracker } from "../../src/tree/index.ts";
 import { ErrorCode } from "../../src/wire/index.ts";
 import { fc } from "../support/seeded-fast-check.ts";
@@ -90,9 +91,9 @@ describe("SessionTracker", () => {
           }
           tracker.track(id, timeoutMs, nowMs);
           deadlines.set(id, (Math.floor((nowMs + timeoutMs) / 100) + 1) * 100);
-          const shown = tracker
-            .deadlines()
-            .flatMap(([ms, ids]) => Array.from(ids, (each) => [each, ms]));
+          const shown = finishSteps(tracker.deadlines()).flatMap(([ms, ids]) =>
+            Array.from(ids, (each) => [each, ms]),
+          );
           expect(new Map(shown as [bigint, number][])).toEqual(deadlines);
           expect(tracker.nextExpiryMs()).toBe(Math.min(...deadlines.values()));
         }

@@ -11,12 +11,13 @@ import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { pipeline } from "node:stream/promises";
 import type { Express, NextFunction, Request, RequestHandler, Response } from "express";
-import type { Logger } from "../../base/index.ts";
+import type { Clock, Logger } from "../../base/index.ts";
 import type { AdminConfig } from "../../config/index.ts";
-import { readShortBody, withoutBody } from "../../system/http/index.ts";
+import { oneAtATime, readShortBody, withoutBody } from "../../system/http/index.ts";
 import { listen } from "../net/endpoint.ts";
 import { ListenError } from "../net/listen-error.ts";
 import { peerAddress } from "../net/socket-address.ts";
+import { AnswerSender, HTTP_READER_MS_MAX, readerOf, type StepRunner } from "../steps/index.ts";
 import { certificateOf, serveHttps, type ServerTls } from "../tls/index.ts";
 import { allowMethods, type Method } from "./allowed-methods.ts";
 import { AdminCommands, type CommandAnswer } from "./commands/admin-commands.ts";
@@ -31,6 +32,8 @@ export interface AdminServerOptions {
   readonly sid: bigint | null;
   readonly commands: AdminCommands;
   readonly probes: Probes;
+  readonly steps: StepRunner;
+  readonly clock: Clock;
   readonly tls: ServerTls;
   readonly logger: Logger;
 }
@@ -65,7 +68,7 @@ export class AdminServer {
     const { config, logger } = this.#options;
     const where = { address: config.address, port: config.port };
     const reason = `this port reads none. ${NO_RESTORE}`;
-    this.#server.on("request", withoutBody(await createApp(this.#options), reason));
+    this.#server.on("request", oneAtATime(withoutBody(await createApp(this.#options), reason)));
     try {
       await listen(this.#server, { host: config.address, port: config.port }, { what: "admin" });
       logger.info("Admin server is listening", { ...where, port: this.port });
@@ -90,6 +93,7 @@ export class AdminServer {
 
 async function createApp(options: AdminServerOptions): Promise<Express> {
   const { config, commands, probes, logger } = options;
+  const sender = new AnswerSender(options.steps, options.clock, HTTP_READER_MS_MAX);
   // Loaded here, so that a server without an admin port saves the memory.
   const { default: express } = await import("express");
   const app = express();
@@ -127,7 +131,7 @@ async function createApp(options: AdminServerOptions): Promise<Express> {
       remoteAddress: peerAddress(request.socket),
       certificate: certificateOf(request.socket),
     });
-    await send(response, answer);
+    await send(response, answer, sender);
   });
   app.use(config.commandUrl, router);
   app.get("/", (_request, response) => {
@@ -179,10 +183,14 @@ function sendProbe(response: Response, answer: ProbeAnswer): void {
   sendJson(response, answer);
 }
 
-async function send(response: Response, answer: CommandAnswer): Promise<void> {
+async function send(
+  response: Response,
+  answer: CommandAnswer,
+  sender: AnswerSender,
+): Promise<void> {
   response.status(answer.statusCode).set(answer.headers);
   if (answer.file === undefined) {
-    sendJson(response, answer.data);
+    await sender.send(answer.json, readerOf(response.type("application/json")));
     return;
   }
   response.type("application/octet-stream").set("Content-Length", answer.headers["snapshot_size"]);

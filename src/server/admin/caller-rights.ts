@@ -203,8 +203,8 @@ export class CallerRights {
     return node && tree?.aclOf(node);
   }
 
-  #ephemeralsOf(id: bigint): readonly string[] {
-    return this.#server.tree()?.ephemeralsOf(id) ?? [];
+  #ephemeralsOf(id: bigint): IteratorObject<string> {
+    return this.#server.tree()?.eachEphemeralOf(id) ?? [].values();
   }
 
   /** A long report is sent over many turns, in which znodes may get closed. */

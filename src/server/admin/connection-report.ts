@@ -1,4 +1,5 @@
 /** Formats a client's connection for `cons` and `stat`, and for the admin server. */
+import type { Stepped, Stream } from "../../base/index.ts";
 import { formatHex, shortOpName } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { formatSocketAddress } from "../net/socket-address.ts";
@@ -27,10 +28,10 @@ function isTimeoutCapped({ askedTimeoutMs, timeoutMs }: ClientConnection): boole
 
 /** Adds the lines of `cons more`: the sessions whose timeout was cut. */
 export function* withCappedTimeouts(
-  lines: Iterable<string>,
+  lines: Stepped<string>,
   connections: Iterable<ClientConnection>,
   { showSession }: CallerRights,
-): Generator<string> {
+): Stream<string> {
   yield* lines;
   for (const one of connections) {
     if (!isTimeoutCapped(one)) continue;

@@ -4,17 +4,17 @@
  * connection. A long answer is sent in pieces at the client's pace, within limits on its size and
  * time.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { assert, type Logger } from "../../base/index.ts";
+import { assert, type Logger, type Stepped, type Stream } from "../../base/index.ts";
 import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
+import { AnswerSender } from "../steps/index.ts";
 import { rightsOfWord } from "./caller-of.ts";
 import { withCappedTimeouts } from "./connection-report.ts";
 import { answerFourLetterWord, type WordAnswer } from "./four-letter-words.ts";
 import type { Readiness } from "./readiness.ts";
-import { asksForDetails, formatDetails, formatTenants } from "./server-details.ts";
+import { asksForDetails, asksForTenants, formatDetails, formatTenants } from "./server-details.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { TraceMask } from "./trace-mask.ts";
 
@@ -26,26 +26,30 @@ const KEEPER_WORDS = new Set(
 );
 const TRACE_MASK_BYTES = 8;
 
-/** Characters of a long answer that are collected before they are sent. */
-const CHUNK_LENGTH = 64 * 1024;
-/** Limits of one long answer: a longer text is truncated, a client that takes longer is cut off. */
+/** Limits of one answer: a longer text is truncated, a client that reads for longer is cut off. */
 const ANSWER_LENGTH_MAX = 16 * 1024 * 1024;
 const ANSWER_TIME_MAX_MS = 10_000;
-/** Maximum number of long answers that are sent at the same time. */
-const LONG_ANSWERS_MAX = 4;
+/** Maximum number of answers that are being made in steps, or wait for that. */
+const STEPPED_ANSWERS_MAX = 100;
+/** No word reads more of the bytes after it. */
+const REST_BYTES_MAX = 16;
+
+type Answer = WordAnswer | Promise<Stepped<string>>;
 
 export class FourLetterWordService {
   readonly #facts: ServerFacts;
   readonly #traceMask: TraceMask;
   readonly #readiness: Readiness;
   readonly #logger: Logger;
-  #longAnswers = 0;
+  readonly #sender: AnswerSender;
+  #steppedAnswers = 0;
 
   constructor(facts: ServerFacts, traceMask: TraceMask, readiness: Readiness, logger: Logger) {
     this.#facts = facts;
     this.#traceMask = traceMask;
     this.#readiness = readiness;
     this.#logger = logger;
+    this.#sender = new AnswerSender(facts.steps, facts.clock, ANSWER_TIME_MAX_MS);
   }
 
   /** Handles the first four bytes of a connection; `rest` has the bytes received after them. */
@@ -64,9 +68,10 @@ export class FourLetterWordService {
     // A client such as `echo ruok | nc` closes its side before the answer is ready.
     connection.socket.allowHalfOpen = true;
     connection.count.received(0);
-    const ask = (): WordAnswer =>
+    const kept = Buffer.from(rest.subarray(0, REST_BYTES_MAX));
+    const ask = (): Answer =>
       isAllowed
-        ? this.#ask(connection, word, rest)
+        ? this.#ask(connection, word, kept)
         : `${word} is not executed because it is not in the whitelist.\n`;
     this.#send(connection.socket, word, ask).catch((error: unknown) => {
       this.#logger.warn("Four-letter word failed", { word, error });
@@ -75,7 +80,7 @@ export class FourLetterWordService {
     return "word";
   }
 
-  #ask(caller: ClientConnection, word: string, rest: Buffer): WordAnswer {
+  #ask(caller: ClientConnection, word: string, rest: Buffer): Answer {
     this.#logger.debug("Four-letter word", { word });
     if (word === "stmk") {
       this.#traceMask.value = rest.readBigInt64BE(0);
@@ -89,29 +94,30 @@ export class FourLetterWordService {
     return withCappedTimeouts(answer, this.#facts.connectionsAt(caller), rights);
   }
 
-  async #askForDetails(caller: ClientConnection, rest: Buffer): Promise<string> {
-    await this.#facts.health?.measure();
-    const rights = rightsOfWord(this.#facts, caller);
-    const answer = answerFourLetterWord("srvr", this.#facts, this.#traceMask, caller);
-    assert(typeof answer === "string", "The answer to srvr comes at once");
-    const details = formatDetails(this.#facts, this.#readiness.causes(), rights, caller);
-    return answer + details + formatTenants(this.#facts, rest, rights);
+  async #askForDetails(caller: ClientConnection, rest: Buffer): Promise<Stepped<string>> {
+    const facts = this.#facts;
+    await facts.health?.measure();
+    return facts.steps.call(() => {
+      const rights = rightsOfWord(facts, caller);
+      const answer = answerFourLetterWord("srvr", facts, this.#traceMask, caller);
+      assert(typeof answer === "string", "The answer to srvr comes at once");
+      const text = answer + formatDetails(facts, this.#readiness.causes(), rights, caller);
+      return asksForTenants(rest) ? after(text, formatTenants(facts, rights)) : text;
+    });
   }
 
-  async #send(socket: ClientSocket, word: string, ask: () => WordAnswer): Promise<void> {
-    const answer = ask();
+  async #send(socket: ClientSocket, word: string, ask: () => Answer): Promise<void> {
+    const answer = await this.#facts.steps.call<Stepped<string>>(ask);
     if (typeof answer === "string") {
       socket.end(answer);
-    } else if (answer instanceof Promise) {
-      socket.end(await answer);
-    } else if (this.#longAnswers >= LONG_ANSWERS_MAX) {
+    } else if (this.#steppedAnswers >= STEPPED_ANSWERS_MAX) {
       socket.end(`${word} is not executed because too many are in progress; try again\n`);
     } else {
-      this.#longAnswers += 1;
+      this.#steppedAnswers += 1;
       try {
-        await sendInChunks(socket, answer);
+        await this.#sender.send(truncate(answer), socket);
       } finally {
-        this.#longAnswers -= 1;
+        this.#steppedAnswers -= 1;
       }
     }
     // Answers count as sent packets, too. There are no statistics while the server reads its disk.
@@ -120,39 +126,18 @@ export class FourLetterWordService {
   }
 }
 
-/**
- * Sends `text` in pieces, with a turn of the event loop between them, and closes the connection.
- */
-async function sendInChunks(socket: ClientSocket, text: Iterable<string>): Promise<void> {
-  const timeout = setTimeout(() => socket.destroy(), ANSWER_TIME_MAX_MS);
-  try {
-    let piece = "";
-    let length = 0;
-    for (const part of text) {
-      piece += part;
-      if (piece.length < CHUNK_LENGTH) continue;
-      length += piece.length;
-      if (length > ANSWER_LENGTH_MAX) {
-        piece += "\nOutput truncated\n";
-        break;
-      }
-      await write(socket, piece);
-      piece = "";
-      if (socket.destroyed) return;
-    }
-    socket.end(piece);
-  } finally {
-    clearTimeout(timeout);
-  }
+function* after(start: string, text: Stepped<string>): Stream<string> {
+  yield start;
+  yield* text;
 }
 
-async function write(socket: ClientSocket, piece: string): Promise<void> {
-  if (socket.write(piece)) return nextTurn();
-  await new Promise<void>((resolve) => {
-    const resume = (): void => {
-      socket.off("drain", resume).off("close", resume);
-      resolve();
-    };
-    socket.once("drain", resume).once("close", resume);
-  });
+function* truncate(text: Stepped<string>): Stream<string> {
+  let length = 0;
+  for (const part of text) {
+    yield part;
+    length += part?.length ?? 0;
+    if (length <= ANSWER_LENGTH_MAX) continue;
+    yield "\nOutput truncated\n";
+    return;
+  }
 }

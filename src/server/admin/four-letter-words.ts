@@ -3,6 +3,7 @@
  * Tools parse these answers, so names, order and line ends are part of the contract.
  * `four-letter-word-service.ts` checks which words are allowed, and sends the answers.
  */
+import type { Stepped, Steps, Stream } from "../../base/index.ts";
 import { formatHex, formatQuorumConfig } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { rightsOfWord } from "./caller-of.ts";
@@ -11,14 +12,14 @@ import { formatConnection } from "./connection-report.ts";
 import { describeEnvironment } from "./environment.ts";
 import { folderBytes } from "./folder-size.ts";
 import { formatDouble } from "./java-text.ts";
-import { monitorValues } from "./monitor-values.ts";
+import { monitorValues, type MonitorValues } from "./monitor-values.ts";
 import { NOT_SERVING, VERSION_TEXT, type PortKind, type ServerFacts } from "./server-facts.ts";
 import { dumpSessions } from "./session-report.ts";
 import type { TraceMask } from "./trace-mask.ts";
 import { formatPathsBySession, formatSessionsByPath, formatWatchSummary } from "./watch-report.ts";
 
-/** Text that is ready at once, later, or in pieces that the caller may request over many turns. */
-export type WordAnswer = string | Promise<string> | Iterable<string>;
+/** Text that is ready at once, later, or in steps. */
+export type WordAnswer = string | Promise<string> | Stepped<string>;
 
 /**
  * Returns the answer to `word`, which must be an allowed four-letter word other than `stmk`.
@@ -51,9 +52,9 @@ const answers: Readonly<Record<string, Answerer>> = {
   dirs: formatFolders,
   dump: dumpSessions,
   hash: formatDigests,
-  mntr: formatMonitor,
-  srst: (facts) => {
-    resetServer(facts);
+  mntr: (facts, rights) => formatMonitor(monitorValues(facts, rights)),
+  srst: async (facts) => {
+    await facts.steps.run(resetServer(facts));
     facts.clients.metrics.proposalSizes.reset();
     return "Server stats reset.\n";
   },
@@ -70,8 +71,8 @@ export function resetConnections(connections: Iterable<ClientConnection>): void 
 }
 
 /** Resets the statistics that `srvr` and `mntr` show. */
-export function resetServer({ clients, metrics }: ServerFacts): void {
-  metrics.reset();
+export function* resetServer({ clients, metrics }: ServerFacts): Steps {
+  yield* metrics.reset();
   clients.statistics.reset();
   clients.metrics.responseSizes.reset();
 }
@@ -169,12 +170,11 @@ function formatDigests({ replica }: ServerFacts): string {
     .join("");
 }
 
-function formatMonitor(facts: ServerFacts, rights: CallerRights): string {
-  const values = monitorValues(facts, rights);
-  // Collectors split a line at its first blank, and the label of a name may have one.
-  return values
-    .map(([name, value]) => `zk_${name.replaceAll(/\s/gu, "_20_")}\t${String(value)}\n`)
-    .join("");
+function* formatMonitor(values: Steps<MonitorValues>): Stream<string> {
+  for (const [name, value] of yield* values) {
+    // Collectors split a line at its first blank, and the label of a name may have one.
+    yield `zk_${name.replaceAll(/\s/gu, "_20_")}\t${String(value)}\n`;
+  }
 }
 
 function formatEnvironment(): string {

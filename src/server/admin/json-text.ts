@@ -3,22 +3,60 @@
  * Whole numbers keep all 64 bits, `NaN` is a string, lists stay on one line, and a colon has spaces
  * around it.
  */
+import type { Stream } from "../../base/index.ts";
 import { Double } from "./java-text.ts";
 
-/** Returns `value` as indented JSON; a bigint becomes a number with all its digits. */
-export function formatJson(value: unknown, indent = ""): string {
-  if (typeof value === "bigint") return value.toString();
-  if (value instanceof Double) {
-    return Number.isFinite(value.value) ? value.toString() : `"${value.toString()}"`;
+/** Returns a small value as JSON, at once. */
+export function formatJson(value: unknown): string {
+  return [...streamJson(value)].join("");
+}
+
+/**
+ * Yields `value` as indented JSON, one item or member at a time. A bigint becomes a number with all
+ * its digits. A `Map` becomes an object; use one for many keys, because it is not copied.
+ */
+export function streamJson(value: unknown, indent = ""): Stream<string> {
+  return streamAfter("", value, indent);
+}
+
+function* streamAfter(before: string, value: unknown, indent: string): Stream<string> {
+  if (typeof value !== "object" || value === null || value instanceof Double) {
+    yield before + formatScalar(value);
+  } else if (Array.isArray(value)) {
+    yield* streamList(before, value, indent);
+  } else {
+    yield* streamMembers(before, value instanceof Map ? value : Object.entries(value), indent);
   }
-  if (Array.isArray(value)) {
-    const parts = value.map((part) => formatJson(part, indent));
-    return parts.length === 0 ? "[ ]" : `[ ${parts.join(", ")} ]`;
+}
+
+function* streamList(before: string, items: readonly unknown[], indent: string): Stream<string> {
+  yield `${before}[`;
+  let separator = " ";
+  for (const item of items) {
+    yield* streamAfter(separator, item, indent);
+    separator = ", ";
   }
-  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
+  yield " ]";
+}
+
+function* streamMembers(
+  before: string,
+  members: Iterable<readonly [unknown, unknown]>,
+  indent: string,
+): Stream<string> {
   const inner = `${indent}  `;
-  const members = Object.entries(value)
-    .filter(([, part]) => part !== undefined)
-    .map(([key, part]) => `${inner}${JSON.stringify(key)} : ${formatJson(part, inner)}`);
-  return members.length === 0 ? "{ }" : `{\n${members.join(",\n")}\n${indent}}`;
+  yield `${before}{`;
+  let separator = "";
+  for (const [key, part] of members) {
+    if (part === undefined) continue;
+    yield* streamAfter(`${separator}\n${inner}${JSON.stringify(String(key))} : `, part, inner);
+    separator = ",";
+  }
+  yield separator === "" ? " }" : `\n${indent}}`;
+}
+
+function formatScalar(value: unknown): string {
+  if (typeof value === "bigint") return value.toString();
+  if (!(value instanceof Double)) return JSON.stringify(value) ?? "null";
+  return Number.isFinite(value.value) ? value.toString() : `"${value.toString()}"`;
 }

@@ -3,22 +3,33 @@
  * its metrics in the format of the configured provider. Numbers that are floating-point in Java are
  * `Double` here, so that they are printed as such.
  */
+import { forEachInSteps, type Steps } from "../../base/index.ts";
 import type { CallerRights } from "./caller-rights.ts";
 import { Double } from "./java-text.ts";
 import { VERSION_TEXT, type MonitorValue, type ServerFacts } from "./server-facts.ts";
 
+export type MonitorValues = Map<string, MonitorValue[1]>;
+
 /** Returns all values of a server that serves clients; the version and the state come first. */
-export function monitorValues(facts: ServerFacts, rights: CallerRights): MonitorValue[] {
+export function monitorValues(facts: ServerFacts, rights: CallerRights): Steps<MonitorValues> {
+  // The state is read at once, because the server may stop serving before the first step.
   const values: MonitorValue[] = [
     ["version", VERSION_TEXT],
     ["server_state", facts.mode ?? "unknown"],
     ...quorumState(facts),
   ];
   if (facts.adminPort !== null) values.push(["ensemble_admin_port", facts.adminPort]);
-  const names = new Set(values.map(([name]) => name));
-  for (const [name, value, isDecimal] of facts.metrics.metricPairs(rights.showPath)) {
-    if (!names.has(name)) values.push([name, isDecimal ? new Double(value) : value]);
-  }
+  return addMetrics(new Map(values), facts, rights);
+}
+
+function* addMetrics(
+  values: MonitorValues,
+  { metrics }: ServerFacts,
+  rights: CallerRights,
+): Steps<MonitorValues> {
+  yield* forEachInSteps(metrics.metricPairs(rights.showPath), ([name, value, isDecimal]) => {
+    if (!values.has(name)) values.set(name, isDecimal ? new Double(value) : value);
+  });
   return values;
 }
 

@@ -4,7 +4,8 @@
  * stays ZooKeeper's, and ZooKeeper ignores the second word.
  */
 import { DETAIL_LINES, TENANT_LINES, formatLines } from "../../admin/index.ts";
-import { describeStreak, hashText, isLoopback } from "../../base/index.ts";
+import { ascending, describeStreak, hashText, isLoopback } from "../../base/index.ts";
+import { listInSteps, mapInSteps, sortInSteps, type Stream } from "../../base/index.ts";
 import { describeIgnored } from "../../config/index.ts";
 import { CONFIG_PATH } from "../../tree/index.ts";
 import {
@@ -23,6 +24,11 @@ import type { PortKind, ServerFacts } from "./server-facts.ts";
 /** Whether the bytes after `srvr` or `cons` ask for the details. */
 export function asksForDetails(rest: Buffer): boolean {
   return rest.toString("latin1", 0, 5) === " more";
+}
+
+/** Whether the bytes after `srvr` also ask for the tenants. */
+export function asksForTenants(rest: Buffer): boolean {
+  return rest.toString("latin1", 5, 13) === " tenants";
 }
 
 export function formatDetails(
@@ -90,19 +96,25 @@ export function formatDetails(
 }
 
 /** Only for `srvr more tenants`: clients send `srvr more`, and this visits every connection. */
-export function formatTenants(facts: ServerFacts, rest: Buffer, rights: CallerRights): string {
+export function* formatTenants(facts: ServerFacts, rights: CallerRights): Stream<string> {
   const { config } = facts;
   const { tenancy } = config.auth;
-  if (!tenancy || facts.mode === null || rest.toString("latin1", 5, 13) !== " tenants") return "";
+  if (!tenancy || facts.mode === null) return;
   // A hash of passwords would let anyone test guesses.
-  const grants = tenancy.tenants.map((one) =>
+  const grants = yield* mapInSteps(tenancy.tenants, (one) =>
     JSON.stringify({ ...one, password: !one.password, previousPassword: !one.previousPassword }),
   );
-  const digest = hashText(`${tenancy.closeRoot}${grants.sort().join()}`);
-  const reports = showTenants(reportTenants(config, facts.tree, facts.clients), rights.showPath);
-  const tenants = reports.map((tenant) => JSON.stringify(tenant));
+  let digest = hashText(String(tenancy.closeRoot));
+  for (const [at, grant] of (yield* sortInSteps(grants, ascending)).entries()) {
+    digest = hashText(at === 0 ? grant : `,${grant}`, digest);
+    yield;
+  }
   const root = tenancy.closeRoot ? "closed" : "open";
-  return formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants });
+  yield formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants: [] });
+  const reports = yield* listInSteps(reportTenants(config, facts.tree, facts.clients));
+  for (const tenant of yield* showTenants(reports, rights.showPath)) {
+    yield formatLines(TENANT_LINES, { tenancy: null, tenants: [JSON.stringify(tenant)] });
+  }
 }
 
 /** The error of a reload may quote values, so it needs `conf`. */

@@ -31,6 +31,7 @@ import { FileWatch, type Inheritance } from "../safety/index.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import type { SessionService } from "../sessions/session-service.ts";
 import type { ActiveSettings } from "../active-settings.ts";
+import { StepRunner } from "../steps/index.ts";
 import type { ServerTls } from "../tls/index.ts";
 import type { Traffic } from "../traffic/index.ts";
 import type { Double } from "./java-text.ts";
@@ -107,6 +108,8 @@ export class ServerFacts {
   readonly samples = new SampleRing();
   readonly events: EventRing;
   readonly fileWatch: FileWatch;
+  /** Runs all reports and searches of the server. */
+  readonly steps: StepRunner;
   /** The port on which the admin server listens; null without one. */
   adminPort: number | null = null;
   /** Returns the state of restored data on a member's volume; absent on other servers. */
@@ -129,6 +132,7 @@ export class ServerFacts {
     this.clock = clock;
     this.events = new EventRing(clock);
     this.fileWatch = new FileWatch(config, clock);
+    this.steps = new StepRunner(clock);
     this.#startedAtMs = clock.monotonicMs();
   }
 

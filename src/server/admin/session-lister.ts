@@ -1,9 +1,5 @@
-/**
- * Lists sessions for the admin command `sessions`. It works in short turns, so that clients do not
- * wait for it, and it adds nothing to the path of their requests.
- */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { nextRate, type Rate } from "../../base/index.ts";
+/** Lists sessions for the admin command `sessions`. It adds nothing to the path of requests. */
+import { nextRate, type Rate, type Steps } from "../../base/index.ts";
 import { MANY_WATCHES, SessionPage, formatHex, matchesFilter } from "../../wire/index.ts";
 import { shortOpName, type Id, type ListedSession, type SessionQuery } from "../../wire/index.ts";
 import { digestIds } from "../auth/index.ts";
@@ -27,7 +23,6 @@ export interface SessionGroup {
   readonly ids: string[];
 }
 
-const TURN_MS_MAX = 2;
 /** A client chooses its own `digest` name, of any length. */
 const IDENTITY_LENGTH_MAX = 256;
 const IDENTITIES_MAX = 16;
@@ -42,46 +37,47 @@ export class SessionLister {
   }
 
   /** Returns a page of the sessions that are connected here. All count, also hidden ones. */
-  async list(
+  *list(
     query: SessionQuery,
     rights: CallerRights,
     showsIdentities: boolean,
-  ): Promise<{ readonly page: SessionPage; readonly counts: SessionCounts }> {
+  ): Steps<{ readonly page: SessionPage; readonly counts: SessionCounts }> {
     const page = new SessionPage(query);
     const counts = { connected: 0, local: 0, manyWatches: 0, matching: 0 };
-    await this.#inTurns([...this.#facts.clients.connections], (connection) => {
-      if (this.#connectionOf(connection.sessionId) !== connection) return;
+    for (const connection of [...this.#facts.clients.connections]) {
+      yield;
+      if (this.#connectionOf(connection.sessionId) !== connection) continue;
       counts.connected += 1;
       if (connection.isLocal) counts.local += 1;
       if (connection.meter.watchCount > MANY_WATCHES) counts.manyWatches += 1;
-      if (rights.showSession(connection.sessionId) === 0n) return;
+      if (rights.showSession(connection.sessionId) === 0n) continue;
       const session = this.#describe(connection, showsIdentities);
-      if (!this.#matches(connection.sessionId, session, query.filter, rights)) return;
+      if (!(yield* this.#matches(connection.sessionId, session, query.filter, rights))) continue;
       counts.matching += 1;
       page.add(session);
-    });
+    }
     // The caller must also learn that `listOthers` would be incomplete.
-    if (!rights.seesAllSessions) await this.listOthers("", rights);
+    if (!rights.seesAllSessions) yield* this.listOthers("", rights);
     return { page, counts };
   }
 
   /** Returns the ensemble's sessions that are not connected here. */
-  async listOthers(filter: string, rights: CallerRights): Promise<SessionGroup[]> {
+  *listOthers(filter: string, rights: CallerRights): Steps<SessionGroup[]> {
     const { tree } = this.#facts;
     const groups = new Map<string, SessionGroup>();
-    await this.#inTurns([...tree.globalSessions.keys()], (sessionId) => {
-      const timeoutMs = tree.globalSessions.get(sessionId);
-      if (timeoutMs === undefined || this.#connectionOf(sessionId) !== undefined) return;
-      if (rights.showSession(sessionId) === 0n) return;
+    for (const [sessionId, timeoutMs] of tree.globalSessions) {
+      yield;
+      if (this.#connectionOf(sessionId) !== undefined) continue;
+      if (rights.showSession(sessionId) === 0n) continue;
       const id = formatHex(sessionId);
-      if (!this.#matches(sessionId, { id, address: null, identities: null }, filter, rights))
-        return;
+      const session = { id, address: null, identities: null };
+      if (!(yield* this.#matches(sessionId, session, filter, rights))) continue;
       const ephemerals = tree.ephemeralCountOf(sessionId);
       const key = `${timeoutMs} ${ephemerals}`;
       const group = groups.get(key) ?? { timeoutMs, ephemerals, ids: [] };
       groups.set(key, group);
       group.ids.push(id);
-    });
+    }
     return [...groups.values()];
   }
 
@@ -91,13 +87,19 @@ export class SessionLister {
     return connection?.isOpen === true && !connection.isMovedAway ? connection : undefined;
   }
 
-  #matches(
+  /** Searches the paths as the caller sees them, so that a match confirms no hidden name. */
+  *#matches(
     id: bigint,
     session: Parameters<typeof matchesFilter>[0],
     filter: string,
     { showPath }: CallerRights,
-  ): boolean {
-    return matchesFilter(session, filter, () => this.#facts.tree.ephemeralsOf(id).map(showPath));
+  ): Steps<boolean> {
+    if (matchesFilter(session, filter, () => [])) return true;
+    for (const path of this.#facts.tree.eachEphemeralOf(id)) {
+      if (matchesFilter(session, filter, () => [showPath(path)])) return true;
+      yield;
+    }
+    return false;
   }
 
   #describe(connection: ClientConnection, showsIdentities: boolean): ListedSession {
@@ -136,16 +138,5 @@ export class SessionLister {
     // Credentials without a colon may be a password alone, which then stands in place of the user.
     const isAlone = digestIds(user, this.#facts.config.auth).some((own) => own.id === id);
     return `digest:${isAlone ? "***" : user}`;
-  }
-
-  async #inTurns<Item>(items: readonly Item[], visit: (item: Item) => void): Promise<void> {
-    const { clock } = this.#facts;
-    let endMs = clock.monotonicMs() + TURN_MS_MAX;
-    for (const item of items) {
-      visit(item);
-      if (clock.monotonicMs() < endMs) continue;
-      await nextTurn();
-      endMs = clock.monotonicMs() + TURN_MS_MAX;
-    }
   }
 }

@@ -2,6 +2,8 @@
  * Reports sessions, their ephemeral nodes, and connections, as `dump` shows them. The text comes in
  * pieces, because there may be very many of each.
  */
+import { ascending, groupInSteps, listInSteps, mapInSteps, sortInSteps } from "../../base/index.ts";
+import type { Steps, Stream } from "../../base/index.ts";
 import { formatHex } from "../../wire/index.ts";
 import { formatSocketAddress } from "../net/socket-address.ts";
 import type { CallerRights } from "./caller-rights.ts";
@@ -16,32 +18,37 @@ export function* dumpSessions(
   facts: ServerFacts,
   rights: CallerRights,
   port: PortKind,
-): Generator<string> {
+): Stream<string> {
   yield "SessionTracker dump:\n";
   yield* (facts.clients.leading === undefined ? dumpGlobalSessions : dumpDeadlines)(facts, rights);
   yield "ephemeral nodes dump:\n";
   const { tree } = facts;
-  const owners = [...tree.ephemeralOwners()];
+  const owners = yield* listInSteps(tree.ephemeralOwners());
   yield `Sessions with Ephemerals (${owners.length}):\n`;
   for (const owner of owners) {
     yield `${formatHex(rights.showSession(owner))}:\n`;
-    for (const path of tree.ephemeralsOf(owner)) yield `\t${rights.showPath(path)}\n`;
+    for (const path of tree.eachEphemeralOf(owner)) yield `\t${rights.showPath(path)}\n`;
   }
   yield* dumpConnections(facts, rights, port);
 }
 
 /** Returns expiry times on the monotonic clock, in ms, with the sessions of each, soonest first. */
-export function sessionDeadlines(
+export function* sessionDeadlines(
   facts: ServerFacts,
   { showSession }: CallerRights,
-): readonly (readonly [deadlineMs: number, ids: readonly bigint[]])[] {
+): Steps<(readonly [deadlineMs: number, ids: readonly bigint[]])[]> {
+  const { leading } = facts.clients;
+  const times = leading === undefined ? [] : yield* leading.timesLeft();
   const nowMs = facts.clock.monotonicMs();
-  const times = facts.clients.leading?.timesLeft() ?? [];
-  return times.map(([leftMs, ids]) => [Math.round(nowMs + leftMs), [...ids].map(showSession)]);
+  const deadlines: [number, bigint[]][] = [];
+  for (const [leftMs, ids] of times) {
+    deadlines.push([Math.round(nowMs + leftMs), yield* mapInSteps(ids, showSession)]);
+  }
+  return deadlines;
 }
 
-function* dumpDeadlines(facts: ServerFacts, rights: CallerRights): Generator<string> {
-  const deadlines = sessionDeadlines(facts, rights);
+function* dumpDeadlines(facts: ServerFacts, rights: CallerRights): Stream<string> {
+  const deadlines = yield* sessionDeadlines(facts, rights);
   const count = deadlines.reduce((sum, [, ids]) => sum + ids.length, 0);
   yield `Session Sets (${deadlines.length})/(${count}):\n`;
   for (const [deadlineMs, ids] of deadlines) {
@@ -50,11 +57,9 @@ function* dumpDeadlines(facts: ServerFacts, rights: CallerRights): Generator<str
   }
 }
 
-function* dumpGlobalSessions(
-  { tree }: ServerFacts,
-  { showSession }: CallerRights,
-): Generator<string> {
-  const sessions = [...tree.globalSessions].sort(([left], [right]) => (left < right ? -1 : 1));
+function* dumpGlobalSessions({ tree }: ServerFacts, { showSession }: CallerRights): Stream<string> {
+  const unsorted = yield* listInSteps(tree.globalSessions);
+  const sessions = yield* sortInSteps(unsorted, ([left], [right]) => ascending(left, right));
   yield `Global Sessions(${sessions.length}):\n`;
   for (const [id, timeoutMs] of sessions) yield `${formatHex(showSession(id))}\t${timeoutMs}ms\n`;
 }
@@ -63,19 +68,15 @@ function* dumpConnections(
   facts: ServerFacts,
   rights: CallerRights,
   port: PortKind,
-): Generator<string> {
+): Stream<string> {
   const connections = facts.connectionsAt(port);
   const nowMs = facts.clock.monotonicMs();
-  const sets = new Map<number, string[]>();
-  for (const { socket, sessionId, timeoutMs, isOpen } of connections) {
+  const sets = yield* groupInSteps(connections, ({ socket, sessionId, timeoutMs, isOpen }) => {
     const dueMs = nowMs + (isOpen ? timeoutMs : CONNECTION_GRAIN_MS);
     const setMs = (Math.floor(dueMs / CONNECTION_GRAIN_MS) + 1) * CONNECTION_GRAIN_MS;
     const id = formatHex(rights.showSession(sessionId));
-    const line = `\tip: /${formatSocketAddress(socket)} sessionId: ${id}\n`;
-    const lines = sets.get(setMs);
-    if (lines === undefined) sets.set(setMs, [line]);
-    else lines.push(line);
-  }
+    return [setMs, `\tip: /${formatSocketAddress(socket)} sessionId: ${id}\n`];
+  });
   yield "Connections dump:\n";
   yield `Connections Sets (${sets.size})/(${connections.length}):\n`;
   for (const [setMs, lines] of [...sets].sort(([left], [right]) => left - right)) {

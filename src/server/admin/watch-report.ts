@@ -11,6 +11,8 @@ import type { ServerFacts } from "./server-facts.ts";
 
 /** Maximum number of watches that one report names. */
 const REPORTED_WATCHES_MAX = 100_000;
+/** One more tells that the report is incomplete. */
+const COPIED_PATHS_MAX = REPORTED_WATCHES_MAX + 1;
 
 /** Returns the text of `wchs`. */
 export function formatWatchSummary({ clients }: ServerFacts): string {
@@ -24,7 +26,7 @@ export function* formatPathsBySession(
   rights: CallerRights,
 ): Generator<string> {
   let left = REPORTED_WATCHES_MAX;
-  for (const [watcher, paths] of clients.watches.pathsByWatcher()) {
+  for (const [watcher, paths] of clients.watches.pathsByWatcher(COPIED_PATHS_MAX)) {
     yield `${formatHex(sessionOf(watcher, rights))}\n`;
     for (const path of paths) {
       if (left === 0) {
@@ -64,7 +66,7 @@ export function* eachWatch(
   rights: CallerRights,
 ): Generator<readonly [sessionId: bigint, path: string]> {
   let left = REPORTED_WATCHES_MAX;
-  for (const [watcher, paths] of clients.watches.pathsByWatcher()) {
+  for (const [watcher, paths] of clients.watches.pathsByWatcher(COPIED_PATHS_MAX)) {
     for (const path of paths) {
       if (left === 0) return;
       left -= 1;

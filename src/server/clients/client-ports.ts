@@ -8,7 +8,7 @@ import { assert, isLoopback } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { certificateUris } from "../auth/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
-import { readFileDescriptors } from "../metrics/file-descriptors.ts";
+import { readDescriptorLimit } from "../metrics/file-descriptors.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import type { Endpoint } from "../net/endpoint.ts";
 import { routeClient, type ClientRoutes, type PortKind } from "../net/route-client.ts";
@@ -57,7 +57,7 @@ export class ClientPorts {
     this.#limitedLog = limitedLog;
     this.#gate = gate;
     this.#added = added;
-    this.#reserve = new DescriptorReserve(readFileDescriptors()?.max ?? null, limitedLog);
+    this.#reserve = new DescriptorReserve(readDescriptorLimit(), limitedLog);
     const plain = (socket: ClientSocket): void => {
       this.#countPlain(socket);
       this.#add(socket, { subject: null, isSecure: false });

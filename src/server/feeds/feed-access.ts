@@ -15,6 +15,8 @@ import {
 } from "../../wire/index.ts";
 
 const ADVICE = "log in as a superuser, with --auth-file, a certificate or SASL";
+/** A refusal names a closed znode only if it is among the first so many. */
+const SEARCHED_NODES_MAX = 5000;
 
 export class FeedAccess {
   readonly #ids: readonly Id[];
@@ -32,7 +34,7 @@ export class FeedAccess {
     for (const [index, acl] of tree.acls()) if (this.#lacks(acl) !== undefined) closed.add(index);
     if (closed.size === 0) return undefined;
     // Parents come first, so the client could list the node that is named.
-    for (const node of tree.table.walk("/")) {
+    for (const node of tree.table.walk("/").take(SEARCHED_NODES_MAX)) {
       if (closed.has(node.aclIndex)) return this.#problem(node.path || "/", tree.aclOf(node));
     }
     return `the client may not read all nodes: ${ADVICE}`;

@@ -5,7 +5,7 @@ import { evaluateHealth, type ActiveAlert, type Vitals } from "../../health/inde
 export interface VitalsSource {
   /** Samples transient conditions. Called once a second, so it must be cheap. */
   note(): void;
-  /** Measures the disks and the memory again, for the next readings. */
+  /** Measures the disks, the memory and the quotas again, for the next readings. */
   measure(): Promise<void>;
   read(): Vitals;
 }
@@ -43,13 +43,15 @@ export class HealthWatch {
   /** Call this once a second. */
   async tick(): Promise<void> {
     this.#source.note();
-    if (this.#isDue("hour", HOUR.stepMs)) {
+    const isHourDue = this.#isDue("hour", HOUR.stepMs);
+    const isDayDue = this.#isDue("day", DAY.stepMs);
+    if (!isHourDue && !isDayDue) return;
+    await this.measure();
+    if (isHourDue) {
       this.#record("hour", HOUR.length);
       this.activeAlerts();
     }
-    if (!this.#isDue("day", DAY.stepMs)) return;
-    await this.measure();
-    this.#record("day", DAY.length);
+    if (isDayDue) this.#record("day", DAY.length);
   }
 
   measure(): Promise<void> {

@@ -1,17 +1,21 @@
 /** Reads a server's health metrics. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { getHeapStatistics } from "node:v8";
-import { nullLogger, type Clock, type Summary } from "../../base/index.ts";
+import { nullLogger, type Clock, type Steps, type Summary } from "../../base/index.ts";
 import { LIMITS, type Vitals } from "../../health/index.ts";
 import { CHILD_COUNTER_MAX } from "../../tree/index.ts";
 import { residentBytes } from "../host/index.ts";
+import type { FileDescriptors } from "../metrics/file-descriptors.ts";
 import { MachineProbe } from "../metrics/machine-probe.ts";
-import { fullestQuotas } from "../metrics/quota-gauges.ts";
+import { fullestQuotas, type QuotaShare } from "../metrics/quota-gauges.ts";
 import type { MetricSources, ServerGauges } from "../metrics/server-gauges.ts";
+import type { StepRunner } from "../steps/index.ts";
 import type { VitalsSource } from "./health-watch.ts";
 
 export interface VitalsReaderOptions {
   readonly clock: Clock;
   readonly sources: MetricSources;
+  readonly steps: StepRunner;
   readonly hasDiverged: () => boolean;
   readonly isDiskStalled: () => boolean;
 }
@@ -21,12 +25,19 @@ const MEASURE_EVERY_MS = 1000;
 const TIMEOUT_MS = 200;
 /** The metrics history stores these paths for a day, so keep few. */
 const PATHS_MAX = 10;
+/** Unauthenticated callers may poll often, so a survey lasts for a multiple of its duration. */
+const SURVEY_FACTOR = 20;
+const SURVEY_AGE_MS_MAX = 10_000;
 
 export class VitalsReader implements VitalsSource {
   readonly #options: VitalsReaderOptions;
   readonly #machine: MachineProbe;
   #measuredAtMs = -Infinity;
   #measuring: Promise<void> = Promise.resolve();
+  #quotas: QuotaShare[] = [];
+  #files: FileDescriptors | null = null;
+  #surveying: Promise<unknown> = Promise.resolve();
+  #surveyDueMs = -Infinity;
   #stalledSeconds = 0;
   #quarantines: number;
   #repairs = 0;
@@ -41,13 +52,33 @@ export class VitalsReader implements VitalsSource {
     if (this.#options.isDiskStalled()) this.#stalledSeconds += 1;
   }
 
-  measure(): Promise<void> {
+  async measure(): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#measuredAtMs >= MEASURE_EVERY_MS) {
       this.#measuredAtMs = nowMs;
       this.#measuring = this.#machine.refresh(TIMEOUT_MS);
     }
-    return this.#measuring;
+    if (nowMs >= this.#surveyDueMs) this.#surveying = this.#beginSurvey(nowMs);
+    await Promise.all([this.#measuring, this.#surveying]);
+  }
+
+  /** Resolves at the end of the survey, or at the timeout. */
+  #beginSurvey(startMs: number): Promise<unknown> {
+    const { clock, steps } = this.#options;
+    const ended = (): void => {
+      const endMs = clock.monotonicMs();
+      this.#surveyDueMs = endMs + Math.min(SURVEY_AGE_MS_MAX, (endMs - startMs) * SURVEY_FACTOR);
+    };
+    this.#surveyDueMs = Infinity;
+    // It fails if the tree is replaced meanwhile. The former values then stay until the next one.
+    const survey = steps.run(this.#survey()).then(ended, ended);
+    return Promise.race([survey, sleep(TIMEOUT_MS, undefined, { ref: false })]);
+  }
+
+  *#survey(): Steps {
+    const { quotas, fileDescriptors } = yield* this.#options.sources.survey();
+    this.#files = fileDescriptors;
+    this.#quotas = (yield* fullestQuotas(quotas, "count", "bytes")).slice(0, PATHS_MAX);
   }
 
   read(): Vitals {
@@ -55,7 +86,7 @@ export class VitalsReader implements VitalsSource {
     const gauges = sources.gauges();
     const machine = this.#machine.last;
     const heap = getHeapStatistics();
-    const files = gauges.fileDescriptors;
+    const files = this.#files;
     // After startup, only divergence causes a quarantine.
     this.#repairs += Math.max(0, gauges.quarantineCount - this.#quarantines);
     this.#quarantines = gauges.quarantineCount;
@@ -78,7 +109,7 @@ export class VitalsReader implements VitalsSource {
       sessions: gauges.globalSessions,
       heapShare: heap.used_heap_size / heap.heap_size_limit,
       ...(files && { filesShare: shareOf(files.open, files.max) }),
-      quotas: fullestQuotas(gauges.quotas, "count", "bytes").slice(0, PATHS_MAX),
+      quotas: this.#quotas,
       childCounters: gauges.busyParents
         .slice(0, PATHS_MAX)
         .map(({ path, counter }) => ({ path, share: counter / CHILD_COUNTER_MAX })),

@@ -3,8 +3,9 @@ import type { Usage } from "../accounts/index.ts";
 import type { LabelledRow, MetricRow } from "./metric-row.ts";
 
 function byRule(name: string, metric: keyof Usage, help: string): LabelledRow {
-  const readAll: LabelledRow["readAll"] = ({ gauges }) =>
-    Array.from(gauges.usageByRule, ([rule, usage]) => [rule, usage[metric]] as const);
+  const readAll: LabelledRow["readAll"] = function* ({ gauges }) {
+    for (const [rule, usage] of gauges.usageByRule) yield [rule, usage[metric]];
+  };
   const type = name.endsWith("_total") ? "counter" : "gauge";
   return { type, name: `ensemble_rule_${name}`, help, label: "rule", readAll };
 }

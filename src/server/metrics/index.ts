@@ -2,6 +2,6 @@
 export { readFileDescriptors } from "./file-descriptors.ts";
 export { MetricsService } from "./metrics-service.ts";
 export { readQuotaGauges } from "./quota-gauges.ts";
-export type { LeaderGauges, ServerGauges } from "./server-gauges.ts";
+export type { LeaderGauges, ServerGauges, Survey } from "./server-gauges.ts";
 export { ServerMetrics } from "./server-metrics.ts";
-export { showPaths, showTenants } from "./hide-names.ts";
+export { showPaths, showPathsInSteps, showTenants } from "./hide-names.ts";

@@ -6,10 +6,10 @@
  * With the default provider, all numbers except means and fractions are whole, because tools infer
  * the type of a field from its first value.
  */
-import type { Summary } from "../../base/index.ts";
+import type { Stream, Summary } from "../../base/index.ts";
 import type { MntrFormat } from "../../config/index.ts";
 import type { MetricRow, Reading } from "./metric-row.ts";
-import { samplesOf, seriesOf, type Sample } from "./metric-samples.ts";
+import { isLabelled, samplesOf, seriesOf, type FixedRow, type Sample } from "./metric-samples.ts";
 
 /**
  * Name of the line without the prefix `zk_`, its value, and whether the value is floating-point in
@@ -27,38 +27,53 @@ const quantiles: readonly (readonly [name: string, q: number])[] = [
 /** Gauges whose values are not whole numbers. */
 const fractions: ReadonlySet<string> = new Set(["avg_latency", "connection_drop_probability"]);
 
-export function formatMetricPairs(
+export function* formatMetricPairs(
   rows: readonly MetricRow[],
   reading: Reading,
   format: MntrFormat,
-): MetricPair[] {
-  if (format === "none") return [];
-  const samples = (): Sample[] => rows.flatMap((row) => samplesOf(row, reading));
-  if (format === "prometheus") return samples().map(pairOfSample);
-  const pairs = rows.flatMap((row) => defaultPairs(row, reading));
-  if (format === "default") return pairs;
-  const names = new Set(pairs.map(([name]) => name));
-  const others = samples().flatMap((one): MetricPair[] => {
-    if (seriesOf(one) === one.name) return names.has(one.name) ? [] : [pairOfSample(one)];
-    // The default quantiles cover all time, which hides trouble that has just begun.
-    const isRecent = one.labels["quantile"] === 0.99 && !Number.isNaN(one.value);
-    return isRecent ? [mean(`ensemble_recent_p99_${one.name}`, one.value)] : [];
-  });
-  return [...pairs, ...others];
+): Stream<MetricPair> {
+  if (format === "none") return;
+  const names = new Set<string>();
+  for (const row of format === "prometheus" ? [] : rows) {
+    for (const pair of defaultPairs(row, reading)) {
+      if (pair !== undefined) names.add(pair[0]);
+      yield pair;
+    }
+  }
+  if (format === "default") return;
+  for (const row of rows) {
+    for (const sample of samplesOf(row, reading)) {
+      yield sample && (format === "prometheus" ? pairOfSample(sample) : addedPair(sample, names));
+    }
+  }
 }
 
-function defaultPairs(row: MetricRow, reading: Reading): MetricPair[] {
+/** Returns what a sample adds to the default pairs, which have these names. */
+function addedPair(sample: Sample, names: ReadonlySet<string>): MetricPair | undefined {
+  const { name, labels, value } = sample;
+  if (seriesOf(sample) === name) return names.has(name) ? undefined : pairOfSample(sample);
+  // The default quantiles cover all time, which hides trouble that has just begun.
+  const isRecent = labels["quantile"] === 0.99 && !Number.isNaN(value);
+  return isRecent ? mean(`ensemble_recent_p99_${name}`, value) : undefined;
+}
+
+function* defaultPairs(row: MetricRow, reading: Reading): Stream<MetricPair> {
+  if (!isLabelled(row)) {
+    yield* fixedPairs(row, reading);
+    return;
+  }
+  for (const entry of row.readAll(reading)) {
+    yield entry && whole(nameWithKey(entry[0], row.name), entry[1]);
+  }
+}
+
+function fixedPairs(row: FixedRow, reading: Reading): MetricPair[] {
   if (row.type === "histogram") return [];
   if (row.type === "summary") {
     if ("read" in row) return summaryPairs(row.name, row.read(reading), row.isDetailed);
     return [...row.readAll(reading)].flatMap(([key, summary]) => {
       return summaryPairs(nameWithKey(key, row.name), summary, false);
     });
-  }
-  if ("label" in row) {
-    return Array.from(row.readAll(reading), ([key, value]) =>
-      whole(nameWithKey(key, row.name), value),
-    );
   }
   const value = row.read(reading);
   if (value === null) return [];

@@ -3,16 +3,16 @@
  * row has the name and the meaning of a metric, and a function that takes its value from a reading
  * of the server.
  */
-import type { Summary } from "../../base/index.ts";
+import type { Stepped, Summary } from "../../base/index.ts";
 import type { NamespaceRow } from "./hide-names.ts";
-import type { MachineGauges, ServerGauges } from "./server-gauges.ts";
+import type { MachineGauges, ServerGauges, Survey } from "./server-gauges.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 
-/** The measurements of a server at one moment. */
+/** The measurements of a server. Counters and summaries go on changing while rows read them. */
 export interface Reading {
   readonly counters: ServerMetrics;
   /** The names of znodes in these two are those that the caller may see. */
-  readonly gauges: ServerGauges;
+  readonly gauges: ServerGauges & Survey;
   readonly namespaces: readonly NamespaceRow[];
   /** Only the Prometheus provider reads these. */
   readonly machine?: MachineGauges | undefined;
@@ -36,11 +36,11 @@ export interface NumberRow extends Described {
   readonly read: (reading: Reading) => number | null;
 }
 
-/** A metric with one number for each value of a label. */
+/** A metric with one number for each value of a label. Only this kind may grow with the data. */
 export interface LabelledRow extends Described {
   readonly type: "counter" | "gauge";
   readonly label: string;
-  readonly readAll: (reading: Reading) => Iterable<readonly [key: string, value: number]>;
+  readonly readAll: (reading: Reading) => Stepped<readonly [key: string, value: number]>;
 }
 
 /** A metric with quantiles, count and sum. */

@@ -4,8 +4,8 @@
  * quantiles. They cover the last one to two minutes, and are NaN when nothing was measured in that
  * time.
  */
-import type { Summary } from "../../base/index.ts";
-import type { HistogramRow, MetricRow, Reading } from "./metric-row.ts";
+import type { Stream, Summary } from "../../base/index.ts";
+import type { HistogramRow, LabelledRow, MetricRow, Reading } from "./metric-row.ts";
 
 /** One line of the exposition. */
 export interface Sample {
@@ -14,15 +14,33 @@ export interface Sample {
   readonly value: number;
 }
 
+export type FixedRow = Exclude<MetricRow, LabelledRow>;
+
 const noLabels = {};
 
 /** Upper bounds of histogram buckets, as binary logarithms of milliseconds: 62.5 µs to 16.4 s. */
 const octaves = Array.from({ length: 19 }, (_, index) => index - 4);
 
-export function samplesOf(row: MetricRow, reading: Reading): Sample[] {
+export function* samplesOf(row: MetricRow, reading: Reading): Stream<Sample> {
+  if (!isLabelled(row)) {
+    yield* fixedSamplesOf(row, reading);
+    return;
+  }
+  const { name, label } = row;
+  for (const entry of row.readAll(reading)) {
+    yield entry && { name, labels: { [label]: entry[0] }, value: entry[1] };
+  }
+}
+
+export function isLabelled(row: MetricRow): row is LabelledRow {
+  return "label" in row && (row.type === "counter" || row.type === "gauge");
+}
+
+/** Reads a row with a limited number of samples at once, so that they agree with each other. */
+export function fixedSamplesOf(row: FixedRow, reading: Reading): Sample[] {
   const { carried } = reading;
   const samples = measuredSamples(row, reading);
-  if (carried === undefined) return samples;
+  if (carried === undefined || carried.size === 0) return samples;
   return samples.map((one) => ({ ...one, value: one.value + (carried.get(seriesOf(one)) ?? 0) }));
 }
 
@@ -32,7 +50,7 @@ export function seriesOf({ name, labels }: Sample): string {
   return texts.length === 0 ? name : `${name}{${texts.join(",")}}`;
 }
 
-function measuredSamples(row: MetricRow, reading: Reading): Sample[] {
+function measuredSamples(row: FixedRow, reading: Reading): Sample[] {
   const { name } = row;
   if (row.type === "summary") {
     if ("read" in row) return summarySamples(name, row.read(reading), noLabels, row.isDetailed);
@@ -41,12 +59,6 @@ function measuredSamples(row: MetricRow, reading: Reading): Sample[] {
     });
   }
   if (row.type === "histogram") return histogramSamples(row, reading);
-  if ("label" in row) {
-    const { label } = row;
-    return Array.from(row.readAll(reading), ([key, value]) => {
-      return { name, labels: { [label]: key }, value };
-    });
-  }
   const value = row.read(reading);
   return value === null ? [] : [{ name, labels: noLabels, value }];
 }

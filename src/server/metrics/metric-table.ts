@@ -7,13 +7,13 @@
  * Durations under ZooKeeper's names are in milliseconds. Ensemble's own histograms are in seconds,
  * as is usual with Prometheus.
  */
-import { Summary } from "../../base/index.ts";
+import { Summary, forEachInSteps } from "../../base/index.ts";
 import { EventType, errorCodeName } from "../../wire/index.ts";
 import { accountRows } from "./account-metric-rows.ts";
 import { tenantRows } from "./tenant-metric-rows.ts";
 import { clientRows } from "./client-metric-rows.ts";
 import { counterRows } from "./counter-metric-rows.ts";
-import { firstByPath, namespaceOf } from "./hide-names.ts";
+import { namespaceOf } from "./hide-names.ts";
 import { machineRows } from "./machine-metric-rows.ts";
 import { memoryRows } from "./memory-metric-rows.ts";
 import { counter, detailed, gauge, summary } from "./metric-row.ts";
@@ -189,11 +189,14 @@ function quotaGauge(
     name,
     help,
     label: "key",
-    readAll: ({ gauges }: Reading) =>
-      Array.from(
-        Map.groupBy(gauges.quotas, ({ path }) => namespaceOf(path)),
-        ([key, quotas]) => [key, quotas.reduce((sum, quota) => sum + quota[field], 0)] as const,
-      ),
+    readAll: function* ({ gauges }) {
+      const sums = new Map<string, number>();
+      yield* forEachInSteps(gauges.quotas, (quota) => {
+        const key = namespaceOf(quota.path);
+        sums.set(key, (sums.get(key) ?? 0) + quota[field]);
+      });
+      yield* sums;
+    },
   };
 }
 
@@ -216,10 +219,15 @@ const quotaRows: readonly LabelledRow[] = [
     name: `ensemble_quota_${kind}_used_ratio`,
     help: `Used share of the ${QUOTAS_MAX} fullest ${kind} quotas; only with Prometheus`,
     label: "path",
-    readAll: ({ gauges, machine }: Reading) =>
-      firstByPath(fullestQuotas(machine === undefined ? [] : gauges.quotas, kind))
-        .slice(0, QUOTAS_MAX)
-        .map(({ path, share }) => [path, share] as const),
+    readAll: function* ({ gauges, machine }) {
+      if (machine === undefined) return;
+      // Hidden paths may be equal, but the labels of a metric must differ.
+      const shown = new Map<string, number>();
+      yield* forEachInSteps(yield* fullestQuotas(gauges.quotas, kind), ({ path, share }) => {
+        if (shown.size < QUOTAS_MAX && !shown.has(path)) shown.set(path, share);
+      });
+      yield* shown;
+    },
   })),
 ];
 

@@ -4,11 +4,13 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Logger } from "../../base/index.ts";
-import { withoutBody } from "../../system/http/index.ts";
+import type { Logger, Stepped } from "../../base/index.ts";
+import { oneAtATime, withoutBody } from "../../system/http/index.ts";
 import { listen } from "../net/endpoint.ts";
 import { peerAddress } from "../net/socket-address.ts";
+import { readerOf, type AnswerSender } from "../steps/index.ts";
 import { serveHttps, type ServerTls } from "../tls/index.ts";
+import { METRICS_CONTENT_TYPE } from "./metric-text.ts";
 
 export interface MetricsEndpointOptions {
   readonly host: string;
@@ -17,9 +19,8 @@ export interface MetricsEndpointOptions {
   /** Null for plain HTTP. */
   readonly tls: ServerTls | null;
   readonly logger: Logger;
-  /** Returns the metrics as text; `contentType` is the MIME type of this text. */
-  readonly scrape: (remoteAddress: string) => Promise<string>;
-  readonly contentType: string;
+  readonly scrape: (remoteAddress: string) => Promise<Stepped<string>>;
+  readonly sender: AnswerSender;
 }
 
 /** Maximum number of connections; one scraper needs one. */
@@ -32,7 +33,7 @@ export class MetricsEndpoint {
   constructor(options: MetricsEndpointOptions) {
     this.#options = options;
     this.#server = createServer(
-      withoutBody((request, response) => this.#answer(request, response)),
+      oneAtATime(withoutBody((request, response) => this.#answer(request, response))),
     );
     if (options.tls !== null) serveHttps(this.#server, options.tls, "metrics");
     this.#server.maxConnections = CONNECTIONS_MAX;
@@ -65,16 +66,17 @@ export class MetricsEndpoint {
     } else if (method !== "GET" && method !== "HEAD") {
       response.writeHead(method === "OPTIONS" ? 200 : 405, { allow: "GET, HEAD, OPTIONS" }).end();
     } else {
-      const { scrape, contentType, logger } = this.#options;
-      scrape(peerAddress(socket)).then(
-        (text) => {
-          response.writeHead(200, { "content-type": contentType }).end(text);
-        },
-        (error: unknown) => {
-          logger.error("Failed to collect metrics", { error });
-          response.writeHead(500).end();
-        },
-      );
+      this.#send(peerAddress(socket), response).catch((error: unknown) => {
+        this.#options.logger.error("Failed to collect metrics", { error });
+        if (response.headersSent) response.destroy();
+        else response.writeHead(500).end();
+      });
     }
+  }
+
+  async #send(remoteAddress: string, response: ServerResponse): Promise<void> {
+    const { scrape, sender } = this.#options;
+    response.setHeader("content-type", METRICS_CONTENT_TYPE);
+    await sender.send(await scrape(remoteAddress), readerOf(response));
   }
 }

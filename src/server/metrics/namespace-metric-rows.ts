@@ -3,7 +3,7 @@ import type { MetricRow, SummarySetRow } from "./metric-row.ts";
 
 function byNamespace(name: string, kind: "reads" | "writes", help: string): SummarySetRow {
   const readAll: SummarySetRow["readAll"] = ({ namespaces }) =>
-    namespaces.flatMap((one) => (one[kind].count === 0 ? [] : [[one.name, one[kind]]]));
+    namespaces.map((one) => [one.name, one[kind]] as const).filter(([, { count }]) => count > 0);
   return { type: "summary", name, help, label: "key", readAll };
 }
 

@@ -3,7 +3,7 @@
  * them; `metric-table.ts` defines the names under which they are exported.
  */
 import type { TenantReport } from "../../admin/index.ts";
-import type { Summary } from "../../base/index.ts";
+import type { Steps, Summary } from "../../base/index.ts";
 import type { BusyParent } from "../../tree/index.ts";
 import type { Usage } from "../accounts/index.ts";
 import type { DataRoom } from "../../health/index.ts";
@@ -22,7 +22,14 @@ export interface LeaderGauges {
   readonly uptimeMs: number;
 }
 
-/** One reading of the server's state. */
+/** The gauges that take steps to read, because they grow with the data. */
+export interface Survey {
+  readonly fileDescriptors: FileDescriptors | null;
+  readonly quotas: readonly QuotaGauge[];
+  readonly tenants: readonly TenantReport[];
+}
+
+/** One reading of the rest of the server's state. */
 export interface ServerGauges {
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
@@ -41,7 +48,6 @@ export interface ServerGauges {
   /** Requests held back because too many were under way. */
   readonly requestsHeld: number;
   readonly changeReaders: number;
-  readonly fileDescriptors: FileDescriptors | null;
   readonly uptimeMs: number;
   readonly nodes: number;
   readonly watches: number;
@@ -65,8 +71,6 @@ export interface ServerGauges {
     readonly room: DataRoom | undefined;
     readonly refusedCount: number;
   };
-  readonly quotas: readonly QuotaGauge[];
-  readonly tenants: readonly TenantReport[];
   /** Requests refused because of a quota, by the first component of the quota's path. */
   readonly quotaRefusals: ReadonlyMap<string, number>;
   /** The sums of the accounts under each rule of `ensemble.limits`. */
@@ -122,6 +126,7 @@ export interface MetricSources {
   readonly syncMs: Summary;
   readonly snapshotMs: Summary;
   gauges(): ServerGauges;
+  survey(): Steps<Survey>;
   /** Returns how an anonymous caller at an address may see paths. */
   pathsFor(remoteAddress: string): ShowPath;
 }

@@ -3,11 +3,12 @@ import type { TenantReport } from "../../admin/index.ts";
 import type { LabelledRow, MetricRow } from "./metric-row.ts";
 
 function byTenant(name: string, help: string, read: (one: TenantReport) => number | null) {
-  const readAll: LabelledRow["readAll"] = ({ gauges }) =>
-    gauges.tenants.flatMap((tenant) => {
+  const readAll: LabelledRow["readAll"] = function* ({ gauges }) {
+    for (const tenant of gauges.tenants) {
       const value = read(tenant);
-      return value === null ? [] : [[tenant.name, value] as const];
-    });
+      yield value === null ? undefined : [tenant.name, value];
+    }
+  };
   return {
     type: "gauge",
     name: `ensemble_tenant_${name}`,

@@ -41,6 +41,7 @@ import type { KeyHasher } from "../sessions/keyed-session-id.ts";
 import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import { PasswordRenewal } from "../sessions/password-renewal.ts";
 import { MOVE_CXID, SessionService } from "../sessions/session-service.ts";
+import type { StepRunner } from "../steps/index.ts";
 import { Traffic } from "../traffic/index.ts";
 import { ClientRetention } from "./client-retention.ts";
 import { Drain } from "./drain.ts";
@@ -63,6 +64,7 @@ export interface RequestProcessorOptions extends Logins {
   readonly limitedLog: RateLimitedLog;
   readonly metrics: ServerMetrics;
   readonly events: EventRing;
+  readonly steps: StepRunner;
   /** The most bytes of requests without an answer. @default no limit */
   readonly requestBytesMax?: number;
   /** Limits watches and new sessions. @default no limit */
@@ -135,7 +137,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     createReplica: (listener: ReplicaListener) => Replica,
   ) {
     this.#options = options;
-    const { config, sid, clock, logger, limitedLog, metrics } = options;
+    const { config, clock, logger, limitedLog, metrics } = options;
     this.metrics = metrics;
     this.audit = options.audit?.access;
     this.limits = new RequestLimits(
@@ -153,7 +155,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.#reads = this.#createReads();
     this.renewal = new PasswordRenewal(this, () => this.#router);
     this.sessions = this.#createSessions();
-    this.inheritance = new Inheritance(this.replica, sid, config.live, clock);
+    this.inheritance = new Inheritance(this.replica, { ...options, live: config.live });
     const { replica, sessions, inheritance, clientMemory, closer, connections, audit } = this;
     const router = new RequestRouter({ ...options, replica, sessions, inheritance, clientMemory });
     const catchUp = (synced: () => void): void => router.catchUp(synced);

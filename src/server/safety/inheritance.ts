@@ -3,18 +3,17 @@
  * voters that would not apply the rule as leaders. Each voter tells the leader a checksum of its
  * paths, and the leader tells all of them to its learners.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { crc32 } from "node:zlib";
-import type { Clock } from "../../base/index.ts";
+import type { Clock, Steps } from "../../base/index.ts";
 import type { LiveSettings } from "../../config/index.ts";
 import { publicPerms, type DataTree } from "../../tree/index.ts";
 import { Perms, isInSubtree, isZooKeeperPath } from "../../wire/index.ts";
 import type { Peer } from "../../zab/index.ts";
 import { PingValue, takePingValue, withPingValue } from "../sessions/ping-values.ts";
+import type { StepRunner } from "../steps/index.ts";
 import { CachedSearch } from "./cached-search.ts";
 
 const FRESH_MS = 60_000;
-const NODES_PER_TURN = 5000;
 const NAMED_MAX = 5;
 
 /** The open nodes at and below the paths of the setting. */
@@ -45,19 +44,26 @@ interface Replica {
   readonly tree: DataTree;
 }
 
+interface Options {
+  readonly sid: bigint;
+  readonly live: LiveSettings;
+  readonly clock: Clock;
+  readonly steps: StepRunner;
+}
+
 export class Inheritance {
   readonly openHeirs: CachedSearch<OpenInheritingNodes>;
   readonly #replica: Replica;
   readonly #sid: bigint;
   readonly #live: LiveSettings;
 
-  constructor(replica: Replica, sid: bigint, live: LiveSettings, clock: Clock) {
+  constructor(replica: Replica, { sid, live, clock, steps }: Options) {
     this.#replica = replica;
     this.#sid = sid;
     this.#live = live;
     this.openHeirs = new CachedSearch(
       new OpenInheritingNodes([]),
-      () => this.#walk(),
+      () => steps.run(this.#walk()),
       clock,
       FRESH_MS,
     );
@@ -98,17 +104,18 @@ export class Inheritance {
     return paths.length === 0 ? 0 : crc32(paths.join()) | 1;
   }
 
-  async #walk(): Promise<OpenInheritingNodes> {
+  *#walk(): Steps<OpenInheritingNodes> {
     const { tree } = this.#replica;
     const roots = this.#live.inheritingPaths;
     const found = new OpenInheritingNodes(roots);
-    let visited = 0;
     for (const top of roots) {
       if (tree.getNode(top) !== undefined) found.missing.delete(top);
       for (const node of tree.table.walk(top)) {
         const perms = publicPerms(tree.aclOf(node));
         if (perms === Perms.all) found.note(node.path || "/", perms);
-        if (++visited % NODES_PER_TURN === 0) await nextTurn();
+        yield;
+        // The memory of a replaced tree is released.
+        if (this.#replica.tree !== tree) return yield* this.#walk();
       }
     }
     return found;

@@ -2,6 +2,7 @@
  * The leader's tracking of global sessions: which server may write for a session, and when it
  * expires. A new leader gives every session a full timeout.
  */
+import type { Steps } from "../../base/index.ts";
 import { SessionTracker, type SessionOwner } from "../../tree/index.ts";
 import { ErrorCode, JuteReader, OpCode } from "../../wire/index.ts";
 import { CLOSING_COST_MAX } from "./closing-cost.ts";
@@ -112,10 +113,14 @@ export class LeaderSessions {
   }
 
   /** Returns the sessions by the time that they have left, in ms; the shortest time comes first. */
-  timesLeft(): readonly (readonly [leftMs: number, ids: Iterable<bigint>])[] {
-    this.#takeOver(Infinity);
+  *timesLeft(): Steps<(readonly [leftMs: number, ids: readonly bigint[]])[]> {
+    while (this.#former !== undefined) {
+      this.#takeOver(1);
+      yield;
+    }
+    const deadlines = yield* this.#tracker.deadlines();
     const nowMs = this.#clock.nowMs();
-    return this.#tracker.deadlines().map(([deadlineMs, ids]) => [deadlineMs - nowMs, ids]);
+    return deadlines.map(([deadlineMs, ids]) => [deadlineMs - nowMs, ids]);
   }
 
   #takeOver(countMax: number): void {

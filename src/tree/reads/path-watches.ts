@@ -63,10 +63,10 @@ export class PathWatches<Watcher extends Counted> {
     for (const { watcher, first } of this.#byWatcher.values()) if (first !== null) yield watcher;
   }
 
-  pathsOf(watcher: Watcher): string[] {
+  pathsOf(watcher: Watcher, countMax = Infinity): string[] {
     const paths: string[] = [];
     let watch = this.#byWatcher.get(watcher)?.first ?? null;
-    for (; watch !== null; watch = watch.next) paths.push(watch.path);
+    for (; watch !== null && paths.length < countMax; watch = watch.next) paths.push(watch.path);
     return paths;
   }
 

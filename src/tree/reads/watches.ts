@@ -104,9 +104,12 @@ export class WatchTable {
     }
   }
 
-  *pathsByWatcher(): Generator<readonly [watcher: Watcher, paths: Iterable<string>]> {
+  /** @param countMax limits the paths of a watcher, which are copied in one step. */
+  *pathsByWatcher(
+    countMax = Infinity,
+  ): Generator<readonly [watcher: Watcher, paths: Iterable<string>]> {
     for (const table of this.#ofNodes()) {
-      for (const watcher of table.watchers()) yield [watcher, table.pathsOf(watcher)];
+      for (const watcher of table.watchers()) yield [watcher, table.pathsOf(watcher, countMax)];
     }
   }
 

@@ -1,72 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { p99Of } from "../../../src/admin/index.ts";
-import { Summary } from "../../../src/base/index.ts";
+import { finishSteps, listInSteps } from "../../../src/base/index.ts";
 import type { MntrFormat } from "../../../src/config/index.ts";
 import { formatMetricPairs } from "../../../src/server/metrics/metric-pairs.ts";
 import type { Reading } from "../../../src/server/metrics/metric-row.ts";
 import { METRIC_ROWS } from "../../../src/server/metrics/metric-table.ts";
-import { ServerMetrics } from "../../../src/server/metrics/server-metrics.ts";
 import { ErrorCode, OpCode, KeeperOpCode } from "../../../src/wire/index.ts";
-
-function reading(gauges: Partial<Reading["gauges"]> = {}): Reading {
-  const counters = new ServerMetrics(0);
-  return {
-    counters,
-    get namespaces() {
-      return counters.namespaces.all;
-    },
-    syncMs: new Summary(),
-    snapshotMs: new Summary(),
-    gauges: {
-      latencyMinMs: 0,
-      latencyMeanMs: 0,
-      latencyMaxMs: 0,
-      packetsReceived: 0,
-      packetsSent: 0,
-      connections: 0,
-      outstandingRequests: 0,
-      largeReplies: 0,
-      longRequests: 0,
-      largeRequestsRefused: 0,
-      requestsHeld: 0,
-      changeReaders: 0,
-      fileDescriptors: null,
-      uptimeMs: 0,
-      nodes: 5,
-      watches: 0,
-      ephemerals: 0,
-      dataBytes: 0,
-      globalSessions: 0,
-      localSessions: 0,
-      isStandalone: true,
-      quorumSize: null,
-      syncedObservers: 0,
-      leader: null,
-      logPendingBytes: 0,
-      usageByRule: new Map(),
-      busyParents: [],
-      memory: { usedBytes: 0, room: undefined, refusedCount: 0 },
-      quotas: [],
-      tenants: [],
-      quotaRefusals: new Map(),
-      isQuorumPortMissing: false,
-      tls: null,
-      isDiskFull: false,
-      isDiskStalled: false,
-      isQuarantined: false,
-      filesByKey: new Map(),
-      safetyCodes: [],
-      quarantineCount: 0,
-      setAsideBytes: 0,
-      deletedFiles: 0,
-      missingFiles: 0,
-      ...gauges,
-    },
-  };
-}
+import { reading } from "./reading.ts";
 
 function pairs(at: Reading, provider: MntrFormat = "default") {
-  const all = formatMetricPairs(METRIC_ROWS, at, provider);
+  const all = finishSteps(listInSteps(formatMetricPairs(METRIC_ROWS, at, provider)));
   return new Map(all.map(([name, value, isDecimal]) => [name, { value, isDecimal }]));
 }
 

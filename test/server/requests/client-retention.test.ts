@@ -1,5 +1,6 @@
 /** What the clients of a follower see of a leader change. */
 import { expect, test, vi } from "vitest";
+import { finishSteps } from "../../../src/base/index.ts";
 import { ClientRetention } from "../../../src/server/requests/client-retention.ts";
 import { OpCode } from "../../../src/wire/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
@@ -180,7 +181,8 @@ test("a server that becomes leader keeps a renegotiated timeout", () => {
   renegotiate(server);
   server.loseLeader();
   server.changeRole({ role: "leading", epoch: 2 });
-  expect(server.processor.leading?.timesLeft()[0]?.[0]).toBeGreaterThanOrEqual(40_000);
+  const { leading } = server.processor;
+  expect(leading && finishSteps(leading.timesLeft())[0]?.[0]).toBeGreaterThanOrEqual(40_000);
 });
 
 test("a lease ends within the timeout that the next leader grants", () => {

@@ -10,6 +10,7 @@ import { parseServerConfig, type LiveSettings } from "../../../src/config/index.
 import { ClientConnection } from "../../../src/server/clients/client-connection.ts";
 import { RateLimitedLog } from "../../../src/server/limits/index.ts";
 import { ServerMetrics } from "../../../src/server/metrics/index.ts";
+import { StepRunner } from "../../../src/server/steps/index.ts";
 import { EventRing } from "../../../src/server/history/index.ts";
 import type { Replica } from "../../../src/server/replica/replica.ts";
 import { ReplicatedTree, type AppliedTxn } from "../../../src/server/replica/replicated-tree.ts";
@@ -73,6 +74,7 @@ export class ScriptedServer {
     this.#live = config.live;
     const options: RequestProcessorOptions = {
       events: new EventRing(clock),
+      steps: new StepRunner(clock),
       config,
       sid: 2n,
       clock,

@@ -1,7 +1,8 @@
 /** The admin command `accounts`: the identities that use a server most. ZooKeeper has none. */
+import { mapInSteps, sortInSteps, type Steps } from "../../../base/index.ts";
 import type { Account, Usage } from "../../accounts/index.ts";
 import { refuseParameter } from "./admin-command.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, AnswerFields, CommandContext, CommandResult } from "./admin-command.ts";
 
 const metrics: ReadonlyMap<string, keyof Usage> = new Map([
   ["connections", "connections"],
@@ -28,9 +29,15 @@ function listAccounts({ facts, parameters }: CommandContext): CommandResult {
   if (!/^[1-9]\d{0,3}$/u.test(top)) {
     return refuseParameter("top", "a whole number from 1 to 9999", top);
   }
-  const { all } = facts.clients.accounts;
-  all.sort((left, right) => right.usage[metric] - left.usage[metric]);
-  return { data: { total: all.length, accounts: all.slice(0, Number(top)).map(describe) } };
+  return { gather: rank(facts.clients.accounts.all, metric, Number(top)) };
+}
+
+function* rank(all: readonly Account[], metric: keyof Usage, top: number): Steps<AnswerFields> {
+  // The usage goes on changing during the sort.
+  const rows = yield* mapInSteps(all, (account) => ({ account, used: account.usage[metric] }));
+  const ranked = yield* sortInSteps(rows, (left, right) => right.used - left.used);
+  const accounts = yield* mapInSteps(ranked.slice(0, top), ({ account }) => describe(account));
+  return { total: all.length, accounts };
 }
 
 function describe({ name, holder: { rule, limits }, usage }: Account): Record<string, unknown> {

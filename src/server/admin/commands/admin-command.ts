@@ -1,5 +1,6 @@
 /** The type of an admin command: its names, when it runs, and its result. */
 import type { AdminName, AdminFields } from "../../../admin/index.ts";
+import type { Steps } from "../../../base/index.ts";
 import type { CallerRights } from "../caller-rights.ts";
 import type { CommandName } from "../command-access.ts";
 import type { ServerFacts } from "../server-facts.ts";
@@ -22,13 +23,19 @@ export interface CommandContext {
  */
 type Fields<Name extends AdminName> = AdminFields<Extract<AdminName, Name | `${Name}?${string}`>>;
 
+/** Without a name, any fields. */
+export type AnswerFields<Name extends AdminName = "ruok"> = Readonly<Record<string, unknown>> &
+  (Fields<Name> | { readonly error: string });
+
 /** The result of a command. Without a name, it may have any fields. */
 export interface CommandResult<Name extends AdminName = "ruok"> {
   /** @default 200 */
   readonly statusCode?: number;
   readonly headers?: Readonly<Record<string, string>>;
   /** Fields of the JSON answer; `command` and `error` (null unless given) are added. */
-  readonly data?: Readonly<Record<string, unknown>> & (Fields<Name> | { readonly error: string });
+  readonly data?: AnswerFields<Name>;
+  /** In place of `data`, if the work grows with the server's data. A `Map` takes many fields. */
+  readonly gather?: Steps<AnswerFields<Name> | Map<string, unknown>>;
   /** A file to send instead of JSON; it is closed afterwards. */
   readonly file?: import("node:fs/promises").FileHandle;
 }
@@ -56,6 +63,7 @@ interface Command<Name extends AdminName> {
    * @default false
    */
   readonly isStatusTrusted?: boolean;
+  /** Runs as a single step, up to its first `await`. */
   run(context: CommandContext): CommandResult<Name> | Promise<CommandResult<Name>>;
 }
 

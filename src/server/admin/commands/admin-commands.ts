@@ -2,13 +2,15 @@
  * All admin commands by all their names, and how to run one (ZooKeeper 3.9 `Commands`). Before a
  * command runs, the state of the server and the caller's permissions are checked.
  */
-import { hideSecrets, type Logger } from "../../../base/index.ts";
+import { hideSecrets, type Logger, type Stream } from "../../../base/index.ts";
 import { evaluateCaller, type Refusal, type Verdict } from "../admin-access.ts";
 import type { Caller } from "../admin-logins.ts";
 import type { Method } from "../allowed-methods.ts";
 import { rightsOf } from "../caller-of.ts";
+import type { CallerRights } from "../caller-rights.ts";
 import { COMMAND_ACCESS, needsLogin } from "../command-access.ts";
 import { formatHomePage } from "../home-page.ts";
+import { streamJson } from "../json-text.ts";
 import type { ProbeAnswer } from "../probes.ts";
 import { NOT_SERVING, type ServerFacts } from "../server-facts.ts";
 import type { TraceMask } from "../trace-mask.ts";
@@ -35,9 +37,9 @@ export interface CommandRequest extends Caller {
   readonly body: Promise<string>;
 }
 
-/** A complete result: `data` has all fields that the answer shows. */
-export type CommandAnswer = Required<Pick<CommandResult, "statusCode" | "headers" | "data">> &
-  Pick<CommandResult, "file">;
+/** A complete result. Its JSON is gathered and formatted while it is read. */
+export type CommandAnswer = Required<Pick<CommandResult, "statusCode" | "headers">> &
+  Pick<CommandResult, "file"> & { readonly json: Stream<string> };
 
 export class AdminCommands {
   readonly #facts: ServerFacts;
@@ -98,16 +100,18 @@ export class AdminCommands {
     if (command === undefined) return answer(name, { data: { error: `Unknown command: ${name}` } });
     const facts = this.#facts;
     const [mainName] = command.names;
-    const { rights, authInfo, refusal } = await this.#evaluate(command, request);
+    const verdict = await this.#evaluate(command, request);
+    const { rights, authInfo } = verdict;
     const hasLogin = request.authorization !== undefined;
     const context = { facts, traceMask: this.#traceMask, parameters, body, rights, hasLogin };
-    const result: CommandResult =
-      refusal === undefined
-        ? await command.run(context)
-        : {
-            statusCode: refusal.statusCode,
-            data: { error: refusal.error, reason: refusal.reason },
-          };
+    let refusal: Refusal | undefined;
+    const result = await facts.steps.call<CommandResult>(() => {
+      // Verifying a token can take seconds, in which the server may have dropped its tree.
+      refusal = this.#checkServing(command) ?? verdict.refusal;
+      if (refusal === undefined) return command.run(context);
+      const { statusCode, error, reason } = refusal;
+      return { statusCode, data: { error, reason } };
+    });
     if (command.method === "POST") {
       const error = result.data?.["error"];
       const change = {
@@ -118,8 +122,7 @@ export class AdminCommands {
       };
       facts.tls.audit.adminChanged({ remoteAddress, authInfo }, change);
     }
-    const data = { ...result.data, hidden: rights.hiddenCount || undefined };
-    return answer(refusal === undefined ? mainName : name, { ...result, data });
+    return answer(refusal === undefined ? mainName : name, result, rights);
   }
 
   async #evaluate(command: AdminCommand, request: CommandRequest): Promise<Verdict> {
@@ -135,9 +138,7 @@ export class AdminCommands {
       const reason = `${command.names[0]}: ${refusal.error}`;
       facts.tls.audit.loginRefused("admin", { remoteAddress, authInfo }, { reason });
     }
-    // Verifying a token can take seconds, in which the server may have dropped its tree.
-    const lost = this.#checkServing(command);
-    return lost === undefined ? verdict : { ...verdict, refusal: lost };
+    return verdict;
   }
 
   #checkServing(command: AdminCommand): Refusal | undefined {
@@ -149,13 +150,21 @@ export class AdminCommands {
   }
 }
 
-function answer(command: string, result: CommandResult): CommandAnswer {
-  const { statusCode = 200, headers = {}, data = {}, file } = result;
-  const { error } = data;
-  const members = {
-    ...data,
-    command,
-    error: typeof error === "string" ? hideSecrets(error) : null,
-  };
-  return { statusCode, headers, data: members, ...(file === undefined ? {} : { file }) };
+function answer(command: string, result: CommandResult, rights?: CallerRights): CommandAnswer {
+  const { statusCode = 200, headers = {}, file } = result;
+  const json = streamAnswer(command, result, rights);
+  return { statusCode, headers, json, ...(file === undefined ? {} : { file }) };
+}
+
+function* streamAnswer(
+  command: string,
+  { data = {}, gather }: CommandResult,
+  rights?: CallerRights,
+): Stream<string> {
+  const fields = gather === undefined ? data : yield* gather;
+  const members = fields instanceof Map ? fields : new Map(Object.entries(fields));
+  const error: unknown = members.get("error");
+  members.set("hidden", rights?.hiddenCount || undefined).set("command", command);
+  members.set("error", typeof error === "string" ? hideSecrets(error) : null);
+  yield* streamJson(members);
 }

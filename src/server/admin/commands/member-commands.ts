@@ -4,22 +4,29 @@
  * such command. A leader also reports the progress of each learner, measured at the same moment as
  * its own.
  */
-import { toSnakeCase } from "../../../admin/index.ts";
+import { toSnakeCase, type TenantReport } from "../../../admin/index.ts";
+import { listInSteps, type Steps } from "../../../base/index.ts";
 import { formatHex, participantsOf } from "../../../wire/index.ts";
 import { lagBehind } from "../../../zab/index.ts";
-import { showPaths, showTenants } from "../../metrics/index.ts";
+import { showPaths, showPathsInSteps, showTenants } from "../../metrics/index.ts";
 import { reportTenants } from "../../tenants/index.ts";
 import { isManaged } from "../caller-of.ts";
 import type { CallerRights } from "../caller-rights.ts";
 import type { ServerFacts, ServerParts } from "../server-facts.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, AnswerFields, CommandContext } from "./admin-command.ts";
 import { summariseTls } from "./tls-commands.ts";
 
 export const memberCommands: readonly AdminCommand[] = [
-  { names: ["member_state"], needsServer: false, run: memberState },
+  {
+    names: ["member_state"],
+    needsServer: false,
+    run: (context) => ({ gather: memberState(context) }),
+  },
 ];
 
-function memberState({ facts, rights }: CommandContext): CommandResult<"member_state"> {
+function* memberState({ facts, rights }: CommandContext): Steps<AnswerFields<"member_state">> {
+  // All other fields are read after these, in one step.
+  const tenants = yield* tenantsOf(facts, rights);
   const { parts } = facts;
   const settings = settingsOf(facts);
   const logins = {
@@ -27,40 +34,38 @@ function memberState({ facts, rights }: CommandContext): CommandResult<"member_s
     session_keys: facts.settings.sessionKeys.ids,
   };
   if (parts === undefined) {
-    return { data: { server_id: facts.sid, role: "recovering", settings, ...logins } };
+    return { server_id: facts.sid, role: "recovering", settings, ...logins };
   }
   const { peer } = parts.replica;
   const { room } = parts.memory;
   return {
-    data: {
-      server_id: facts.sid,
-      role: roleOf(facts, parts),
-      leader_id: peer.leaderSid ?? -1n,
-      epoch: peer.currentEpoch,
-      zxid: formatHex(parts.replica.lastZxid),
-      config_version: formatHex(parts.ensemble.active.version),
-      voters: votersOf(parts),
-      ensemble_id: peer.ensembleId,
-      history_id: peer.historyId,
-      disk_problem: diskProblem(parts),
-      volume_state: peer.volumeState,
-      restraint: peer.restraint?.rule ?? null,
-      fenced: peer.fenced,
-      external_port: facts.config.externalPort ?? undefined,
-      settings,
-      tls: summariseTls(facts),
-      ...logins,
-      disk_keys: parts.storage.keysInUse,
-      learners: learnersOf(parts),
-      data_room:
-        room === undefined
-          ? null
-          : toSnakeCase({ ...room, largest: showPaths(room.largest, rights.showPath) }),
-      alerts: alertsOf(facts),
-      load: loadOf(facts),
-      ...(facts.config.auth.tenancy && { tenants: tenantsOf(facts, rights) }),
-      ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
-    },
+    server_id: facts.sid,
+    role: roleOf(facts, parts),
+    leader_id: peer.leaderSid ?? -1n,
+    epoch: peer.currentEpoch,
+    zxid: formatHex(parts.replica.lastZxid),
+    config_version: formatHex(parts.ensemble.active.version),
+    voters: votersOf(parts),
+    ensemble_id: peer.ensembleId,
+    history_id: peer.historyId,
+    disk_problem: diskProblem(parts),
+    volume_state: peer.volumeState,
+    restraint: peer.restraint?.rule ?? null,
+    fenced: peer.fenced,
+    external_port: facts.config.externalPort ?? undefined,
+    settings,
+    tls: summariseTls(facts),
+    ...logins,
+    disk_keys: parts.storage.keysInUse,
+    learners: learnersOf(parts),
+    data_room:
+      room === undefined
+        ? null
+        : toSnakeCase({ ...room, largest: showPaths(room.largest, rights.showPath) }),
+    alerts: alertsOf(facts),
+    load: loadOf(facts),
+    ...(tenants && { tenants }),
+    ...(facts.stagedRestore && { staged_restore: facts.stagedRestore() }),
   };
 }
 
@@ -74,9 +79,14 @@ function settingsOf({ settings }: ServerFacts) {
 }
 
 /** The operator asks without a login, and knows tenants by their names and revisions. */
-function tenantsOf({ config, tree, clients }: ServerFacts, { showPath }: CallerRights) {
-  const tenants = reportTenants(config, tree, clients);
-  return isManaged(config) ? showPaths(tenants, showPath) : showTenants(tenants, showPath);
+function* tenantsOf(
+  { config, parts }: ServerFacts,
+  { showPath }: CallerRights,
+): Steps<TenantReport[] | undefined> {
+  if (parts === undefined || config.auth.tenancy === undefined) return undefined;
+  const tenants = yield* listInSteps(reportTenants(config, parts.replica.tree, parts.clients));
+  if (isManaged(config)) return yield* showPathsInSteps(tenants, showPath);
+  return yield* showTenants(tenants, showPath);
 }
 
 /** Returns the step of docs/security/kerberos.md that this server has taken; 0 for none. */

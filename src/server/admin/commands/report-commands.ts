@@ -1,7 +1,7 @@
 /** Admin commands that report on the server itself and on its data (ZooKeeper 3.9 `Commands`). */
 import { readdir, stat } from "node:fs/promises";
 import path from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { forEachInSteps, groupInSteps, mapInSteps, type Steps } from "../../../base/index.ts";
 import { parseSnapshotNames } from "../../../storage/index.ts";
 import { formatHex } from "../../../wire/index.ts";
 import type { SizeSummary } from "../../metrics/statistics.ts";
@@ -14,7 +14,7 @@ import { monitorValues } from "../monitor-values.ts";
 import { VERSION_TEXT, type PortKind, type ServerFacts } from "../server-facts.ts";
 import { sessionDeadlines } from "../session-report.ts";
 import { eachWatch } from "../watch-report.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, AnswerFields, CommandContext, CommandResult } from "./admin-command.ts";
 
 const none: CommandResult = {};
 
@@ -28,9 +28,9 @@ export const reportCommands: readonly AdminCommand[] = [
       return none;
     },
   },
-  { names: ["connections", "cons"], run: (context) => data(connections(context, "long")) },
+  { names: ["connections", "cons"], run: (context) => ({ gather: connections(context, "long") }) },
   { names: ["dirs"], run: dirs },
-  { names: ["dump"], run: dump },
+  { names: ["dump"], run: (context) => ({ gather: dump(context) }) },
   {
     names: ["environment", "env", "envi"],
     needsServer: false,
@@ -58,28 +58,27 @@ export const reportCommands: readonly AdminCommand[] = [
   { names: ["last_snapshot", "lsnp"], run: lastSnapshot },
   {
     names: ["monitor", "mntr"],
-    run: ({ facts, rights }) => data(Object.fromEntries(monitorValues(facts, rights))),
+    run: ({ facts, rights }) => ({ gather: monitorValues(facts, rights) }),
   },
   { names: ["ruok"], run: () => none },
   { names: ["server_stats", "srvr"], run: async ({ facts }) => data(await serverStats(facts)) },
   { names: ["set_trace_mask", "stmk"], needsServer: false, run: setTraceMask },
   {
     names: ["stats", "stat"],
-    run: async (context) =>
-      data({ ...(await serverStats(context.facts)), ...connections(context, "short") }),
+    run: async (context) => ({ gather: stats(context, await serverStats(context.facts)) }),
   },
   {
     names: ["stat_reset", "srst"],
     method: "any",
-    run: ({ facts }) => {
-      resetServer(facts);
+    run: async ({ facts }) => {
+      await facts.steps.run(resetServer(facts));
       return none;
     },
   },
   { names: ["system_properties", "sysp"], needsServer: false, run: systemProperties },
   { names: ["watch_summary", "wchs"], run: watchSummary },
-  { names: ["watches", "wchc"], run: watches },
-  { names: ["watches_by_path", "wchp"], run: watchesByPath },
+  { names: ["watches", "wchc"], run: (context) => ({ gather: watches(context) }) },
+  { names: ["watches_by_path", "wchp"], run: (context) => ({ gather: watchesByPath(context) }) },
 ];
 
 function data(members: Readonly<Record<string, unknown>>): CommandResult {
@@ -101,17 +100,21 @@ function configuration(facts: ServerFacts): Record<string, unknown> {
   };
 }
 
-function connections(context: CommandContext, form: "long" | "short"): Record<string, unknown> {
-  const listAt = (port: PortKind): Record<string, unknown>[] =>
-    context.facts
-      .connectionsAt(port)
+function* connections(context: CommandContext, form: "long" | "short"): Steps<AnswerFields> {
+  const listAt = (port: PortKind): Steps<Record<string, unknown>[]> =>
+    mapInSteps(
       // A connection that has sent a four-letter word is not a client.
-      .filter(({ frames }) => !frames.isEnded)
-      .map((connection) => describeConnection(connection, form === "long" ? context : undefined));
+      context.facts.connectionsAt(port).filter(({ frames }) => !frames.isEnded),
+      (connection) => describeConnection(connection, form === "long" ? context : undefined),
+    );
   return {
-    connections: listAt({ isSecure: false }),
-    secure_connections: listAt({ isSecure: true }),
+    connections: yield* listAt({ isSecure: false }),
+    secure_connections: yield* listAt({ isSecure: true }),
   };
+}
+
+function* stats(context: CommandContext, ofServer: AnswerFields): Steps<AnswerFields> {
+  return { ...ofServer, ...(yield* connections(context, "short")) };
 }
 
 async function dirs({ facts }: CommandContext): Promise<CommandResult> {
@@ -122,20 +125,20 @@ async function dirs({ facts }: CommandContext): Promise<CommandResult> {
   });
 }
 
-function dump({ facts, rights }: CommandContext): CommandResult {
+function* dump({ facts, rights }: CommandContext): Steps<AnswerFields> {
+  const deadlines = new Map(yield* sessionDeadlines(facts, rights));
   const { tree } = facts;
-  const deadlines = sessionDeadlines(facts, rights);
-  const owners = Map.groupBy(tree.ephemeralOwners(), rights.showSession);
-  const pathsOf = (owner: bigint): string[] => tree.ephemeralsOf(owner).map(rights.showPath);
-  return data({
-    expiry_time_to_session_ids: Object.fromEntries(deadlines),
-    expiry_time_to_session_ids_hex: Object.fromEntries(
-      deadlines.map(([deadlineMs, ids]) => [deadlineMs, ids.map(formatHex)]),
-    ),
-    session_id_to_ephemeral_paths: Object.fromEntries(
-      Array.from(owners, ([shown, ids]) => [String(shown), ids.flatMap(pathsOf)]),
-    ),
-  });
+  const owners = yield* groupInSteps(tree.ephemeralOwners(), (id) => [rights.showSession(id), id]);
+  const paths = new Map<bigint, string[]>();
+  for (const [shown, ids] of hiddenFirst(owners)) {
+    const owned = ids.values().flatMap((id) => tree.eachEphemeralOf(id));
+    paths.set(shown, yield* mapInSteps(owned, rights.showPath));
+  }
+  return {
+    expiry_time_to_session_ids: deadlines,
+    expiry_time_to_session_ids_hex: yield* withHexIds(deadlines),
+    session_id_to_ephemeral_paths: paths,
+  };
 }
 
 function digests({ facts }: CommandContext): CommandResult {
@@ -227,34 +230,27 @@ function watchSummary({ facts }: CommandContext): CommandResult {
   return data({ num_connections: watchers, num_paths: paths, num_total_watches: count });
 }
 
-async function watches(context: CommandContext): Promise<CommandResult> {
-  const sessions = await gather(context, (sessionId, path) => [String(sessionId), path]);
-  return data({ session_id_to_watched_paths: sessions });
+function* watches({ facts, rights }: CommandContext): Steps<AnswerFields> {
+  const found = yield* groupInSteps(eachWatch(facts, rights), (watch) => watch);
+  const sessions = new Map<bigint, string[]>();
+  yield* forEachInSteps(hiddenFirst(found), ([id, paths]) => sessions.set(id, paths));
+  return { session_id_to_watched_paths: sessions };
 }
 
-async function watchesByPath(context: CommandContext): Promise<CommandResult> {
-  const paths = await gather(context, (sessionId, path) => [path, sessionId]);
-  const texts = Object.entries(paths).map(([path, ids]) => [path, ids.map(formatHex)] as const);
-  return data({ path_to_session_ids: paths, path_to_session_ids_hex: Object.fromEntries(texts) });
+function* watchesByPath({ facts, rights }: CommandContext): Steps<AnswerFields> {
+  const paths = yield* groupInSteps(eachWatch(facts, rights), ([id, path]) => [path, id]);
+  return { path_to_session_ids: paths, path_to_session_ids_hex: yield* withHexIds(paths) };
 }
 
-/** Number of watches that are processed in one turn of the event loop. */
-const WATCHES_PER_TURN = 5000;
+function* withHexIds<Key>(lists: ReadonlyMap<Key, readonly bigint[]>): Steps<Map<Key, string[]>> {
+  const texts = new Map<Key, string[]>();
+  for (const [key, ids] of lists) texts.set(key, yield* mapInSteps(ids, formatHex));
+  return texts;
+}
 
-/** Groups the reported watches by session or by path. */
-async function gather<T>(
-  { facts, rights }: CommandContext,
-  entryOf: (sessionId: bigint, path: string) => readonly [key: string, value: T],
-): Promise<Record<string, T[]>> {
-  const lists = new Map<string, T[]>();
-  let count = 0;
-  for (const [sessionId, path] of eachWatch(facts, rights)) {
-    const [key, value] = entryOf(sessionId, path);
-    const list = lists.get(key);
-    if (list === undefined) lists.set(key, [value]);
-    else list.push(value);
-    count += 1;
-    if (count % WATCHES_PER_TURN === 0) await nextTurn();
-  }
-  return Object.fromEntries(lists);
+/** Yields the entries by session id, beginning with that of the hidden sessions. */
+function* hiddenFirst<Value>(bySession: ReadonlyMap<bigint, Value>): Generator<[bigint, Value]> {
+  const hidden = bySession.get(0n);
+  if (hidden !== undefined) yield [0n, hidden];
+  for (const entry of bySession) if (entry[0] !== 0n) yield entry;
 }

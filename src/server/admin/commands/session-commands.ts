@@ -1,10 +1,12 @@
 /** The admin commands `sessions` and `POST end_session`, which ZooKeeper lacks. */
 import { setTimeout as delay } from "node:timers/promises";
-import { SESSION_ORDERS, formatHex, type ListedSession } from "../../../wire/index.ts";
+import { mapInSteps, type Steps } from "../../../base/index.ts";
+import { SESSION_ORDERS, formatHex } from "../../../wire/index.ts";
+import type { ListedSession, SessionQuery } from "../../../wire/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
 import { SessionLister } from "../session-lister.ts";
 import { refuseCaller, refuseParameter } from "./admin-command.ts";
-import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
+import type { AdminCommand, AnswerFields, CommandContext, CommandResult } from "./admin-command.ts";
 
 const LIMIT_MAX = 500;
 const PATHS_MAX = 500;
@@ -14,13 +16,11 @@ const AN_ID = "a session id in hexadecimal, such as 0x100000a2c4e0001";
 
 export function createSessionCommands(facts: ServerFacts): AdminCommand[] {
   const lister = new SessionLister(facts);
-  const report = (
-    context: CommandContext,
-  ): CommandResult<"sessions"> | Promise<CommandResult<"sessions">> => {
+  const report = (context: CommandContext): CommandResult<"sessions"> => {
     const { parameters } = context;
     if (parameters.has("session")) return describeOne(context);
     return parameters.get("others") === "true"
-      ? listOthers(lister, context)
+      ? { gather: listOthers(lister, context) }
       : list(lister, context);
   };
   return [
@@ -29,11 +29,8 @@ export function createSessionCommands(facts: ServerFacts): AdminCommand[] {
   ];
 }
 
-async function list(
-  lister: SessionLister,
-  context: CommandContext,
-): Promise<CommandResult<"sessions">> {
-  const { facts, parameters, rights, hasLogin } = context;
+function list(lister: SessionLister, context: CommandContext): CommandResult<"sessions"> {
+  const { parameters } = context;
   const {
     filter = "",
     after = "",
@@ -46,18 +43,24 @@ async function list(
     return refuseParameter("limit", `a whole number from 1 to ${LIMIT_MAX}`, limit);
   }
   const query = { filter, after, sort: order, limit: Number(limit) };
-  const { page, counts } = await lister.list(query, rights, hasLogin);
+  return { gather: listPage(lister, query, context) };
+}
+
+function* listPage(
+  lister: SessionLister,
+  query: SessionQuery,
+  { facts, rights, hasLogin }: CommandContext,
+): Steps<AnswerFields<"sessions">> {
+  const { page, counts } = yield* lister.list(query, rights, hasLogin);
   return {
-    data: {
-      server_id: facts.reportedId,
-      global_sessions: facts.tree.globalSessions.size,
-      connected: counts.connected,
-      local: counts.local,
-      many_watches: counts.manyWatches,
-      matching: counts.matching,
-      sessions: page.sessions.map(describe),
-      next: page.next,
-    },
+    server_id: facts.reportedId,
+    global_sessions: facts.tree.globalSessions.size,
+    connected: counts.connected,
+    local: counts.local,
+    many_watches: counts.manyWatches,
+    matching: counts.matching,
+    sessions: page.sessions.map(describe),
+    next: page.next,
   };
 }
 
@@ -75,15 +78,15 @@ function describe(session: ListedSession) {
   };
 }
 
-async function listOthers(
+function* listOthers(
   lister: SessionLister,
   context: CommandContext,
-): Promise<CommandResult<"sessions">> {
-  const groups = await lister.listOthers(context.parameters.get("filter") ?? "", context.rights);
-  const others = groups.map(({ timeoutMs, ephemerals, ids }) => {
+): Steps<AnswerFields<"sessions">> {
+  const groups = yield* lister.listOthers(context.parameters.get("filter") ?? "", context.rights);
+  const others = yield* mapInSteps(groups, ({ timeoutMs, ephemerals, ids }) => {
     return { session_timeout: timeoutMs, ephemerals, session_ids_hex: ids };
   });
-  return { data: { server_id: context.facts.reportedId, others } };
+  return { server_id: context.facts.reportedId, others };
 }
 
 function describeOne({ facts, parameters, rights }: CommandContext): CommandResult<"sessions"> {
@@ -93,14 +96,14 @@ function describeOne({ facts, parameters, rights }: CommandContext): CommandResu
   // Ids are consecutive, so an unknown session gets the same answer as a hidden one.
   if (!rights.seesSession(id))
     return refuseCaller("only an administrator sees the sessions of others");
-  const paths = facts.tree.ephemeralsOf(id);
+  const paths = facts.tree.eachEphemeralOf(id).take(PATHS_MAX).toArray();
   return {
     data: {
       server_id: facts.reportedId,
       known: facts.clients.sessions.knows(id),
       connected: facts.clients.sessions.connectionOf(id)?.isMovedAway === false,
-      ephemerals: paths.length,
-      ephemeral_paths: paths.slice(0, PATHS_MAX).map(rights.showPath),
+      ephemerals: facts.tree.ephemeralCountOf(id),
+      ephemeral_paths: paths.map(rights.showPath),
     },
   };
 }

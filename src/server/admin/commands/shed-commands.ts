@@ -5,6 +5,7 @@
  */
 import { randomInt } from "node:crypto";
 import * as v from "valibot";
+import { mapInSteps } from "../../../base/index.ts";
 import type { AdminCommand, CommandContext, CommandResult } from "./admin-command.ts";
 
 export const shedCommands: readonly AdminCommand[] = [
@@ -43,7 +44,7 @@ async function shed({ facts, body }: CommandContext): Promise<CommandResult<"she
   let left = count;
   const chosen = open.filter((_, at) => randomInt(open.length - at) < left && left-- > 0);
   facts.shedAtMs = facts.clock.monotonicMs();
-  await closer.close(chosen);
+  await Promise.all(await facts.steps.run(mapInSteps(chosen, (one) => closer.close([one]))));
   return { data: { connections_shed: count, percentage_requested: percentage } };
 }
 
