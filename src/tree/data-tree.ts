@@ -225,9 +225,8 @@ export class DataTree implements SnapshotSource {
 
   /** Returns the number of nodes below `path`, at any depth. */
   descendantCount(path: string): number {
-    let count = 0;
-    for (const node of this.table.walk(path)) count += node.childCount;
-    return count;
+    const node = this.table.get(path);
+    return node === undefined ? 0 : this.table.descendants.of(node.row);
   }
 
   /**

@@ -36,10 +36,14 @@ export const Family = {
   /** Bytes that the children's names take as string fields. */
   nameBytes: 4,
   firstChild: 8,
+  /** The row of the node's own parent; `NO_ROW` for the root. */
+  parent: 12,
+  /** See `DescendantCounts`. */
+  descendantCount: 16,
 } as const;
 export type Family = (typeof Family)[keyof typeof Family];
 
-const FAMILY_BYTES = 12;
+const FAMILY_BYTES = 20;
 const SERIAL_AT = STAT_ROW_BYTES + 32;
 const ROW_BYTES = SERIAL_AT + 8;
 

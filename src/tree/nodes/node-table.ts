@@ -7,6 +7,7 @@
 import { encodeData, type EncodedData } from "../../wire/index.ts";
 import { Listings } from "../reads/listings.ts";
 import { ChildCursor } from "./child-cursor.ts";
+import { DescendantCounts } from "./descendant-counts.ts";
 import { SPARE_INDEX_BYTES, SPARE_ROW_BYTES } from "./footprint.ts";
 import { HashIndex } from "./hash-index.ts";
 import { Family, Field, NodeMemory } from "./node-memory.ts";
@@ -17,10 +18,13 @@ import { ZNode } from "./znode.ts";
 export class NodeTable {
   readonly memory: NodeMemory;
   readonly listings: Listings;
+  readonly descendants: DescendantCounts;
   readonly #index: HashIndex<PathKey>;
   readonly #secret = hashSecret();
   /** For paths that are given as text. */
   readonly #key = new PathKey();
+  readonly #parentKey = new PathKey();
+  readonly #grandparentKey = new PathKey();
   /** Hash and row of each node that was loaded and is not in the index yet. */
   readonly #loaded: number[] = [];
   #root: ZNode | undefined;
@@ -31,6 +35,7 @@ export class NodeTable {
   constructor(reads353 = false) {
     this.memory = new NodeMemory(reads353);
     this.listings = new Listings(this.memory);
+    this.descendants = new DescendantCounts(this.memory);
     this.#index = new HashIndex(this.memory);
   }
 
@@ -115,10 +120,18 @@ export class NodeTable {
     this.memory.set(node.row, Field.pathHash, path.hash(this.#secret));
     if (++this.#size > this.#sizeMax) this.#sizeMax = this.#size;
     if (parent === null) return (this.#root = node);
+    if (this.memory.get(parent.row, Field.family) === NO_ROW) this.#beginFamily(parent.row, path);
     this.listings.adding(parent.row);
     this.#link(parent.row, node.row);
     this.#countChild(parent.row, path.length, 1);
     return node;
+  }
+
+  /** A leaf does not know its parent, so that is looked up when it gets its first child. */
+  #beginFamily(row: number, child: PathKey): void {
+    const path = this.#parentKey.setParentOf(child);
+    const parent = path.isRoot ? undefined : this.find(this.#grandparentKey.setParentOf(path));
+    this.memory.setFamily(row, Family.parent, parent?.row ?? NO_ROW);
   }
 
   /** Removes a node, which must have no children. */
@@ -177,6 +190,7 @@ export class NodeTable {
 
   #countChild(parent: number, pathBytes: number, sign: 1 | -1): void {
     const { memory } = this;
+    this.descendants.count(parent, sign);
     const nameBytes = 4 + pathBytes - (memory.pathBytesOf(parent) + 1);
     memory.setFamily(parent, Family.childCount, memory.getFamily(parent, Family.childCount) + sign);
     memory.setFamily(

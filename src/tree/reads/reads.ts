@@ -363,9 +363,7 @@ export class ReadService {
     const node = this.#tree.getNode(path);
     if (node === undefined) return ErrorCode.noNode;
     if (!this.#mayRead(node, Perms.read, context.authInfo)) return ErrorCode.noAuth;
-    const count = this.#tree.descendantCount(path);
-    context.searched?.(count);
-    writer.writeInt(count);
+    writer.writeInt(this.#tree.descendantCount(path));
     return ErrorCode.ok;
   }
 

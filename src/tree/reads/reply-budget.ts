@@ -70,8 +70,6 @@ export class ReplySizeEstimator {
           return this.#tree.ephemeralBytesOf(requester.sessionId) + writtenBytes;
         case OpCode.whoAmI:
           return requester.identity.bytes;
-        case OpCode.getAllChildrenNumber:
-          return Infinity;
         default:
           return this.#ofPart(type, reader, writtenBytes);
       }
