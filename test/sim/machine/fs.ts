@@ -52,6 +52,11 @@ export function readdirSync(path: string): string[] {
   return operations().disk.namesIn(path);
 }
 
+export function opendirSync(path: string) {
+  const entries = readdirSync(path).map((name) => ({ name }));
+  return { readSync: () => entries.shift() ?? null, closeSync: () => undefined };
+}
+
 export function closeSync(fd: number): void {
   operations().close(fd);
 }
@@ -165,6 +170,7 @@ const fs = {
   mkdir,
   open,
   read,
+  opendirSync,
   readFileSync,
   readdir,
   readdirSync,
