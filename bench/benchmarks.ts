@@ -47,7 +47,7 @@ export const BENCHMARKS: ReadonlyMap<string, Benchmark> = new Map(
     growth: { file: "growth/main.ts", measures: "how CPU and memory grow", hasHelp: true },
     join: { file: "join.ts", measures: "a leader that sends its tree to a follower" },
     lifecycle: { file: "lifecycle/main.ts", measures: "a large ensemble, from start to restore" },
-    neighbours: { file: "neighbours.ts", measures: "a quiet client beside a noisy one" },
+    neighbours: { file: "neighbours/main.ts", measures: "a quiet team beside a noisy one" },
     operator: { file: "operator.ts", measures: "the operator's memory and calls" },
     restart: { file: "restart.ts", measures: "a start with a large tree" },
     sites: { file: "sites.ts", measures: "the cost of distance between data centres" },

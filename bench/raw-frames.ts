@@ -10,6 +10,7 @@
 const OpCode = {
   create: 1,
   delete: 2,
+  exists: 3,
   getData: 4,
   setData: 5,
   getChildren: 8,
@@ -20,6 +21,7 @@ const OpCode = {
   multiRead: 22,
   auth: 100,
   setWatches: 101,
+  getAllChildrenNumber: 104,
   addWatch: 106,
   closeSession: -11,
 } as const;
@@ -63,6 +65,15 @@ export function encodeConnect(sessionTimeoutMs: number): Buffer {
 /** Encodes getData, by default without a watch. */
 export function encodeGetData(xid: number, path: string, watch = false): Buffer {
   return encodeRequest(xid, OpCode.getData, [encodeString(path), Buffer.of(Number(watch))]);
+}
+
+export function encodeExists(xid: number, path: string, watch = false): Buffer {
+  return encodeRequest(xid, OpCode.exists, [encodeString(path), Buffer.of(Number(watch))]);
+}
+
+/** Encodes getAllChildrenNumber. */
+export function encodeCountDescendants(xid: number, path: string): Buffer {
+  return encodeRequest(xid, OpCode.getAllChildrenNumber, [encodeString(path)]);
 }
 
 /** Encodes getChildren, by default without a watch. */
