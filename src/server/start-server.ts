@@ -65,6 +65,8 @@ export interface StartServerOptions {
   readonly triesPeers?: boolean;
   /** Whether the keys of sessions are hashed in Node's thread pool. @default true */
   readonly hashesInPool?: boolean;
+  /** Measures the work for clients, in ms. @default the monotonic clock */
+  readonly stopwatch?: (() => number) | undefined;
   /** Reads the configuration again. @default loads the file that it came from */
   readonly readConfig?: (() => ServerConfig) | undefined;
   /** Returns what `member_state` reports of restored data on the volume. @default nothing */
@@ -310,9 +312,10 @@ function controlsOf(
 }
 
 async function processorOptions(
-  { config, logger, clock, sid, facts, words, audit, budget, hashesInPool }: MemberContext,
+  context: MemberContext,
   parts: Pick<RequestProcessorOptions, "limitedLog" | "metrics" | "failed">,
 ): Promise<RequestProcessorOptions> {
+  const { config, logger, clock, sid, facts, words, audit, budget, hashesInPool } = context;
   return {
     ...parts,
     config,
@@ -325,6 +328,7 @@ async function processorOptions(
     audit,
     sessionKeys: facts.settings.sessionKeys,
     keyHasher: hashesInPool === false ? undefined : pooledKeyHasher(),
+    stopwatch: context.stopwatch,
     kerberos: await openKerberos(config.auth, clock, parts.limitedLog),
     tokens: await openTokens(config.auth, clock, logger),
     fourLetterWord: (connection, word, rest) => words.answer(connection, word, rest),

@@ -8,7 +8,7 @@ import { parseServerConfig, type ServerConfig } from "../config/index.ts";
 import { ReadService, WatchTable, isAllowed, type DataTree } from "../tree/index.ts";
 import { Perms, formatHex } from "../wire/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../wire/index.ts";
-import { Accounts } from "./accounts/index.ts";
+import { Accounts, Scheduler } from "./accounts/index.ts";
 import { ClientAuthenticator, openKerberos, openTokens, type Logins } from "./auth/index.ts";
 import { newSessionSecret } from "./auth/index.ts";
 import type { ClientConnection, ClientGate } from "./clients/client-connection.ts";
@@ -43,6 +43,10 @@ export class TreeServer implements ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly scheduler = new Scheduler(
+    () => this.nowMs(),
+    () => this.#scheduleTurn(),
+  );
   readonly traffic: Traffic;
   readonly clickHouse = false;
   readonly metrics: ServerMetrics;
@@ -55,7 +59,8 @@ export class TreeServer implements ClientGate {
   readonly #connections = new Set<ClientConnection>();
   readonly #sessions = new Set<bigint>();
   readonly #sessionIds: SessionIds;
-  #dirty: ClientConnection[] = [];
+  readonly #dirty: ClientConnection[] = [];
+  #isTurnDue = false;
 
   private constructor(
     { tree, clock, logger }: TreeServerOptions,
@@ -172,11 +177,16 @@ export class TreeServer implements ClientGate {
 
   hasOutput(connection: ClientConnection): void {
     this.#dirty.push(connection);
-    if (this.#dirty.length > 1) return;
+    this.#scheduleTurn();
+  }
+
+  #scheduleTurn(): void {
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
     setImmediate(() => {
-      const dirty = this.#dirty;
-      this.#dirty = [];
-      for (const each of dirty) each.flush();
+      this.#isTurnDue = false;
+      for (const each of this.#dirty.splice(0)) each.flush();
+      this.scheduler.serve();
     });
   }
 

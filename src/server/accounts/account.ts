@@ -2,6 +2,7 @@
 import type { Clock } from "../../base/index.ts";
 import type { Holder } from "./find-holder.ts";
 import { Pacer } from "./pacer.ts";
+import { Share } from "./share.ts";
 
 /** Usage of one account, or of all accounts of a rule. The first three fields are gauges. */
 export class Usage {
@@ -18,6 +19,7 @@ export class Usage {
 
 export class Account {
   readonly usage = new Usage();
+  readonly share = new Share();
   holder: Holder;
   /** Null without a limit on a rate. */
   pacer: Pacer | null;

@@ -8,9 +8,12 @@ import type { Id } from "../../wire/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import { Account, Usage } from "./account.ts";
 import { findHolder } from "./find-holder.ts";
+import type { Share } from "./share.ts";
 
 /** Most accounts without a connection. One more drops the one that has been idle longest. */
 const IDLE_MAX = 1000;
+/** Most sessions of other servers whose account is remembered. One more drops them all. */
+const REMOTE_MAX = 20_000;
 
 /** The meter of a connection, as a reload sees it. */
 interface Chargeable {
@@ -32,6 +35,7 @@ export class Accounts {
   readonly #log: RateLimitedLog;
   readonly #byId = new Map<string, Account>();
   readonly #idle = new Set<Account>();
+  readonly #remote = new Map<bigint, { readonly idCount: number; readonly share: Share }>();
   #byRule = new Map<string, Usage>();
   #settings: IdentityLimits;
 
@@ -77,6 +81,17 @@ export class Accounts {
     if (account.meterCount === 0) this.#idle.add(account);
   }
 
+  /** Returns the share of another server's client. A login only adds to its identities. */
+  shareOf(sessionId: bigint, ids: readonly Id[]): Share {
+    const known = this.#remote.get(sessionId);
+    if (known?.idCount === ids.length) return known.share;
+    const account = this.acquire(ids);
+    this.release(account);
+    if (this.#remote.size >= REMOTE_MAX) this.#remote.clear();
+    this.#remote.set(sessionId, { idCount: ids.length, share: account.share });
+    return account.share;
+  }
+
   /** Applies reloaded settings, and drops surplus idle accounts. Call it at each turn. */
   tick(): void {
     if (this.#settings !== this.#live.identityLimits) this.#reload();
@@ -97,6 +112,7 @@ export class Accounts {
     for (const meter of this.meters) meter.detach();
     this.#settings = this.#live.identityLimits;
     this.#listRules();
+    this.#remote.clear();
     for (const account of this.#byId.values()) {
       const holder = findHolder([account.holder.id], this.#settings);
       account.reassign(holder, this.#usageOf(holder.rule));

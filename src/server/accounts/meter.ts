@@ -1,7 +1,7 @@
 /**
  * Charges one connection's work to the account of its identity, and applies that account's limits.
- * A request above a rate is delayed before it is decoded, and all later ones stay behind it. When
- * the client logs in, the connection and its watches move to another account.
+ * A request waits for its rate and then for its share before it is decoded, and all later ones stay
+ * behind it. When the client logs in, the connection and its watches move to another account.
  */
 import { assertDefined } from "../../base/index.ts";
 import type { WatchAllowance } from "../../tree/index.ts";
@@ -10,6 +10,8 @@ import type { Id } from "../../wire/index.ts";
 import type { Account } from "./account.ts";
 import type { Accounts } from "./accounts.ts";
 import { Pacer, type Waiter } from "./pacer.ts";
+import type { Scheduler } from "./scheduler.ts";
+import { Flow } from "./share.ts";
 
 /** Pings have their own limit for each connection, far above what any client needs. */
 const PING_LIMITS = { requestsPerSecond: 100, bytesPerSecond: 0 };
@@ -18,7 +20,6 @@ const LEASE_SYNC_BYTES = 17;
 /** Login packets of a connection that never wait, because its address may be deep in debt. */
 const FREE_LOGINS = 8;
 const LENGTH_BYTES = 4;
-const XID_BYTES = 4;
 
 export interface MeteredConnection {
   /** Replaced, not changed in place, when the client logs in. */
@@ -26,12 +27,24 @@ export interface MeteredConnection {
   readonly timeoutMs: number;
   /** Offers the delayed request again, if there is one. */
   endDelay(): void;
+  /** Like `endDelay`, and sends the replies at once, so that their cost is measured too. */
+  takeShare(): void;
+}
+
+interface Services {
+  readonly accounts: Accounts;
+  readonly scheduler: Scheduler;
 }
 
 export class Meter implements WatchAllowance, Waiter {
   readonly #accounts: Accounts;
   readonly #connection: MeteredConnection;
-  /** Null before the first request, and after the end. */
+  readonly #scheduler: Scheduler;
+  readonly #requests: Flow;
+  /** The pieces of long replies, which do not wait behind requests, and the one that waits. */
+  #pieces: Flow | undefined;
+  #sendPiece: (() => void) | undefined;
+  /** Null before the first frame, and after the end. */
   #account: Account | null = null;
   /** The identities by which the account was chosen. */
   #ids: readonly Id[] | null = null;
@@ -40,35 +53,98 @@ export class Meter implements WatchAllowance, Waiter {
   #watches = 0;
   #readers = 0;
   #restoredWatches = 0;
+  #bytesInFlight = 0;
   #hasTurn = false;
+  /** Whether the next request has passed the rate limits, and only waits for its share. */
+  #isPaid = false;
+  #hasPingedInBatch = false;
   #loginCount = 0;
   #freeSyncAtMs = -Infinity;
   #pings: Pacer | undefined;
 
-  constructor(accounts: Accounts, connection: MeteredConnection) {
+  constructor({ accounts, scheduler }: Services, connection: MeteredConnection) {
     this.#accounts = accounts;
+    this.#scheduler = scheduler;
     this.#connection = connection;
+    this.#requests = new Flow(scheduler.common, () => connection.takeShare());
   }
 
   get watchCount(): number {
     return this.#watches;
   }
 
-  /** Charges a request's frame, or returns false: then it must be offered again at `endDelay`. */
-  admit(buffer: Buffer, offset: number, end: number): boolean {
-    if (this.#ids !== this.#connection.authInfo) {
-      this.detach();
-      this.attach();
-    }
-    const account = assertDefined(this.#account, "a request has an account");
+  get isCounted(): boolean {
+    return this.#isCounted;
+  }
+
+  /** Whether a request waits for the scheduler. */
+  get awaitsShare(): boolean {
+    return this.#requests.isWaiting;
+  }
+
+  /** Like `admit` for a ConnectRequest, which no rate limits. */
+  admitConnect(frameBytes: number): boolean {
+    this.#currentAccount();
+    return this.#scheduler.admit(this.#requests, OpCode.createSession, frameBytes, false);
+  }
+
+  /**
+   * Charges a request, or returns false: then it must be offered again at `endDelay`.
+   *
+   * @param needsRoom whether it will be in flight, instead of being answered at once.
+   */
+  admit(type: number, frameBytes: number, needsRoom: boolean): boolean {
+    const account = this.#currentAccount();
     const { pacer } = account;
-    const bytes = end - offset + LENGTH_BYTES;
-    if (pacer !== null && !this.#pace(pacer, buffer.readInt32BE(offset + XID_BYTES), bytes)) {
+    const bytes = frameBytes + LENGTH_BYTES;
+    if (pacer !== null && !this.#isPaid && !this.#pace(pacer, type, bytes)) {
       account.add("delayedRequests", 1);
       return false;
     }
+    if (type === OpCode.ping && !needsRoom && !this.#hasPingedInBatch && !this.awaitsShare) {
+      this.#hasPingedInBatch = true;
+    } else if (!this.#scheduler.admit(this.#requests, type, bytes, needsRoom)) {
+      this.#isPaid = true;
+      return false;
+    }
+    this.#isPaid = false;
     account.received(bytes);
     return true;
+  }
+
+  /** Call after the last of the frames that were offered together. */
+  endBatch(): void {
+    this.#hasPingedInBatch = false;
+    this.#scheduler.end(this.#requests);
+  }
+
+  /** Calls `send` when the account has time for one piece of a long reply. */
+  schedulePiece(send: () => void): void {
+    if (this.#account === null) return;
+    this.#sendPiece = send;
+    this.#pieces ??= new Flow(this.#account.share, () => this.#sendPiece?.());
+    this.#pieces.moveTo(this.#account.share);
+    if (!this.#scheduler.admit(this.#pieces, OpCode.getChildren, 0, false)) return;
+    send();
+    this.#scheduler.end(this.#pieces);
+  }
+
+  /** Counts a request that is not answered at once, until `land`. */
+  launch(bytes: number): void {
+    this.#bytesInFlight += bytes;
+    if (this.#account !== null) this.#scheduler.launch(this.#account.share, bytes);
+  }
+
+  /** Charges the work that follows: applying or answering a request in flight. */
+  beginLanding(): void {
+    this.#scheduler.beginLanding(this.#requests.share, this.#requests);
+  }
+
+  /** @param bytes @default all, because no more answers will follow */
+  land(bytes = this.#bytesInFlight): void {
+    const landed = Math.min(bytes, this.#bytesInFlight);
+    this.#bytesInFlight -= landed;
+    if (this.#account !== null) this.#scheduler.land(this.#account.share, landed);
   }
 
   /** Charges a reply or an event. Heartbeats are only counted. */
@@ -76,12 +152,12 @@ export class Meter implements WatchAllowance, Waiter {
     const account = this.#account;
     if (account === null) return;
     account.sent(frameBytes + LENGTH_BYTES);
+    this.#scheduler.sent(frameBytes);
     if (!isHeartbeat) account.pacer?.spend(0, frameBytes + LENGTH_BYTES);
   }
 
-  /** Counts the connection, at its first admitted request after the logins; false if refused. */
+  /** Counts the connection, at its first request after the logins; false if refused. */
   countConnection(mayRefuse: boolean): boolean {
-    if (this.#isCounted) return true;
     const account = assertDefined(this.#account, "a request has an account");
     const { watches } = account.holder.limits;
     const bringsTooMany = this.#watches > 0 && watches > 0 && account.usage.watches > watches;
@@ -117,6 +193,7 @@ export class Meter implements WatchAllowance, Waiter {
 
   close(): void {
     this.detach();
+    this.#pieces?.cancel();
     this.#accounts.meters.delete(this);
   }
 
@@ -149,6 +226,8 @@ export class Meter implements WatchAllowance, Waiter {
     this.#account = this.#accounts.acquire(this.#ids);
     this.#accounts.meters.add(this);
     this.#addUsage(this.#account, 1);
+    this.#requests.moveTo(this.#account.share);
+    this.#scheduler.launch(this.#account.share, this.#bytesInFlight);
   }
 
   detach(): void {
@@ -157,6 +236,8 @@ export class Meter implements WatchAllowance, Waiter {
     // A second wait for the same request could be too long.
     if (account.pacer?.leave(this) === true) this.#hasTurn = true;
     this.#pings?.leave(this);
+    this.#requests.cancel();
+    this.#scheduler.land(account.share, this.#bytesInFlight);
     this.#addUsage(account, -1);
     this.#accounts.release(account);
     this.#account = null;
@@ -164,6 +245,14 @@ export class Meter implements WatchAllowance, Waiter {
 
   retry(): void {
     this.#connection.endDelay();
+  }
+
+  #currentAccount(): Account {
+    if (this.#ids !== this.#connection.authInfo) {
+      this.detach();
+      this.attach();
+    }
+    return assertDefined(this.#account, "a request has an account");
   }
 
   #addUsage(account: Account, sign: 1 | -1): void {

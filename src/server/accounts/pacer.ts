@@ -6,12 +6,10 @@
 import type { Clock } from "../../base/index.ts";
 import type { Limits } from "../../config/index.ts";
 
-/** Most credit, in ms of the rate. It is small, because all other clients wait during a burst. */
+/** Most credit, in ms of the rate. */
 const CREDIT_MS_MAX = 100;
 /** Most debt, in ms of the rate, so that a client that calms down is soon served at once again. */
 const DEBT_MS_MAX = 10_000;
-/** Longest time for which the line is served before other clients are read, in ms. */
-const SLICE_MS = 0.25;
 
 type Rates = Pick<Limits, "requestsPerSecond" | "bytesPerSecond">;
 
@@ -31,8 +29,6 @@ export class Pacer {
   #filledAtMs: number;
   /** True from the start of a timer until the line has been served. */
   #isScheduled = false;
-  /** Infinity unless the line is being served. */
-  #sliceEndMs = Infinity;
 
   constructor({ requestsPerSecond, bytesPerSecond }: Rates, clock: Clock) {
     this.#clock = clock;
@@ -71,19 +67,17 @@ export class Pacer {
   }
 
   #serve(): void {
-    this.#sliceEndMs = this.#clock.monotonicMs() + SLICE_MS;
     // The iteration also reaches those that enter again.
     for (const waiter of this.#queue.keys()) {
       if (!this.#mayServe()) break;
       this.#call(waiter);
     }
-    this.#sliceEndMs = Infinity;
     this.#isScheduled = false;
     if (this.#queue.size > 0) this.#serveLater();
   }
 
   #mayServe(): boolean {
-    return this.#refill() >= 0 && this.#filledAtMs < this.#sliceEndMs;
+    return this.#refill() >= 0;
   }
 
   #call(waiter: Waiter): void {

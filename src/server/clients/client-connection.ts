@@ -12,7 +12,7 @@ import type { WaitingRequest } from "../../tree/index.ts";
 import type { AclChange, ReadContext, ReplyRest, TxnReply, Watcher } from "../../tree/index.ts";
 import { ErrorCode, FEED_OP, JuteReader, OpCode, WireError, Xid } from "../../wire/index.ts";
 import { CHANGES_OP, readConnectRequest, readPathRequest, syncAnswerOf } from "../../wire/index.ts";
-import { isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
+import { intAt, isReadOp, isWriteOp, writeConnectResponse } from "../../wire/index.ts";
 import { EventType, PROBE_XID_MAX, RESULT_OP, isKeeperProbe } from "../../wire/index.ts";
 import type { Acl, Id, RecoveryRequest, TxnHeader } from "../../wire/index.ts";
 import { Meter } from "../accounts/index.ts";
@@ -44,8 +44,6 @@ import { restoreWatches } from "./restore-watches.ts";
 type RequestRoute = "write" | "sync" | "round" | "local";
 
 const noBody = Buffer.alloc(0);
-/** After a read that has looked at more nodes, the next request waits for the next turn. */
-const SHORT_SEARCH_NODES = 1000;
 
 /** The server, as its client connections see it. */
 export type ClientGate = ConnectionGate<ClientConnection>;
@@ -133,7 +131,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     this.connectedAtMs = gate.nowMs();
     this.identity = gate.authenticator.begin(this.remoteAddress, client.subject, client.uris);
     this.count = new RequestCount(gate);
-    this.meter = new Meter(gate.accounts, this);
+    this.meter = new Meter(gate, this);
     this.frames = new FramedSocket(socket, this, frameBytesMax, gate.limits.output);
     this.#pending = new PendingRequests(this, gate);
     this.#reads = new ReadReplies<ClientConnection>(this, gate);
@@ -181,10 +179,6 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return isFull ? Math.min(this.frameBytesMax, replyBytesMax) : replyBytesMax;
   }
 
-  searched(nodeCount: number): void {
-    if (nodeCount > SHORT_SEARCH_NODES) this.frames.rest();
-  }
-
   /** Answers the ConnectRequest; a timeout of 0 means that the session is gone. */
   sendConnectResponse(sessionId: bigint, timeoutMs: number): void {
     if (this.#stage !== "connecting") return;
@@ -218,7 +212,9 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
 
   /** Returns the oldest request, if it waits for this transaction of the session. */
   waitingFor(header: TxnHeader): WaitingRequest | undefined {
-    return this.#pending.waitingFor(header);
+    const request = this.#pending.waitingFor(header);
+    if (request !== undefined) this.meter.beginLanding();
+    return request;
   }
 
   pendingRequests(): PendingRequest[] {
@@ -311,6 +307,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   /** Sends pending output, then closes. */
   end(): void {
     this.#stage = "closing";
+    this.meter.land();
     this.frames.end();
   }
 
@@ -326,14 +323,39 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
   }
 
   admitFrame(buffer: Buffer, offset: number, end: number): boolean {
+    const bytes = end - offset;
+    if (this.#stage === "greeting") return this.meter.admitConnect(bytes);
     // A frame without a whole header is refused when it is read.
-    if (this.#stage !== "open" || end - offset < 8) return true;
-    if (this.#gate.bulk?.admit(this, buffer, offset, end) === false) return false;
-    return this.meter.admit(buffer, offset, end);
+    if (this.#stage !== "open" || bytes < 8) return true;
+    const type = intAt(buffer, offset + 4);
+    if (type === OpCode.closeSession && this.#gate.closes?.admit(this) === false) return false;
+    if (this.meter.admit(type, bytes, this.#needsRoom(type))) return true;
+    if (this.meter.awaitsShare) this.#gate.touch(this);
+    return false;
+  }
+
+  /** Whether a request will be in flight. A lone sync does not count: it may confirm a lease. */
+  #needsRoom(type: number): boolean {
+    if (this.#pending.length > 0) return true;
+    const route = this.#routeOf(type);
+    return route === "write" || route === "round";
+  }
+
+  endBatch(): void {
+    this.meter.endBatch();
+  }
+
+  schedulePiece(send: () => void): void {
+    this.meter.schedulePiece(send);
   }
 
   endDelay(): void {
     this.frames.release(PauseReason.delayed);
+  }
+
+  takeShare(): void {
+    this.endDelay();
+    this.frames.flush();
   }
 
   receiveFrame(buffer: Buffer, offset: number, end: number): void {
@@ -409,7 +431,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       this.#reply(xid, 0n, this.identity.refusalError);
       this.end();
       reportMissingLogin(this, this.#gate, type, reader);
-    } else if (!this.meter.countConnection(this.#isNewSession && !this.isMovedAway)) {
+    } else if (!this.meter.isCounted && !this.meter.countConnection(this.#mayBeRefused())) {
       // The session is new. If it stayed, the client would resume it and be let in.
       this.#gate.endLocal(this);
       this.#reply(xid, this.#gate.lastZxid, ErrorCode.quotaExceeded);
@@ -425,6 +447,12 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
       isQueued = this.#route(xid, type, reader, end - offset);
     }
     if (!isQueued) this.#clickHouse?.release(end - offset);
+  }
+
+  /** Whether a limit may end the session. After a late login it may own locks, or be taking one. */
+  #mayBeRefused(): boolean {
+    if (!this.#isNewSession || this.isMovedAway || this.#pending.length > 0) return false;
+    return this.#gate.ownsEphemerals?.(this) !== true;
   }
 
   /** ClickHouse neither resumes a session nor asks for a keyed one. */
@@ -521,6 +549,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (this.#stage !== "open") return;
     for (let next = this.#pending.peek(); next !== undefined; next = this.#pending.peek()) {
       if (next.body === null || next.round?.isDone === false) break;
+      this.meter.beginLanding();
       this.#pending.shift();
       try {
         if (next.err !== ErrorCode.ok) this.#reply(next.xid, this.#gate.lastZxid, next.err);

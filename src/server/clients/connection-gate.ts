@@ -5,14 +5,14 @@
  */
 import type { ReadService, WriteResults } from "../../tree/index.ts";
 import type { Acl, ConnectRequest, Id, WireError } from "../../wire/index.ts";
-import type { Accounts } from "../accounts/index.ts";
+import type { Accounts, Scheduler } from "../accounts/index.ts";
 import type { AccessAudit } from "../audit/index.ts";
 import type { ClientAuthenticator } from "../auth/index.ts";
 import type { Feeds } from "../feeds/index.ts";
-import type { BulkRequests } from "./bulk-requests.ts";
 import type { ExternalView } from "./external-view.ts";
 import type { WordOutcome } from "./framed-socket.ts";
 import type { PendingRequest, ReadRound } from "./pending-requests.ts";
+import type { SessionCloses } from "./session-closes.ts";
 import type { RequestLimits } from "../limits/index.ts";
 import type { ClientRoom } from "../memory/index.ts";
 import type { ServerMetrics } from "../metrics/index.ts";
@@ -38,6 +38,7 @@ export interface ConnectionGate<Connection> {
   readonly statistics: ConnectionStatistics;
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly scheduler: Scheduler;
   readonly traffic: Traffic;
   /** Whether the reads of ClickHouse Keeper are supported, and its writes. */
   readonly clickHouse: boolean;
@@ -53,7 +54,7 @@ export interface ConnectionGate<Connection> {
   /** Undefined unless reads are linearizable. */
   readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
   /** Undefined on a server whose sessions own nothing. */
-  readonly bulk?: Pick<BulkRequests, "admit">;
+  readonly closes?: Pick<SessionCloses, "admit">;
   /** @default no limit */
   readonly room?: Pick<ClientRoom, "admitsWatches" | "admitsResumedSession"> | undefined;
   /** Undefined on a server that takes no writes. */
@@ -69,6 +70,7 @@ export interface ConnectionGate<Connection> {
   submit(connection: Connection, request: PendingRequest, body: Buffer): void;
   /** Ends the client's session without waiting for a transaction: a local or a refused one. */
   endLocal(connection: Connection): void;
+  ownsEphemerals?(connection: Connection): boolean;
   /** Ends the session of a connection that was closed before its closeSession was answered. */
   closeAbandoned?(connection: Connection): void;
   sync(connection: Connection, path: string): void;

@@ -5,10 +5,10 @@
  * frames. It shows only the first four bytes to the owner, because they may be a four-letter word
  * instead of a frame's length.
  */
-import { Fifo } from "../../base/index.ts";
 import type { ReplyRest } from "../../tree/index.ts";
 import { FrameDecoder, JuteWriter, WireError } from "../../wire/index.ts";
 import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, type OutputLimits } from "../limits/index.ts";
+import { HeldFrames } from "./held-frames.ts";
 import { LongReplies } from "./long-replies.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
@@ -16,12 +16,10 @@ import type { ClientSocket } from "../net/client-socket.ts";
 const EARLY_FLUSH_BYTES = 32 * 1024;
 
 /**
- * Behind a backlog or a rate limit, input is read ahead, to notice pings and closeSession:
+ * Behind a backlog or a deferred frame, input is read ahead, to notice pings and closeSession:
  * this much, and this fraction of the backlog.
  */
 const READ_AHEAD = { bytes: 32 * 1024, fraction: 1 / 8 };
-/** The memory of a held frame besides its bytes. */
-const FRAME_EXTRA_BYTES = 100;
 
 /** Reasons to hold frames back; they flow when no reason is left. */
 export const PauseReason = {
@@ -33,7 +31,7 @@ export const PauseReason = {
   throttled: 4,
   /** A leadership transfer is in progress. */
   handOver: 8,
-  /** The receiver has deferred a frame: the client's identity is rate-limited. */
+  /** The receiver has deferred a frame: it waits for its account's rate or share. */
   delayed: 16,
   /** Later requests depend on a result that is not there yet, such as the verdict on a token. */
   result: 32,
@@ -59,6 +57,10 @@ export interface FrameReceiver {
   receiveWord(word: string, rest: Buffer): WordOutcome;
   /** Asked before each frame. After false, the frame is held until `delayed` is released. */
   admitFrame(buffer: Buffer, offset: number, end: number): boolean;
+  /** Called after the last of the frames that were offered together. */
+  endBatch(): void;
+  /** Calls `send`, now or later, when it is the turn of one more piece of a long reply. */
+  schedulePiece(send: () => void): void;
   /**
    * Handles a frame: `[offset, end)` of `buffer`. The bytes do not change later.
    *
@@ -91,8 +93,7 @@ export class FramedSocket {
   #head: Buffer | null = Buffer.alloc(0);
   #holds = 0;
   /** Frames received while frames are held back. */
-  readonly #held = new Fifo<Buffer>();
-  #heldBytes = 0;
+  readonly #held = new HeldFrames();
   /** Counts all input, also that of frames that are incomplete or held back. */
   receivedBytes = 0;
   /** What waits for `uncork`; undefined unless the socket is corked. */
@@ -103,8 +104,7 @@ export class FramedSocket {
   #long: LongReplies | undefined;
   /** The estimated size of the responses to pending requests. */
   expectedBytes = 0;
-  #isYielding = false;
-  /** At most once per turn, so that the backlog limit still bounds a client's share of it. */
+  /** At most once per turn, so that a pipelining client's replies share system calls. */
   #hasFlushedEarly = false;
   #isClosed = false;
   #idleTimeout: { readonly timeoutMs: number; readonly expired: () => void } | undefined;
@@ -207,22 +207,17 @@ export class FramedSocket {
 
   /** Whether a frame is incomplete or held back, or may wait in the paused socket. */
   get hasInput(): boolean {
-    return this.#isPaused || this.#held.length > 0 || this.#decoder.pendingBytes > 0;
+    return this.#isPaused || !this.#held.isEmpty || this.#decoder.pendingBytes > 0;
   }
 
   /** The newest frame that is held back. */
   get lastHeld(): Buffer | undefined {
-    return this.#held.length > 0 ? this.#held.at(this.#held.length - 1) : undefined;
+    return this.#held.newest;
   }
 
   /** Whether output waits for the client to read. */
   get hasBacklog(): boolean {
     return this.socket.writableLength > 0 || this.#long?.isSending === true;
-  }
-
-  /** Delivers no more frames before the next flush, so that other clients have their turn. */
-  rest(): void {
-    this.#isYielding = true;
   }
 
   /** Whether the client has left so much unread that no read or event may add to it. */
@@ -239,18 +234,20 @@ export class FramedSocket {
       else this.#receiver.markDirty();
       this.#deliverHeld();
     };
-    this.#long ??= new LongReplies(this.socket, done, (write) => this.#whenUncorked(write));
+    const whenWritable = (write: () => void): void =>
+      this.#receiver.schedulePiece(() => this.#whenUncorked(write));
+    this.#long ??= new LongReplies(this.socket, done, whenWritable);
     this.#long.add(this.out.takeCopy(), rest);
   }
 
   /** Sends what is in `out`. */
   flush(): void {
-    this.#isYielding = this.#hasFlushedEarly = false;
+    this.#hasFlushedEarly = false;
     if (this.#deferred !== undefined || this.#long?.isSending === true) return;
     if (this.out.length === 0 || this.socket.destroyed) return;
     const isTaken = this.out.sendTo(this.socket);
     // No "drain" follows when the system takes the bytes at once.
-    if (isTaken && (this.#held.length > 0 || this.#isPaused)) {
+    if (isTaken && (!this.#held.isEmpty || this.#isPaused)) {
       setImmediate(() => this.#deliverHeld());
     }
     this.#count();
@@ -274,7 +271,6 @@ export class FramedSocket {
     this.#isEnded = true;
     this.#holds = 0;
     this.#held.clear();
-    this.#heldBytes = 0;
     this.#pauseOrResume();
   }
 
@@ -297,7 +293,13 @@ export class FramedSocket {
     } catch (error) {
       this.#refuse(error);
     }
+    this.#held.endChunk();
     this.#pauseOrResume();
+    this.#flushEarly();
+    this.#receiver.endBatch();
+  }
+
+  #flushEarly(): void {
     if (this.out.length < EARLY_FLUSH_BYTES || this.#hasFlushedEarly) return;
     if (this.#isWaiting()) return;
     this.flush();
@@ -318,12 +320,8 @@ export class FramedSocket {
 
   readonly #onFrame = (buffer: Buffer, offset: number, end: number): void => {
     if (this.#isEnded) return;
-    if (this.#held.length > 0 || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
-      // A frame from several chunks has a buffer of its own. Any other would keep its chunk.
-      this.#held.push(
-        end - offset === buffer.length ? buffer : Buffer.from(buffer.subarray(offset, end)),
-      );
-      this.#heldBytes += FRAME_EXTRA_BYTES + end - offset;
+    if (!this.#held.isEmpty || this.#isBlocked() || !this.#admit(buffer, offset, end)) {
+      this.#held.push(buffer, offset, end);
     } else {
       this.#receiver.receiveFrame(buffer, offset, end);
     }
@@ -334,17 +332,18 @@ export class FramedSocket {
     this.#isDelivering = true;
     const held = this.#held;
     try {
-      for (let frame = held.peek(); frame !== undefined; frame = held.peek()) {
-        if (this.#isEnded || this.#isBlocked() || !this.#admit(frame, 0, frame.length)) break;
+      for (let next = held.peek(); next !== undefined; next = held.peek()) {
+        const { buffer, offset, end } = next;
+        if (this.#isEnded || this.#isBlocked() || !this.#admit(buffer, offset, end)) break;
         held.shift();
-        this.#heldBytes -= FRAME_EXTRA_BYTES + frame.length;
-        this.#receiver.receiveFrame(frame, 0, frame.length);
+        this.#receiver.receiveFrame(buffer, offset, end);
       }
     } catch (error) {
       this.#refuse(error);
     }
     this.#isDelivering = false;
     this.#pauseOrResume();
+    this.#receiver.endBatch();
   }
 
   #admit(buffer: Buffer, offset: number, end: number): boolean {
@@ -356,11 +355,11 @@ export class FramedSocket {
   #isBlocked(): boolean {
     this.#count();
     const isBehind = this.#counted.owedBytes > this.#limits.backlogBytesMax;
-    return this.#holds !== 0 || this.#isYielding || isBehind;
+    return this.#holds !== 0 || isBehind;
   }
 
   #isWaiting(): boolean {
-    return this.#isBlocked() || this.#held.length > 0;
+    return this.#isBlocked() || !this.#held.isEmpty;
   }
 
   /** Brings the server's sums up to date. Returns the bytes of output that are in memory. */
@@ -389,7 +388,7 @@ export class FramedSocket {
 
   #readsAhead(): boolean {
     const bytesMax = READ_AHEAD.bytes + this.#counted.owedBytes * READ_AHEAD.fraction;
-    const hasRoom = this.#heldBytes + this.#decoder.pendingBytes < bytesMax;
+    const hasRoom = this.#held.bytes + this.#decoder.pendingBytes < bytesMax;
     return (this.#holds & ~PauseReason.delayed) === 0 && hasRoom;
   }
 

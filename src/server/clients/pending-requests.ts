@@ -8,6 +8,7 @@
 import { Fifo } from "../../base/index.ts";
 import type { ReadService } from "../../tree/index.ts";
 import { ErrorCode, OpCode, isKeeperWrite, type Id, type TxnHeader } from "../../wire/index.ts";
+import { REQUEST_EXTRA_BYTES, type Meter } from "../accounts/index.ts";
 import type { Identity } from "../auth/index.ts";
 import { BACKLOG_BYTES_MAX, type LimitedConnection, type RequestLimits } from "../limits/index.ts";
 import type { Counted } from "../traffic/index.ts";
@@ -21,6 +22,8 @@ const PENDING_MAX = 1000;
 const AUTH_ENTRY_BYTES = 16;
 /** Up to this length of the identities, a write is not searched for such entries. */
 const SHORT_IDS_BYTES = 256;
+/** The most that a reply counts for the scheduler. A larger estimate may be a mere bound. */
+const SCHEDULED_REPLY_BYTES_MAX = 1024 * 1024;
 
 /** The sync that linearizable reads wait for. */
 export interface ReadRound {
@@ -66,6 +69,7 @@ interface Connection extends LimitedConnection {
   readonly identity: Identity;
   readonly frames: FramedSocket;
   readonly count: RequestCount;
+  readonly meter: Meter;
 }
 
 interface Services {
@@ -114,6 +118,7 @@ export class PendingRequests {
     };
     this.#requests.push(request);
     this.#connection.frames.expectedBytes += expectedBytes;
+    this.#connection.meter.launch(weightOf(request));
     if (written !== undefined) {
       const longest = this.#longest;
       while (longest.length > 0 && longest[longest.length - 1]!.bytes <= bytes) longest.pop();
@@ -154,8 +159,10 @@ export class PendingRequests {
   /** Removes the oldest request, which is being answered; `finish` must follow. */
   shift(): void {
     const request = this.#requests.shift();
+    if (request === undefined) return;
     if (request === this.#longest[0]) this.#longest.shift();
-    this.#connection.frames.expectedBytes -= request?.expectedBytes ?? 0;
+    this.#connection.frames.expectedBytes -= request.expectedBytes;
+    this.#connection.meter.land(weightOf(request));
   }
 
   /** Counts a request as answered. New requests may arrive during the call, and follow it. */
@@ -196,4 +203,9 @@ export class PendingRequests {
     const entries = written.includes("\0\0\0\x04auth") ? written.length / AUTH_ENTRY_BYTES : 0;
     return bytes * (1 + Math.floor(entries));
   }
+}
+
+/** Returns the bytes that a request in flight counts for its account. */
+function weightOf({ bytes, expectedBytes }: PendingRequest): number {
+  return REQUEST_EXTRA_BYTES + bytes + Math.min(expectedBytes, SCHEDULED_REPLY_BYTES_MAX);
 }

@@ -71,7 +71,6 @@ export class ReadReplies<Client extends Requester> {
       frames.out.rewind(start);
       // The short error must not keep the memory of the long reply until the client reads it.
       frames.out.shrink();
-      frames.rest();
       const isTransient = client.replyBytesMax < gate.limits.output.replyBytesMax;
       gate.outputTooLong(client, isTransient ? "backlog" : "reply");
       return isTransient ? ErrorCode.throttledOp : ErrorCode.badArguments;

@@ -1,7 +1,8 @@
 /**
  * Keeps both ends from taking a slow connection for a dead one. A client is alive while its request
- * arrives or its backlog drains, although the server reads no request. And the client of a keyed
- * session, which leaves a silent server within seconds, gets keepalives while its request waits.
+ * arrives or waits for its share, or its backlog drains, although the server reads no request. And
+ * the client of a keyed session, which leaves a silent server within seconds, gets keepalives while
+ * its request waits.
  */
 import { KEYED_HEARTBEAT_MS, Keepalive, PING_FRACTION_MIN } from "../../wire/index.ts";
 import { outputProgressOf } from "../net/client-socket.ts";
@@ -64,7 +65,8 @@ export class SlowConnections {
     const isDelayed = frames.isHeld(PauseReason.delayed);
     const isArriving = frames.hasInput && !isDelayed && frames.receivedBytes > wait.input;
     const output = frames.hasBacklog ? outputProgressOf(connection.socket) : Infinity;
-    if (isArriving || (frames.hasBacklog && output > wait.output)) this.#server.touch(connection);
+    const isDraining = frames.hasBacklog && output > wait.output;
+    if (isArriving || isDraining || connection.meter.awaitsShare) this.#server.touch(connection);
     wait.input = frames.receivedBytes;
     wait.output = output;
     if (connection.recovery === undefined || frames.hasBacklog) return;

@@ -27,6 +27,8 @@ export interface ReplicaListener extends WaitingClients {
   appliedUndecided(applied: AppliedTxn): void;
   /** Called when a sync can be answered; `token` is the one that was passed to the core for it. */
   synced(token: unknown): void;
+  /** Called after the last of consecutive transactions, syncs or events. */
+  endBatch(): void;
   /** Called at the end of a turn, to send the gathered output to clients. */
   flush(): void;
   /** Called when the log was cut after `zxid`. */

@@ -307,6 +307,7 @@ export class Replica {
     const isOnlyVoting = ready.disk.length + ready.deliver.length + ready.events.length === 0;
     if (!this.peer.isServing && !isOnlyVoting) this.#snapshots.cancel();
     this.#deliverAll(ready);
+    this.#listener.endBatch();
     for (const dial of ready.dials) this.#dial(dial, ready);
     for (const lookup of ready.lookups) void this.#lookUp(lookup);
     for (const send of ready.sends) this.#send(send);
@@ -316,6 +317,7 @@ export class Replica {
       this.#election?.send(to, { ...notification, seal });
     }
     for (const event of ready.events) this.#handle(event);
+    this.#listener.endBatch();
   }
 
   #handle(event: PeerEvent): void {

@@ -11,10 +11,9 @@ import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../..
 import { OpCode, Perms, isInSubtree, makeZxid } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
-import { Accounts } from "../accounts/index.ts";
+import { Accounts, Scheduler } from "../accounts/index.ts";
 import type { AccessAudit, AuditTrail } from "../audit/index.ts";
 import { ClientAuthenticator, type Logins } from "../auth/index.ts";
-import { BulkRequests } from "../clients/bulk-requests.ts";
 import { ClientAdmission } from "../clients/client-admission.ts";
 import type { ClientConnection, ClientGate } from "../clients/client-connection.ts";
 import { ClientPause } from "../clients/client-pause.ts";
@@ -25,6 +24,7 @@ import type { WordOutcome } from "../clients/framed-socket.ts";
 import { GracefulClose } from "../clients/graceful-close.ts";
 import { withoutCreate2 } from "../clients/multi-stats.ts";
 import type { PendingRequest } from "../clients/pending-requests.ts";
+import { SessionCloses } from "../clients/session-closes.ts";
 import { SlowConnections } from "../clients/slow-connections.ts";
 import { Feeds } from "../feeds/index.ts";
 import { RequestLimits, shareOfRequests, type RateLimitedLog } from "../limits/index.ts";
@@ -72,6 +72,8 @@ export interface RequestProcessorOptions extends Logins {
   readonly voterLimits?: VoterLimits;
   /** @default keys are hashed on this thread */
   readonly keyHasher?: KeyHasher | undefined;
+  /** Measures the work for clients, in ms. @default the monotonic clock */
+  readonly stopwatch?: (() => number) | undefined;
   /** The audit log; undefined when it is off. */
   readonly audit: AuditTrail | undefined;
   fourLetterWord(connection: ClientConnection, word: string, rest: Buffer): WordOutcome;
@@ -82,6 +84,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly statistics = new ConnectionStatistics();
   readonly limits: RequestLimits;
   readonly accounts: Accounts;
+  readonly scheduler: Scheduler;
   readonly traffic: Traffic;
   readonly audit: AccessAudit | undefined;
   readonly #admission: ClientAdmission;
@@ -109,7 +112,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.replica.turns.stayAlert();
     this.replica.schedule();
   });
-  readonly bulk = new BulkRequests((id) => closingCost(id, this.replica.tree, this.#watches));
+  readonly closes = new SessionCloses((id) => closingCost(id, this.replica.tree, this.#watches));
   #watches = new WatchTable();
   /** The connection of the session whose transaction is being applied. */
   #requester: ClientConnection | undefined;
@@ -147,6 +150,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       options.requestBytesMax,
     );
     this.accounts = new Accounts(config.live, clock, limitedLog, options.clientRoom);
+    const { stopwatch = () => clock.monotonicMs() } = options;
+    this.scheduler = new Scheduler(stopwatch, () => this.replica.schedule());
     this.traffic = new Traffic(clock);
     this.#admission = new ClientAdmission(options);
     this.#readOnly = new ReadOnlyMode(config, clock.monotonicMs());
@@ -157,7 +162,9 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions = this.#createSessions();
     this.inheritance = new Inheritance(this.replica, { ...options, live: config.live });
     const { replica, sessions, inheritance, clientMemory, closer, connections, audit } = this;
-    const router = new RequestRouter({ ...options, replica, sessions, inheritance, clientMemory });
+    const sharing = { accounts: this.accounts, scheduler: this.scheduler, hold: this.#hold };
+    const parts = { replica, sessions, inheritance, clientMemory };
+    const router = new RequestRouter({ ...options, ...parts, ...sharing });
     const catchUp = (synced: () => void): void => router.catchUp(synced);
     this.#router = router;
     const rounds = new ReadRounds({ catchUp, schedule: () => replica.schedule() });
@@ -295,6 +302,10 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.endLocal(connection);
   }
 
+  ownsEphemerals({ sessionId }: ClientConnection): boolean {
+    return this.replica.tree.ephemeralCountOf(sessionId) > 0;
+  }
+
   closeAbandoned(connection: ClientConnection): void {
     this.sessions.closeAbandoned(connection);
   }
@@ -351,7 +362,13 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   waitingFor(header: TxnHeader): WaitingRequest | undefined {
     this.#requester = this.sessions.connectionOf(header.clientId);
     if (this.#retention.isOn) this.#requester?.answerAheadOf(header);
-    return this.#requester?.waitingFor(header);
+    const request = this.#requester?.waitingFor(header);
+    if (request === undefined) this.#router.forwarded.applying(header);
+    return request;
+  }
+
+  endBatch(): void {
+    this.scheduler.stop();
   }
 
   applied(applied: AppliedTxn): void {
@@ -439,15 +456,16 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.#options.logger.warn("Serving reads without a quorum");
       this.sessions.begin(true);
     }
-    if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.bulk.closingCost);
+    if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.closes.closingCost);
     if (this.#isRoleReady && !this.drain.hasBegun) this.renewal.tick(this.turnMs());
     this.#revokeTenants();
     this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
-    this.bulk.tick();
+    this.closes.tick();
     if (this.#watches.sweep()) this.replica.schedule();
     else this.room?.evict(this.turnMs());
     this.#output.flush();
+    this.scheduler.serve();
     this.#slow.tick(this.turnMs());
     if (!this.#retention.isOn) this.closer.tick();
     this.leadership.tick(this.turnMs());

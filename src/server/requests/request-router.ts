@@ -14,11 +14,13 @@ import {
   RUN_BYTES_MAX,
   WireError,
   formatHex,
-  forwardedRequests,
 } from "../../wire/index.ts";
 import { isWriteOp, type Id, type QuorumPacket, type TxnView } from "../../wire/index.ts";
+import type { ForwardedRequest } from "../../wire/index.ts";
 import type { LinkId, PeerEvent } from "../../zab/index.ts";
+import type { Accounts, Scheduler } from "../accounts/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
+import type { ClientPause } from "../clients/client-pause.ts";
 import type { Submission } from "../clients/pending-requests.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
 import type { ClientMemory, VoterLimits } from "../memory/index.ts";
@@ -31,6 +33,7 @@ import {
   type PlainPacket,
   type SessionService,
 } from "../sessions/session-service.ts";
+import { ForwardedRequests } from "./forwarded-requests.ts";
 import { ObserverRelay } from "./observer-relay.ts";
 import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
 import { WaitingReconfig } from "./waiting-reconfig.ts";
@@ -38,6 +41,9 @@ import { WaitingReconfig } from "./waiting-reconfig.ts";
 export interface RequestRouterOptions {
   readonly replica: Replica;
   readonly sessions: SessionService;
+  readonly accounts: Accounts;
+  readonly scheduler: Scheduler;
+  readonly hold: ClientPause;
   readonly clientMemory: ClientMemory;
   readonly voterLimits?: VoterLimits;
   readonly inheritance: Inheritance;
@@ -62,6 +68,7 @@ interface PendingSync {
 export class RequestRouter {
   /** Serves the observers that learn from this server. */
   readonly relay: ObserverRelay;
+  readonly forwarded: ForwardedRequests;
   /** Whether the requests of learners are dropped. It lasts until the role ends. */
   isClosedToLearners = false;
   readonly #options: RequestRouterOptions;
@@ -74,8 +81,9 @@ export class RequestRouter {
     this.#ttlNodes = new TtlNodeWarnings(options.logger);
     this.#prepareTimer = new SampledTimer(() => options.clock.monotonicMs());
     const { replica, sessions, clock, logger } = options;
-    const resume = (submission: Submission, owner: number): void =>
+    const resume = (submission: Submission, owner: number): void => {
       this.#lead(submission, owner, false);
+    };
     this.#reconfig = new WaitingReconfig({ replica, clock, logger, resume });
     this.relay = new ObserverRelay({
       replica,
@@ -85,6 +93,15 @@ export class RequestRouter {
       },
       replay: (link, packet) => this.#receivePacket(link, packet),
       forward: (request, authInfo) => this.#forward({ ...request, authInfo }),
+    });
+    this.forwarded = new ForwardedRequests({
+      accounts: options.accounts,
+      scheduler: options.scheduler,
+      isOpen: (link) => !this.isClosedToLearners && this.#leads(link),
+      isUrgent: () => options.hold.isOn,
+      take: (link, request, authInfo) => this.#takeForwarded(link, request, authInfo),
+      revalidate: (link, data) => this.#answerRevalidation(link, data),
+      refused: (link, error) => this.#closeLink(link, error),
     });
   }
 
@@ -121,6 +138,7 @@ export class RequestRouter {
   tick(nowMs: number): void {
     this.#options.replica.joiners.tick(nowMs);
     this.#reconfig.tick(nowMs);
+    this.forwarded.tick();
   }
 
   /** Handles an applied transaction that this server has made. */
@@ -211,7 +229,10 @@ export class RequestRouter {
       this.sendToLeader({ type: PacketType.ping, zxid: event.zxid, data });
     } else if (event.kind === "client-holder-synced") {
       sessions.leading?.joined(event.sid, event.link);
+    } else if (event.kind === "learner-lost") {
+      this.forwarded.forget(event.link);
     } else if (event.kind === "role" && !event.serving) {
+      this.forwarded.reset();
       this.relay.reset();
       this.isClosedToLearners = false;
     }
@@ -245,7 +266,7 @@ export class RequestRouter {
     if (this.isClosedToLearners) return;
     try {
       if (this.#options.sessions.leading === undefined) this.relay.receive(link, packet);
-      else this.#receiveAsLeader(link, packet);
+      else this.forwarded.receive(link, packet);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       this.#closeLink(link, error);
@@ -280,15 +301,16 @@ export class RequestRouter {
     replica.schedule();
   }
 
-  /** Makes a transaction of a request, and proposes it. */
-  #lead(submission: Submission, owner: number, mayWait = true): void {
+  /** Makes a transaction of a request, and proposes it. Returns its zxid, if there is one. */
+  #lead(submission: Submission, owner: number, mayWait = true): bigint | undefined {
     const { sessionId, cxid, type, body, authInfo } = submission;
     this.#reconfig.endFor(sessionId);
     const { replica, clock, metrics } = this.#options;
     const { leader } = replica.peer;
     const { sessions } = this.#options;
     // The next leader could commit a later transaction, and nobody would answer its client.
-    if (leader === undefined || leader.isBeingReplaced || sessions.leading === undefined) return;
+    if (leader === undefined || leader.isBeingReplaced || sessions.leading === undefined)
+      return undefined;
     const request = {
       sessionId,
       cxid,
@@ -306,33 +328,45 @@ export class RequestRouter {
       : sessions.admit(sessionId, type, owner, body);
     if (type === OpCode.reconfig && err === ErrorCode.ok && mayWait) {
       if (this.#reconfig.isOn) err = ErrorCode.reconfigInProgress;
-      else if (this.#reconfig.holds(request, owner)) return;
+      else if (this.#reconfig.holds(request, owner)) return undefined;
     }
     this.#prepareTimer.start();
     replica.propose(request, err);
     metrics.prepareMs.add(this.#prepareTimer.stop());
+    return request.zxid;
   }
 
-  #receiveAsLeader(link: LinkId, packet: QuorumPacket): void {
-    if (packet.data === null) return;
+  /** Whether this server leads, and has not dropped the learner on a link. */
+  #leads(link: LinkId): boolean {
+    for (const own of this.#options.replica.peer.leader?.links() ?? [])
+      if (own === link) return true;
+    return false;
+  }
+
+  #answerRevalidation(link: LinkId, data: Buffer): void {
     const { replica, sessions, metrics } = this.#options;
-    if (packet.type === PacketType.revalidate) {
-      // The learner refuses the client when this role ends.
-      if (!this.canPropose) return;
-      metrics.revalidations += 1;
-      const answer = sessions.revalidate(packet.data, link);
-      replica.links.send([link], { ...answer, authInfo: null });
-      return;
+    // The learner refuses the client when this role ends.
+    if (!this.canPropose) return;
+    metrics.revalidations += 1;
+    const answer = sessions.revalidate(data, link);
+    replica.links.send([link], { ...answer, authInfo: null });
+    replica.schedule();
+  }
+
+  #takeForwarded(
+    link: LinkId,
+    { sessionId, cxid, type, body }: ForwardedRequest,
+    authInfo: readonly Id[],
+  ): bigint | undefined {
+    const { replica } = this.#options;
+    if (type === OpCode.sync) {
+      this.#reconfig.endFor(sessionId);
+      replica.peer.leader?.syncLearner(link);
+      replica.schedule();
+    } else if (isWriteOp(type, true) || isSessionOp(type)) {
+      return this.#lead({ sessionId, cxid, type, body, authInfo }, link);
     }
-    const authInfo = packet.authInfo ?? [];
-    for (const { sessionId, cxid, type, body } of forwardedRequests(packet)) {
-      if (type === OpCode.sync) {
-        this.#reconfig.endFor(sessionId);
-        replica.peer.leader?.syncLearner(link);
-      } else if (isWriteOp(type, true) || isSessionOp(type)) {
-        this.#lead({ sessionId, cxid, type, body, authInfo }, link);
-      }
-    }
+    return undefined;
   }
 
   #closeLink(link: LinkId, { message: reason }: WireError): void {

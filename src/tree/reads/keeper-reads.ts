@@ -80,8 +80,6 @@ export interface KeeperReading {
   readonly room: ReplyBudget;
   readonly view: ConfigView | undefined;
   nodeAt(path: string): ZNode | undefined;
-  /** Called with the number of nodes scanned. */
-  searched(nodeCount: number): void;
   /** Called with the size of each successful listing. */
   listed(path: string, bytes: number): void;
   mayRead(node: ZNode, perms: number): boolean;
@@ -161,7 +159,6 @@ function listRecursive(reader: JuteReader, writer: JuteWriter, reading: KeeperRe
 
 function searchChildren(node: ZNode, reading: KeeperReading): ZNode[] {
   reading.room.search(node.childCount);
-  reading.searched(node.childCount);
   const { view } = reading;
   return view ? node.children.map((child) => seenThrough(view, child)) : node.children;
 }

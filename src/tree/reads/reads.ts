@@ -47,8 +47,6 @@ export interface ReadContext {
   replyRest?: ReplyRest | null;
   /** Most bytes of a reply that is made of many nodes. @default no limit */
   readonly replyBytesMax?: number;
-  /** Called with the number of nodes scanned, if the reply size may not reflect that work. */
-  searched?(nodeCount: number): void;
 }
 
 /** Settings of a `ReadService`. */
@@ -282,9 +280,8 @@ export class ReadService {
   #multiRead(reader: JuteReader, writer: JuteWriter, context: ReadContext): number {
     const start = writer.length;
     const room = new ReplyBudget(writer, context.replyBytesMax);
-    const searched = (nodeCount: number): void => context.searched?.(nodeCount);
     const { authInfo, view } = context;
-    const unwatched = { authInfo, view, watcher: null, room, searched };
+    const unwatched = { authInfo, view, watcher: null, room };
     const isKeepers = context.isClickHouse === true && this.#keeperNodes !== null;
     try {
       for (;;) {
@@ -338,7 +335,6 @@ export class ReadService {
       nodeAt: (path) => this.#nodeAt(this.#path.setText(path), context),
       view: context.view,
       room,
-      searched: (nodeCount) => context.searched?.(nodeCount),
       listed: (path, bytes) => this.#namespaces?.read(this.#path.setText(path), bytes),
       mayRead: (node, perms) => this.#mayRead(node, perms, context.authInfo),
       watchChildren: (path) => this.#watch(path, WatcherType.children, context),
@@ -350,7 +346,6 @@ export class ReadService {
     const prefix = reader.readString() ?? "";
     const trimmed = prefix.trim();
     const all = this.#tree.ephemeralsOf(context.sessionId);
-    context.searched?.(all.length);
     const isAll = trimmed === "" || trimmed === "/";
     const paths = isAll ? all : all.filter((path) => path.startsWith(prefix));
     writer.writeInt(paths.length);

@@ -1,8 +1,9 @@
 /** Limits per identity on a server's request path, with a fake clock. */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { digestIds } from "../../../src/server/auth/index.ts";
-import { OpCode, Xid } from "../../../src/wire/index.ts";
+import { ErrorCode, OpCode, Xid, writeMultiRequest } from "../../../src/wire/index.ts";
 import { body } from "../../integration/support/raw-client.ts";
+import { createOp } from "../../tree/support/leader-rig.ts";
 import { ScriptedServer, type ScriptedClient } from "../requests/scripted-server.ts";
 
 const digests = { digestAlgorithm: "sha1", superDigest: null, operatorDigest: null };
@@ -22,9 +23,12 @@ function limit(...lines: string[]): void {
   server.reload(lines.map((line) => `ensemble.limits.${line}\n`).join(""));
 }
 
+/** Lets time pass, with a turn at least every 5 ms. */
 function pass(ms: number): void {
-  vi.advanceTimersByTime(ms);
-  server.processor.flush();
+  for (let leftMs = ms; leftMs >= 0; leftMs -= 5) {
+    vi.advanceTimersByTime(Math.min(leftMs, 5));
+    server.processor.flush();
+  }
 }
 
 function logIn(client: ScriptedClient, credentials: string): void {
@@ -75,16 +79,17 @@ describe("An identity above its rate", () => {
 
   test("lets others in between its delayed requests, if these take long", () => {
     let workedMs = 0;
-    let servedBefore = 0;
     server = new ScriptedServer(() => Date.now() + workedMs);
     limit("requestsPerSecond=100");
-    const client = read(open(), 20);
-    const touch = vi.spyOn(server.processor, "touch").mockImplementation(() => {
+    const client = open();
+    for (let xid = 1; xid <= 20; xid++) client.request(xid, OpCode.whoAmI, () => undefined);
+    const serve = vi.spyOn(server.processor.reads, "serve").mockImplementation(() => {
       workedMs += 10;
-      if (workedMs === 10) setImmediate(() => (servedBefore = touch.mock.calls.length));
+      return ErrorCode.ok;
     });
+    vi.advanceTimersByTime(100);
+    expect(serve).toHaveBeenCalledTimes(1);
     pass(100);
-    expect(servedBefore).toBe(1);
     expect(client.received).toEqual(replies(20));
   });
 
@@ -243,6 +248,27 @@ describe("The limit on connections", () => {
     first.disconnect();
     expect(read(open()).received).toEqual(replies(1));
     expect(usage()).toMatchObject({ connections: 1, refusedSessions: 1 });
+  });
+
+  test.each([
+    ["owns an ephemeral znode", "/lock", 1, true, "reply 2"],
+    ["is creating one", "/lock", 1, false, "reply 2"],
+    ["owns none", "/plain", 0, true, "closed"],
+  ])("after a late login of a session that %s", (_, path, flags, isCommitted, outcome) => {
+    limit(BOB, "bob.connections=1");
+    read(open("bob:pw"));
+    const late = open();
+    const ops = [createOp(path, "", flags)];
+    late.request(1, OpCode.multi, (writer) => writeMultiRequest(writer, ops));
+    if (isCommitted) server.commit();
+    logIn(late, "bob:pw");
+    // A login as a tenant does this.
+    for (const { sessionId, meter } of server.processor.connections)
+      if (sessionId === late.sessionId) meter.recount();
+    late.getData(2, "/");
+    if (!isCommitted) server.commit();
+    expect(late.received.at(-1)).toBe(outcome);
+    expect(server.sent.includes("request closeSession")).toBe(outcome === "closed");
   });
 
   test("spares sessions that are in use, are resumed, or have moved away", () => {

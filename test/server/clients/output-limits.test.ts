@@ -189,7 +189,7 @@ test("writes that grow by the client's identities are taken a few at a time", ()
       writer.writeInt(-1);
     });
   }
-  expect(server.sent.filter((packet) => packet === "request setACL")).toHaveLength(9);
+  expect(server.sent.filter((packet) => packet === "request setACL")).toHaveLength(2);
 });
 
 test("a client that leaves its events unread loses its connection", () => {
@@ -225,17 +225,4 @@ test("clients that do not read share one limit, and leave room for the others", 
   expect(server.processor.limits.output).toMatchObject({ heldBytes: 0, owedBytes: 0 });
   client.request(6, OpCode.multiRead, multiRead(10));
   expect(client.received.at(-1)).toBe("reply 6");
-});
-
-test("a long search lets other clients go before the connection's next request", async () => {
-  const { server, client } = start();
-  for (let index = 0; index < 2000; index++) add(server, `/${index}`);
-  client.together(() => {
-    for (const xid of [1, 2, 3]) {
-      client.request(xid, OpCode.getAllChildrenNumber, (writer) => writer.writeString("/"));
-    }
-  });
-  expect(client.received.slice(1)).toEqual(["reply 1"]);
-  await passTurns(server);
-  expect(client.received.slice(1)).toEqual(replies(1, 3));
 });

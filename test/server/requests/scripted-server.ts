@@ -68,6 +68,7 @@ export class ScriptedServer {
     monotonicMs?: () => number,
     lines = "",
     keyHasher?: RequestProcessorOptions["keyHasher"],
+    stopwatch?: () => number,
   ) {
     const clock = { monotonicMs: monotonicMs ?? (() => this.#nowMs), wallMs: () => this.#nowMs };
     const config = parseServerConfig(`${CONFIG}${SUPER}\n${lines}`, "zoo.cfg", () => "2");
@@ -83,6 +84,7 @@ export class ScriptedServer {
       metrics: new ServerMetrics(clock.monotonicMs()),
       audit: undefined,
       keyHasher,
+      stopwatch,
       fourLetterWord: () => "frame",
       failed: (error) => {
         throw error;

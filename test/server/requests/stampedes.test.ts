@@ -29,7 +29,10 @@ function clientWithNodes(server: ScriptedServer, count: number): ScriptedClient 
 const close = (client: ScriptedClient): void => client.request(2, OpCode.closeSession, () => {});
 
 test("clients restore many watches in turns, and each keeps the order of its requests", () => {
-  const server = new ScriptedServer();
+  let watchCount = (): number => 0;
+  // Each watch takes 2 µs.
+  const server = new ScriptedServer(() => watchCount() / 500);
+  watchCount = () => server.processor.watches.watchCount;
   const clients = many(4, () => server.clientWithSession());
   for (const client of clients) {
     client.beforeTurn(() => {
@@ -37,12 +40,12 @@ test("clients restore many watches in turns, and each keeps the order of its req
       client.getData(2, NODE);
     });
   }
-  expect(server.processor.watches.watchCount).toBe(6003);
+  expect(watchCount()).toBe(6000);
   server.processor.flush();
-  expect(clients.map(({ received }) => received.length)).toEqual([3, 3, 1, 3]);
-  server.processor.flush();
-  expect(clients[2]!.received).toEqual(["session", "reply 1", "reply 2"]);
-  expect(server.processor.watches.watchCount).toBe(18_003);
+  expect([watchCount(), clients[3]!.received.length]).toEqual([12_003, 3]);
+  many(2, () => server.processor.flush());
+  for (const { received } of clients) expect(received).toEqual(["session", "reply 1", "reply 2"]);
+  expect(watchCount()).toBe(18_003);
 });
 
 test("the watches of a closed session go while its socket is still open", () => {

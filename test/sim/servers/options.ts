@@ -117,6 +117,8 @@ export interface SimOptions {
   readonly disk: DiskTimes;
   /** Longest time that a turn of a server waits, so that inputs gather. */
   readonly turnMaxMs: number;
+  /** Longest time that a step of work seems to take, so that requests wait. @default 0 */
+  readonly workMsMax?: number;
   readonly faults: FaultOptions;
   readonly tickMs: number;
   readonly initLimitTicks: number;
@@ -217,6 +219,7 @@ export function optionsOf(seed: number): SimOptions {
   const isSkewed = options.members.votersMin >= 3 && random.next() < 0.5;
   const drawn = {
     ...options,
+    workMsMax: seed % 7 === 0 ? 8 : 0,
     recoveringClients: seed % 5 === 0 ? 2 : 0,
     network: { ...options.network, splitChance: pick(random, [0, 0, 0.3]) },
     faults: { ...faults, skewEveryMs: isSkewed ? 600 : 0 },

@@ -280,12 +280,23 @@ export class ServerMachine implements Server {
     }
   }
 
+  /** Simulated work takes no time, so the server's stopwatch advances by itself at each reading. */
+  #stopwatchOf({ clock }: Process): () => number {
+    const { random, options } = this.#world;
+    const { workMsMax = 0 } = options;
+    let workedMs = 0;
+    return () => {
+      if (workMsMax > 0) workedMs += random.next() * workMsMax;
+      return clock.monotonicMs() + workedMs;
+    };
+  }
+
   #main(process: Process): void {
     const logger = this.#world.loggerOf(this.sid);
     // Only Ensemble's own files may have limits as small as the simulation needs.
     const config = loadServerConfig(configFile, { isOwnFile: true });
     const deterministic = { clock: process.clock, triesPeers: false, hashesInPool: false };
-    startServer({ config, logger, ...deterministic }).then(
+    startServer({ config, logger, ...deterministic, stopwatch: this.#stopwatchOf(process) }).then(
       (server) => {
         this.#stop = () => {
           server.stop().catch((error: unknown) => this.#giveUp(process, error));

@@ -1,18 +1,21 @@
 /** The admin command `accounts`: the identities that use a server most. ZooKeeper has none. */
 import { mapInSteps, sortInSteps, type Steps } from "../../../base/index.ts";
-import type { Account, Usage } from "../../accounts/index.ts";
+import type { Account } from "../../accounts/index.ts";
 import { refuseParameter } from "./admin-command.ts";
 import type { AdminCommand, AnswerFields, CommandContext, CommandResult } from "./admin-command.ts";
 
-const metrics: ReadonlyMap<string, keyof Usage> = new Map([
-  ["connections", "connections"],
-  ["watches", "watches"],
-  ["requests", "requests"],
-  ["bytes_in", "bytesIn"],
-  ["bytes_out", "bytesOut"],
-  ["delayed_requests", "delayedRequests"],
-  ["refused_watches", "refusedWatches"],
-  ["refused_sessions", "refusedSessions"],
+type Metric = (account: Account) => number;
+
+const metrics = new Map<string, Metric>([
+  ["connections", ({ usage }) => usage.connections],
+  ["watches", ({ usage }) => usage.watches],
+  ["requests", ({ usage }) => usage.requests],
+  ["bytes_in", ({ usage }) => usage.bytesIn],
+  ["bytes_out", ({ usage }) => usage.bytesOut],
+  ["busy_ms", ({ share }) => Math.round(share.busyMs)],
+  ["delayed_requests", ({ usage }) => usage.delayedRequests],
+  ["refused_watches", ({ usage }) => usage.refusedWatches],
+  ["refused_sessions", ({ usage }) => usage.refusedSessions],
 ]);
 
 export const accountCommands: readonly AdminCommand[] = [
@@ -32,19 +35,20 @@ function listAccounts({ facts, parameters }: CommandContext): CommandResult {
   return { gather: rank(facts.clients.accounts.all, metric, Number(top)) };
 }
 
-function* rank(all: readonly Account[], metric: keyof Usage, top: number): Steps<AnswerFields> {
+function* rank(all: readonly Account[], metric: Metric, top: number): Steps<AnswerFields> {
   // The usage goes on changing during the sort.
-  const rows = yield* mapInSteps(all, (account) => ({ account, used: account.usage[metric] }));
+  const rows = yield* mapInSteps(all, (account) => ({ account, used: metric(account) }));
   const ranked = yield* sortInSteps(rows, (left, right) => right.used - left.used);
   const accounts = yield* mapInSteps(ranked.slice(0, top), ({ account }) => describe(account));
   return { total: all.length, accounts };
 }
 
-function describe({ name, holder: { rule, limits }, usage }: Account): Record<string, unknown> {
+function describe(account: Account): Record<string, unknown> {
+  const { rule, limits } = account.holder;
   return {
-    identity: name,
+    identity: account.name,
     rule,
-    ...Object.fromEntries([...metrics].map(([field, metric]) => [field, usage[metric]])),
+    ...Object.fromEntries([...metrics].map(([field, metric]) => [field, metric(account)])),
     limits: {
       requests_per_second: limits.requestsPerSecond,
       bytes_per_second: limits.bytesPerSecond,
