@@ -17,7 +17,7 @@ import type { PathKey } from "./nodes/path-key.ts";
 import type { ZNode } from "./nodes/znode.ts";
 import { quotaValue, formatQuotaValues, parseQuotaValues } from "./quota-values.ts";
 import type { QuotaValues } from "./quota-values.ts";
-import { SubtreeIndex } from "./subtree-index.ts";
+import { SubtreeSizes, type SubtreeSize } from "./subtree-sizes.ts";
 
 const QUOTA_FOLDER = "/zookeeper/quota/";
 const LIMITS_NAME = "zookeeper_limits";
@@ -31,15 +31,16 @@ export interface QuotaNodes {
 }
 
 export class Quotas {
+  readonly sizes: SubtreeSizes;
   readonly #tree: QuotaNodes;
   readonly #paths = new Set<string>();
   /** The lengths that these paths have or had, so that a deep path is not hashed at each level. */
   readonly #lengths = new Set<number>();
-  readonly #sizes = new SubtreeIndex<{ count: number; bytes: number }>();
   #heapBytes = 0;
 
   constructor(tree: QuotaNodes) {
     this.#tree = tree;
+    this.sizes = new SubtreeSizes(tree.nodes);
   }
 
   /** Paths that have a quota. */
@@ -53,20 +54,12 @@ export class Quotas {
 
   /** False if a change at `path` neither counts for a quota nor changes one. */
   mayConcern(path: PathKey): boolean {
-    return this.#paths.size > 0 || path.isSystem || !this.#sizes.isEmpty;
+    return this.#paths.size > 0 || path.isSystem || !this.sizes.isEmpty;
   }
 
-  /** Returns the nodes of a subtree, and the bytes of their paths and data. It is walked once. */
-  sizeOf(top: string): { readonly count: number; readonly bytes: number } {
-    const known = this.#sizes.get(top);
-    if (known !== undefined) return known;
-    const size = { count: 0, bytes: 0 };
-    for (const { path, dataLength } of this.#tree.nodes.walk(top)) {
-      size.count += 1;
-      size.bytes += Buffer.byteLength(path) + dataLength;
-    }
-    this.#sizes.set(top, size);
-    return size;
+  /** Returns the size of a tenant's subtree. It is too low while a large one is first counted. */
+  sizeOf(top: string): Readonly<SubtreeSize> {
+    return this.sizes.of(top);
   }
 
   /** Returns the path of the innermost quota that a node at `path` counts for. */
@@ -89,21 +82,21 @@ export class Quotas {
   }
 
   /** Counts a node that was added to the tree. */
-  created(path: string, dataLength: number): void {
+  created(path: string, dataLength: number, row: number): void {
     if (isQuotaPath(path)) this.#createdQuotaNode(path);
-    this.#count(path, 1, dataLength);
+    this.#count(path, row, 1, dataLength);
   }
 
   /** Counts a node that was removed from the tree. */
-  deleted(path: string, dataLength: number): void {
+  deleted(path: string, dataLength: number, row: number): void {
     const limited = limitedPath(path);
     if (limited !== null && this.#paths.delete(limited)) this.#heapBytes -= quotaHeapBytes(limited);
-    this.#count(path, -1, -dataLength);
+    this.#count(path, row, -1, -dataLength);
   }
 
   /** Counts the `bytes` by which a node's data has grown. */
-  grew(path: string, bytes: number): void {
-    this.#count(path, 0, bytes);
+  grew(path: string, bytes: number, row: number): void {
+    this.#count(path, row, 0, bytes);
   }
 
   /** Finds the quotas of a tree that was loaded, and counts their usage. */
@@ -128,11 +121,8 @@ export class Quotas {
     else if (baseName(path) === STATS_NAME) this.#recount(subjectOf(path));
   }
 
-  #count(path: string, count: number, bytes: number): void {
-    for (const size of this.#sizes.above(path)) {
-      size.count += count;
-      size.bytes += count * Buffer.byteLength(path) + bytes;
-    }
+  #count(path: string, row: number, count: number, bytes: number): void {
+    this.sizes.changed(path, row, count, bytes);
     const limited = this.innermost(path);
     if (limited === undefined) return;
     const stats = this.#tree.nodes.get(quotaNode(limited, STATS_NAME));

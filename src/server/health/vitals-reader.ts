@@ -70,8 +70,7 @@ export class VitalsReader implements VitalsSource {
       this.#surveyDueMs = endMs + Math.min(SURVEY_AGE_MS_MAX, (endMs - startMs) * SURVEY_FACTOR);
     };
     this.#surveyDueMs = Infinity;
-    // It fails if the tree is replaced meanwhile. The former values then stay until the next one.
-    const survey = steps.run(this.#survey()).then(ended, ended);
+    const survey = steps.run(this.#survey()).finally(ended);
     return Promise.race([survey, sleep(TIMEOUT_MS, undefined, { ref: false })]);
   }
 

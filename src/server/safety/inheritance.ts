@@ -114,8 +114,6 @@ export class Inheritance {
         const perms = publicPerms(tree.aclOf(node));
         if (perms === Perms.all) found.note(node.path || "/", perms);
         yield;
-        // The memory of a replaced tree is released.
-        if (this.#replica.tree !== tree) return yield* this.#walk();
       }
     }
     return found;

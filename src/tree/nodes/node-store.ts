@@ -101,7 +101,7 @@ export class NodeStore {
     created.setNew(ephemeralOwner, stamp);
     created.aclIndex = aclIndex;
     this.#countIn(path, created, dataLengthOf(op));
-    if (this.quotas.mayConcern(path)) this.quotas.created(path.text, dataLengthOf(op));
+    if (this.quotas.mayConcern(path)) this.quotas.created(path.text, dataLengthOf(op), created.row);
     this.#notify(EventType.nodeCreated, path, stamp, this.aclOf(created));
     this.#notify(EventType.nodeChildrenChanged, parentPath, stamp, this.aclOf(parent));
     return created;
@@ -137,7 +137,7 @@ export class NodeStore {
     const growth = this.nodes.memory.setData(node.row, data);
     node.contentCrc = contentChecksum(path, node.pathCrc, data);
     this.#bytes += growth;
-    if (this.quotas.mayConcern(path)) this.quotas.grew(path.text, growth);
+    if (this.quotas.mayConcern(path)) this.quotas.grew(path.text, growth, node.row);
     node.setModified(version, stamp);
     this.#refreshDigest(node);
     this.#notify(EventType.nodeDataChanged, path, stamp, this.aclOf(node));
@@ -241,7 +241,7 @@ export class NodeStore {
     this.#bytes -= path.units + dataLength;
     this.digest.replace(node.digest, 0);
     this.nodes.remove(parent, node);
-    if (this.quotas.mayConcern(path)) this.quotas.deleted(path.text, dataLength);
+    if (this.quotas.mayConcern(path)) this.quotas.deleted(path.text, dataLength, node.row);
   }
 
   #notify(type: EventType, path: PathKey, stamp: ChangeStamp, acl: readonly Acl[]): void {

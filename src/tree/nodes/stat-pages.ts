@@ -69,6 +69,11 @@ export class StatPages {
     this.#blocks[index] = this.#makeBlock(block.firstRow, block.endRow);
   }
 
+  /** The rows before this one can be read, even if they are not in use. */
+  get endRow(): number {
+    return this.#pages.length * ROWS_PER_PAGE;
+  }
+
   get buffers(): ArrayBuffer[] {
     return this.#blocks.map(({ firstRow }) => this.pageOf(firstRow).buffer as ArrayBuffer);
   }

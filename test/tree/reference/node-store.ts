@@ -93,7 +93,7 @@ export class NodeStore {
     created.setNew(ephemeralOwner, stamp);
     created.aclIndex = aclIndex;
     this.#countIn(path, created, data);
-    this.quotas.created(path, data?.length ?? 0);
+    this.quotas.created(path, data?.length ?? 0, created.row);
     if (this.listener !== undefined) {
       const parentAcl = this.aclOf(parent);
       this.listener.changed(EventType.nodeCreated, path, stamp.zxid, this.aclOf(created));
@@ -139,7 +139,7 @@ export class NodeStore {
     const growth = this.nodes.memory.setData(node.row, encodeData(data));
     this.#refreshChecksum(path, node);
     this.#bytes += growth;
-    this.quotas.grew(path, growth);
+    this.quotas.grew(path, growth, node.row);
     node.mtimeMs = stamp.timeMs;
     node.mzxid = stamp.zxid;
     node.version = version;
@@ -213,7 +213,7 @@ export class NodeStore {
     this.#bytes -= path.length + dataLength;
     this.digest.replace(node.digest, 0);
     this.nodes.remove(parent, node);
-    this.quotas.deleted(path, dataLength);
+    this.quotas.deleted(path, dataLength, node.row);
   }
 
   #refreshChecksum(path: string, node: ZNode): void {
