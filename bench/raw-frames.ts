@@ -222,13 +222,14 @@ export class FrameSplitter {
   }
 }
 
-function encodeRequest(xid: number, type: number, body: readonly Buffer[]): Buffer {
+/** Encodes any request from the fields of its body. */
+export function encodeRequest(xid: number, type: number, body: readonly Buffer[]): Buffer {
   const bodyBytes = body.reduce((sum, part) => sum + part.length, 0);
   const header = [encodeInt32(8 + bodyBytes), encodeInt32(xid), encodeInt32(type)];
   return Buffer.concat([...header, ...body]);
 }
 
-function encodeInt32(value: number): Buffer {
+export function encodeInt32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value, 0);
   return bytes;
@@ -238,6 +239,6 @@ function encodeBytes(bytes: Buffer): Buffer {
   return Buffer.concat([encodeInt32(bytes.length), bytes]);
 }
 
-function encodeString(text: string): Buffer {
+export function encodeString(text: string): Buffer {
   return encodeBytes(Buffer.from(text, "utf8"));
 }
