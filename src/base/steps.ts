@@ -58,7 +58,7 @@ export function* groupInSteps<Item, Key, Value>(
   return groups;
 }
 
-/** Returns a sorted copy, by a stable merge sort. The order of two items must not change meanwhile. */
+/** Returns a stably sorted copy. The order of two items must not change meanwhile. */
 export function* sortInSteps<Item>(
   items: readonly Item[],
   compare: (left: Item, right: Item) => number,

@@ -26,7 +26,7 @@ const ROWS_PER_STEP = 32;
 const ENDED: Readonly<Scan> = { nextRow: Infinity };
 
 export class SubtreeSizes {
-  /** Takes the steps of a scan. Without it, as while a tree is loaded, each count is done at once. */
+  /** Takes the steps of a scan. Without it, as while a tree is loaded, a count is done at once. */
   runSteps: ((steps: Steps) => void) | undefined;
   readonly #nodes: NodeTable;
   readonly #sizes = new SubtreeIndex<{ readonly size: SubtreeSize; readonly scan: Scan }>();
