@@ -71,7 +71,9 @@ test("adding, limiting, rotating and removing tenants restarts nothing", async (
   edited.write(specOf(3, BANK));
   await expectOnAll(members, second, read("/shop/a"), "noAuth");
   edited.write(specOf(3, BANK, SHOP));
-  await expectOnAll(members, second, read("/shop/a"), "kept");
+  await expect.poll(() => loginOf(edited, "shop.orders")).toMatch(/:\w+$/u);
+  await expectOnAll(members, loginOf(edited, "shop.orders"), read("/shop/a"), "kept");
+  await expectOnAll(members, second, read("/shop/a"), "noAuth");
   expect(edited.run.output.slice(from)).not.toMatch(RESTART);
   for (const login of [first, second, bank])
     expect(edited.run.output).not.toContain(login.split(":")[1]);

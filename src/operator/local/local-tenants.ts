@@ -1,7 +1,9 @@
 /**
  * The tenants of a local ensemble. Every grant counts as claimed. Each tenant's password is in a
  * file of its own, which the user may replace, or rename to `.previous` to start a rotation.
+ * The files of a removed grant are set aside, so that adding it again gives a new password.
  */
+import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { TENANTS_KEY, formatTenancy, type Tenant } from "../../config/index.ts";
 import { FileError, PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../system/files/index.ts";
@@ -34,17 +36,38 @@ export class LocalTenants {
 
   /** Brings the file that the members follow up to date. @throws FileError */
   write({ tenancy }: EnsembleSpec): void {
-    if (tenancy === undefined) return;
+    const before = readTextIfExists(this.#file);
+    if (tenancy === undefined && before === null) return;
     createFolder(this.#folder, PRIVATE_FOLDER_MODE);
     const notes: string[] = [];
-    const tenants = (tenancy.tenants ?? []).map(tenantOf).map((tenant) => {
+    const tenants = (tenancy?.tenants ?? []).map(tenantOf).map((tenant) => {
       notes.push(`Tenant ${tenant.name} at ${tenant.path}: ${this.#readPasswords(tenant.name)}`);
       return { ...tenant, ...this.#known.get(tenant.name) };
     });
-    const text = formatTenancy({ closeRoot: tenancy.closeRoot === true, tenants });
-    if (readTextIfExists(this.#file) !== text) writeAtomically(this.#file, text, PRIVATE);
+    const text = formatTenancy({ closeRoot: tenancy?.closeRoot === true, tenants });
+    if (before !== text) {
+      // The file is the record of the earlier grants, so it changes last.
+      const granted = new Set(tenants.map(({ name }) => name));
+      for (const [, name = ""] of (before ?? "").matchAll(/^([\w.-]+)\.path=/gmu))
+        if (!granted.has(name)) this.#revoke(name);
+      writeAtomically(this.#file, text, PRIVATE);
+    }
     for (const note of notes) if (!this.#notes.includes(note)) this.#onNote(note);
     this.#notes = notes;
+  }
+
+  /** Keeps the passwords, because ACLs may name their digests. @throws FileError */
+  #revoke(name: string): void {
+    this.#known.delete(name);
+    const files = ["password", "previous"].map((end) => join(this.#folder, `${name}.${end}`));
+    for (const file of files.filter((one) => pathExists(one))) {
+      try {
+        renameSync(file, `${file}.revoked`);
+      } catch (error) {
+        throw FileError.from(error, "rename", file);
+      }
+      this.#onNote(`Tenant ${name} is removed. Its revoked password is in ${file}.revoked`);
+    }
   }
 
   /** Returns a note for the user. An unusable file must not affect the other tenants. */

@@ -19,6 +19,9 @@ export const LOGIN = v.object({
   overlapFromMs: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(2 ** 45))),
 });
 
+/** The uid of a login that belongs to no claim. */
+export const UNCLAIMED = "";
+
 export type Login = Readonly<v.InferOutput<typeof LOGIN>>;
 
 /** What the Secrets in a claim's namespace say. */

@@ -17,6 +17,7 @@ const RECORDS = v.object({
   format: v.literal(1),
   salt: v.string(),
   logins: v.record(v.string(), LOGIN),
+  revoked: v.exactOptional(v.array(v.string())),
 });
 
 export interface Records {
@@ -24,6 +25,8 @@ export interface Records {
   readonly salt: string;
   /** By user name. */
   readonly logins: Readonly<Record<string, Login>>;
+  /** Salted hashes of the passwords of removed grants and claims, oldest first. */
+  readonly revoked?: readonly string[];
 }
 
 export function memberSecretOf(owner: Owner): Child["metadata"] {

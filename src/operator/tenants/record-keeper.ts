@@ -13,8 +13,9 @@ import { TENANT, claimsOn, isWatched, type Claim } from "../objects/tenant-claim
 import { OperatorError } from "../operator-error.ts";
 import { randomSecret, userOf } from "../tenant-grants.ts";
 import { readClaimSecrets, type ClaimReading } from "./claim-secret.ts";
-import { nextLogin, type Login } from "./logins.ts";
+import { UNCLAIMED, nextLogin, type Login } from "./logins.ts";
 import { memberSecretOf, readRecords, textsOf, type Records } from "./member-secret.ts";
+import { noteRevoked, withoutRevoked } from "./revoked-passwords.ts";
 import { entryOf, readOwnSecret } from "./secrets.ts";
 
 /** An ensemble with the claims that name it. */
@@ -92,18 +93,26 @@ export class RecordKeeper {
     return { ...plan, secret };
   }
 
-  async #plan({ owner, claims }: Claimed, before: Records): Promise<Plan> {
+  async #plan({ owner, claims }: Claimed, last: Records): Promise<Plan> {
     const { client, timers, namespaces } = this.#options;
+    const grants = new Map(owner.ensemble.spec.tenancy?.tenants?.map((one) => [userOf(one), one]));
+    const claimOf = new Map(claims.map((claim) => [claim.user, claim]));
+    const before = noteRevoked(last, (user, { uid }) => {
+      const grant = grants.get(user);
+      if (uid === UNCLAIMED) return false;
+      if (grant === undefined) return true;
+      const claim = claimOf.get(user);
+      return claim ? claim.object.metadata.uid !== uid : isWatched(grant.namespace, namespaces);
+    });
     const logins: Record<string, Login> = {};
     const readings = new Map<Claim, ClaimReading>();
-    for (const grant of owner.ensemble.spec.tenancy?.tenants ?? []) {
-      const user = userOf(grant);
+    for (const [user, grant] of grants) {
       const known = before.logins[user];
-      const claim = claims.find((one) => one.user === user);
+      const claim = claimOf.get(user);
       // A claim that the operator cannot see may well exist.
       let login = isWatched(grant.namespace, namespaces) ? undefined : known;
       if (claim !== undefined) {
-        const reading = await readClaimSecrets(client, claim);
+        const reading = withoutRevoked(await readClaimSecrets(client, claim), claim, before);
         readings.set(claim, reading);
         const stored = known?.uid === claim.object.metadata.uid ? known : undefined;
         // A Secret that cannot be read may have a password that is in use.
@@ -111,9 +120,13 @@ export class RecordKeeper {
           login = nextLogin(claim, stored, reading, timers.wallMs());
         else if (claim.status.secretName !== undefined && isTransient(reading.failure))
           throw reading.failure;
-      } else if (known !== undefined && grant.acl === "Open") {
+      }
+      if (known !== undefined && grant.acl === "Open") {
         // Its znodes stay writable, so its quota must stay. Nobody gets this password.
-        login ??= known.uid === "" ? known : { uid: "", generation: 0, password: randomSecret() };
+        login ??=
+          known.uid === UNCLAIMED
+            ? known
+            : { uid: UNCLAIMED, generation: 0, password: randomSecret() };
       }
       if (login !== undefined) logins[user] = login;
     }

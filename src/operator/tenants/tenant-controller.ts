@@ -15,6 +15,7 @@ import type { Report } from "../objects/phase-status.ts";
 import { REFUSED_MS, Reporter, type ReporterOptions } from "../objects/reporter.ts";
 import { ENSEMBLE } from "../objects/resources.ts";
 import { TENANT, claimsOn, isWatched, readClaim, type Claim } from "../objects/tenant-claims.ts";
+import { UNCLAIMED } from "./logins.ts";
 import { tenantsOf } from "./member-secret.ts";
 import { reconcileClaim } from "./reconcile-claim.ts";
 import { RecordKeeper, ownerOf, type StoredPlan } from "./record-keeper.ts";
@@ -108,7 +109,8 @@ export class TenantController extends ControllerBase {
       if (reading === undefined) return notGranted(claim);
       const login = plan.records.logins[claim.user];
       const tenant = tenants.find(({ name }) => name === claim.user);
-      if (login === undefined || tenant === undefined) throw reading.failure;
+      if (login === undefined || login.uid === UNCLAIMED || tenant === undefined)
+        throw reading.failure;
       const context = { client, ensemble, ca, members, tenant, login, reading };
       const report = await reconcileClaim(claim, { ...context, nowMs: timers.wallMs() });
       isChanging ||= report !== null && report.phase !== claim.status.phase;

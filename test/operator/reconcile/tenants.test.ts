@@ -25,7 +25,7 @@ async function open(spec: Json = { tenancy: TENANCY }) {
   return {
     ...{ world, server, file, members: world.members() },
     ...{ shop: new Team(world, "shop"), search: new Team(world, "search") },
-    users: () => parseTenancy(file(), "").tenants.map(({ name }) => name),
+    users: () => (file() === "" ? [] : parseTenancy(file(), "").tenants.map(({ name }) => name)),
     whenReady: () => world.until(() => world.condition("Ready") === "True/AsWanted"),
     when: (type: string, state: string) =>
       world.until(() => world.condition(type) === state, `${type} is ${state}`),
@@ -617,6 +617,51 @@ describe("Passwords and their records", () => {
     server.patch("secrets", server.get("secrets", MEMBERS_SECRET)!, { data });
     await pass(40);
     expect([shop.password, shop.works(), shop.works(leaked)]).toEqual([current, true, false]);
+  });
+
+  test.each(["nothing", "its status", "the records"])(
+    "a grant that is added again in an overlap revives no password; lost: %s",
+    async (lost) => {
+      const { world, server, shop, search } = await openShared();
+      const [first, kept] = [shop.password, search.password];
+      shop.claim({ passwordGeneration: 2 });
+      await world.until(() => shop.password !== first);
+      await shop.when("Ready");
+      const { password: second, status } = shop;
+      world.apply({ tenancy: { tenants: [grantOf("search")] } });
+      await shop.when("NotGranted");
+      await world.stopOperators();
+      if (lost === "its status") server.patch("ensembletenants", shop.object!, { status });
+      world.apply({ tenancy: TENANCY });
+      if (lost === "the records") server.remove("secrets", MEMBERS_SECRET);
+      expect(shop.status.secretName !== undefined).toBe(lost === "its status");
+      world.startOperator();
+      await world.until(() => shop.password !== second && shop.works());
+      expect([shop.works(first), shop.works(second)]).toEqual([false, false]);
+      expect(textsOf(shop.secret)["previousPassword"]).toBeUndefined();
+      expect([search.password, search.works()]).toEqual([kept, true]);
+    },
+  );
+
+  test.each(["grant", "claim"])("a team's own password ends with its %s", async (removed) => {
+    const tenancy = { tenants: [grantOf("shop", { acl: "Open", quota: { znodes: 10 } })] };
+    const { world, server, shop, file } = await open({ tenancy });
+    shop.putSecret("own", OWN_PASSWORD);
+    shop.claim({ passwordSecretName: "own" });
+    world.startOperator();
+    await shop.when("Ready");
+    if (removed === "grant") world.apply({ tenancy: {} });
+    else server.delete("ensembletenants", "app", "shop");
+    await world.until(() => !shop.works(OWN_PASSWORD));
+    world.apply({ tenancy });
+    shop.claim({ passwordSecretName: "own" });
+    await shop.when("Refused");
+    expect(shop.message).toContain("Secret own: expected a new password");
+    expect(file()).not.toContain(OWN_PASSWORD);
+    expect(file().includes("shop.app.znodes=10")).toBe(removed === "claim");
+    shop.putSecret("own", `${OWN_PASSWORD}-2`);
+    await shop.when("Ready");
+    expect([shop.works(`${OWN_PASSWORD}-2`), shop.works(OWN_PASSWORD)]).toEqual([true, false]);
   });
 
   test("after a revert, raising the generation rotates again", async () => {
