@@ -1,14 +1,14 @@
 /**
  * The ACLs that nodes had before a setACL or deletion, to decide who could read a past change.
- * Memory is bounded: older entries are reduced to a set of ACLs per top-level subtree, and
- * eventually dropped.
+ * Memory is bounded: older entries are reduced to the subtrees of their ACLs, and eventually
+ * dropped.
  */
 import { Fifo, assertDefined } from "../../base/index.ts";
 import type { Acl } from "../../wire/index.ts";
 import { aclFootprint } from "../nodes/footprint.ts";
+import { ForgottenAcls, scopeOf, type ForgottenAcl, type Scope } from "./forgotten-acls.ts";
 
 const ENTRIES_BYTES_MAX = 4 * 1024 * 1024;
-const SUMMARY_BYTES_MAX = 1024 * 1024;
 /** An entry besides its path and its ACL. */
 const ENTRY_BYTES = 200;
 
@@ -23,31 +23,25 @@ export interface FormerAcl {
   readonly isLast: boolean;
 }
 
-/** Null stands for an ACL that was never seen. */
-type AnyAcl = readonly Acl[] | null;
+type AnyAcl = ForgottenAcl["acl"];
 
 export class FormerAcls {
   /** Of the time before this transaction, nothing is known. */
   knownFromZxid = 0n;
   readonly #entries = new Fifo<FormerAcl>();
   readonly #byPath = new Map<string, FormerAcl[]>();
-  /** `untilZxid` by the hash of the subtree, and by the ACL. */
-  readonly #summary = new Map<number, Map<AnyAcl, bigint>>();
+  readonly #forgotten = new ForgottenAcls();
   /** Most entries share their ACL with others. */
   readonly #uses = new Map<readonly Acl[], number>();
   #entriesBytes = 0;
-  #summaryBytes = 0;
 
-  /** Returns the end of each former ACL in each subtree, as arguments for `summarise`. */
-  summary(): [top: number, acl: AnyAcl, untilZxid: bigint][] {
-    const all = new Map([...this.#summary].map(([top, acls]) => [top, new Map(acls)]));
-    for (const { path, acl, untilZxid } of this.#entries.slice()) {
-      const acls = all.get(topOf(path)) ?? new Map<AnyAcl, bigint>();
-      if (untilZxid > (acls.get(acl) ?? -1n)) all.set(topOf(path), acls.set(acl, untilZxid));
-    }
-    return [...all].flatMap(([top, acls]) =>
-      [...acls].map((one): [number, AnyAcl, bigint] => [top, ...one]),
-    );
+  /** Returns the end of each former ACL in each subtree, for `summarise`. */
+  summary(): ForgottenAcl[] {
+    const all = new ForgottenAcls();
+    for (const entry of this.#forgotten.all()) all.add(entry);
+    for (const { path, acl, untilZxid } of this.#entries.slice())
+      all.add({ scope: scopeOf(path), acl, untilZxid });
+    return all.all();
   }
 
   add(entry: FormerAcl): void {
@@ -59,19 +53,11 @@ export class FormerAcls {
     while (this.#entriesBytes > ENTRIES_BYTES_MAX) this.#forgetOldest();
   }
 
-  /** Notes that some node at `path` or near it had `acl`. */
-  summarise(path: string | number, acl: AnyAcl, untilZxid: bigint): void {
-    const top = typeof path === "number" ? path : topOf(path);
-    const acls = this.#summary.get(top) ?? new Map<AnyAcl, bigint>();
-    const before = acls.get(acl);
-    if (before === undefined) this.#summaryBytes += aclFootprint(acl ?? []);
-    if (untilZxid > (before ?? -1n)) this.#summary.set(top, acls.set(acl, untilZxid));
-    if (this.#summaryBytes <= SUMMARY_BYTES_MAX) return;
-    for (const zxids of this.#summary.values()) {
-      for (const zxid of zxids.values()) if (zxid > this.knownFromZxid) this.knownFromZxid = zxid;
-    }
-    this.#summary.clear();
-    this.#summaryBytes = 0;
+  /** Notes that some node at or below `path` had `acl`. */
+  summarise(path: string | Scope, acl: AnyAcl, untilZxid: bigint): void {
+    this.#forgotten.add({ scope: typeof path === "string" ? scopeOf(path) : path, acl, untilZxid });
+    const unknownUntil = this.#forgotten.shrink();
+    if (unknownUntil > this.knownFromZxid) this.knownFromZxid = unknownUntil;
   }
 
   /**
@@ -104,10 +90,9 @@ export class FormerAcls {
   /** Returns the ACLs that `of` may miss for nodes at or below `path`, from `zxid` on. */
   missedFrom(path: string, zxid: bigint): AnyAcl[] {
     if (zxid < this.knownFromZxid) return [null];
-    const subtrees = path === "/" ? [...this.#summary.values()] : [this.#summary.get(topOf(path))];
-    return subtrees
-      .flatMap((acls) => [...(acls ?? [])])
-      .flatMap(([acl, untilZxid]) => (untilZxid > zxid ? [acl] : []));
+    return this.#forgotten
+      .at(path)
+      .flatMap(({ acl, untilZxid }) => (untilZxid > zxid ? [acl] : []));
   }
 
   #count({ path, acl }: FormerAcl, change: 1 | -1): void {
@@ -126,14 +111,6 @@ export class FormerAcls {
     else ofPath.shift();
     this.summarise(oldest.path, oldest.acl, oldest.untilZxid);
   }
-}
-
-/** Hashes the top-level name by FNV-1a. It is stored. A collision only makes readers need more. */
-function topOf(path: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 1; at < path.length && path[at] !== "/"; at++)
-    hash = Math.imul(hash ^ path.charCodeAt(at), 0x01000193);
-  return hash >>> 0;
 }
 
 /** Binary search for the first entry that satisfies a monotonic predicate. */
