@@ -3,11 +3,12 @@
  * name again, because the server may come back at another address. Small writes leave at once (no
  * Nagle delay).
  */
-import { lookup, type LookupAddress, type LookupAllOptions, type LookupOptions } from "node:dns";
+import type { LookupAddress, LookupOptions } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { errnoOf, messageOf } from "../../base/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
+import { lookUpOrRecall } from "./known-addresses.ts";
 import type { Transport, TransportConnection, TransportHandlers } from "./transport.ts";
 
 /** Milliseconds that a closed connection has to send its remaining bytes before it is destroyed. */
@@ -77,7 +78,7 @@ function addressOf({ host, port }: ServerAddress): {
  */
 const lookUpShuffled: LookupFunction = (host, options, callback) => {
   const wanted: LookupOptions = options;
-  lookup(host, { ...wanted, all: true } as LookupAllOptions, (error, found) => {
+  lookUpOrRecall(host, wanted, (error, found) => {
     if (error !== null) {
       callback(error, "");
       return;
