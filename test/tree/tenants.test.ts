@@ -96,6 +96,17 @@ test.each([false, true])("closeRoot: %s", (closeRoot) => {
   expect([create("/shop"), create("/shop/a")]).toEqual([nodeExists, 0]);
 });
 
+test("a tenant learns that the znodes above its path exist", () => {
+  const { create } = open({ path: "/apps/eu/shop" }, { closeRoot: true, hasRoot: false });
+  const acl = [{ perms: Perms.read, id: openAcl[0].id }];
+  expect(create("/apps")).toBe(noAuth);
+  for (const path of ["/apps", "/apps/eu", "/apps/e", "/apps/eu/shop"])
+    create(path, SUPER, { acl });
+  const codes = ["/apps", "/apps/eu", "/apps/eu/shop", "/apps/e"].map((path) => create(path));
+  expect(codes).toEqual([nodeExists, nodeExists, nodeExists, noAuth]);
+  expect(create("/apps/eu", as("sasl", "bank"))).toBe(noAuth);
+});
+
 test("somebody else's subtree is left alone without consent", () => {
   const { create, aclOf, grant } = open({ znodes: 2 }, { hasRoot: false });
   grant(null);

@@ -20,6 +20,7 @@ import type { PendingNode } from "./pending-node.ts";
 import type { PrepareOptions, PrepareRequest } from "./prepare-request.ts";
 import { isKeeperKey, isPermanentKey, isValidKey, hasParentPath } from "./request-checks.ts";
 import { isVersion, nextVersion } from "./request-checks.ts";
+import { TenantChroots } from "./tenant-chroots.ts";
 import { TenantRules } from "./tenant-rules.ts";
 import { TxnOutput } from "./txn-output.ts";
 
@@ -37,11 +38,13 @@ export class NodeWrites {
   readonly #aclSchemes: ReadonlySet<string>;
   readonly #inheritingPaths: () => readonly string[];
   readonly #tenants: TenantRules | undefined;
+  readonly #chroots: TenantChroots | undefined;
 
   constructor(tree: DataTree, options: PrepareOptions) {
     this.#tree = tree;
     this.changes = new PendingChanges(tree);
     this.#tenants = options.tenancy && new TenantRules(this.changes, options.tenancy);
+    this.#chroots = options.tenancy && new TenantChroots(options.tenancy);
     this.limits = new Limits(tree, options.limits ?? noLimits, this.#tenants);
     this.memory = new FootprintLimit(tree, options.memory);
     this.#clickHouse = options.clickHouse ?? false;
@@ -71,9 +74,11 @@ export class NodeWrites {
     if (parent === undefined) return ErrorCode.noNode;
     if (isSequential(op.flags)) path.appendSequence(parent.cversion);
     if (!this.mayDo(parent, Perms.create, request)) {
-      // Kafka creates its chroot at each start.
+      // Kafka creates its chroot at each start, and some clients each znode above it too.
       const isChroot =
-        this.#tenants !== undefined && this.#tenants.ownerOf(path)?.path === path.text;
+        this.#tenants !== undefined &&
+        (this.#tenants.ownerOf(path)?.path === path.text ||
+          this.#chroots?.liesBelow(path.text, request.authInfo) === true);
       return isChroot && this.changes.get(path) ? ErrorCode.nodeExists : ErrorCode.noAuth;
     }
     const acl = this.#granted(asked === openAcl && this.#inherits(parent) ? parent.acl : asked);
