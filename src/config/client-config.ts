@@ -9,6 +9,7 @@ import { readTextFile } from "./load-server-config.ts";
 import type { StoreSettings, TlsSettings } from "./security/port-tls.ts";
 import { FILE_KEY, jaasPathOf, kerberosModuleOf } from "./security/sasl-settings.ts";
 import { readCiphers, readStore, readVersions, type StoreName } from "./security/tls-settings.ts";
+import { expandJaas } from "./syntax/expand-jaas.ts";
 import { parseJaasFile, type JaasModule } from "./syntax/jaas-file.ts";
 import { readJvmFlags } from "./syntax/jvm-flags.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
@@ -52,8 +53,9 @@ export interface ClientConfigOptions {
 export function loadClientConfig(file: string, needs: ClientConfigOptions): ClientConfig {
   const text = readTextFile(file, "properties");
   if (text === null) throw new ConfigError({ file, expected: "an existing properties file" });
-  const entries = [...javaProperties(needs), ...parseProperties(text, file)];
-  const values = new ClientProperties(file, entries);
+  const flags = javaProperties(needs);
+  const own = flags.filter(({ key }) => key.startsWith("java.security."));
+  const values = new ClientProperties(file, [...own, ...parseProperties(text, file)], flags);
   // Java needs this key for TLS. Ensemble does not, so only mark it as read.
   values.text("clientCnxnSocket");
   const tls =
@@ -72,8 +74,7 @@ export function loadClientConfig(file: string, needs: ClientConfigOptions): Clie
 function javaProperties({ variable }: ClientConfigOptions): Property[] {
   return ["CLIENT_JVMFLAGS", "JVMFLAGS"].flatMap((origin) => {
     const { properties = [] } = readJvmFlags({ common: variable(origin), commandLine: [] });
-    const own = properties.filter(({ key }) => key.startsWith("java.security."));
-    return own.map((property) => ({ ...property, origin }));
+    return properties.map((property) => ({ ...property, origin }));
   });
 }
 
@@ -104,11 +105,12 @@ function readLogin(values: ClientProperties): ClientLogin | null {
   const text = readTextFile(file);
   if (text === null) throw values.error(FILE_KEY, "an existing JAAS file");
   const name = values.text("sasl.clientconfig") ?? "Client";
-  const modules = parseJaasFile(text, file).get(name);
-  if (modules === undefined) {
+  const written = parseJaasFile(text, file).get(name);
+  if (written === undefined) {
     const expected = `a section '${name}', or zookeeper.sasl.client=false`;
     throw new ConfigError({ file, expected });
   }
+  const modules = expandJaas(written, file, (property) => values.systemProperty(property));
   const kerberos = kerberosModuleOf(modules, file, name);
   if (kerberos !== undefined) return readKerberos(values, kerberos);
   const options = modules.find((module) => module.options.has("username"))?.options;

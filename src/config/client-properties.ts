@@ -15,15 +15,22 @@ const usualKey = /^(?:zookeeper|java|jute|ssl|sasl|client)\.[\w.]+$/iu;
 export class ClientProperties {
   readonly #file: string;
   readonly #entries: readonly Property[];
+  readonly #flags: readonly Property[];
   readonly #used = new Set<Property>();
   /** The keys that were asked for, each with the reason why it has no effect, if there is one. */
   readonly #known = new Map<string, string | null>();
   #reason: string | null = null;
 
   /** @param entries - of two entries with the same key, the later one counts. */
-  constructor(file: string, entries: readonly Property[]) {
+  constructor(file: string, entries: readonly Property[], flags: readonly Property[]) {
     this.#file = file;
     this.#entries = entries;
+    this.#flags = flags;
+  }
+
+  /** Returns a Java system property of any name, for a file that refers to it. */
+  systemProperty(name: string): string | undefined {
+    return this.#flags.findLast(({ key }) => key === name)?.value;
   }
 
   /** Returns a value; null when it is missing or empty. */

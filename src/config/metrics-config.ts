@@ -45,6 +45,12 @@ export function readMetricsConfig(values: ConfigValues, { isOwnFile }: ConfigSou
   };
   const https = provider === "prometheus" ? readMetricsHttps(values) : null;
   const hasPlain = https === null || values.has("metricsProvider.httpPort");
+  const port = hasPlain ? readPort("metricsProvider.httpPort") : null;
+  const httpsPort = https && readPort("metricsProvider.httpsPort");
+  if (port !== null && port !== 0 && port === httpsPort) {
+    const expected = "another port than metricsProvider.httpsPort; remove the key for HTTPS only";
+    throw values.error("metricsProvider.httpPort", expected);
+  }
   const labelsKey = "ensemble.mntrLabels";
   const hasLabels = values.has(labelsKey) ? values.boolean(labelsKey) : isOwnFile !== true;
   return {
@@ -52,8 +58,8 @@ export function readMetricsConfig(values: ConfigValues, { isOwnFile }: ConfigSou
     mntrFormat: provider === "prometheus" && !hasLabels ? "both" : provider,
     host: values.textOrDefault("metricsProvider.httpHost"),
     /** Null when there is only the port with HTTPS; 0 takes any free port. */
-    port: hasPlain ? readPort("metricsProvider.httpPort") : null,
-    httpsPort: https && readPort("metricsProvider.httpsPort"),
+    port,
+    httpsPort,
     https,
     exportRuntime: values.boolean("metricsProvider.exportJvmInfo"),
   } as const;

@@ -30,7 +30,7 @@ import { readTlsSettings } from "./security/tls-settings.ts";
 import { showEntries, showProperties } from "./shown-entries.ts";
 import { ConfigValues, listChoices } from "./syntax/config-values.ts";
 import { parseProperties, type Property } from "./syntax/properties.ts";
-import { sortEntries } from "./syntax/sort-entries.ts";
+import { sortEntries, warnOfUnusedFlags } from "./syntax/sort-entries.ts";
 import { withoutSecrets, type ConfigWarning } from "./config-warning.ts";
 
 /**
@@ -79,9 +79,9 @@ function readServerConfig(
 ) {
   const warnings: ConfigWarning[] = [];
   const serverLines: Property[] = [];
-  const values = new ConfigValues(file);
+  const values = new ConfigValues(file, source.properties);
   const properties = parseProperties(text, file);
-  sortEntries(properties, source, { values, serverLines, warnings });
+  const flags = sortEntries(properties, source, { values, serverLines, warnings });
   warnings.push(...accountForFlags(source, values));
   findDataFolders(values, source.holdsData ?? (() => false), warnings);
   const dataDir = values.text("dataDir");
@@ -98,6 +98,7 @@ function readServerConfig(
   const tls = readTlsSettings(values);
   const live = readLiveSettings(values, times.tickTimeMs, { quorumTls, saslGuests });
   const auth = readAuthSettings(values, readFile, warnings, { hasTls: tls !== null, ownHost });
+  warnOfUnusedFlags(flags, values, warnings);
   return {
     /** The file that this was read from, as the user named it. */
     file,

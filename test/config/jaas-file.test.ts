@@ -54,7 +54,6 @@ QuorumServer { x required; };
     ['Server {\n m required\n user_a "secret";\n};', "jaas.conf:3: expected '='"],
     ["Server {\n m required\n user_a=;\n};", "jaas.conf:3: expected a value of 'user_a', in"],
     ['Server {\n m required user_a="x\n";};', "jaas.conf:2: expected a closing quote on the"],
-    ['Server {\n m required user_a="${x}";\n};', "jaas.conf:2: expected a value of 'user_a' w"],
     ["Server {\n m required\n user_a=“secret”;\n};", "jaas.conf:3: expected straight quotes"],
     ["A {};\n\nA {};", "jaas.conf:3: expected section 'A' only once"],
     ["/* open", "jaas.conf:1: expected a closing '*/'"],

@@ -24,6 +24,10 @@ test.each([
   ["admin.forceHttps to be true as well", "admin.needClientAuth=true"],
   ["metricsProvider.httpsPort: expected a port", METRICS],
   ["metricsProvider.ssl.trustStore.location: expected", `${METRICS}metricsProvider.httpsPort=1`],
+  [
+    "metricsProvider.httpPort: expected another port than metricsProvider.httpsPort",
+    `${METRICS}metricsProvider.ssl.trustStore.location=t\nmetricsProvider.httpsPort=1\nmetricsProvider.httpPort=1`,
+  ],
   ["would not be applied", "metricsProvider.ssl.x509.cn=a"],
 ])("a file is refused with '%s'", (message, lines) => {
   expect(() => parse(lines)).toThrow(message);
@@ -53,6 +57,12 @@ test("metrics with HTTPS have no plain port unless it is set", () => {
     httpsPort: 1,
     https: { clientAuth: "need" },
   });
+});
+
+test("both metrics ports may be any free one", () => {
+  const ports = "metricsProvider.httpsPort=0\nmetricsProvider.httpPort=0";
+  const { metrics } = parse(`${METRICS}metricsProvider.ssl.trustStore.location=t\n${ports}`);
+  expect(metrics).toMatchObject({ port: 0, httpsPort: 0 });
 });
 
 test("passwords of stores are not shown", () => {

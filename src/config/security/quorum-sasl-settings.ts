@@ -6,6 +6,7 @@ import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
 import type { KeyWithDefault, TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
+import { expandJaas } from "../syntax/expand-jaas.ts";
 import { parseJaasFile, type JaasModule } from "../syntax/jaas-file.ts";
 import { readKerberosSettings, type KerberosSettings } from "./kerberos-settings.ts";
 import { FILE_KEY, jaasPathOf, kerberosModuleOf, passwordsOf } from "./sasl-settings.ts";
@@ -117,10 +118,11 @@ function readMechanism(
   const sections = parseJaasFile(text, file);
   const readSection = (key: TextKey & KeyWithDefault): Section => {
     const name = values.textOrDefault(key);
-    const modules = sections.get(name);
-    if (modules === undefined) {
+    const written = sections.get(name);
+    if (written === undefined) {
       throw new ConfigError({ file, expected: `a section '${name}', because of ${ENABLE_KEY}` });
     }
+    const modules = expandJaas(written, file, (property) => values.systemProperty(property));
     const module = kerberosModuleOf(modules, file, name);
     const kerberos = module && readKerberosSettings(values, module, file, ownHost);
     return { name, modules, kerberos, passwords: passwordsOf(modules, file) };

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { ConfigError } from "../config-error.ts";
 import type { ReadTextFile } from "../read-text-file.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
+import { expandJaas } from "../syntax/expand-jaas.ts";
 import { parseJaasFile, type JaasModule } from "../syntax/jaas-file.ts";
 import { KERBEROS_MODULE, readKerberosSettings } from "./kerberos-settings.ts";
 import type { KerberosSettings } from "./kerberos-settings.ts";
@@ -74,13 +75,14 @@ export function readSaslSettings(
     warnings.push({ ...values.ignored(FILE_KEY, remark), message: `${file}: ${remark}`, ignored });
   };
   const name = values.textOrDefault("sasl.serverconfig");
-  const modules = parseJaasFile(text, file).get(name);
-  if (modules === undefined) {
+  const written = parseJaasFile(text, file).get(name);
+  if (written === undefined) {
     if (section !== null) throw values.error("sasl.serverconfig", `a section of ${file}`);
     const isOnlyForPeers = !isWanted && values.boolean("quorum.auth.enableSasl");
     warn(`no section '${name}': clients cannot use SASL`, !isOnlyForPeers);
     return NO_SASL;
   }
+  const modules = expandJaas(written, file, (property) => values.systemProperty(property));
   const passwords = passwordsOf(modules, file);
   const kerberos = kerberosModuleOf(modules, file, name);
   if (kerberos !== undefined) {

@@ -27,9 +27,19 @@ export class ConfigValues {
   readonly #file: string;
   readonly #entries = new Map<string, Property>();
   readonly #misspelt = new Map<string, Property>();
+  readonly #systemProperties: ReadonlyMap<string, string>;
+  /** The flags, as `-Dname`, that `systemProperty` was asked for. */
+  readonly insertedFlags = new Set<string>();
 
-  constructor(file: string) {
+  constructor(file: string, systemProperties: readonly Property[] = []) {
     this.#file = file;
+    this.#systemProperties = new Map(systemProperties.map(({ key, value }) => [key, value]));
+  }
+
+  /** Returns a Java system property of any name, for a file that refers to it. */
+  systemProperty(name: string): string | undefined {
+    this.insertedFlags.add(`-D${name}`);
+    return this.#systemProperties.get(name);
   }
 
   /** Sets an entry, or removes it if `property` is null. Returns the previous entry, or null. */

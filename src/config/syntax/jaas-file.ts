@@ -7,9 +7,8 @@
  *     };
  *
  * The grammar and the tokens are those of the JDK's own parser
- * (`javax.security.auth.login.Configuration`, implementation `ConfigFile`), with two differences.
- * `${name}` in a value is an error, because there are no Java system properties to insert.
- * Typographic quotes are an error, too.
+ * (`javax.security.auth.login.Configuration`, implementation `ConfigFile`), but typographic quotes
+ * are an error. `expand-jaas.ts` replaces `${name}` in values.
  */
 import { ConfigError } from "../config-error.ts";
 
@@ -85,13 +84,7 @@ class Parser {
     while (!this.#isAt(";")) {
       const key = this.#text("an option or ';'");
       this.#sign("=");
-      const valueLine = this.#next.line;
-      const value = this.#text(`a value of '${key}', in double quotes`);
-      if (/\$\{(?:(?!\$\{)[^}])*\}/u.test(value)) {
-        const expected = `a value of '${key}' without \${…} (there are no Java system properties)`;
-        throw this.#error(valueLine, expected);
-      }
-      options.set(key, value);
+      options.set(key, this.#text(`a value of '${key}', in double quotes`));
     }
     this.#sign(";");
     return { className, options, line };

@@ -22,6 +22,13 @@ export interface Sorting {
   readonly isZooKeeper?: boolean;
 }
 
+/** Java flags that set no key. A JAAS file may still refer to them. */
+export interface OtherFlags {
+  readonly flags: readonly string[];
+  /** The place of their warning: after those of other flags, and before those of lines. */
+  readonly warningAt: number;
+}
+
 const MEMBER_KEYS: readonly string[] = ["server.*", "group.*", "weight.*"];
 
 /** Defaults that apply only to files that Ensemble's own programs write. */
@@ -39,7 +46,7 @@ export function sortEntries(
   lines: readonly Property[],
   { properties = [], unusedFlags = [], isOwnFile = false }: ConfigSource,
   sorting: Sorting,
-): void {
+): OtherFlags {
   // If ZooKeeper looks for both names, the one with its prefix wins. It comes last here, because
   // later entries override earlier ones.
   const isPrefixed = ({ key }: Property): number => Number(key.startsWith("zookeeper."));
@@ -51,12 +58,7 @@ export function sortEntries(
     else if (isMisspeltFlag(property.key)) warnOfUnknown(property, sorting);
     else unused.push(`-D${property.key}`);
   }
-  if (unused.length > 0 && sorting.isZooKeeper !== true) {
-    // The options of an agent may have a password.
-    const flags = new Set(unused.map((flag) => flag.replace(/^(-(?:java)?agent[^=]*)=.*/su, "$1")));
-    const message = `${[...flags].join(" ")}: no effect: this server is not a Java program`;
-    sorting.warnings.push(generalWarning("not_needed", message));
-  }
+  const others = { flags: unused, warningAt: sorting.warnings.length };
   const last = new Map(lines.map((line) => [line.key, line]));
   for (const line of lines) {
     // As in Java, only the last line of a key counts; earlier lines are not even parsed.
@@ -71,10 +73,25 @@ export function sortEntries(
     if (setting === null) addUnknown(line, sorting);
     else addEntry(line, setting, sorting, isOwnFile);
   }
-  if (!isOwnFile) return;
+  if (!isOwnFile) return others;
   for (const [key, value] of OWN_DEFAULTS) {
     if (!sorting.values.has(key)) sorting.values.set(key, { key, value, line: 0 });
   }
+  return others;
+}
+
+/** Warns of the flags that no file has referred to. Call it after all files are read. */
+export function warnOfUnusedFlags(
+  { flags, warningAt }: OtherFlags,
+  values: ConfigValues,
+  warnings: ConfigWarning[],
+): void {
+  const unused = flags.filter((flag) => !values.insertedFlags.has(flag));
+  if (unused.length === 0) return;
+  // The options of an agent may have a password.
+  const shown = new Set(unused.map((flag) => flag.replace(/^(-(?:java)?agent[^=]*)=.*/su, "$1")));
+  const message = `${[...shown].join(" ")}: no effect: this server is not a Java program`;
+  warnings.splice(warningAt, 0, generalWarning("not_needed", message));
 }
 
 function addEntry(
