@@ -14,6 +14,7 @@ import { API_VERSION, ENSEMBLE_KIND, type CheckedSpec, type Ensemble } from "./e
 import { ENSEMBLE_SCHEMA } from "./ensemble-schema.ts";
 import { SPEC_FIELDS, type EnsembleSpec } from "./spec-schema.ts";
 import type { EnsembleStatus } from "./status-schema.ts";
+import { TENANT_KIND } from "./tenant-schema.ts";
 import { findKeyProblems } from "./member-keys.ts";
 import { SECRETS_FOLDER } from "./pod-additions.ts";
 import { findPlacementIssues } from "./pod-placement.ts";
@@ -25,7 +26,7 @@ const YAML_BYTES_MAX = 2 * 1024 * 1024;
 const PROBLEMS_MAX = 100;
 
 /**
- * Reads the one `Ensemble` in `text`.
+ * Reads the one `Ensemble` in `text`. Its claims, the `EnsembleTenant`s, may be there too.
  *
  * @param file - where the text is from, for messages.
  * @throws OperatorError INVALID_OBJECT with one line for each problem.
@@ -50,8 +51,8 @@ export function parseEnsemble(text: string, file: string): Ensemble {
 /** Returns `spec.config` of the document in `text`, with all values as they were typed. */
 function readTyped(text: string): Texts {
   try {
-    const documents = loadAll(text, { schema: FAILSAFE_SCHEMA }) as TypedDocument[];
-    return documents.find(({ spec }) => spec !== undefined)?.spec?.config ?? {};
+    const documents = loadAll(text, { schema: FAILSAFE_SCHEMA }) as (TypedDocument | null)[];
+    return documents.find((one) => one?.kind === ENSEMBLE_KIND)?.spec?.config ?? {};
   } catch (error) {
     // The text has a tag such as !!int, which is valid only in the default schema.
     if (error instanceof YAMLException) return {};
@@ -60,6 +61,7 @@ function readTyped(text: string): Texts {
 }
 
 interface TypedDocument {
+  readonly kind?: unknown;
   readonly spec?: { readonly config?: Texts };
 }
 
@@ -186,6 +188,8 @@ function parseSingleDocument(text: string, file: string): object {
     const place = mark === undefined ? "" : `:${mark.line + 1}:${mark.column + 1}`;
     throw new OperatorError("INVALID_OBJECT", `${file}${place}: invalid YAML: ${error.reason}`);
   }
+  const others = documents.filter((one) => (one as TypedDocument).kind !== TENANT_KIND.kind);
+  if (others.length > 0) documents = others;
   const [document] = documents;
   if (documents.length !== 1) {
     const found = documents.length === 0 ? "none" : String(documents.length);

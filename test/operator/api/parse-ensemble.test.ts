@@ -295,3 +295,16 @@ describe("readEnsemble()", () => {
 test("spec.tls gets no field by default, because an older operator would refuse it", () => {
   expect(parseEnsemble(VALID, "e.yaml").spec.tls).toEqual({});
 });
+
+test("claims beside the Ensemble are ignored, and its settings are still read as typed", () => {
+  const head = "apiVersion: ensemble.dev/v1\nmetadata: { name: a }\n";
+  const claim = `${head}kind: EnsembleTenant\nspec: { ensemble: { name: a } }\n`;
+  const read = (name: string) =>
+    parseEnsemble(
+      `${claim}---\n${head}kind: Ensemble\nspec: { config: { ensembleAuthName: ${name} } }\n---\n${claim}`,
+      "e.yaml",
+    );
+  expect(read("123").spec.config).toEqual({ ensembleAuthName: "123" });
+  expect(() => read("0123")).toThrow("ensembleAuthName");
+  expect(() => parseEnsemble(claim, "e.yaml")).toThrow("kind: expected 'Ensemble'");
+});
