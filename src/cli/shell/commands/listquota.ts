@@ -11,7 +11,7 @@ import {
 export const listquota: ShellCommand = {
   name: "listquota",
   words: ["path"],
-  run: async ({ client, session, show, remark }, args) => {
+  run: async ({ client, session, show, remark, isZkCli }, args) => {
     const path = session.resolve(wordAt(args, 0));
     const read = async (name: string): Promise<{ readonly text: string } | null> => {
       const values = await readQuotaValues(client, `${QUOTA_ROOT}${path}/${name}`);
@@ -19,7 +19,11 @@ export const listquota: ShellCommand = {
     };
     const limits = await read(LIMITS_NAME);
     const usage = limits && (await read(USAGE_NAME));
-    if (limits === null) remark(`quota for ${path} does not exist.`);
+    // Scripts for zkCli may look for its text.
+    const absent = isZkCli
+      ? `quota for ${path} does not exist.`
+      : `setquota has set no quota for ${path}. 'ensemble status' shows the quotas of tenants.`;
+    if (limits === null) remark(absent);
     show({ path, limits, usage }, () => [
       ...(limits === null ? [] : [`Output quota for ${path} ${limits.text}`]),
       ...(usage === null ? [] : [`Output stat for ${path} ${usage.text}`]),
