@@ -18,6 +18,8 @@ import { commandOf, manifest, quickstartFile } from "../system/installation.ts";
 import {
   onRelayedSignal,
   behaveAsServer,
+  checkArguments,
+  findInheritedDescriptors,
   hideExperimentalWarnings,
   onStopSignal,
   StandardStreams,
@@ -45,6 +47,7 @@ const servingCommands = new Set([
 /** How long a server that has stopped waits for the reader of its last lines. */
 const FLUSH_MS_MAX = 1000;
 
+const descriptors = findInheritedDescriptors();
 const streams = new StandardStreams(process.stdout, process.stderr);
 let commandName = "";
 let isServing = false;
@@ -69,6 +72,7 @@ async function main(): Promise<void> {
     args: process.argv.slice(2),
     self: commandOf("ensemble", process.execArgv),
     watchdog: commandOf("watchdog"),
+    descriptors,
     quickstartFile,
     readConsolePage: async () => (await import("../console/read-page.ts")).readConsolePage(),
     startServer: async (options) => {
@@ -102,6 +106,7 @@ async function main(): Promise<void> {
   });
   program.hook("preAction", (_, command) => {
     commandName = command.name();
+    checkArguments(process.argv.slice(2));
     isServing = servingCommands.has(commandName);
     if (isServing) behaveAsServer(() => describeServer());
     if (SERVER_COMMANDS.includes(commandName)) process.on("SIGHUP", reload);

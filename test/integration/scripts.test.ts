@@ -1,5 +1,5 @@
 /** `ensemble lock`, `elect` and `run-once` as scripts use them, on three real servers. */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -62,6 +62,28 @@ describe("lock", () => {
     await client.sync();
     const { children } = await client.getChildren("/taken");
     expect(children.map((name) => `/taken/${name}`)).toEqual([hold.path]);
+  });
+
+  /** Runs a line of bash in which `"$@"` is the `ensemble` command; returns all that it prints. */
+  const inBash = (line: string) =>
+    spawnSync("bash", ["-c", `{ ${line}; } 2>&1 | cat`, "-", process.execPath, ENTRY_POINT], {
+      env: { ...process.env, ENSEMBLE_SERVER: ensemble.connectString() },
+      encoding: "utf8",
+    }).stdout;
+
+  test("passes on inherited descriptors, and none of the runtime's", () => {
+    const script = "echo a >&3; echo b >&8; echo c >&9; cat <&5; ls -l /proc/$$/fd";
+    const output = inBash(`"$@" lock /fds -- sh -c '${script}' 3>&1 8>&1 9>&1 5<<<d`);
+    expect(output).toMatch(/^a\nb\nc\nd\n/u);
+    expect(output).not.toContain("anon_inode");
+  });
+
+  test("refuses an argument that is not UTF-8, but not the replacement character", () => {
+    const echo = (word: string) => inBash(`"$@" lock /bytes -- echo ${word}; echo $?`);
+    expect(echo(String.raw`$'caf\xe9'`)).toMatch(
+      /^ensemble: Argument 5 is not valid UTF-8.*\n125\n$/u,
+    );
+    expect(echo("\uFFFD")).toBe("\uFFFD\n0\n");
   });
 
   test("outwaits --timeout while a throttling server answers", async () => {

@@ -251,7 +251,10 @@ test("a JAAS user of the same name is the tenant only with its password, or if l
   const jaas = join(temporaryFolder(), "jaas");
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
   writeFileSync(jaas, `Server { ${module} required user_shop="one"; };`);
-  const { open, edit, whenStates } = await start("", `java.security.auth.login.config=${jaas}`);
+  const { open, edit, whenStates } = await start(
+    "closeRoot=false",
+    `java.security.auth.login.config=${jaas}`,
+  );
   const early = await open(sasl("shop", "one"));
   edit(SHOP);
   await whenStates("Ready");

@@ -127,8 +127,9 @@ export class ScriptRun {
     }
     this.stop.throwIfAborted();
     const env = { ...this.#deps.env, ENSEMBLE_LOCK_TOKEN: String(hold.token) };
-    const { watchdog } = this.#deps;
-    this.#command = new GuardedCommand({ watchdog, command, env, session: client, hold });
+    const { watchdog, descriptors } = this.#deps;
+    const guard = { watchdog, session: client, hold };
+    this.#command = new GuardedCommand({ ...guard, command, env, descriptors });
     const outcome = await this.#command.outcome;
     const loss: unknown = hold.signal.reason;
     return exitCodeOfOutcome(outcome, { path, program: command[0] ?? "", loss });

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { readOffsets } from "../sleep-clock.ts";
 import { machineClock } from "./messages.ts";
 import type { Lease, Order, Outcome, Report, Variables } from "./messages.ts";
+import { stdioWith } from "./pass-descriptors.ts";
 import { POLL_INTERVAL_MS, ProcessGroup } from "./process-group.ts";
 
 /** Part of the session timeout between two renewals. */
@@ -17,6 +18,8 @@ export interface GuardOptions {
   readonly watchdog: readonly [string, ...string[]];
   readonly command: readonly string[];
   readonly env: Variables;
+  /** Those above 2 that the command inherits. */
+  readonly descriptors: readonly number[];
   /** The session of the lock. Its time is by `performance.now()`. */
   readonly session: { readonly sessionConfirmedMs: number; readonly sessionTimeoutMs: number };
   readonly hold: { readonly isHeld: boolean; readonly signal: AbortSignal };
@@ -38,7 +41,7 @@ export class GuardedCommand {
     this.#watchdog = spawn(file, args, {
       // These options are meant for the command.
       env: { ...options.env, NODE_OPTIONS: undefined },
-      stdio: ["inherit", "inherit", "inherit", "ipc"],
+      stdio: stdioWith(options.descriptors, "ipc"),
       detached: true,
     });
     this.#watchdog.on("message", (report: Report) => this.#receive(report));
@@ -73,14 +76,14 @@ export class GuardedCommand {
   }
 
   #start(): void {
-    const { command, env } = this.#options;
+    const { command, env, descriptors } = this.#options;
     const lease = this.#lease();
     if (lease === null) {
       this.#reported = { kind: "stopped" };
       this.#watchdog.kill("SIGKILL");
       return;
     }
-    this.#send({ type: "start", command, env, lease });
+    this.#send({ type: "start", command, env, descriptors, lease });
     const early = this.#early ?? [];
     this.#early = null;
     for (const signal of early) this.signal(signal);

@@ -22,6 +22,7 @@ export type Order =
       readonly type: "start";
       readonly command: readonly string[];
       readonly env: Variables;
+      readonly descriptors: readonly number[];
       readonly lease: Lease;
     }
   | { readonly type: "renew"; readonly lease: Lease }

@@ -7,6 +7,7 @@ import { spawn } from "node:child_process";
 import { errnoOf } from "../../base/index.ts";
 import { SleepClock } from "../sleep-clock.ts";
 import { machineClock, type Lease, type Order, type Outcome, type Report } from "./messages.ts";
+import { stdioWith } from "./pass-descriptors.ts";
 import { POLL_INTERVAL_MS, ProcessGroup, exitCodeOfSignal } from "./process-group.ts";
 import { StopSchedule } from "./stop-schedule.ts";
 
@@ -47,7 +48,8 @@ export class Watchdog {
       this.#clock = new SleepClock(machineClock, lease.offsets);
   }
 
-  #start({ command: [file = "", ...args], env, lease }: Order & { type: "start" }): void {
+  #start({ command, env, descriptors, lease }: Order & { type: "start" }): void {
+    const [file = "", ...args] = command;
     const schedule = new StopSchedule(lease);
     this.#clock = new SleepClock(machineClock, lease.offsets);
     if (schedule.due(this.#clock.nowMs()) !== null) {
@@ -58,7 +60,7 @@ export class Watchdog {
       this.#end({ kind: "notStarted", errno: errnoOf(error) ?? String(error) });
     };
     try {
-      const child = spawn(file, args, { env, stdio: "inherit", detached: true });
+      const child = spawn(file, args, { env, stdio: stdioWith(descriptors), detached: true });
       child.once("error", fail);
       if (child.pid === undefined) return;
       this.#running = { group: new ProcessGroup(child.pid), schedule };

@@ -38,6 +38,7 @@ async function run(args: readonly string[], options: RunOptions = {}): Promise<C
     args,
     self: commandOf("ensemble"),
     watchdog: commandOf("watchdog"),
+    descriptors: [],
     createLogger: () => nullLogger,
     onRelayedSignal: () => undefined,
     onStopSignal: () => undefined,

@@ -17,7 +17,13 @@ test.each([
   );
   const offsets = readOffsets(machineClock);
   const lease = { offsets, confirmedMs: machineClock.monotonicMs(), timeoutMs: HOUR_MS };
-  watchdog.handle({ type: "start", command: ["sleep", seconds], env: process.env, lease });
+  watchdog.handle({
+    type: "start",
+    command: ["sleep", seconds],
+    env: process.env,
+    descriptors: [],
+    lease,
+  });
   const { uptime } = os;
   onTestFinished(() => void vi.restoreAllMocks());
   vi.spyOn(os, "uptime").mockImplementation(() => uptime() + sleptMs / 1000);
