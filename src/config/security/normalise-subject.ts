@@ -23,13 +23,12 @@ const FIXED_TAGS: ReadonlyMap<string, number> = new Map([
   [SERIAL_NUMBER, 0x13],
 ]);
 
-/** Far above any real subject. It bounds the work of the expressions below. */
-const SUBJECT_LENGTH_MAX = 4096;
-
+/** The bounds are far above any real subject. */
 const ATTRIBUTE = new RegExp(
-  String.raw`(?<indent> *)(?<type>[\w.]+)(?<equals> *= *)` +
-    String.raw`(?:#(?<hex>(?:[\dA-Fa-f]{2})+) *|"(?<quoted>(?:[^"\\]|\\.)*)" *|` +
-    String.raw`(?![ #])(?<plain>(?:[^,;+"\\]|\\.)*))(?<end>[,;+](?!$)|$)`,
+  String.raw`(?<indent> {0,64})(?<type>[\w.]{1,128})(?<equals> {0,64}= {0,64})` +
+    String.raw`(?:#(?<hex>(?:[\dA-Fa-f]{2}){1,4096}) {0,64}|` +
+    String.raw`"(?<quoted>(?:[^"\\]|\\.){0,4096})" {0,64}|` +
+    String.raw`(?![ #])(?<plain>(?:[^,;+"\\]|\\.){0,4096}))(?<end>[,;+](?!$)|$)`,
   "gsuy",
 );
 
@@ -39,8 +38,7 @@ type Attribute = Partial<Record<string, string>>;
 export function normaliseSubject(text: string): string | { readonly expected: string } {
   const example = "such as x509:CN=shop,O=Example";
   const command = "'openssl x509 -noout -subject -nameopt RFC2253'";
-  const matches = text.length > SUBJECT_LENGTH_MAX ? [] : [...text.matchAll(ATTRIBUTE)];
-  const attributes = matches.map(({ groups }): Attribute => groups ?? {});
+  const attributes = Array.from(text.matchAll(ATTRIBUTE), ({ groups }): Attribute => groups ?? {});
   if (attributes.at(-1)?.["end"] !== "")
     return { expected: `a subject ${example}, as ${command} prints it` };
   if (mayBeReversed(attributes)) {
