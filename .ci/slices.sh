@@ -79,6 +79,7 @@ extended zookeeper-security ALONE "${vitest[@]}" test/compat/security/*.test.ts
 # Scripted simulations, and planted defects
 search sim-other-defects "${vitest[@]}" test/sim/{,archives/,operator/}mutations.test.ts
 search sim-mistakes-defects "${vitest[@]}" test/sim/mistakes/mutations.test.ts
+search sim-tenants-defects "${vitest[@]}" test/sim/tenants/mutations.test.ts
 extended sim-rare-faults "${vitest[@]}" test/sim/servers/rare-faults.test.ts test/sim/servers/incidents.test.ts
 extended sim-matrix npm run --silent sim:matrix
 extended sim-static-faults npm run --silent sim:static-faults

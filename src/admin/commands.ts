@@ -89,7 +89,7 @@ export const ADMIN_COMMANDS = {
   fence: anyFields,
   host: hostAnswer,
   member_state: memberState,
-  reload: v.object({ applied: texts, awaiting_restart: texts }),
+  reload: v.object({ applied: texts, awaiting_restart: texts, revokes: v.optional(texts) }),
   safety: v.object({ findings: v.array(v.object({ message: text, advice: text })) }),
   samples: v.object({
     from_ms: number,

@@ -113,6 +113,10 @@ export const TENANT_LINES = {
     "Tenancy: {digest} {root}",
     v.object({ digest: word, root: v.picklist(["closed", "open"]) }),
   ),
+  /** Whether its own file is the one in force. Absent until a quorum has agreed on one. */
+  tenantsFile: one("Tenants file: {}", v.picklist(["in force", "not in force"])),
+  /** By its last reload. */
+  revocations: each("Last reload: {}", text),
   tenants: each("Tenant: {}", v.pipe(text, v.parseJson(), tenantReport)),
 };
 

@@ -131,6 +131,10 @@ function registerServingCommands(program: Command, deps: ProgramDeps): void {
       const { checkSafety } = await import("../server/index.ts");
       return checkSafety(config, clock);
     },
+    readStoredRules: async (config) => {
+      const { readStoredRules } = await import("../server/index.ts");
+      return readStoredRules(config);
+    },
     compareRunning: async (config) => {
       const { compareRunning } = await import("../diagnose/index.ts");
       return compareRunning(config);

@@ -53,15 +53,13 @@ export type {
   QuorumSaslSettings,
 } from "./security/quorum-sasl-settings.ts";
 export { parseQuorumTls } from "./security/quorum-tls-settings.ts";
+export { describeRevocation, describeTenants } from "./security/describe-tenants.ts";
+export { findRevocations, type Revocation } from "./security/describe-tenants.ts";
 export { TenantPaths } from "./security/tenant-paths.ts";
-export { formatTenancy, parseLogin } from "./security/tenants.ts";
-export {
-  parseTenancy,
-  ruleOfTenant,
-  withTenantRules,
-  type Tenancy,
-  type Tenant,
-} from "./security/tenants.ts";
+export { ruleOfTenant, rulesOfFile, shortHash, withTenantRules } from "./security/tenancy-rules.ts";
+export type { FormerPath, TenancyRules, TenantRule } from "./security/tenancy-rules.ts";
+export { MISSING_TENANTS, formatTenancy, parseLogin, parseTenancy } from "./security/tenants.ts";
+export type { Tenancy, Tenant } from "./security/tenants.ts";
 export type { KeySource, KeysUrl, TokenSettings } from "./security/token-settings.ts";
 export { isSecretSetting, showEntry } from "./shown-entries.ts";
 export { decodeProperties } from "./syntax/decode-properties.ts";

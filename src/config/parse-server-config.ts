@@ -25,7 +25,7 @@ import { readDiskEncryption } from "./security/disk-encryption.ts";
 import { readAdminHttps } from "./security/https-settings.ts";
 import { SASL_GUESTS_KEY, readQuorumSasl } from "./security/quorum-sasl-settings.ts";
 import { readGuests, readQuorumTls } from "./security/quorum-tls-settings.ts";
-import { withTenantRules } from "./security/tenants.ts";
+import { withTenantRules } from "./security/tenancy-rules.ts";
 import { readTlsSettings } from "./security/tls-settings.ts";
 import { showEntries, showProperties } from "./shown-entries.ts";
 import { ConfigValues, listChoices } from "./syntax/config-values.ts";

@@ -6,7 +6,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { extendStreak, messageOf, type Logger, type Streak } from "../base/index.ts";
 import { JAAS_KEY, TENANTS_KEY, quorumConfigOf, withTenantRules } from "../config/index.ts";
-import type { LiveSettings, ServerConfig } from "../config/index.ts";
+import { describeRevocation, findRevocations } from "../config/index.ts";
+import type { LiveSettings, Revocation, ServerConfig } from "../config/index.ts";
 import { findConfigKey, liveFieldOf } from "../config/keys/index.ts";
 import { formatQuorumConfig } from "../wire/index.ts";
 import { SessionKeys } from "./auth/index.ts";
@@ -32,6 +33,8 @@ const USER_KEYS = [JAAS_KEY, "sasl.serverconfig", "SASLAuthenticationProvider.su
 export class ActiveSettings {
   /** When the last reload began, by `performance.now()`. */
   loadedMs = 0;
+  /** What the file of tenants of the last reload revokes, compared with the rules then in force. */
+  revocations: readonly Revocation[] = [];
   readonly sessionKeys: SessionKeys;
   readonly #config: ServerConfig;
   readonly #read: () => ServerConfig;
@@ -97,6 +100,7 @@ export class ActiveSettings {
    */
   reload(): Reloaded {
     this.loadedMs = performance.now();
+    this.revocations = [];
     try {
       const reloaded = this.#reload();
       this.#failedReloads = undefined;
@@ -155,7 +159,7 @@ export class ActiveSettings {
     else this.#settings.set(name, text);
   }
 
-  /** The tenants in force keep their rules while a change of their file's path awaits a restart. */
+  /** The tenants' limits are those in force, which may differ from those in the file. */
   #limitsOf({ live }: ServerConfig): LiveSettings["identityLimits"] {
     return withTenantRules(live.identityLimits, this.#config.auth.tenancy);
   }
@@ -168,17 +172,14 @@ export class ActiveSettings {
     return [JAAS_KEY];
   }
 
-  #applyTenants({ auth: { tenancy }, live: { identityLimits } }: ServerConfig): string[] {
-    if (isDeepStrictEqual(this.#config.auth.tenancy, tenancy)) return [];
-    for (const { name, path } of this.#config.auth.tenancy?.tenants ?? []) {
-      if (tenancy?.tenants.some((one) => one.name === name && one.path === path)) continue;
-      this.#logger.warn("Tenant removed or moved: its znodes stay, without a quota", {
-        name,
-        path,
-      });
-    }
-    Object.assign(this.#config.auth, { tenancy });
-    Object.assign(this.#config.live, { identityLimits });
+  /** The file takes effect when a quorum has loaded it: see `tenants/file-votes.ts`. */
+  #applyTenants({ auth: { tenantsFile, tenancy } }: ServerConfig): string[] {
+    if (tenancy !== undefined && !tenantsFile?.isMissing)
+      this.revocations = findRevocations(this.#config.auth.tenancy, tenancy);
+    for (const one of this.revocations)
+      this.#logger.warn("Tenant's login revoked by the file", { change: describeRevocation(one) });
+    if (isDeepStrictEqual(this.#config.auth.tenantsFile, tenantsFile)) return [];
+    Object.assign(this.#config.auth, { tenantsFile });
     return [TENANTS_KEY];
   }
 

@@ -139,13 +139,12 @@ function lastWrite({ recovered, writeZxid }: LoadedState, { ancestry }: VolumeRe
 }
 
 function prepareOptions(config: ServerConfig, reconfig: ReconfigGate): PrepareOptions {
-  const first = config.auth.tenancy;
   return {
     reconfig,
     skipAcl: config.skipAcl,
     aclSchemes: config.auth.schemes,
     inheritingPaths: () => config.live.inheritingPaths,
-    tenancy: first && (() => config.auth.tenancy ?? first),
+    tenancy: () => config.auth.tenancy,
     extendedTypesEnabled: config.extendedTypesEnabled,
     clickHouse: config.clickHouse,
     listsClosedNodes: config.closeSessionTxnEnabled,

@@ -51,7 +51,6 @@ import { NodeReaper } from "./requests/node-reaper.ts";
 import { RequestProcessor, type RequestProcessorOptions } from "./requests/request-processor.ts";
 import { pooledKeyHasher } from "./sessions/keyed-session-id.ts";
 import { ActiveSettings, type Reloaded } from "./active-settings.ts";
-import { TenantKeeper } from "./tenants/index.ts";
 import { ServerTls } from "./tls/index.ts";
 import { checkWorkers } from "./workers/index.ts";
 
@@ -251,7 +250,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
   const reaper = createReaper(processor, config, clock);
-  const periodic = [reaper, new TenantKeeper(replica, config.auth, clock), memory];
+  const periodic = [reaper, memory];
   followEnsemble(context, election, clients);
   const stop = createStop(processor, async () => {
     admin.close();

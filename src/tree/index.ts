@@ -3,7 +3,7 @@ export { AclTable } from "./access/acl-table.ts";
 export { fixAcl, isAllowed, isSuper, withoutHashes } from "./access/acl.ts";
 export { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
 export { StoredAcls } from "./access/stored-acls.ts";
-export { correctedAcl, stateOfTenant } from "./access/tenant-acls.ts";
+export { TENANCY_PATH, correctedAcl, isClientsOwn, stateOfTenant } from "./access/tenant-acls.ts";
 export { isTokenSubject, isUriId } from "./access/workload-ids.ts";
 export { setLongCrc32 } from "./crc32.ts";
 export { CONFIG_PATH, DataTree } from "./data-tree.ts";

@@ -11,7 +11,7 @@ export { membershipOf, type Membership } from "./membership.ts";
 export type { QuorumContact } from "./peer-context.ts";
 export { defaultTiming, type PeerOptions } from "./peer-options.ts";
 export { Peer } from "./peer.ts";
-export { bitCount, majorityRule, type QuorumRule } from "./quorum.ts";
+export { Voters, bitCount, majorityRule, type QuorumRule } from "./quorum.ts";
 export {
   isEmptyReady,
   type Dial,

@@ -260,7 +260,7 @@ describe("problems", () => {
       withOtherTenants: [ensemble.connectString(stale)],
       next: expect.arrayContaining([
         expect.stringContaining("give tenant late another path, or let it adopt /old"),
-        expect.stringContaining(`${ensemble.connectString(stale)} differ from the leader's`),
+        expect.stringContaining(`${ensemble.connectString(stale)} differ from those in force`),
       ]),
     };
     await expect.poll(status).toMatchObject(expected);

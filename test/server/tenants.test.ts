@@ -1,8 +1,14 @@
 /** Tenants on one server: their logins, the leader's care of their subtrees, and each door. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { askMember, type TenantReport } from "../../src/admin/index.ts";
+import { describeRevocation, describeTenants, findRevocations } from "../../src/config/index.ts";
+import { loadServerConfig } from "../../src/config/index.ts";
+import { readStoredRules } from "../../src/server/index.ts";
+import { RECORD_ACL } from "../../src/server/tenants/rules-record.ts";
+import { TENANCY_PATH } from "../../src/tree/index.ts";
 import { adviseOnTenants, describeTenancy } from "../../src/diagnose/status/tenants.ts";
 import { Perms, connect, digestAcl, openAcl, type ZkError } from "../../src/index.ts";
 import { operatorDigest } from "../../src/operator/index.ts";
@@ -38,10 +44,17 @@ async function start(text: string, settings = "") {
       .poll(async () => (await report()).map(({ state }) => state), { timeout: DEADLINE_MS })
       .toEqual(states);
   return {
-    ...{ ...local, report, whenStates },
-    edit: (next: string) => {
+    ...{ ...local, report, whenStates, tenantsFile: file },
+    /** Resolves when the file is in force. */
+    edit: async (next: string) => {
       writeFileSync(file, next);
-      return local.server.reload();
+      const reloaded = local.server.reload();
+      await expect
+        .poll(() => askFourLetterWord("127.0.0.1", local.port, "srvr more tenants"), {
+          timeout: DEADLINE_MS,
+        })
+        .toContain("Tenants file: in force");
+      return reloaded;
     },
     open: async (options = {}) => {
       const client = await connect(`127.0.0.1:${local.port}`, options);
@@ -121,7 +134,7 @@ test("the advice on an open root closes it, and locks no tenant out", async () =
     return all.find(({ code }) => code === "open_root")?.advice;
   };
   expect(await advice()).toContain("Set closeRoot");
-  edit(`${SHOP}${BANK}closeRoot=true\n`);
+  await edit(`${SHOP}${BANK}closeRoot=true\n`);
   await whenStates("Ready", "Ready");
   expect(await advice()).toBeUndefined();
   await (await open(digest("shop:one"))).create("/shop/a");
@@ -145,17 +158,20 @@ test("a tenant cannot archive the ensemble, even as its only one", async () => {
 test.each([
   ["digest", (password: string) => digest(`shop:${password}`)],
   ["SASL", (password: string) => sasl("shop", password)],
-])("the identity outlives a password, by %s", async (kind, login) => {
+])("the identity outlives a password, by %s", async (_, login) => {
   const { open, edit, whenStates, report } = await start(SHOP + BANK);
   await whenStates("Ready", "Ready");
-  const [old, bank] = [await open(login("one")), await open(digest("bank:two"))];
+  const old = await open({ ...login("one"), renewSession: false });
+  const bank = await open(digest("bank:two"));
   const states: string[] = [];
   for (const client of [old, bank])
     client.onState((state) => states.push(`${client === old} ${state}`));
   await old.create("/shop/a", "kept", { acl: [digestAcl("shop", "one")] });
   // A login by password is not the listed principal of the same name.
   const rotated = `shop.path=/shop\nshop.password=new\nshop.identity=sasl:shop\n${BANK}`;
-  expect(edit(`${rotated}shop.previousPassword=one`).applied).toEqual(["ensemble.tenants.file"]);
+  expect((await edit(`${rotated}shop.previousPassword=one`)).applied).toEqual([
+    "ensemble.tenants.file",
+  ]);
   const [renewed, again] = [await open(login("new")), await open(login("one"))];
   for (const client of [old, renewed, again])
     expect((await client.getText("/shop/a")).text).toBe("kept");
@@ -165,11 +181,9 @@ test.each([
   });
   expect(states).toEqual([]);
 
-  edit(rotated);
-  await eventually("the connection is closed", () => states.includes("true disconnected"));
-  await expect(old.getData("/shop/a")).rejects.toMatchObject({
-    code: kind === "SASL" ? "authFailed" : "noAuth",
-  });
+  await edit(rotated);
+  await eventually("the client is told", () => states.includes("true expired"));
+  await expect(old.getData("/shop/a")).rejects.toMatchObject({ code: "sessionExpired" });
   const both = await open(digest("shop:one", "shop:new"));
   for (const client of [renewed, both]) await client.setData("/shop/a", "");
   expect(states.filter((state) => state.startsWith("false"))).toEqual([]);
@@ -185,9 +199,9 @@ test("a listed identity proves the tenant until it is removed", async () => {
   await whenStates("Ready");
   const web = await open({ auth: [{ scheme: "jwt", auth: key.token({ sub: "web" }) }] });
   await refused(web.getData("/shop"));
-  edit(`${SHOP}shop.identity=jwt:web`);
+  await edit(`${SHOP}shop.identity=jwt:web`);
   await expect.poll(() => web.exists("/shop").catch(() => null)).not.toBeNull();
-  edit(SHOP);
+  await edit(SHOP);
   await expect
     .poll(() => web.exists("/shop").catch((error: unknown) => (error as ZkError).code), {
       timeout: DEADLINE_MS,
@@ -205,16 +219,16 @@ test("a subtree is adopted only by consent, and the root last", async () => {
     Promise.all(
       ["/shop", "/shop/699", "/shop/0/lock"].map(async (path) => (await root.getAcl(path)).acl),
     );
-  edit(SHOP + BANK);
+  await edit(SHOP + BANK);
   await whenStates("PathTaken", "Ready");
   expect(await aclsOf()).toEqual([openAcl, openAcl, openAcl]);
 
-  edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
+  await edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
   await whenStates("Ready");
   await (await open()).create("/shop/anonymous");
   await root.sync();
   const after = root.lastZxidSeen;
-  edit(SHOP);
+  await edit(SHOP);
   await whenStates("Ready");
   const changed: string[] = [];
   for await (const { changes } of root.changes("/shop", { after })) {
@@ -226,25 +240,74 @@ test("a subtree is adopted only by consent, and the root last", async () => {
   expect(await legacy.getEphemerals()).toEqual(["/shop/0/lock"]);
   expect((await legacy.getText("/shop")).text).toBe("top");
 
-  edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
+  await edit(`${SHOP}shop.acl=Open\nshop.adopt=true`);
   await whenStates("Ready");
   expect(await aclsOf()).toEqual([[...own, { ...own[0], perms: Perms.read }], own, own]);
   await legacy.create("/shop/public");
-  edit(SHOP);
+  await edit(SHOP);
   await whenStates("Ready");
   await refused((await open()).getData("/shop/public"));
 });
 
-test("a revoked password loses its locks, but no session without them", async () => {
+test("a revoked password loses all its sessions, also with creates in flight", async () => {
+  const { open, edit, whenStates, root } = await start(SHOP + BANK);
+  await whenStates("Ready", "Ready");
+  const [idle, bank] = [await open(digest("shop:one")), await open(digest("bank:two"))];
+  await idle.create("/elsewhere", "", { mode: "ephemeral" });
+  await bank.create("/teams/bank/lock", "", { mode: "ephemeral" });
+  const busy = await open({ ...digest("shop:one"), renewSession: false });
+  const work = async (): Promise<void> => {
+    for (let count = 0; count < 100_000; count++)
+      await busy.create("/shop/lock", "", { mode: "ephemeralSequential" });
+  };
+  const ended = Promise.allSettled([work(), work(), work()]);
+  await edit(`shop.path=/shop\nshop.password=new\n${BANK}`);
+  await ended;
+  await eventually("the client is told", () => busy.state === "expired");
+  await root.sync();
+  expect((await root.getChildren("/shop")).children).toEqual([]);
+  await expect.poll(() => root.exists("/elsewhere"), { timeout: DEADLINE_MS }).toBeNull();
+  expect(await root.exists("/teams/bank/lock")).not.toBeNull();
+});
+
+test("a session survives if the same edit grants another of its logins", async () => {
   const { open, edit, whenStates, root } = await start(SHOP);
   await whenStates("Ready");
-  const [holder, other] = [await open(digest("shop:one")), await open(digest("shop:one"))];
-  await holder.create("/shop/lock", "", { mode: "ephemeral" });
-  await other.create("/elsewhere", "", { mode: "ephemeral" });
-  edit("shop.path=/shop\nshop.password=new");
-  await expect.poll(() => root.exists("/shop/lock"), { timeout: DEADLINE_MS }).toBeNull();
-  await root.create("/after");
-  expect(await root.exists("/elsewhere")).not.toBeNull();
+  const both = await open(digest("shop:one", "shop:new"));
+  await both.create("/shop/lock", "", { mode: "ephemeral" });
+  const marks = async () => (await root.getChildren("/zookeeper/tenants")).children.length;
+  const before = await marks();
+  await edit("shop.path=/shop\nshop.password=new");
+  await expect.poll(marks, { timeout: DEADLINE_MS }).toBe(before + 1);
+  expect(await both.getEphemerals()).toEqual(["/shop/lock"]);
+});
+
+test("an adoption that is given up ends no session", async () => {
+  const { open, edit, whenStates, root } = await start(`${SHOP}shop.acl=Open`);
+  await whenStates("Ready");
+  const shop = await open(digest("shop:one"));
+  const states: string[] = [];
+  shop.onState((state) => states.push(state));
+  await shop.create("/shop/lock", "", { mode: "ephemeral" });
+  await edit("closeRoot=false");
+  await eventually("it has reconnected", () => states.includes("connected"));
+  expect(states).toEqual(["disconnected", "connected"]);
+  expect(await root.exists("/shop/lock")).not.toBeNull();
+});
+
+test("a former path stays closed, until a superuser opens it", async () => {
+  const { open, edit, whenStates, root } = await start(SHOP);
+  await whenStates("Ready");
+  const [shop, other] = [await open(digest("shop:one")), await open()];
+  await edit(SHOP.replace("/shop", "/store"));
+  await refused(other.delete("/shop"));
+  await shop.create("/shop/late", "secret", { acl: openAcl });
+  await shop.setAcl("/shop", openAcl);
+  await refused(other.getData("/shop/late"));
+  await refused(other.getChildren("/shop"));
+  await root.setAcl("/shop", openAcl);
+  await shop.create("/shop/public", "", { acl: openAcl });
+  await other.getData("/shop/public");
 });
 
 test("a JAAS user of the same name is the tenant only with its password, or if listed", async () => {
@@ -256,12 +319,12 @@ test("a JAAS user of the same name is the tenant only with its password, or if l
     `java.security.auth.login.config=${jaas}`,
   );
   const early = await open(sasl("shop", "one"));
-  edit(SHOP);
+  await edit(SHOP);
   await whenStates("Ready");
   await expect.poll(() => early.exists("/shop").catch(() => null)).not.toBeNull();
-  edit("shop.path=/shop\nshop.password=new");
+  await edit("shop.path=/shop\nshop.password=new");
   await refused((await open(sasl("shop", "one"))).getData("/shop"));
-  edit("shop.path=/shop\nshop.identity=sasl:shop");
+  await edit("shop.path=/shop\nshop.identity=sasl:shop");
   await (await open(sasl("shop", "one"))).getData("/shop");
 });
 
@@ -276,7 +339,7 @@ test("a JAAS user of a tenant's name cannot archive its znodes", async () => {
   const flags = ["-s", `127.0.0.1:${port}`, "--sasl-user=shop", `--sasl-password-file=${password}`];
   const run = new CommandRun(folder, "backup", "create", join(folder, "archive"), ...flags);
   expect(await run.exit, run.output).not.toBe(0);
-  expect(run.output).toContain("lacks READ for '/shop'");
+  expect(run.output).toContain("the client lacks READ");
 });
 
 test("with closeRoot, a tenant can mirror once /ensemble-mirror exists", async () => {
@@ -314,7 +377,7 @@ test("an ephemeral znode above a tenant's path is reported", async () => {
   const { open, edit, whenStates } = await start("closeRoot=false");
   const other = await open();
   await other.create("/teams", "", { mode: "ephemeral" });
-  edit(BANK);
+  await edit(BANK);
   await whenStates("PathTaken");
   await other.close();
   await whenStates("Ready");
@@ -323,11 +386,11 @@ test("an ephemeral znode above a tenant's path is reported", async () => {
 test("a removed tenant's data stays closed, and is checked when it returns", async () => {
   const { open, edit, whenStates, root } = await start(SHOP);
   await whenStates("Ready");
-  edit("closeRoot=false");
+  await edit("closeRoot=false");
   await root.create("/shop/open", "kept");
   await refused((await open(digest("shop:one"))).getChildren("/shop"));
-  expect(() => edit("shop.path=/shop")).toThrow("shop.password or shop.identity");
-  edit(SHOP);
+  await expect(edit("shop.path=/shop")).rejects.toThrow("shop.password or shop.identity");
+  await edit(SHOP);
   await expect
     .poll(async () => (await root.getAcl("/shop/open")).acl, { timeout: DEADLINE_MS })
     .toEqual(own);
@@ -359,9 +422,9 @@ test("srvr does not help to guess passwords, and names tenants only to readers o
   const ask = () => askFourLetterWord("127.0.0.1", port, "srvr more tenants");
   const hash = async () => /^Tenancy: .*$/mu.exec(await ask())![0];
   const before = await hash();
-  edit(SHOP.replace("one", "other"));
+  await edit(SHOP.replace("one", "other"));
   expect(await hash()).toBe(before);
-  edit(`${SHOP}shop.znodes=9`);
+  await edit(`${SHOP}shop.znodes=9`);
   expect(await hash()).not.toBe(before);
   expect(await ask()).toContain('"name":"shop"');
   await root.setAcl("/", own);
@@ -406,7 +469,7 @@ test("status does not advise to adopt a hidden path", async () => {
   await root.create("/teams", "", { acl: own });
   await root.create("/teams/bank");
   await root.create("/shop");
-  edit(SHOP + BANK);
+  await edit(SHOP + BANK);
   await whenStates("PathTaken", "PathTaken");
   const target = { name: "one", id: null, address: { host: "127.0.0.1", port } };
   const probe = { member: target, report: await askMember(target, {}), monitor: null };
@@ -427,4 +490,42 @@ test("the session search confirms no part of a tenant's names", async () => {
   const search = (text: string) => askAdminJson(adminPort, `/commands/sessions?filter=${text}`);
   expect(await search("merg")).toEqual({ ...(await search("merx")), matching: 0 });
   expect(await search("flag")).toMatchObject({ matching: 1 });
+});
+
+test("no client can set the ACL that proves the recorded rules", async () => {
+  const { root } = await startLocal();
+  const invalid = { code: "invalidAcl" };
+  await expect(root.create(TENANCY_PATH, "", { acl: RECORD_ACL })).rejects.toMatchObject(invalid);
+  await root.create(TENANCY_PATH);
+  await expect(root.setAcl(TENANCY_PATH, RECORD_ACL)).rejects.toMatchObject(invalid);
+});
+
+test("the recorded rules are closed, and have no password", async () => {
+  const { open, whenStates, root } = await start(`${SHOP}shop.previousPassword=a-former-one`);
+  await whenStates("Ready");
+  const shop = await open(digest("shop:one"));
+  await refused(shop.getData(TENANCY_PATH));
+  await refused(shop.getChildren(TENANCY_PATH));
+  const text = gunzipSync((await root.getData(TENANCY_PATH)).data!).toString();
+  expect(text).toContain('"path":"/shop"');
+  expect(text).not.toMatch(/"one"|a-former-one/u);
+});
+
+test("--check and the admin command name the tenants that a file revokes", async () => {
+  const { whenStates, file, tenantsFile, adminPort, port } = await start(SHOP + BANK);
+  await whenStates("Ready", "Ready");
+  writeFileSync(tenantsFile, "shop.path=/shop\nshop.password=new-secret\nshop.znodes=9");
+  const config = loadServerConfig(file);
+  const revocations = findRevocations(await readStoredRules(config), config.auth.tenancy!);
+  const lines = ["revokes a password of tenant shop", "revokes all logins of tenant bank"];
+  expect(revocations.map(describeRevocation)).toEqual(lines);
+  expect(describeTenants(config.auth.tenancy!)).toEqual([
+    "tenants: 1, closeRoot=false",
+    "tenant shop: path=/shop, acl=Enforced, password, znodes=9",
+  ]);
+  const headers = { authorization: `digest ${SUPER}` };
+  const answer = await askAdmin(adminPort, "/commands/reload", { method: "POST", headers });
+  expect(JSON.parse(String(answer.body))).toMatchObject({ revokes: ["shop", "bank"] });
+  const target = { name: "one", id: null, address: { host: "127.0.0.1", port } };
+  expect(await askMember(target, {})).toMatchObject({ value: { revocations: lines } });
 });

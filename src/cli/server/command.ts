@@ -4,7 +4,10 @@
  * summary.
  */
 import type { Command } from "commander";
-import { ConfigError, type ServerConfig, type Variables } from "../../config/index.ts";
+import { messageOf } from "../../base/index.ts";
+import { ConfigError, describeRevocation, describeTenants } from "../../config/index.ts";
+import { findRevocations } from "../../config/index.ts";
+import type { ServerConfig, TenancyRules, Variables } from "../../config/index.ts";
 import type { Comparison } from "../../diagnose/index.ts";
 import type { SafetyReport } from "../../server/index.ts";
 import { addExamples } from "../shared/examples.ts";
@@ -22,6 +25,8 @@ export interface ServerDeps extends ServeDeps {
   readonly checkEnvironment: (config: ServerConfig) => Promise<readonly string[]>;
   /** Returns the lines of the safety report. */
   readonly checkSafety: (config: ServerConfig) => Promise<SafetyReport>;
+  /** Returns the tenants' rules in force, as far as the server's data directory knows. */
+  readonly readStoredRules: (config: ServerConfig) => Promise<TenancyRules | undefined>;
   /** Compares the settings with those of the ZooKeeper that runs on the same data, if any. */
   readonly compareRunning: (config: ServerConfig) => Promise<Comparison | null>;
   readonly env: Variables;
@@ -60,6 +65,7 @@ async function runServer(file: string, flags: ServerFlags, deps: ServerDeps): Pr
     for (const warning of await findUnknownHosts(config)) deps.print(`warning: ${warning}`);
     for (const line of formatComparison(await deps.compareRunning(config))) deps.print(line);
     for (const line of formatSafetyReport(await deps.checkSafety(config))) deps.print(line);
+    for (const line of await checkTenants(config, deps)) deps.print(line);
     // Only the check fails: a file that an earlier release accepted must still start.
     for (const { key, suggestion = "" } of config.warnings) {
       if (key === null || !suggestion.startsWith("ensemble.")) continue;
@@ -83,6 +89,16 @@ async function findUnknownHosts({ file, servers }: ServerConfig): Promise<string
     }),
   );
   return (await Promise.all(lookups)).flat();
+}
+
+async function checkTenants(config: ServerConfig, deps: ServerDeps): Promise<string[]> {
+  const { tenancy } = config.auth;
+  if (tenancy === undefined) return [];
+  const revocations = await deps.readStoredRules(config).then(
+    (stored) => findRevocations(stored, tenancy).map(describeRevocation),
+    (error: unknown) => [`warning: revocations were not checked: ${messageOf(error)}`],
+  );
+  return [...describeTenants(tenancy), ...revocations];
 }
 
 function formatComparison(comparison: Comparison | null): string[] {

@@ -1,8 +1,13 @@
 /** Runs `ensemble reload`: sends SIGHUP, which needs no credentials, and reports the result. */
 import type { ServerReport } from "../../admin/index.ts";
 import { EnsembleError, type Clock } from "../../base/index.ts";
-import { describeIgnored, loadAsItsServer, seriousWarnings } from "../../config/index.ts";
-import type { ServerConfig } from "../../config/index.ts";
+import {
+  describeIgnored,
+  describeTenants,
+  loadAsItsServer,
+  seriousWarnings,
+} from "../../config/index.ts";
+import { TENANTS_KEY, type ServerConfig } from "../../config/index.ts";
 import { serverOnFolder } from "../../storage/index.ts";
 import { readTextIfExists } from "../../system/files/index.ts";
 import { pause, systemTimers } from "../../system/index.ts";
@@ -12,6 +17,8 @@ import { POLL_MS, isAlive, isListening, queryServer, signal, waitUntil } from ".
 import type { ZkServerDeps } from "./run.ts";
 
 const RELOAD_TIMEOUT_MS = 10_000;
+/** A file of tenants that completes a quorum is in force by then. */
+const IN_FORCE_MS = 1000;
 
 /** @throws EnsembleError `refused` if no server reloads, or if it rejects the configuration. */
 export async function runReload(given: string | undefined, deps: ZkServerDeps): Promise<void> {
@@ -31,6 +38,7 @@ export async function runReload(given: string | undefined, deps: ZkServerDeps): 
   if (failedReloads !== null) throw refusal(`The server rejected the reload: ${failedReloads}`);
   const except = `, except for these, which need a restart: ${awaitingRestart.join(", ")}`;
   stdout.write(`Reloaded${awaitingRestart.length === 0 ? "" : except}\n`);
+  for (const line of await reportTenants(config, report, clock)) stdout.write(`${line}\n`);
   for (const text of listWarnings(config, report)) stderr.write(`warning: ${text}\n`);
 }
 
@@ -65,6 +73,26 @@ async function waitForLoad(
     if (report?.loaded?.pid === pid && report.loaded.ageMs <= elapsedMs) return report;
   }
   throw refusal("Sent SIGHUP, but got no result. Check the log");
+}
+
+async function reportTenants(
+  config: ServerConfig,
+  report: ServerReport,
+  clock: Clock,
+): Promise<string[]> {
+  const { tenancy } = config.auth;
+  if (tenancy === undefined || report.awaitingRestart.includes(TENANTS_KEY)) return [];
+  const endMs = clock.monotonicMs() + IN_FORCE_MS;
+  let state = report.tenantsFile;
+  while (state !== "in force" && clock.monotonicMs() <= endMs) {
+    await pause(systemTimers, POLL_MS);
+    state = (await queryServer(config))?.tenantsFile ?? null;
+  }
+  const outcome =
+    state === "in force"
+      ? "These tenants are in force"
+      : "These tenants are not in force yet: a quorum of voters must load the same file";
+  return [...describeTenants(tenancy), ...report.revocations, outcome];
 }
 
 function listWarnings({ warnings }: ServerConfig, report: ServerReport): string[] {

@@ -8,6 +8,7 @@ import type { TextKey } from "../keys/key-types.ts";
 import type { ConfigValues } from "../syntax/config-values.ts";
 import { readSaslSettings } from "./sasl-settings.ts";
 import { TENANTS_KEY } from "../keys/config-keys-identities.ts";
+import { rulesOfFile } from "./tenancy-rules.ts";
 import { parseTenancy, type Tenancy } from "./tenants.ts";
 import { readTokenSettings } from "./token-settings.ts";
 import type { ConfigWarning } from "../config-warning.ts";
@@ -89,8 +90,9 @@ export function readAuthSettings(
   if (clash !== undefined)
     throw values.error(TENANTS_KEY, `no tenant with the name of the superuser ${clash.name}`);
   return {
-    // Absent without a file of tenants. A reload replaces it.
-    ...(tenancy && { tenancy }),
+    // Both are absent without a file of tenants. A reload replaces `tenantsFile`. A running server
+    // sets `tenancy` to the rules that the ensemble has agreed on, also if it has no file.
+    ...(tenancy && { tenantsFile: tenancy, tenancy: rulesOfFile(tenancy) }),
     /** Schemes that clients may use, in `addauth` and in ACLs, besides `world` and `auth`. */
     schemes: schemes as ReadonlySet<string>,
     /** Hash of the digest scheme, as `node:crypto` names it. */

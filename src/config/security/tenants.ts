@@ -7,7 +7,7 @@ import type { Id } from "../../wire/index.ts";
 import { ConfigError } from "../config-error.ts";
 import { findMisreading, formatLiteral } from "../syntax/literal-values.ts";
 import { parseProperties, type Property } from "../syntax/properties.ts";
-import { LIMIT_NAMES, type IdentityLimits, type Limits } from "./identity-limits.ts";
+import { LIMIT_NAMES, type Limits } from "./identity-limits.ts";
 import { normaliseSubject } from "./normalise-subject.ts";
 import { TenantPaths } from "./tenant-paths.ts";
 
@@ -35,7 +35,12 @@ export interface Tenancy {
   /** Whether only superusers may change `/`, and create or delete its children. */
   readonly closeRoot: boolean;
   readonly tenants: readonly Tenant[];
+  /** Whether it stands for `MISSING_TENANTS`. */
+  readonly isMissing?: true;
 }
+
+/** What a reader gives for a file that is expected to appear. It is no file without tenants. */
+export const MISSING_TENANTS = "\0missing";
 
 const TEXTS = ["password", "previousPassword", "revision"] as const;
 const NUMBERS = ["znodes", "bytes", ...LIMIT_NAMES] as const;
@@ -60,6 +65,7 @@ export function parseLogin(text: string): Id | { readonly expected: string } {
 
 /** @throws ConfigError, which quotes no value that could be a password. */
 export function parseTenancy(text: string, file: string): Tenancy {
+  if (text === MISSING_TENANTS) return { closeRoot: false, tenants: [], isMissing: true };
   const refuse = ({ key, line }: Property, expected: string, found?: string): ConfigError =>
     new ConfigError({ file, line, key, expected, ...(found !== undefined && { found }) });
   const entries = parseProperties(text, file);
@@ -161,21 +167,4 @@ export function formatTenancy({ closeRoot, tenants }: Tenancy): string {
     ),
   ]);
   return [`closeRoot=${closeRoot}`, ...lines, ""].join("\n");
-}
-
-/** Returns the name of the rule that all connections of a tenant are charged under. */
-export function ruleOfTenant(name: string): string {
-  return `tenant:${name}`;
-}
-
-/** Puts a rule for each tenant before all others, in the place of those of earlier tenants. */
-export function withTenantRules(limits: IdentityLimits, tenancy?: Tenancy): IdentityLimits {
-  const rules = (tenancy?.tenants ?? []).map((tenant) => ({
-    ...{ name: ruleOfTenant(tenant.name), scheme: "sasl", id: tenant.name, isPrefix: false },
-    limits: Object.fromEntries(
-      LIMIT_NAMES.map((limit) => [limit, tenant[limit] ?? limits.defaults[limit]]),
-    ) as Limits,
-  }));
-  const others = limits.rules.filter(({ name }) => !name.startsWith(ruleOfTenant("")));
-  return { ...limits, rules: [...rules, ...others] };
 }

@@ -10,6 +10,7 @@ export function describeTenancy(head: Probe | undefined, probes: readonly Probe[
   const leader = reportOf(head);
   const differing = probes.filter((probe) => {
     const report = reportOf(probe);
+    if (report?.tenantsFile) return report.tenantsFile !== "in force";
     return leader && report?.mode && report.tenancyDigest !== leader.tenancyDigest;
   });
   return {
@@ -47,7 +48,7 @@ export function adviseOnTenants({ tenants, withOtherTenants }: TenancyStatus): s
     .map(({ name, own }) => `give tenant ${name} another path, or let it adopt ${own}`)
     .map((step) => `${step}: see 'ensemble docs security/teams#adopt-an-existing-subtree'`);
   if (withOtherTenants.length === 0) return steps;
-  const differ = `the tenants of ${withOtherTenants.join(", ")} differ from the leader's`;
+  const differ = `the tenants of ${withOtherTenants.join(", ")} differ from those in force`;
   return [
     ...steps,
     `unless a change is under way, give all servers the same file, and reload each: ${differ}`,

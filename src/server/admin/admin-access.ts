@@ -4,6 +4,7 @@
  */
 import type { Id } from "../../wire/index.ts";
 import { FeedAccess } from "../feeds/feed-access.ts";
+import { isIdentity } from "../auth/index.ts";
 import { logIn, type Caller } from "./admin-logins.ts";
 import { rightsOf } from "./caller-of.ts";
 import { hasEveryPermission, type CallerRights } from "./caller-rights.ts";
@@ -69,7 +70,7 @@ export async function evaluateCaller(
     };
   }
   // Credentials without a colon may be a password alone.
-  const authInfo = /^digest [^:]*$/u.test(authorization) ? [] : login;
+  const authInfo = /^digest [^:]*$/u.test(authorization) ? [] : login.filter(isIdentity);
   const refusal = ownsRoot(facts, login) ? findRefusal(facts, rights, access) : forbid();
   return { rights, authInfo, ...(refusal && { refusal }) };
 }

@@ -6,7 +6,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Id } from "../../wire/index.ts";
-import { addressId, certificateUris, digestIds, saslIds } from "../auth/index.ts";
+import { addressId, certificateUris, digestIds, passwordProof, saslIds } from "../auth/index.ts";
 import { chainProblem, subjectName, type VerifiedCertificate } from "../tls/index.ts";
 import type { ServerFacts } from "./server-facts.ts";
 
@@ -34,7 +34,8 @@ export async function logIn(facts: ServerFacts, caller: Caller): Promise<Login> 
   if (scheme === "ip" && words.length <= 1) return [addressId(remoteAddress)];
   if (scheme === "x509" && words.length <= 1) return byCertificate(facts, certificate);
   if (scheme === "digest" && (words.length === 1 || credentials.includes(":"))) {
-    return auth.schemes.has(scheme) ? digestIds(credentials, auth) : "digest is disabled";
+    if (!auth.schemes.has(scheme)) return "digest is disabled";
+    return [...digestIds(credentials, auth), passwordProof(credentials)];
   }
   if (scheme === "sasl") return bySaslPassword(facts, credentials);
   if (/^(?:bearer|jwt)$/iu.test(scheme)) return byToken(facts, credentials, remoteAddress);

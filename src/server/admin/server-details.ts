@@ -6,7 +6,7 @@
 import { DETAIL_LINES, TENANT_LINES, formatLines } from "../../admin/index.ts";
 import { ascending, describeStreak, hashText, isLoopback } from "../../base/index.ts";
 import { listInSteps, mapInSteps, sortInSteps, type Stream } from "../../base/index.ts";
-import { describeIgnored } from "../../config/index.ts";
+import { describeIgnored, describeRevocation } from "../../config/index.ts";
 import { CONFIG_PATH } from "../../tree/index.ts";
 import {
   Perms,
@@ -95,25 +95,37 @@ export function formatDetails(
   });
 }
 
+const NO_TENANT_LINES = { tenancy: null, tenantsFile: null, revocations: [], tenants: [] };
+
 /** Only for `srvr more tenants`: clients send `srvr more`, and this visits every connection. */
 export function* formatTenants(facts: ServerFacts, rights: CallerRights): Stream<string> {
   const { config } = facts;
-  const { tenancy } = config.auth;
+  const { tenancy, tenantsFile = { closeRoot: false, tenants: [] } } = config.auth;
   if (!tenancy || facts.mode === null) return;
   // A hash of passwords would let anyone test guesses.
-  const grants = yield* mapInSteps(tenancy.tenants, (one) =>
+  const grants = yield* mapInSteps(tenantsFile.tenants, (one) =>
     JSON.stringify({ ...one, password: !one.password, previousPassword: !one.previousPassword }),
   );
-  let digest = hashText(String(tenancy.closeRoot));
+  let digest = hashText(String(tenantsFile.closeRoot));
   for (const [at, grant] of (yield* sortInSteps(grants, ascending)).entries()) {
     digest = hashText(at === 0 ? grant : `,${grant}`, digest);
     yield;
   }
   const root = tenancy.closeRoot ? "closed" : "open";
-  yield formatLines(TENANT_LINES, { tenancy: { digest, root }, tenants: [] });
+  yield formatLines(TENANT_LINES, {
+    ...NO_TENANT_LINES,
+    tenancy: { digest, root },
+    tenantsFile: facts.clients.tenants.fileState,
+  });
+  // As in the list of tenants, a name is for those who can list the root.
+  const showsNames = rights.may(Perms.read, "/");
+  for (const [at, one] of facts.settings.revocations.entries()) {
+    const revocations = [describeRevocation(showsNames ? one : { ...one, name: `#${at + 1}` })];
+    yield formatLines(TENANT_LINES, { ...NO_TENANT_LINES, revocations });
+  }
   const reports = yield* listInSteps(reportTenants(config, facts.tree, facts.clients));
   for (const tenant of yield* showTenants(reports, rights.showPath)) {
-    yield formatLines(TENANT_LINES, { tenancy: null, tenants: [JSON.stringify(tenant)] });
+    yield formatLines(TENANT_LINES, { ...NO_TENANT_LINES, tenants: [JSON.stringify(tenant)] });
   }
 }
 

@@ -33,6 +33,7 @@ import type { SessionService } from "../sessions/session-service.ts";
 import type { ActiveSettings } from "../active-settings.ts";
 import { StepRunner } from "../steps/index.ts";
 import type { ServerTls } from "../tls/index.ts";
+import type { Tenants } from "../tenants/index.ts";
 import type { Traffic } from "../traffic/index.ts";
 import type { Double } from "./java-text.ts";
 
@@ -57,6 +58,7 @@ export interface ClientSide {
   readonly closer: GracefulClose;
   readonly feeds: { readonly count: number; catchUp(done: () => void): void };
   readonly inheritance: Inheritance;
+  readonly tenants: Pick<Tenants, "fileState">;
   readonly renewal: { readonly unsettledCount: number | undefined };
   readonly sessions: Pick<SessionService, "connectionOf" | "knows" | "end">;
   /** Tracks sessions and their expiry on a leader; undefined on other servers. */

@@ -7,12 +7,12 @@
 import { randomBytes } from "node:crypto";
 import { DigestMd5Acceptor, type SaslAcceptor } from "../../auth/index.ts";
 import type { Logger } from "../../base/index.ts";
-import type { AuthSettings, Tenant } from "../../config/index.ts";
+import type { AuthSettings, TenantRule } from "../../config/index.ts";
 import { idBytes } from "../../tree/index.ts";
 import { ErrorCode, OpCode, readAuthPacket, readSaslToken } from "../../wire/index.ts";
 import type { AuthPacket, Id, JuteReader } from "../../wire/index.ts";
 import type { LoginRefusal } from "../audit/index.ts";
-import { addressId, digestId, digestIds, saslIds } from "./identities.ts";
+import { addressId, digestIds, isIdentity, passwordProof, saslIds } from "./identities.ts";
 import type { KerberosLogins } from "./kerberos-logins.ts";
 import { SessionKeys } from "./session-keys.ts";
 import { TenantLogins, type TenantLogin } from "./tenant-logins.ts";
@@ -21,6 +21,7 @@ import type { TokenLogins } from "./tokens/token-logins.ts";
 /** Identities are forwarded with each write, and an oversized packet would close the link. */
 const IDS_BYTES_MAX = 64 * 1024;
 
+const NO_IDS: readonly Id[] = [];
 const NO_TENANTS: readonly TenantLogin[] = [];
 
 /** The answer to an `auth` or `sasl` request. */
@@ -98,7 +99,8 @@ export class ClientAuthenticator {
     if (!schemes.has(packet.scheme)) return "refused";
     if (packet.scheme === "ip") return [];
     if (packet.scheme === "digest") {
-      return digestIds(packet.auth.toString("utf8"), this.settings);
+      const credentials = packet.auth.toString("utf8");
+      return [...digestIds(credentials, this.settings), passwordProof(credentials)];
     }
     if (packet.scheme !== "ensemble") return "refused";
     const name = packet.auth.toString("utf8");
@@ -136,9 +138,9 @@ export class Identity {
   readonly #authenticator: ClientAuthenticator;
   readonly #remoteAddress: string;
   /** The identities that no reload takes away. */
-  #ownIds: readonly Id[];
-  /** The password of a SASL login may be a tenant's, but gives no digest identity. */
-  #saslProof: Id | undefined;
+  #ownIds: readonly Id[] = NO_IDS;
+  /** The proofs of its passwords, any of which may be a tenant's, now or later. */
+  #passwords: readonly Id[] = NO_IDS;
   #tenants: readonly TenantLogin[] = NO_TENANTS;
   #ids: readonly Id[] = [];
   #bytes = 0;
@@ -151,8 +153,7 @@ export class Identity {
   constructor(authenticator: ClientAuthenticator, remoteAddress: string, ids: readonly Id[]) {
     this.#authenticator = authenticator;
     this.#remoteAddress = remoteAddress;
-    this.#ownIds = ids;
-    this.renew();
+    this.#add(ids, Infinity);
   }
 
   /** Without those of tenants. */
@@ -165,15 +166,18 @@ export class Identity {
     return this.#tenants;
   }
 
+  /** Whether this server's file of tenants would give it other tenants than the rules in force. */
+  get isDisputed(): boolean {
+    return this.#authenticator.tenants.isDisputed(this.#ownIds.concat(this.#passwords));
+  }
+
   /** Applies the present tenants. Returns those that the client has lost. */
-  renew(): Tenant[] {
+  renew(): TenantRule[] {
     const { settings, tenants } = this.#authenticator;
     const before = this.#tenants;
-    let ids = this.#ownIds;
-    if (settings.tenancy) {
-      this.#tenants = tenants.find(ids.concat(this.#saslProof ?? []));
-      ids = this.ownIds;
-    }
+    const hasTenants = settings.tenancy !== undefined;
+    this.#tenants = hasTenants ? tenants.find(this.#ownIds.concat(this.#passwords)) : NO_TENANTS;
+    const ids = hasTenants ? this.ownIds : this.#ownIds;
     const granted = this.#tenants.map(({ tenant }) => ({ scheme: "sasl", id: tenant.name }));
     this.#ids = withNew(ids, granted);
     this.#bytes = bytesOf(this.#ids);
@@ -262,9 +266,8 @@ export class Identity {
       const { settings, tenants } = this.#authenticator;
       const { password = "" } = this.#sasl;
       const isTenant = tenants.passwordsOf(step.user).includes(password);
-      if (password !== "" && settings.tenancy)
-        this.#saslProof = digestId(`${step.user}:${password}`, settings.digestAlgorithm);
-      if (!this.#add(isTenant ? [] : saslIds(step.user, settings))) {
+      const proofs = password === "" ? [] : [passwordProof(`${step.user}:${password}`)];
+      if (!this.#add(isTenant ? proofs : [...saslIds(step.user, settings), ...proofs])) {
         return { ...tooMany("sasl"), token: null };
       }
     }
@@ -272,10 +275,14 @@ export class Identity {
   }
 
   /** Returns false, and adds nothing, if there is no room. */
-  #add(ids: readonly Id[]): boolean {
-    const all = withNew(this.#ownIds, ids);
-    if (bytesOf(all) > IDS_BYTES_MAX) return false;
+  #add(ids: readonly Id[], bytesMax = IDS_BYTES_MAX): boolean {
+    const all = withNew(this.#ownIds, ids.filter(isIdentity));
+    if (bytesOf(all) > bytesMax) return false;
     this.#ownIds = all;
+    this.#passwords = withNew(
+      this.#passwords,
+      ids.filter((id) => !isIdentity(id)),
+    );
     this.renew();
     return true;
   }

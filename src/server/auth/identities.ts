@@ -4,7 +4,14 @@
  */
 import { createHash } from "node:crypto";
 import type { Id } from "../../wire/index.ts";
-import { OPERATOR_DIGEST_ALGORITHM, type AuthSettings } from "../../config/index.ts";
+import { OPERATOR_DIGEST_ALGORITHM, shortHash, type AuthSettings } from "../../config/index.ts";
+
+/** The scheme of `passwordProof`. It is no identity: no ACL and no other server sees it. */
+export const PASSWORD_SCHEME = "password";
+
+export function isIdentity({ scheme }: Id): boolean {
+  return scheme !== PASSWORD_SCHEME;
+}
 
 /** Returns the identity that every client has: the address it connects from. */
 export function addressId(remoteAddress: string): Id {
@@ -32,8 +39,9 @@ export function saslIds(user: string, settings: Pick<AuthSettings, "saslSuperUse
   return settings.saslSuperUsers.has(user) ? [own, { scheme: "super", id: "" }] : [own];
 }
 
-export function digestId(credentials: string, algorithm: string): Id {
-  return { scheme: "digest", id: digestOf(credentials, algorithm) };
+/** Returns what `user:password` proves to the tenants' rules, whatever the `digestAlgorithm`. */
+export function passwordProof(credentials: string): Id {
+  return { scheme: PASSWORD_SCHEME, id: shortHash(credentials) };
 }
 
 function digestOf(credentials: string, algorithm: string): string {

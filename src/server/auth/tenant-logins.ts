@@ -1,56 +1,132 @@
-/** Finds the tenants that a client's logins prove. A password counts as its digest identity. */
-import type { AuthSettings, Tenancy, Tenant } from "../../config/index.ts";
+/** Finds the tenants that a client's logins prove, by the rules in force. */
+import { rulesOfFile, shortHash } from "../../config/index.ts";
+import type { AuthSettings, Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
 import type { Id } from "../../wire/index.ts";
-import { digestId } from "./identities.ts";
+import { PASSWORD_SCHEME } from "./identities.ts";
 
 export interface TenantLogin {
-  readonly tenant: Tenant;
+  readonly tenant: TenantRule;
   /** Whether only its previous password proves it. */
   readonly isOutdated: boolean;
+  /** Names for the passwords and identities that prove it: a hash, a dot and the tenant's name. */
+  readonly marks: readonly string[];
+}
+
+/** One way to log in as a tenant. */
+interface Grant {
+  readonly tenant: TenantRule;
+  readonly isOutdated: boolean;
+  readonly mark: string;
 }
 
 export class TenantLogins {
-  readonly #settings: AuthSettings;
-  #tenancy: Tenancy | undefined;
-  #byId = new Map<string, TenantLogin[]>();
+  readonly #settings: Pick<AuthSettings, "tenancy" | "tenantsFile">;
 
-  constructor(settings: AuthSettings) {
+  constructor(settings: Pick<AuthSettings, "tenancy" | "tenantsFile">) {
     this.#settings = settings;
   }
 
-  passwordsOf(user: string): string[] {
-    const tenant = this.#settings.tenancy?.tenants.find(({ name }) => name === user);
-    return [tenant?.password ?? [], tenant?.previousPassword ?? []].flat();
+  /** DIGEST-MD5 needs the passwords themselves, which only this server's file has. */
+  passwordsOf(user: string): readonly string[] {
+    const { tenantsFile } = this.#settings;
+    return (tenantsFile && passwordsIn(tenantsFile).get(user)) ?? [];
   }
 
   /** A JAAS user or Kerberos principal of a tenant's name is that tenant only if it is listed. */
   isReserved({ scheme, id }: Id): boolean {
-    return (
-      scheme === "sasl" && this.#settings.tenancy?.tenants.some(({ name }) => name === id) === true
-    );
+    return scheme === "sasl" && indexOf(this.#settings.tenancy).byName.has(id);
   }
 
   find(proofs: readonly Id[]): TenantLogin[] {
-    if (this.#tenancy !== this.#settings.tenancy) this.#index();
-    const all = proofs.flatMap(({ scheme, id }) => this.#byId.get(`${scheme}:${id}`) ?? []);
-    return [...Map.groupBy(all, ({ tenant }) => tenant)].map(([tenant, logins]) => {
-      return { tenant, isOutdated: logins.every(({ isOutdated }) => isOutdated) };
+    const all = grantsFor(proofs, this.#settings.tenancy);
+    return [...Map.groupBy(all, ({ tenant }) => tenant)].map(([tenant, grants]) => {
+      const isOutdated = grants.every((grant) => grant.isOutdated);
+      return { tenant, isOutdated, marks: grants.map(({ mark }) => mark) };
     });
   }
 
-  #index(): void {
-    const { tenancy, digestAlgorithm } = this.#settings;
-    this.#tenancy = tenancy;
-    this.#byId = new Map();
-    for (const tenant of tenancy?.tenants ?? []) {
-      const add = ({ scheme, id }: Id, isOutdated = false): void => {
-        const key = `${scheme}:${id}`;
-        this.#byId.set(key, [...(this.#byId.get(key) ?? []), { tenant, isOutdated }]);
-      };
-      const { name, password, previousPassword, identities } = tenant;
-      for (const id of identities) add(id);
-      if (password) add(digestId(`${name}:${password}`, digestAlgorithm));
-      if (previousPassword) add(digestId(`${name}:${previousPassword}`, digestAlgorithm), true);
+  /** Whether this server's file would give other tenants for these proofs. */
+  isDisputed(proofs: readonly Id[]): boolean {
+    const { tenancy, tenantsFile } = this.#settings;
+    const namesBy = (rules: TenancyRules | undefined): string =>
+      [...new Set(grantsFor(proofs, rules).map(({ tenant }) => tenant.name))].sort().join();
+    return namesBy(tenantsFile && rulesOfFile(tenantsFile)) !== namesBy(tenancy);
+  }
+
+  /** Whether a session with these marks has lost a tenant, and must end. */
+  isRevoked(marks: readonly string[]): boolean {
+    const { marks: valid } = indexOf(this.#settings.tenancy);
+    const byTenant = Map.groupBy(marks, (mark) => mark.slice(mark.indexOf(".") + 1));
+    return [...byTenant].some(
+      ([name, own]) => this.ownsSessions(name) && !own.some((mark) => valid.has(mark)),
+    );
+  }
+
+  /** An `Open` tenant owns no sessions, so that an adoption can be given up without harm. */
+  ownsSessions(name: string): boolean {
+    const { byName, formerNames } = indexOf(this.#settings.tenancy);
+    const tenant = byName.get(name);
+    return tenant === undefined ? formerNames.has(name) : tenant.acl === "Enforced";
+  }
+}
+
+class RulesIndex {
+  readonly byName = new Map<string, TenantRule>();
+  readonly byProof = new Map<string, Grant[]>();
+  readonly marks = new Set<string>();
+  readonly formerNames: ReadonlySet<string>;
+
+  constructor(rules?: TenancyRules) {
+    this.formerNames = new Set(rules?.formerPaths.map(({ name }) => name));
+    for (const tenant of rules?.tenants ?? []) {
+      const { name, identities, passwordHash, previousPasswordHash } = tenant;
+      this.byName.set(name, tenant);
+      for (const id of identities) this.#add(tenant, id);
+      if (passwordHash) this.#add(tenant, { scheme: PASSWORD_SCHEME, id: passwordHash });
+      if (previousPasswordHash)
+        this.#add(tenant, { scheme: PASSWORD_SCHEME, id: previousPasswordHash }, true);
     }
   }
+
+  #add(tenant: TenantRule, proof: Id, isOutdated = false): void {
+    const key = keyOf(proof);
+    const mark = `${shortHash(key)}.${tenant.name}`;
+    const grants = this.byProof.get(key) ?? [];
+    grants.push({ tenant, isOutdated, mark });
+    this.byProof.set(key, grants);
+    this.marks.add(mark);
+  }
+}
+
+const NO_RULES = new RulesIndex();
+const indexes = new WeakMap<TenancyRules, RulesIndex>();
+const passwords = new WeakMap<Tenancy, ReadonlyMap<string, readonly string[]>>();
+
+function indexOf(rules: TenancyRules | undefined): RulesIndex {
+  if (rules === undefined) return NO_RULES;
+  const index = indexes.get(rules) ?? new RulesIndex(rules);
+  indexes.set(rules, index);
+  return index;
+}
+
+function passwordsIn(file: Tenancy): ReadonlyMap<string, readonly string[]> {
+  const byName =
+    passwords.get(file) ??
+    new Map(
+      file.tenants.map((one) => [
+        one.name,
+        [one.password ?? [], one.previousPassword ?? []].flat(),
+      ]),
+    );
+  passwords.set(file, byName);
+  return byName;
+}
+
+function grantsFor(proofs: readonly Id[], rules: TenancyRules | undefined): Grant[] {
+  const { byProof } = indexOf(rules);
+  return proofs.flatMap((proof) => byProof.get(keyOf(proof)) ?? []);
+}
+
+function keyOf({ scheme, id }: Id): string {
+  return `${scheme}:${id}`;
 }

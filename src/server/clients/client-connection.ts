@@ -206,6 +206,7 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     if (timeoutMs === 0) this.end();
     else if (!this.#isNewSession && this.#gate.room?.admitsResumedSession() === false)
       this.#turnAway();
+    else this.#gate.tenants?.identified(this);
     // Also after the end: a paused socket would not notice that its client has gone.
     this.frames.release(PauseReason.connecting);
   }

@@ -53,6 +53,8 @@ export interface ConnectionGate<Connection> {
   readonly feeds?: Pick<Feeds, "offer" | "adopt" | "changes"> | undefined;
   /** Undefined unless reads are linearizable. */
   readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
+  /** Undefined on a server that takes no writes. */
+  readonly tenants?: { identified(connection: Connection): void };
   /** Undefined on a server whose sessions own nothing. */
   readonly closes?: Pick<SessionCloses, "admit">;
   /** @default no limit */

@@ -41,6 +41,8 @@ export const PauseReason = {
   corked: 128,
   /** The server has no contact with a quorum, and a reply would prolong the client's trust. */
   lease: 256,
+  /** The client's login is about to be granted or revoked by this server's file of tenants. */
+  tenants: 512,
 } as const;
 
 export type PauseReason = (typeof PauseReason)[keyof typeof PauseReason];

@@ -28,9 +28,9 @@ interface Client {
 type Reports = Pick<ConnectionGate<Client>, "metrics" | "audit">;
 
 /** Answers `auth` or `sasl`. The client's later requests wait for it. */
-export function answerLogin(
-  client: Client,
-  reports: Reports,
+export function answerLogin<Connection extends Client>(
+  client: Connection,
+  reports: Reports & Pick<ConnectionGate<Connection>, "tenants">,
   { xid, type }: { readonly xid: number; readonly type: typeof OpCode.auth | typeof OpCode.sasl },
   body: JuteReader,
 ): void {
@@ -41,6 +41,7 @@ export function answerLogin(
     reportLogin(client, reports, answer);
     if (answer === null) client.destroy();
     else sendAnswer(client, xid, answer);
+    if (answer?.isLast === false) reports.tenants?.identified(client);
   });
 }
 

@@ -5,10 +5,10 @@
  * threads). This class decides nothing that the tree or the core could decide.
  */
 import type { Clock, Logger } from "../../base/index.ts";
-import type { ServerConfig, Tenancy } from "../../config/index.ts";
-import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
+import type { ServerConfig } from "../../config/index.ts";
+import { WatchTable, isAllowed, isClientsOwn, ReadService } from "../../tree/index.ts";
 import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
-import { OpCode, Perms, isInSubtree, makeZxid } from "../../wire/index.ts";
+import { OpCode, Perms, makeZxid } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
 import type { PeerEvent } from "../../zab/index.ts";
 import { Accounts, Scheduler } from "../accounts/index.ts";
@@ -42,6 +42,7 @@ import type { LeaderSessions } from "../sessions/leader-sessions.ts";
 import { PasswordRenewal } from "../sessions/password-renewal.ts";
 import { MOVE_CXID, SessionService } from "../sessions/session-service.ts";
 import type { StepRunner } from "../steps/index.ts";
+import { TENANCY_CXID, Tenants } from "../tenants/index.ts";
 import { Traffic } from "../traffic/index.ts";
 import { ClientRetention } from "./client-retention.ts";
 import { Drain } from "./drain.ts";
@@ -98,6 +99,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly drain: Drain;
   readonly feeds: Feeds;
   readonly replica: Replica;
+  readonly tenants: Tenants;
   readonly #router: RequestRouter;
   readonly #rounds: ReadRounds;
   readonly #retention: ClientRetention;
@@ -119,7 +121,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   #reads: ReadService;
   /** The core may be serving for up to a turn before its role event sets up the sessions. */
   #isRoleReady = false;
-  #tenancy: Tenancy | undefined;
 
   /** Fires the watches of each change, and counts them. */
   readonly treeListener: TreeListener = {
@@ -181,6 +182,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.leadership = new Leadership({ replica, router, hold: this.#hold, clock, logger });
     this.drain = new Drain({ replica, router, closer, connections });
     this.feeds = new Feeds({ config, replica, logger, limitedLog, audit, catchUp });
+    this.tenants = new Tenants({
+      ...{ ...options, replica, sessions, connections },
+      logins: this.authenticator.tenants,
+      route: (submission) => router.route(submission),
+    });
     // A single server is about to serve, and its first clients may not try again.
     if (!config.replicated) this.#hold.hold(this.nowMs());
   }
@@ -285,13 +291,17 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       connection.destroy();
       return;
     }
+    if (!this.tenants.sessions.mayGoOn(connection)) return;
     this.#rounds.sendBefore(connection);
     const { xid, type, plainCreates } = request;
     this.#options.audit?.submitted(connection, { xid, type, body: written });
     const { localSessionsUpgradingEnabled, multiCreate2 } = this.#options.config;
     const { sessionId, authInfo, isLocal } = connection;
     const mayUpgrade = isLocal && localSessionsUpgradingEnabled;
-    if (mayUpgrade && createsEphemeral(type, written)) this.sessions.upgrade(connection);
+    if (mayUpgrade && createsEphemeral(type, written)) {
+      this.sessions.upgrade(connection);
+      this.tenants.sessions.bind(connection);
+    }
     const body = plainCreates !== null && !multiCreate2 ? withoutCreate2(written) : written;
     request.submission = { sessionId, cxid: xid, type, body, authInfo };
     this.#router.route(request.submission);
@@ -303,7 +313,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   ownsEphemerals({ sessionId }: ClientConnection): boolean {
-    return this.replica.tree.ephemeralCountOf(sessionId) > 0;
+    return this.replica.tree.ephemeralsOf(sessionId).some(isClientsOwn);
   }
 
   closeAbandoned(connection: ClientConnection): void {
@@ -374,6 +384,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   applied(applied: AppliedTxn): void {
     const { txn, isOwn } = applied;
     this.feeds.applied(txn);
+    if (txn.cxid === TENANCY_CXID) this.tenants.applied(txn);
     this.metrics.namespaces.applied(txn);
     if (isOwn) this.#router.appliedOwn(txn);
     this.#tellClients(applied);
@@ -458,7 +469,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     }
     if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.closes.closingCost);
     if (this.#isRoleReady && !this.drain.hasBegun) this.renewal.tick(this.turnMs());
-    this.#revokeTenants();
+    this.tenants.tick(this.turnMs(), this.#isRoleReady && !this.drain.hasBegun);
     this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.closes.tick();
@@ -491,29 +502,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   close(): void {
     this.#dropClients();
-  }
-
-  /**
-   * Closes the connections whose login no longer proves their tenant, with all that they read. A
-   * session with locks there ends, because its client could neither use nor release them.
-   */
-  #revokeTenants(): void {
-    const { tenancy } = this.#options.config.auth;
-    if (tenancy === this.#tenancy) return;
-    this.#tenancy = tenancy;
-    for (const connection of this.#connections) {
-      const lost = connection.identity.renew();
-      const { sessionId } = connection;
-      if (lost.length === 0) continue;
-      const isLost = (path: string): boolean =>
-        lost.some((tenant) => tenant.acl === "Enforced" && isInSubtree(path, tenant.path));
-      // A session that has moved may have a valid login on its present server.
-      if (!connection.isMovedAway && this.replica.tree.ephemeralsOf(sessionId).some(isLost)) {
-        if (this.replica.isServing) this.sessions.end(sessionId);
-        this.sessions.closeAbandoned(connection);
-      }
-      connection.destroy();
-    }
   }
 
   #takesClients(): boolean {
@@ -596,6 +584,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (role === "leading") this.sessions.lead(this.replica.tree.globalSessions);
     this.renewal.restart(role === "leading");
     this.sessions.resume(this.#retention.isSameEpoch(epoch));
+    this.tenants.restart();
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.#isRoleReady = true;
     this.#options.audit?.resume();

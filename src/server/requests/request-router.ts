@@ -33,6 +33,7 @@ import {
   type PlainPacket,
   type SessionService,
 } from "../sessions/session-service.ts";
+import { TENANCY_CXID } from "../tenants/index.ts";
 import { ForwardedRequests } from "./forwarded-requests.ts";
 import { ObserverRelay } from "./observer-relay.ts";
 import { TtlNodeWarnings } from "./ttl-node-warnings.ts";
@@ -323,9 +324,10 @@ export class RequestRouter {
       hasKeeperOps: replica.peer.features.hasKeeperOps === true,
     };
     // This error, and no other, makes the client's server close the connection.
-    let err = this.#isTooLong(submission)
-      ? ErrorCode.sessionMoved
-      : sessions.admit(sessionId, type, owner, body);
+    let err: number = this.#isTooLong(submission) ? ErrorCode.sessionMoved : ErrorCode.ok;
+    // A member's own writes have session 0.
+    if (err === ErrorCode.ok && (sessionId !== 0n || cxid !== TENANCY_CXID))
+      err = sessions.admit(sessionId, type, owner, body);
     if (type === OpCode.reconfig && err === ErrorCode.ok && mayWait) {
       if (this.#reconfig.isOn) err = ErrorCode.reconfigInProgress;
       else if (this.#reconfig.holds(request, owner)) return undefined;

@@ -12,6 +12,8 @@ import type { SessionClock } from "./session-clock.ts";
 export class LocalSessions {
   /** The sessions whose clients may hold ZooKeeper's password. */
   readonly guessable = new Set<bigint>();
+  /** The tenants' logins that a session has used. A global one has them in the tree. */
+  readonly marks = new Map<bigint, readonly string[]>();
   readonly #tickTimeMs: number;
   readonly #clock: SessionClock;
   #tracker: SessionTracker;
@@ -43,6 +45,7 @@ export class LocalSessions {
   remove(id: bigint): void {
     this.#tracker.remove(id);
     this.guessable.delete(id);
+    this.marks.delete(id);
   }
 
   /** Gives each session a full timeout, after a time in which nobody was served. */
@@ -54,6 +57,7 @@ export class LocalSessions {
   clear(): void {
     this.#tracker = new SessionTracker(this.#tickTimeMs);
     this.guessable.clear();
+    this.marks.clear();
   }
 
   /** Ends a session whose time is up, if there is one, and returns its id. */

@@ -138,6 +138,15 @@ export class SessionService {
     return this.#local.count;
   }
 
+  localMarksOf(sessionId: bigint): readonly string[] {
+    return this.#local.marks.get(sessionId) ?? [];
+  }
+
+  addLocalMarks(sessionId: bigint, marks: readonly string[]): void {
+    if (!this.#local.has(sessionId)) return;
+    this.#local.marks.set(sessionId, [...new Set([...this.localMarksOf(sessionId), ...marks])]);
+  }
+
   connectionOf(sessionId: bigint): ClientConnection | undefined {
     return this.#serving.get(sessionId);
   }

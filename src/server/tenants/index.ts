@@ -1,3 +1,5 @@
-/** Public API of `server/tenants/`: the leader's care of tenants' subtrees, and their usage. */
-export { TenantKeeper } from "./tenant-keeper.ts";
+/** Public API of `server/tenants/`: the tenants' rules in force, their sessions and their usage. */
+export { TENANCY_CXID } from "./record-writer.ts";
+export { readStoredRules } from "./stored-rules.ts";
 export { reportTenants } from "./tenant-report.ts";
+export { Tenants } from "./tenants.ts";

@@ -1,70 +1,62 @@
 /**
  * Creates the roots of tenants and rewrites the ACLs below them, while this server leads. It checks
- * all their znodes once after each election and each reload, because another leader may have had
- * other tenants. A root gets its ACL only after a pass that found nothing else to do, so its ACL
+ * all their znodes once after each election and each change, because ZooKeeper may have led in the
+ * meantime. A root gets its ACL only after a pass that found nothing else to do, so its ACL
  * records that an adoption is complete. Nothing is ever deleted.
  */
 import type { Clock } from "../../base/index.ts";
-import type { AuthSettings, Tenancy, Tenant } from "../../config/index.ts";
+import type { TenancyRules, TenantRule } from "../../config/index.ts";
 import { NodeKind, correctedAcl, stateOfTenant, type DataTree } from "../../tree/index.ts";
 import { ErrorCode, JuteWriter, OpCode, Perms, openAcl, parentPath } from "../../wire/index.ts";
 import { writeCreateRequest, writeSetAclRequest } from "../../wire/index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { SUPER } from "./record-writer.ts";
 
 /** The work of one step: about a millisecond's, and few enough writes for clients to wait for. */
 const EXAMINED_MAX = 2000;
 const PROPOSED_MAX = 200;
 const STEP_MS = 20;
-const IDLE_MS = 250;
 
 /** Each failed write is logged. One may fail for as long as the memory is full. */
 const RETRY_MS = 2000;
 
-const SUPER = [{ scheme: "super", id: "" }];
 const READABLE = [{ perms: Perms.read, id: { scheme: "world", id: "anyone" } }];
 
 export class TenantKeeper {
   readonly #replica: Replica;
-  readonly #auth: Pick<AuthSettings, "tenancy">;
   readonly #clock: Clock;
   readonly #writer = new JuteWriter(256);
   /** What `#checked` and `#round` are about. */
-  #term: readonly [leader: object, tree: DataTree, tenancy: Tenancy] | undefined;
-  readonly #checked = new Set<Tenant>();
+  #term: readonly [leader: object, tree: DataTree, tenancy: TenancyRules] | undefined;
+  readonly #checked = new Set<TenantRule>();
   #round: Iterator<"examined" | "proposed"> | undefined;
   #nextRoundMs = 0;
   /** A step waits until this is applied, so that it sees all that was proposed before it. */
   #awaitedZxid = 0n;
-  #timer: NodeJS.Timeout | undefined;
+  #nextStepMs = 0;
 
-  constructor(replica: Replica, auth: Pick<AuthSettings, "tenancy">, clock: Clock) {
+  constructor(replica: Replica, clock: Clock) {
     this.#replica = replica;
-    this.#auth = auth;
     this.#clock = clock;
   }
 
-  start(): void {
-    if (this.#auth.tenancy !== undefined) this.#timer = setTimeout(this.#step, STEP_MS);
-  }
-
-  stop(): void {
-    clearTimeout(this.#timer);
-  }
-
-  readonly #step = (): void => {
+  /** @param tenancy - the recorded rules. */
+  tick(nowMs: number, tenancy: TenancyRules | undefined): void {
+    if (nowMs < this.#nextStepMs) return;
+    this.#nextStepMs = nowMs + STEP_MS;
     const { tree, isServing, peer } = this.#replica;
-    const { tenancy } = this.#auth;
-    if (!isServing || peer.leader === undefined || tenancy === undefined) {
-      [this.#term, this.#round] = [undefined, undefined];
-    } else {
-      const term = [peer.leader, tree, tenancy] as const;
-      if (term.some((part, index) => part !== this.#term?.[index])) this.#begin(term);
-      if (tree.lastProcessedZxid >= this.#awaitedZxid) this.#work(tenancy);
+    if (!isServing || peer.leader?.isBeingReplaced !== false || tenancy === undefined) {
+      this.#term = undefined;
+      this.#round = undefined;
+      return;
     }
-    this.#timer = setTimeout(this.#step, this.#round === undefined ? IDLE_MS : STEP_MS);
-  };
+    const term = [peer.leader, tree, tenancy] as const;
+    if (term.some((part, index) => part !== this.#term?.[index])) this.#begin(term);
+    if (tree.lastProcessedZxid >= this.#awaitedZxid) this.#work(tenancy);
+    if (this.#round !== undefined) this.#replica.turns.stayAlert();
+  }
 
-  #begin(term: readonly [object, DataTree, Tenancy]): void {
+  #begin(term: readonly [object, DataTree, TenancyRules]): void {
     const nextZxid = this.#replica.peer.leader?.nextZxid ?? 0n;
     // The first zxid of an epoch has no transaction before it.
     this.#awaitedZxid = BigInt.asUintN(32, nextZxid) > 1n ? nextZxid - 1n : 0n;
@@ -72,7 +64,7 @@ export class TenantKeeper {
     this.#checked.clear();
   }
 
-  #work({ tenants }: Tenancy): void {
+  #work({ tenants }: TenancyRules): void {
     if (this.#round === undefined && this.#clock.monotonicMs() < this.#nextRoundMs) return;
     this.#round ??= this.#keepAll(tenants);
     const done = { examined: 0, proposed: 0 };
@@ -85,7 +77,7 @@ export class TenantKeeper {
   }
 
   /** New tenants do not wait for the znodes of the others. */
-  *#keepAll(tenants: readonly Tenant[]): Generator<"examined" | "proposed"> {
+  *#keepAll(tenants: readonly TenantRule[]): Generator<"examined" | "proposed"> {
     const { tree } = this.#replica;
     const byRoot = Map.groupBy(tenants, ({ path }) => tree.getNode(path) !== undefined);
     for (const { path } of byRoot.get(false) ?? []) yield* this.#create(path);
@@ -108,7 +100,7 @@ export class TenantKeeper {
     yield this.#propose(OpCode.create);
   }
 
-  *#check(tenant: Tenant): Generator<"examined" | "proposed"> {
+  *#check(tenant: TenantRule): Generator<"examined" | "proposed"> {
     const { tree } = this.#replica;
     const rootAcl = () => {
       const root = tree.getNode(tenant.path);

@@ -21,14 +21,23 @@ export function reportTenants(
   const outdated = Map.groupBy(logins, ({ tenant, isOutdated }) => isOutdated && tenant.name);
   const rules = new Map(live.identityLimits.rules.map(({ name, limits }) => [name, limits]));
   const { usageByRule } = accounts;
+  // A revision is reported once it is in force, and SASL has its passwords on this server too.
+  const loaded = new Set(
+    auth.tenantsFile?.tenants.map(({ name, revision }) => `${name} ${revision}`),
+  );
   return auth.tenancy.tenants.map((tenant) => {
-    const { name, path, acl } = tenant;
+    const { name, path, acl, revision } = tenant;
     const root = tree.getNode(path);
     const limits = rules.get(ruleOfTenant(name));
     const usage = usageByRule.get(ruleOfTenant(name));
     const { count, bytes } = tree.quotas.sizeOf(path);
     return {
-      ...{ name, path, acl, revision: tenant.revision ?? null },
+      ...{
+        name,
+        path,
+        acl,
+        revision: loaded.has(`${name} ${revision}`) ? (revision ?? null) : null,
+      },
       state: isBlocked(tree, path) ? "PathTaken" : stateOfTenant(tenant, root && tree.aclOf(root)),
       usage: {
         ...{ znodes: count, bytes },

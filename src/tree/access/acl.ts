@@ -156,6 +156,8 @@ function isAcceptable(id: Id, schemes: ReadonlySet<string>): boolean {
       return isUriId(id.id);
     case "jwt":
       return isTokenSubject(id.id);
+    case "super":
+      return true;
     default:
       return false;
   }

@@ -2,7 +2,7 @@
  * The ACLs of a tenant's znodes. They are stored like any other, so every kind of read obeys them,
  * and restored data stays closed. The tenant's entry in the ACL of its root records its ownership.
  */
-import { Perms, isSameAcl, type Acl } from "../../wire/index.ts";
+import { Perms, isInSubtree, isSameAcl, type Acl } from "../../wire/index.ts";
 
 /** A tenant, as far as the tree is concerned. */
 export interface TenantTree {
@@ -17,6 +17,16 @@ export interface TenantTree {
 export interface TreeTenancy {
   readonly closeRoot: boolean;
   readonly tenants: readonly TenantTree[];
+  /** The subtrees that `Enforced` tenants have left behind. @default none */
+  readonly formerPaths?: readonly Pick<TenantTree, "name" | "path">[];
+}
+
+/** Where the servers keep the tenants' rules, and the logins of sessions. */
+export const TENANCY_PATH = "/zookeeper/tenants";
+
+/** Whether an ephemeral znode was created by its session's client, and is no mark of a login. */
+export function isClientsOwn(path: string): boolean {
+  return !isInSubtree(path, TENANCY_PATH);
 }
 
 /**

@@ -18,6 +18,7 @@ import type { Acl, Id, JuteReader, SetWatches } from "../../wire/index.ts";
 import { PROTECTION_PROBE, isInSubtree, parentPath, writeMultiHeader } from "../../wire/index.ts";
 import { OPEN_ACL_INDEX } from "../access/acl-table.ts";
 import { isAllowed, withoutHashes } from "../access/acl.ts";
+import { isClientsOwn } from "../access/tenant-acls.ts";
 import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
 import type { NamespaceLoad } from "../namespace-load.ts";
 import { isCounterExhausted } from "../nodes/child-counter.ts";
@@ -347,7 +348,7 @@ export class ReadService {
     const trimmed = prefix.trim();
     const all = this.#tree.ephemeralsOf(context.sessionId);
     const isAll = trimmed === "" || trimmed === "/";
-    const paths = isAll ? all : all.filter((path) => path.startsWith(prefix));
+    const paths = all.filter((path) => (isAll || path.startsWith(prefix)) && isClientsOwn(path));
     writer.writeInt(paths.length);
     for (const path of paths) writer.writeString(path);
     return ErrorCode.ok;

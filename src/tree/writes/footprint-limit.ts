@@ -63,7 +63,7 @@ export class FootprintLimit {
   #entries = 0;
   #isSmall = true;
   #isHeapSmall = true;
-  #isMulti = false;
+  #isUnchecked = false;
   #hasGrown = false;
   readonly #grownPath = new PathKey();
 
@@ -85,8 +85,13 @@ export class FootprintLimit {
     this.#entries = 0;
     this.#isSmall = true;
     this.#isHeapSmall = true;
-    this.#isMulti = isMulti;
+    this.#isUnchecked = isMulti;
     this.#hasGrown = false;
+  }
+
+  /** Lets all `take…` of the present request succeed. A multi must still fit as a whole. */
+  exempt(): void {
+    this.#isUnchecked = true;
   }
 
   /** Counts a new node; returns false if there is no room. */
@@ -210,7 +215,7 @@ export class FootprintLimit {
     this.#isSmall &&= isSmall;
     if (!this.#hasGrown) this.#grownPath.setKey(path);
     this.#hasGrown = true;
-    return this.#isMulti || this.fits();
+    return this.#isUnchecked || this.fits();
   }
 }
 

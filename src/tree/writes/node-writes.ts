@@ -6,7 +6,8 @@
 import { ErrorCode, OpCode, Perms, dataLengthOf, openAcl } from "../../wire/index.ts";
 import { isInSubtree, parentPath } from "../../wire/index.ts";
 import type { Acl, CreateOp, EncodedData, Operation } from "../../wire/index.ts";
-import { defaultAclSchemes, fixAcl, isAllowed } from "../access/acl.ts";
+import { defaultAclSchemes, fixAcl, isAllowed, isSuper } from "../access/acl.ts";
+import { TENANCY_PATH } from "../access/tenant-acls.ts";
 import { CONFIG_PATH, type DataTree } from "../data-tree.ts";
 import { nextCounter } from "../nodes/child-counter.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
@@ -35,7 +36,9 @@ export class NodeWrites {
   readonly #clickHouse: boolean;
   readonly #skipAcl: boolean;
   readonly #extendedTypesEnabled: boolean;
-  readonly #aclSchemes: ReadonlySet<string>;
+  readonly #aclSchemes: Readonly<
+    Record<"plain" | "withTenants" | "ofServers", ReadonlySet<string>>
+  >;
   readonly #inheritingPaths: () => readonly string[];
   readonly #tenants: TenantRules | undefined;
   readonly #chroots: TenantChroots | undefined;
@@ -50,7 +53,9 @@ export class NodeWrites {
     this.#clickHouse = options.clickHouse ?? false;
     this.#skipAcl = options.skipAcl;
     this.#extendedTypesEnabled = options.extendedTypesEnabled ?? false;
-    this.#aclSchemes = options.aclSchemes ?? defaultAclSchemes;
+    const plain = options.aclSchemes ?? defaultAclSchemes;
+    const withTenants = new Set([...plain, "sasl"]);
+    this.#aclSchemes = { plain, withTenants, ofServers: new Set([...withTenants, "super"]) };
     this.#inheritingPaths = options.inheritingPaths ?? (() => []);
   }
 
@@ -68,7 +73,7 @@ export class NodeWrites {
     const path = this.pathOf(op);
     if (!hasParentPath(path)) return ErrorCode.badArguments;
     if (this.#clickHouse && isKeeperKey(path)) return ErrorCode.badArguments;
-    const asked = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
+    const asked = fixAcl(op.acl, request.authInfo, this.#schemesFor(request));
     if (asked === null) return ErrorCode.invalidAcl;
     const parent = this.changes.parentOf(path);
     if (parent === undefined) return ErrorCode.noNode;
@@ -92,6 +97,7 @@ export class NodeWrites {
     if (!this.limits.allowsLength(path, length, acl)) return ErrorCode.badArguments;
     const owner = ownerOf(type, op.ttlMs, ephemeral ? request.sessionId : 0n);
     if (!this.limits.allowsNode(path, length, owner)) return ErrorCode.quotaExceeded;
+    this.#exemptTenancy(request);
     if (!this.memory.takeNode(path, length, owner, acl)) return ErrorCode.quotaExceeded;
     this.limits.created(request.zxid, path, length, owner);
     const parentCVersion = nextCounter(parent.cversion);
@@ -153,6 +159,7 @@ export class NodeWrites {
     if (!isVersion(op.version, node.version)) return ErrorCode.badVersion;
     const version = nextVersion(node.version);
     if (!this.limits.allowsLength(path, length, null)) return ErrorCode.badArguments;
+    this.#exemptTenancy(request);
     if (!this.memory.takeData(path, growth)) return ErrorCode.quotaExceeded;
     this.limits.grew(request.zxid, path, growth);
     this.changes.setData(node, op, version, request);
@@ -178,8 +185,8 @@ export class NodeWrites {
   setAcl(request: PrepareRequest, op: Operation): number {
     const path = this.pathOf(op);
     if (!isValidKey(path)) return ErrorCode.badArguments;
-    const asked = fixAcl(op.acl, request.authInfo, this.#aclSchemes);
-    const acl = asked && this.#granted(asked);
+    const asked = fixAcl(op.acl, request.authInfo, this.#schemesFor(request));
+    const acl = asked && this.#granted(asked, isSuper(request.authInfo));
     if (acl === null) return ErrorCode.invalidAcl;
     const node = this.#checked(Perms.admin, request);
     if (typeof node === "number") return node;
@@ -207,8 +214,22 @@ export class NodeWrites {
     return this.#skipAcl || node.acl === openAcl || isAllowed(node.acl, perms, authInfo);
   }
 
-  #granted(asked: readonly Acl[]): readonly Acl[] | null {
-    return this.#tenants === undefined ? asked : this.#tenants.grant(this.path, asked);
+  #granted(asked: readonly Acl[], mayRelease = false): readonly Acl[] | null {
+    return this.#tenants === undefined ? asked : this.#tenants.grant(this.path, asked, mayRelease);
+  }
+
+  /** Session 0 belongs to no client. */
+  #schemesFor({ sessionId }: PrepareRequest): ReadonlySet<string> {
+    if (this.#tenants === undefined) return this.#aclSchemes.plain;
+    if (sessionId === 0n) return this.#aclSchemes.ofServers;
+    return this.#tenants.isOn ? this.#aclSchemes.withTenants : this.#aclSchemes.plain;
+  }
+
+  /** A full server must still be able to revoke the tenant that has filled it. */
+  #exemptTenancy({ authInfo }: PrepareRequest): void {
+    const { path } = this;
+    if (path.isSystem && isSuper(authInfo) && isInSubtree(path.text, TENANCY_PATH))
+      this.memory.exempt();
   }
 
   /** Whether the new node at `path` takes its parent's ACL in the place of the open one. */

@@ -53,7 +53,7 @@ export interface PrepareOptions {
   /** Returns the paths below which a new open node gets its parent's ACL. @default none */
   readonly inheritingPaths?: () => readonly string[];
   /** Returns another object after each change. @default no tenants, and no rules for them */
-  readonly tenancy?: (() => TreeTenancy) | undefined;
+  readonly tenancy?: (() => TreeTenancy | undefined) | undefined;
   /** @default no limits */
   readonly limits?: LimitOptions;
   /** @default no limit */

@@ -1,7 +1,8 @@
 /** The leader's rules for tenants: whose znode it is, and what only a superuser may change. */
 import { Perms, isInSubtree, parentPath, type Acl, type Id } from "../../wire/index.ts";
-import { isSuper } from "../access/acl.ts";
+import { isAllowed, isSuper } from "../access/acl.ts";
 import {
+  correctedAcl,
   grantedAcl,
   isPathTaken,
   type TenantTree,
@@ -18,33 +19,38 @@ const ACL_BYTES_MAX = 1024;
 
 export class TenantRules {
   readonly #changes: PendingChanges;
-  readonly #read: () => TreeTenancy;
+  readonly #read: () => TreeTenancy | undefined;
   readonly #root = new PathKey();
   #tenancy: TreeTenancy | undefined;
-  #index = new SubtreeIndex<TenantTree>();
+  #present = new SubtreeIndex<TenantTree>();
+  #former = new SubtreeIndex<TenantTree>();
 
-  /** @param read - returns another object after each change. */
-  constructor(changes: PendingChanges, read: () => TreeTenancy) {
+  /** @param read - returns another object after each change, and undefined without tenants. */
+  constructor(changes: PendingChanges, read: () => TreeTenancy | undefined) {
     this.#changes = changes;
     this.#read = read;
   }
 
-  /** Returns the tenant that owns the znode at `path`, which need not exist. */
-  ownerOf(path: PathKey): TenantTree | undefined {
-    if (this.#tenancy !== this.#read()) {
-      this.#tenancy = this.#read();
-      this.#index = new SubtreeIndex();
-      for (const tenant of this.#tenancy.tenants) this.#index.set(tenant.path, tenant);
-    }
-    const [tenant] = this.#index.above(path.text);
-    if (tenant === undefined) return undefined;
-    const rootAcl = this.#changes.aclAt(this.#root.setText(tenant.path));
-    return isPathTaken(tenant, rootAcl) ? undefined : tenant;
+  get isOn(): boolean {
+    return this.#current() !== undefined;
   }
 
-  /** Returns the ACL to store at `path` in the place of `asked`; null if it is too large. */
-  grant(path: PathKey, asked: readonly Acl[]): readonly Acl[] | null {
-    const tenant = this.ownerOf(path);
+  /** Returns the tenant that owns the znode at `path`, which need not exist. */
+  ownerOf(path: PathKey): TenantTree | undefined {
+    if (!this.isOn) return undefined;
+    const [tenant] = this.#present.above(path.text);
+    return tenant === undefined || isPathTaken(tenant, this.#aclOfRoot(tenant))
+      ? undefined
+      : tenant;
+  }
+
+  /**
+   * Returns the ACL to store at `path` in the place of `asked`; null if it is too large.
+   *
+   * @param mayRelease - whether `asked` counts in a former subtree.
+   */
+  grant(path: PathKey, asked: readonly Acl[], mayRelease: boolean): readonly Acl[] | null {
+    const tenant = this.ownerOf(path) ?? (mayRelease ? undefined : this.#formerOwnerOf(path));
     if (tenant === undefined) return asked;
     const acl = grantedAcl(tenant, asked, tenant.path === path.text);
     if (tenant.bytes === undefined || tenant.path === path.text) return acl;
@@ -54,13 +60,47 @@ export class TenantRules {
 
   /** Whether a change of the znode at `path` is refused, whatever the ACLs say. */
   forbids(path: PathKey, perms: number, authInfo: readonly Id[]): boolean {
-    if (perms === Perms.read || isSuper(authInfo)) return false;
+    const tenancy = this.#current();
+    if (tenancy === undefined || perms === Perms.read || isSuper(authInfo)) return false;
     const { text } = path;
     // A quota there would stop a neighbour. The members have an ACL of their own.
     if (isInSubtree(text, "/zookeeper")) return text !== CONFIG_PATH || perms !== Perms.write;
-    const { closeRoot } = this.#read();
+    const { closeRoot } = tenancy;
     if (perms !== Perms.create && perms !== Perms.delete) return closeRoot && path.isRoot;
     // These two are checked against the parent, which is not the tenant's.
-    return (closeRoot && parentPath(text).length <= 1) || this.ownerOf(path)?.path === text;
+    if ((closeRoot && parentPath(text).length <= 1) || this.ownerOf(path)?.path === text)
+      return true;
+    const former = this.#formerOwnerOf(path);
+    return former?.path === text && !isAllowed(grantedAcl(former, [], true), perms, authInfo);
+  }
+
+  /** A former subtree stays closed for as long as its root has its tenant's ACL. */
+  #formerOwnerOf(path: PathKey): TenantTree | undefined {
+    if (this.#former.isEmpty) return undefined;
+    const innermostFirst = this.#former
+      .above(path.text)
+      .sort((a, b) => b.path.length - a.path.length);
+    return innermostFirst.find((tenant) => {
+      const acl = this.#aclOfRoot(tenant);
+      return acl !== undefined && correctedAcl(tenant, acl, true) === null;
+    });
+  }
+
+  #aclOfRoot({ path }: TenantTree): readonly Acl[] | undefined {
+    return this.#changes.aclAt(this.#root.setText(path));
+  }
+
+  #current(): TreeTenancy | undefined {
+    const tenancy = this.#read();
+    if (tenancy === this.#tenancy) return tenancy;
+    [this.#tenancy, this.#present, this.#former] = [
+      tenancy,
+      new SubtreeIndex(),
+      new SubtreeIndex(),
+    ];
+    for (const tenant of tenancy?.tenants ?? []) this.#present.set(tenant.path, tenant);
+    for (const { name, path } of tenancy?.formerPaths ?? [])
+      this.#former.set(path, { name, path, acl: "Enforced", adopt: false });
+    return tenancy;
   }
 }

@@ -93,10 +93,11 @@ export class ScriptedServer {
     this.processor = new RequestProcessor(options, () => this.#replica());
     this.tree.setListener(this.processor.treeListener);
     const { treeListener, metrics } = this.processor;
+    const prepare = { skipAcl: false, tenancy: () => config.auth.tenancy };
     // Tests also change the tree directly, so its digests do not count.
     this.#state = new ReplicatedTree(
       { tree: this.tree, isSettling: true },
-      { prepare: { skipAcl: false }, treeListener, logger: nullLogger, metrics },
+      { prepare, treeListener, logger: nullLogger, metrics },
     );
     this.changeRole({});
   }
@@ -130,6 +131,16 @@ export class ScriptedServer {
   commit(): void {
     this.processor.applied(this.#applyNext());
     this.processor.flush();
+  }
+
+  commitAll(): void {
+    while (this.#requests.length > 0) this.commit();
+  }
+
+  /** The leader commits a request of another server, ahead of those of this one. */
+  commitOther(request: ForwardedRequest & { authInfo: readonly Id[] }): void {
+    this.#requests.unshift(request);
+    this.commit();
   }
 
   /** The leader fails. This server has logged so many of its requests, and the others are lost. */

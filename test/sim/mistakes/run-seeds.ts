@@ -14,7 +14,9 @@ export function seedsFrom(first: number, length: number): number[] {
 }
 
 /** Returns the sum of each count, in order of name. */
-export function sumCounts(results: readonly MistakeResult[]): Record<string, number> {
+export function sumCounts(
+  results: readonly Pick<MistakeResult, "counts">[],
+): Record<string, number> {
   const sums: Record<string, number> = {};
   const all = results.flatMap(({ counts }) => Object.entries(counts));
   for (const [name, count] of all.sort()) sums[name] = (sums[name] ?? 0) + count;

@@ -41,6 +41,7 @@ export class ServerMachine implements Server {
   #process: Process | undefined;
   #files: FileOperations | undefined;
   #stop: (() => void) | undefined;
+  #reload: (() => void) | undefined;
   #replica: Replica | undefined;
   #leadership: Leadership | undefined;
   #lives = 0;
@@ -134,6 +135,12 @@ export class ServerMachine implements Server {
     if (process === undefined || this.#stop === undefined) return;
     this.#world.note(this.sid, "is asked to stop");
     process.enter(this.#stop);
+  }
+
+  /** Sends SIGHUP. Returns false if the server has not started yet. */
+  reload(): boolean {
+    if (this.#reload !== undefined) this.process?.enter(this.#reload);
+    return this.#reload !== undefined;
   }
 
   /** Keeps the supervisor from starting the server again, until the next `start`. */
@@ -294,10 +301,12 @@ export class ServerMachine implements Server {
   #main(process: Process): void {
     const logger = this.#world.loggerOf(this.sid);
     // Only Ensemble's own files may have limits as small as the simulation needs.
-    const config = loadServerConfig(configFile, { isOwnFile: true });
+    const readConfig = () => loadServerConfig(configFile, { isOwnFile: true });
     const deterministic = { clock: process.clock, triesPeers: false, hashesInPool: false };
-    startServer({ config, logger, ...deterministic, stopwatch: this.#stopwatchOf(process) }).then(
+    const stopwatch = this.#stopwatchOf(process);
+    startServer({ config: readConfig(), readConfig, logger, ...deterministic, stopwatch }).then(
       (server) => {
+        this.#reload = () => void server.reload();
         this.#stop = () => {
           server.stop().catch((error: unknown) => this.#giveUp(process, error));
         };
@@ -349,6 +358,7 @@ export class ServerMachine implements Server {
     this.#replica = undefined;
     this.#leadership = undefined;
     this.#stop = undefined;
+    this.#reload = undefined;
     this.#mayGiveUp = false;
     this.disk.nextError = undefined;
     if (isPowerLoss) {

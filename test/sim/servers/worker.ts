@@ -10,7 +10,7 @@ import type * as Observer from "./observer.ts";
 import type * as Simulation from "./simulation.ts";
 
 /** The folder in test/sim with the `simulation.ts` and the `observer.ts` of a run. */
-export type Scenario = "servers" | "mistakes" | "interruptions" | "starts" | "pairs";
+export type Scenario = "servers" | "mistakes" | "interruptions" | "starts" | "pairs" | "tenants";
 
 export interface WorkerTask {
   readonly scenario: Scenario;

@@ -52,7 +52,9 @@ function describe(key: string, settings: ActiveSettings, rights: CallerRights) {
 function reload({ facts }: CommandContext): CommandResult<"reload"> {
   try {
     const { applied, awaitingRestart } = facts.settings.reload();
-    return { data: { applied, awaiting_restart: awaitingRestart } };
+    const revokes = facts.settings.revocations.map(({ name }) => name);
+    const data = { applied, awaiting_restart: awaitingRestart };
+    return { data: revokes.length === 0 ? data : { ...data, revokes } };
   } catch (error) {
     if (error instanceof ConfigError) return { statusCode: 400, data: { error: error.message } };
     throw error;

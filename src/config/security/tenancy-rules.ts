@@ -1,0 +1,68 @@
+/** The tenants as all servers enforce them: a file of tenants, with hashes for its passwords. */
+import { createHash } from "node:crypto";
+import { LIMIT_NAMES, type IdentityLimits, type Limits } from "./identity-limits.ts";
+import type { Tenancy, Tenant } from "./tenants.ts";
+
+export interface TenantRule extends Omit<Tenant, "password" | "previousPassword"> {
+  readonly passwordHash?: string;
+  readonly previousPasswordHash?: string;
+}
+
+/** The subtree of an `Enforced` tenant that was removed, or has got another path. */
+export type FormerPath = Pick<Tenant, "name" | "path">;
+
+export interface TenancyRules {
+  /** The same for all files that say the same. It would help to guess passwords. */
+  readonly fileHash: string;
+  readonly closeRoot: boolean;
+  readonly tenants: readonly TenantRule[];
+  readonly formerPaths: readonly FormerPath[];
+}
+
+/** Returns 132 bits, in characters that a znode's name may have. */
+export function shortHash(text: string): string {
+  return createHash("sha256").update(text, "utf8").digest("base64url").slice(0, 22);
+}
+
+const rulesOfFiles = new WeakMap<Tenancy, TenancyRules>();
+
+export function rulesOfFile(file: Tenancy): TenancyRules {
+  const known = rulesOfFiles.get(file);
+  if (known !== undefined) return known;
+  const { closeRoot } = file;
+  const tenants = file.tenants.map(hashPasswords);
+  const lines = tenants.map(({ identities, ...fields }) => {
+    const logins = identities.map(({ scheme, id }) => `${scheme}:${id}`);
+    return JSON.stringify([Object.entries(fields).sort(), logins.sort()]);
+  });
+  const fileHash = shortHash([closeRoot, ...lines.sort()].join("\n"));
+  const rules = { fileHash, closeRoot, tenants, formerPaths: [] };
+  rulesOfFiles.set(file, rules);
+  return rules;
+}
+
+function hashPasswords({ password, previousPassword, ...rest }: Tenant): TenantRule {
+  const hash = (text: string): string => shortHash(`${rest.name}:${text}`);
+  return {
+    ...rest,
+    ...(password !== undefined && { passwordHash: hash(password) }),
+    ...(previousPassword !== undefined && { previousPasswordHash: hash(previousPassword) }),
+  };
+}
+
+/** Returns the name of the rule that all connections of a tenant are charged under. */
+export function ruleOfTenant(name: string): string {
+  return `tenant:${name}`;
+}
+
+/** Puts a rule for each tenant before all others, in the place of those of earlier tenants. */
+export function withTenantRules(limits: IdentityLimits, tenancy?: TenancyRules): IdentityLimits {
+  const rules = (tenancy?.tenants ?? []).map((tenant) => ({
+    ...{ name: ruleOfTenant(tenant.name), scheme: "sasl", id: tenant.name, isPrefix: false },
+    limits: Object.fromEntries(
+      LIMIT_NAMES.map((limit) => [limit, tenant[limit] ?? limits.defaults[limit]]),
+    ) as Limits,
+  }));
+  const others = limits.rules.filter(({ name }) => !name.startsWith(ruleOfTenant("")));
+  return { ...limits, rules: [...rules, ...others] };
+}

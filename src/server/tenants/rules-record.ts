@@ -1,0 +1,88 @@
+/**
+ * The tenants' rules in the tree (decision 0041). ZooKeeper and 0.6.0 store these znodes like any
+ * other.
+ *
+ * - `/zookeeper/tenants`: the rules in force as gzipped JSON, in format 1; empty for none.
+ * - `file-ID` below it: the `fileHash` of that voter's file; empty if it has no file.
+ * - `session-ID.MARK` below it: an ephemeral znode for each login of a session.
+ */
+import { gunzipSync, gzipSync } from "node:zlib";
+import * as v from "valibot";
+import type { FormerPath, TenancyRules } from "../../config/index.ts";
+import { TENANCY_PATH, type DataTree, type ZNode } from "../../tree/index.ts";
+import { Perms, isSameAcl, type Acl } from "../../wire/index.ts";
+
+/** No client can set this ACL, on any server. So it proves that a server has made the record. */
+export const RECORD_ACL: readonly Acl[] = [{ perms: Perms.all, id: { scheme: "super", id: "" } }];
+
+const FORMAT = 1;
+const JSON_BYTES_MAX = 64 * 1024 * 1024;
+
+const text = v.string();
+const limit = v.exactOptional(v.number());
+const record = v.object({
+  format: v.literal(FORMAT),
+  fileHash: text,
+  closeRoot: v.boolean(),
+  tenants: v.array(
+    v.object({
+      ...{ name: text, path: text, acl: v.picklist(["Enforced", "Open"]), adopt: v.boolean() },
+      ...{ passwordHash: v.exactOptional(text), previousPasswordHash: v.exactOptional(text) },
+      identities: v.array(v.object({ scheme: text, id: text })),
+      ...{ znodes: limit, bytes: limit, watches: limit, connections: limit },
+      ...{ requestsPerSecond: limit, bytesPerSecond: limit },
+      revision: v.exactOptional(text),
+    }),
+  ),
+  formerPaths: v.array(v.object({ name: text, path: text })),
+});
+
+/** Returns the znode with the rules, unless it is missing or a client has made it. */
+export function findRecord(tree: DataTree): ZNode | undefined {
+  const node = tree.getNode(TENANCY_PATH);
+  return node && isSameAcl(tree.aclOf(node), RECORD_ACL) ? node : undefined;
+}
+
+export function encodeRules(rules: TenancyRules | undefined): Buffer {
+  return rules ? gzipSync(JSON.stringify({ format: FORMAT, ...rules })) : Buffer.alloc(0);
+}
+
+/** @throws Error if the data is not in format 1. */
+export function decodeRules(data: Buffer | null): TenancyRules | undefined {
+  if (data === null || data.length === 0) return undefined;
+  const json = gunzipSync(data, { maxOutputLength: JSON_BYTES_MAX }).toString("utf8");
+  const { fileHash, closeRoot, tenants, formerPaths } = v.parse(record, JSON.parse(json));
+  return { fileHash, closeRoot, tenants, formerPaths };
+}
+
+/** Returns `next` with the paths that it leaves behind, and the earlier ones that still exist. */
+export function succeed(
+  before: TenancyRules | undefined,
+  next: TenancyRules,
+  tree: DataTree,
+): TenancyRules {
+  const candidates: FormerPath[] = [
+    ...(before?.formerPaths ?? []).filter(({ path }) => tree.getNode(path) !== undefined),
+    ...(before?.tenants ?? []).filter(({ acl }) => acl === "Enforced"),
+  ];
+  const keyOf = ({ name, path }: FormerPath): string => `${name}${path}`;
+  const present = new Set(next.tenants.map(keyOf));
+  const left = candidates.filter((one) => !present.has(keyOf(one)));
+  return { ...next, formerPaths: left.map(({ name, path }) => ({ name, path })) };
+}
+
+export function pathOfVote(sid: bigint): string {
+  return `${TENANCY_PATH}/file-${sid}`;
+}
+
+const SESSION_PREFIX = `${TENANCY_PATH}/session-`;
+
+export function pathOfMark(sessionId: bigint, mark: string): string {
+  return `${SESSION_PREFIX}${BigInt.asUintN(64, sessionId).toString(16)}.${mark}`;
+}
+
+/** Returns the marks among these paths of ephemeral znodes. */
+export function marksIn(paths: readonly string[]): string[] {
+  const own = paths.filter((path) => path.startsWith(SESSION_PREFIX));
+  return own.map((path) => path.slice(path.indexOf(".") + 1));
+}

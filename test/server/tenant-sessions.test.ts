@@ -1,0 +1,173 @@
+/** How a learner follows the recorded rules: which logins count, and which sessions end. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { MISSING_TENANTS, parseTenancy, rulesOfFile } from "../../src/config/index.ts";
+import { RecordWriter } from "../../src/server/tenants/record-writer.ts";
+import { RECORD_ACL, decodeRules, encodeRules } from "../../src/server/tenants/rules-record.ts";
+import { TENANCY_PATH } from "../../src/tree/index.ts";
+import { OpCode, Xid, openAcl, writeAuthPacket } from "../../src/wire/index.ts";
+import { ScriptedServer, type ScriptedClient } from "./requests/scripted-server.ts";
+
+const QUORUM = `initLimit=5\nsyncLimit=2\n${[1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888\n`).join("")}`;
+
+const fileWith = (password: string) =>
+  parseTenancy(`shop.path=/shop\nshop.password=${password}`, "tenants");
+const rulesWith = (password: string): Buffer => encodeRules(rulesOfFile(fileWith(password)));
+
+function logIn(client: ScriptedClient, password: string): void {
+  client.request(Xid.auth, OpCode.auth, (writer) =>
+    writeAuthPacket(writer, { scheme: "digest", auth: Buffer.from(`shop:${password}`) }),
+  );
+}
+
+/** The server has no file. The rules come from the other voters. */
+function start(lines = "", record = rulesWith("old"), acl = RECORD_ACL) {
+  let nowMs = 0;
+  const server = new ScriptedServer(() => nowMs, lines);
+  const others = new RecordWriter((request) => server.commitOther(request));
+  others.create(TENANCY_PATH, record, acl);
+  server.commitAll();
+  const pass = (ms: number): void => {
+    nowMs += ms;
+    server.processor.flush();
+  };
+  return {
+    ...{ server, pass },
+    setPassword: (password: string) => others.setData(TENANCY_PATH, rulesWith(password), -1),
+    closesAfter: (ms: number): number => {
+      pass(ms);
+      return server.sent.splice(0).filter((packet) => packet === "request closeSession").length;
+    },
+    tenantsOf: ({ sessionId }: ScriptedClient) =>
+      server.processor.sessions.connectionOf(sessionId)?.identity.tenants.length,
+  };
+}
+
+function startWithSession() {
+  const parts = start();
+  const client = parts.server.clientWithSession();
+  logIn(client, "old");
+  parts.server.commitAll();
+  expect(parts.server.tree.ephemeralsOf(client.sessionId)).toHaveLength(1);
+  return { ...parts, client };
+}
+
+test("a session ends once", () => {
+  const { server, setPassword, closesAfter } = startWithSession();
+  setPassword("new");
+  expect(closesAfter(0)).toBe(1);
+  server.commitAll();
+  expect(closesAfter(1000)).toBe(0);
+});
+
+test("a session that has moved is left to its server, where it may have the new password", () => {
+  const { server, client, setPassword, closesAfter } = startWithSession();
+  server.moveAway(client.sessionId);
+  setPassword("new");
+  expect([client.received.at(-1), closesAfter(1000)]).toEqual(["closed", 0]);
+});
+
+test("a session ends although its leader fails first", () => {
+  const { server, setPassword, closesAfter } = startWithSession();
+  setPassword("new");
+  Object.assign(server.processor.replica, { isServing: false });
+  server.loseLeader();
+  closesAfter(500);
+  Object.assign(server.processor.replica, { isServing: true });
+  server.changeRole({ epoch: 2 });
+  expect(closesAfter(500)).toBe(1);
+});
+
+test("a login is marked once, and again if the mark is lost with its leader", () => {
+  const { server } = start();
+  const client = server.clientWithSession();
+  server.sent.length = 0;
+  logIn(client, "old");
+  logIn(client, "old");
+  expect(server.sent.splice(0)).toEqual(["request create"]);
+  server.loseLeader();
+  server.changeRole({ epoch: 2 });
+  server.commitAll();
+  expect(server.tree.ephemeralsOf(client.sessionId)).toHaveLength(1);
+});
+
+test("a local session costs no transaction, and cannot be resumed after a revocation", () => {
+  const { server, setPassword } = start(`${QUORUM}localSessionsEnabled=true`);
+  server.sent.length = 0;
+  const client = server.client();
+  client.connect();
+  logIn(client, "old");
+  expect(server.sent).toEqual([]);
+  server.processor.sessions.connectionOf(client.sessionId)!.destroy();
+  setPassword("new");
+  server.client().connect(client.sessionId);
+  expect(server.processor.sessions.knows(client.sessionId)).toBe(false);
+});
+
+test.each([
+  ["a server", RECORD_ACL, 1],
+  ["a client", openAcl, 0],
+])("rules count only if no client could have made them: by %s", (_, acl, count) => {
+  const { server, tenantsOf } = start("", rulesWith("old"), acl);
+  const client = server.clientWithSession();
+  logIn(client, "old");
+  expect(tenantsOf(client)).toBe(count);
+});
+
+test.each([
+  ["takes effect", true],
+  ["stays in the minority", false],
+])("a login that the server's new file grants waits until that %s", (_, isPublished) => {
+  const { server, setPassword, pass, tenantsOf } = start();
+  Object.assign(server.processor.authenticator.settings, { tenantsFile: fileWith("new") });
+  const [client, other] = [server.clientWithSession(), server.client()];
+  other.connect();
+  server.commitAll();
+  logIn(client, "new");
+  logIn(other, "unknown");
+  for (const one of [client, other]) one.getData(1, "/");
+  expect([client, other].map(({ received }) => received.includes("reply 1"))).toEqual([
+    false,
+    true,
+  ]);
+  if (isPublished) setPassword("new");
+  else pass(2000);
+  pass(0);
+  expect(client.received).toContain("reply 1");
+  expect(tenantsOf(client)).toBe(isPublished ? 1 : 0);
+});
+
+test("rules in format 1 are read, and their passwords work", () => {
+  const record = readFileSync(new URL("../fixtures/tenants/rules-1.json.gz", import.meta.url));
+  expect(decodeRules(record)).toMatchObject({
+    closeRoot: true,
+    formerPaths: [{ name: "shop", path: "/old" }],
+    tenants: [
+      {
+        ...{ name: "shop", path: "/shop", acl: "Enforced", adopt: false, revision: "7" },
+        identities: [{ scheme: "x509", id: "CN=shop" }],
+        ...{ znodes: 9, bytes: 1000, watches: 5, connections: 4 },
+        ...{ requestsPerSecond: 100, bytesPerSecond: 2000 },
+      },
+    ],
+  });
+  const { server, tenantsOf } = start("", record);
+  for (const password of ["old", "older"]) {
+    const client = server.clientWithSession();
+    logIn(client, password);
+    server.commitAll();
+    expect(tenantsOf(client)).toBe(1);
+  }
+});
+
+test.each([
+  ["closeRoot=false", ["request setData"]],
+  [MISSING_TENANTS, []],
+])("a file that is missing has no vote: %j", (text, sent) => {
+  const { server, pass } = start();
+  server.sent.length = 0;
+  const tenantsFile = parseTenancy(text, "tenants");
+  Object.assign(server.processor.authenticator.settings, { tenantsFile });
+  pass(1000);
+  expect(server.sent).toEqual(sent);
+});
