@@ -1,8 +1,9 @@
 /** Every admin command, four-letter word and scrape, taken from the server's own tables. */
+import { connect } from "node:net";
+import { text as readText } from "node:stream/consumers";
 import { ADMIN_COMMANDS } from "../../src/admin/commands.ts";
 import { FOUR_LETTER_WORDS } from "../../src/config/index.ts";
 import { askAdmin } from "../../test/support/clients/admin-client.ts";
-import { askFourLetterWord } from "../../test/support/clients/four-letter-word.ts";
 import { SUPER_LOGIN, type Stage, type Survey } from "./each-turn.ts";
 import { LIMIT_MS } from "./servers.ts";
 
@@ -38,8 +39,10 @@ function command(name: string): Ask {
 
 function word(name: string): Ask {
   return async ({ address: { host, port } }) => {
-    const text = await askFourLetterWord(host, port, name + (ARGUMENTS[name] ?? ""), LIMIT_MS);
-    if (text.includes("is not executed")) throw new Error(text);
+    const socket = connect({ host, port, signal: AbortSignal.timeout(LIMIT_MS) });
+    socket.write(name + (ARGUMENTS[name] ?? ""));
+    const text = await readText(socket);
+    if (text === "" || text.includes("is not executed")) throw new Error(`It answered "${text}"`);
     return undefined;
   };
 }

@@ -15,8 +15,8 @@ export function formatJson(value: unknown): string {
  * Yields `value` as indented JSON, one item or member at a time. A bigint becomes a number with all
  * its digits. A `Map` becomes an object; use one for many keys, because it is not copied.
  */
-export function streamJson(value: unknown, indent = ""): Stream<string> {
-  return streamAfter("", value, indent);
+export function streamJson(value: unknown): Stream<string> {
+  return streamAfter("", value, "");
 }
 
 function* streamAfter(before: string, value: unknown, indent: string): Stream<string> {
