@@ -8,7 +8,6 @@ import { assert, type Logger, type Stepped, type Stream } from "../../base/index
 import { FOUR_LETTER_WORDS } from "../../config/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import type { WordOutcome } from "../clients/framed-socket.ts";
-import type { ClientSocket } from "../net/client-socket.ts";
 import { AnswerSender } from "../steps/index.ts";
 import { rightsOfWord } from "./caller-of.ts";
 import { withCappedTimeouts } from "./connection-report.ts";
@@ -73,7 +72,7 @@ export class FourLetterWordService {
       isAllowed
         ? this.#ask(connection, word, kept)
         : `${word} is not executed because it is not in the whitelist.\n`;
-    this.#send(connection.socket, word, ask).catch((error: unknown) => {
+    this.#send(connection, word, ask).catch((error: unknown) => {
       this.#logger.warn("Four-letter word failed", { word, error });
       connection.socket.destroy();
     });
@@ -106,7 +105,11 @@ export class FourLetterWordService {
     });
   }
 
-  async #send(socket: ClientSocket, word: string, ask: () => Answer): Promise<void> {
+  async #send(
+    { socket, frames }: ClientConnection,
+    word: string,
+    ask: () => Answer,
+  ): Promise<void> {
     const answer = await this.#facts.steps.call<Stepped<string>>(ask);
     if (typeof answer === "string") {
       socket.end(answer);
@@ -114,8 +117,11 @@ export class FourLetterWordService {
       socket.end(`${word} is not executed because too many are in progress; try again\n`);
     } else {
       this.#steppedAnswers += 1;
+      // A caller that waits for its answer is not idle.
+      frames.suspendIdleTimeout();
       try {
         await this.#sender.send(truncate(answer), socket);
+        if (!socket.destroyed) frames.end();
       } finally {
         this.#steppedAnswers -= 1;
       }

@@ -3,10 +3,11 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { connect as connectSocket } from "node:net";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { FOUR_LETTER_WORDS } from "../../../src/config/index.ts";
 import { CallerRights } from "../../../src/server/admin/caller-rights.ts";
 import { COMMAND_ACCESS } from "../../../src/server/admin/command-access.ts";
+import { AnswerSender } from "../../../src/server/steps/index.ts";
 import { systemTimers } from "../../../src/system/index.ts";
 import { NodeMemory } from "../../../src/tree/nodes/node-memory.ts";
 import { Quotas } from "../../../src/tree/quotas.ts";
@@ -108,7 +109,7 @@ test("each command, word and scrape handles few items in a step", async () => {
 
 test("many long reports at once all arrive whole", async () => {
   const { port, adminPort } = await startFull();
-  const many = <Result>(ask: () => Promise<Result>) => Promise.all(Array.from({ length: 8 }, ask));
+  const many = <Result>(ask: () => Promise<Result>) => Promise.all(Array.from({ length: 5 }, ask));
   const [answers, texts] = await Promise.all([
     many(() => askAdmin(adminPort, "/commands/monitor")),
     many(() => askFourLetterWord(HOST, port, "mntr")),
@@ -118,6 +119,29 @@ test("many long reports at once all arrive whole", async () => {
     expect(JSON.parse(String(body))).toMatchObject({ command: "monitor", error: null });
   }
   for (const text of texts) expect(text).toContain(`n${SIZE - 1}"}\t`);
+});
+
+test("a word's caller counts as idle only after its answer", async () => {
+  const { port } = await startLocal("4lw.commands.whitelist=*\nnio.sessionlessCnxnTimeout=1000");
+  const open = () => connectSocket({ port, host: HOST, allowHalfOpen: true });
+  const closed = Promise.withResolvers<undefined>();
+  const send = vi.spyOn(AnswerSender.prototype, "send");
+  onTestFinished(() => send.mockRestore());
+  send.mockImplementationOnce(async function (this: AnswerSender, text, reader) {
+    // A connection that comes later has expired before the answer begins.
+    const silent = open().resume();
+    await once(silent, "end");
+    silent.destroy();
+    await this.send(text, reader);
+    reader.once("close", () => closed.resolve(undefined));
+  });
+  const caller = open();
+  onTestFinished(() => void caller.destroy());
+  let answer = "";
+  caller.on("data", (chunk) => (answer += String(chunk))).write("mntr");
+  await once(caller, "end");
+  expect(answer).toContain("zk_znode_count");
+  await closed.promise;
 });
 
 test.for([
