@@ -33,6 +33,7 @@ import { QuotaReport } from "./limits/quota-report.ts";
 import { loadFromDisk, lostLogRule } from "./load-from-disk.ts";
 import { footprintBytesMax, readMemoryBudget, watchGarbage, MemoryGuard } from "./memory/index.ts";
 import { ClientRoom, VoterLimits, followMemoryLimit, type MemoryBudget } from "./memory/index.ts";
+import { TenantShares } from "./memory/index.ts";
 import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
 import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
@@ -480,9 +481,14 @@ function createMemoryGuard(
   };
   const clientBytes = () => processor().clientMemory.mostAmong(processor().replica.peer.learners());
   const tree = () => processor().replica.tree;
-  const clientRoom = new ClientRoom({ budget, isOn, server: processor, limitedLog });
+  const shares = new TenantShares({
+    ...{ auth: config.auth, tree },
+    limitBytes: () => (isOn() ? footprintBytesMax(limit()?.mib ?? budget.limitMiB) : Infinity),
+    usageOf: (rule) => processor().accounts.usageByRule.get(rule),
+  });
+  const clientRoom = new ClientRoom({ budget, isOn, server: processor, shares, limitedLog });
   const voterLimits = new VoterLimits(sid, budget, clientRoom, () => processor().replica.peer);
-  const shared = { budget, voterLimits, clock, logger, limitedLog };
+  const shared = { budget, voterLimits, shares, clock, logger, limitedLog };
   const memory = new MemoryGuard({ ...shared, limit, clientBytes, tree });
   return { memory, clientRoom, voterLimits };
 }

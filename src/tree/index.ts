@@ -31,8 +31,9 @@ export { TreeRecovery } from "./tree-recovery.ts";
 export { isEphemeral, multiCreateType } from "./writes/create-mode.ts";
 export { isDue, isTtlNode } from "./writes/due-nodes.ts";
 export type { QuotaExcess } from "./writes/limits.ts";
-export { ENTRIES_MAX, textHeapBytes } from "./nodes/footprint.ts";
-export type { FootprintLimitOptions, TreeBytes } from "./writes/footprint-limit.ts";
+export { SubtreeIndex } from "./subtree-index.ts";
+export { ENTRIES_MAX, NODE_BYTES, textHeapBytes } from "./nodes/footprint.ts";
+export type { FootprintLimitOptions, MemoryShares, TreeBytes } from "./writes/footprint-limit.ts";
 export type {
   AskedConfig,
   PrepareOptions,

@@ -7,12 +7,16 @@
  * until the scan ends, and exact from then on.
  */
 import type { Steps } from "../base/index.ts";
+import { ownedFootprint } from "./nodes/footprint.ts";
 import type { NodeTable } from "./nodes/node-table.ts";
+import { ZNode } from "./nodes/znode.ts";
 import { SubtreeIndex } from "./subtree-index.ts";
 
 export interface SubtreeSize {
   count: number;
   bytes: number;
+  /** The further footprint of its ephemeral, container and TTL nodes. */
+  ownedBytes: number;
 }
 
 /** One pass over the rows, for all subtrees that were asked for before it began. */
@@ -45,9 +49,10 @@ export class SubtreeSizes {
     const known = this.#sizes.get(top);
     if (known !== undefined) return known.size;
     const { runSteps } = this;
-    const size = { count: 0, bytes: 0 };
-    for (const { path, dataLength } of this.#nodes.walk(top)) {
+    const size = { count: 0, bytes: 0, ownedBytes: 0 };
+    for (const { path, dataLength, hasOwner } of this.#nodes.walk(top)) {
       add(size, path, 1, dataLength);
+      if (hasOwner) size.ownedBytes += ownedFootprint(path.length);
       if (size.count > WALKED_NODES_MAX && runSteps) return this.#countLater(top, runSteps);
     }
     this.#sizes.set(top, { size, scan: ENDED });
@@ -61,8 +66,15 @@ export class SubtreeSizes {
     }
   }
 
+  /** Call besides `changed` when a node with an owner is new, or gone. */
+  ownedChanged(path: string, row: number, count: 1 | -1): void {
+    for (const { size, scan } of this.#sizes.above(path)) {
+      if (row < scan.nextRow) size.ownedBytes += count * ownedFootprint(path.length);
+    }
+  }
+
   #countLater(top: string, runSteps: (steps: Steps) => void): SubtreeSize {
-    const size = { count: 0, bytes: 0 };
+    const size = { count: 0, bytes: 0, ownedBytes: 0 };
     this.#nextScan ??= { nextRow: 0 };
     this.#sizes.set(top, { size, scan: this.#nextScan });
     if (!this.#isScanning) {
@@ -91,7 +103,10 @@ export class SubtreeSizes {
     const { memory } = this.#nodes;
     const path = memory.pathOf(row);
     for (const entry of this.#sizes.above(path)) {
-      if (entry.scan === scan) add(entry.size, path, 1, memory.dataLengthOf(row));
+      if (entry.scan !== scan) continue;
+      add(entry.size, path, 1, memory.dataLengthOf(row));
+      if (new ZNode(this.#nodes, row).hasOwner)
+        entry.size.ownedBytes += ownedFootprint(path.length);
     }
   }
 }

@@ -14,7 +14,8 @@ function setUp() {
     tree.apply({ clientId: 1n, cxid: 0, zxid, timeMs: 1, type: txn.type }, txn);
   };
   const create = (path: string): void => {
-    const fields = { data: Buffer.from("abc"), acl: openAcl, parentCVersion: -1, ephemeral: false };
+    const ephemeral = path.endsWith("7");
+    const fields = { data: Buffer.from("abc"), acl: openAcl, parentCVersion: -1, ephemeral };
     apply({ ...fields, type: OpCode.create, path });
   };
   for (const top of [...TOPS, "/small"]) create(top);
@@ -22,7 +23,9 @@ function setUp() {
   const walked = (top: string) => {
     const nodes = [...tree.table.walk(top)];
     const sizes = nodes.map(({ path, dataLength }) => Buffer.byteLength(path) + dataLength);
-    return { count: nodes.length, bytes: sizes.reduce((sum, bytes) => sum + bytes, 0) };
+    const owned = nodes.map(({ path, hasOwner }) => (hasOwner ? 128 + path.length : 0));
+    const sum = (all: number[]) => all.reduce((total, bytes) => total + bytes, 0);
+    return { count: nodes.length, bytes: sum(sizes), ownedBytes: sum(owned) };
   };
   const jobs: Steps[] = [];
   const startServing = () => (tree.quotas.sizes.runSteps = (steps) => jobs.push(steps));

@@ -4,10 +4,11 @@ import type { Holder } from "./find-holder.ts";
 import { Pacer } from "./pacer.ts";
 import { Share } from "./share.ts";
 
-/** Usage of one account, or of all accounts of a rule. The first three fields are gauges. */
+/** Usage of one account, or of all accounts of a rule. The first four fields are gauges. */
 export class Usage {
   connections = 0;
   watches = 0;
+  watchPathBytes = 0;
   readers = 0;
   requests = 0;
   bytesIn = 0;
@@ -61,7 +62,14 @@ export class Account {
     this.#ofRule[counter] += count;
   }
 
-  // These two run for each request, so they avoid the computed keys of `add`.
+  // These run for each request or watch, so they avoid the computed keys of `add`.
+
+  watched(change: number, pathBytes: number): void {
+    this.usage.watches += change;
+    this.usage.watchPathBytes += pathBytes;
+    this.#ofRule.watches += change;
+    this.#ofRule.watchPathBytes += pathBytes;
+  }
 
   received(bytes: number): void {
     this.usage.requests += 1;

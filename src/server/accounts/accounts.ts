@@ -25,10 +25,15 @@ interface Chargeable {
   retry(): void;
 }
 
+interface Room {
+  grantsWatch(path: string, isRestored: boolean, rule: string): boolean;
+  keepsSession(rule: string): boolean;
+}
+
 export class Accounts {
   readonly clock: Clock;
-  /** The server's limit on the watches of all accounts together. */
-  readonly room: { grantsWatch(path: string, isRestored: boolean): boolean } | undefined;
+  /** The server's limit on the memory of all accounts together. */
+  readonly room: Room | undefined;
   /** The meters of the open connections that have an account. */
   readonly meters = new Set<Chargeable>();
   readonly #live: Pick<LiveSettings, "identityLimits">;
@@ -43,7 +48,7 @@ export class Accounts {
     live: Pick<LiveSettings, "identityLimits">,
     clock: Clock,
     log: RateLimitedLog,
-    room?: Accounts["room"],
+    room?: Room,
   ) {
     this.room = room;
     this.clock = clock;

@@ -30,14 +30,38 @@ export function findHolder(ids: readonly Id[], { defaults, rules }: IdentityLimi
   return findNamed([id], rules) ?? { id, rule: "default", limits: defaults };
 }
 
+/** Returns the first rule that matches one of `ids`. There is a rule for each tenant. */
 function findNamed(ids: readonly Id[], rules: readonly LimitRule[]): Holder | undefined {
-  for (const rule of rules) {
-    const id = ids.find((one) => matches(rule, one));
-    if (id !== undefined) return { id, rule: rule.name, limits: rule.limits };
+  const { exact, prefixes } = indexOf(rules);
+  let first: { at: number; id: Id } | undefined;
+  for (const id of ids) {
+    const byPrefix = prefixes.find((at) => hasPrefix(id, rules[at]!)) ?? Infinity;
+    const at = Math.min(exact.get(`${id.scheme}:${id.id}`) ?? Infinity, byPrefix);
+    if (at < (first?.at ?? Infinity)) first = { at, id };
   }
-  return undefined;
+  return first && { id: first.id, rule: rules[first.at]!.name, limits: rules[first.at]!.limits };
 }
 
-function matches(rule: LimitRule, { scheme, id }: Id): boolean {
-  return scheme === rule.scheme && (rule.isPrefix ? id.startsWith(rule.id) : id === rule.id);
+function hasPrefix({ scheme, id }: Id, rule: LimitRule): boolean {
+  return scheme === rule.scheme && id.startsWith(rule.id);
+}
+
+/** Places in a list of rules. */
+interface RuleIndex {
+  readonly exact: Map<string, number>;
+  readonly prefixes: number[];
+}
+
+const indexes = new WeakMap<readonly LimitRule[], RuleIndex>();
+
+function indexOf(rules: readonly LimitRule[]): RuleIndex {
+  const known = indexes.get(rules);
+  if (known !== undefined) return known;
+  const index: RuleIndex = { exact: new Map(), prefixes: [] };
+  for (const [at, { scheme, id, isPrefix }] of rules.entries()) {
+    if (isPrefix) index.prefixes.push(at);
+    else if (!index.exact.has(`${scheme}:${id}`)) index.exact.set(`${scheme}:${id}`, at);
+  }
+  indexes.set(rules, index);
+  return index;
 }

@@ -51,6 +51,7 @@ export class Meter implements WatchAllowance, Waiter {
   /** True once the connection counts among those of its account. */
   #isCounted = false;
   #watches = 0;
+  #watchPathBytes = 0;
   #readers = 0;
   #restoredWatches = 0;
   #bytesInFlight = 0;
@@ -71,6 +72,11 @@ export class Meter implements WatchAllowance, Waiter {
 
   get watchCount(): number {
     return this.#watches;
+  }
+
+  /** The name of its account's limit rule. */
+  get rule(): string {
+    return this.#account?.holder.rule ?? "";
   }
 
   get isCounted(): boolean {
@@ -166,6 +172,10 @@ export class Meter implements WatchAllowance, Waiter {
       this.#accounts.warn(account, bringsTooMany ? "watches" : "connections");
       return false;
     }
+    if (mayRefuse && this.#accounts.room?.keepsSession(this.rule) === false) {
+      account.add("refusedSessions", 1);
+      return false;
+    }
     this.#isCounted = true;
     account.add("connections", 1);
     return true;
@@ -203,15 +213,16 @@ export class Meter implements WatchAllowance, Waiter {
     const account = this.#account;
     const isRestored = this.#watches < this.#restoredWatches;
     if (isRestored || account === null || account.hasRoomFor("watches"))
-      return this.#accounts.room?.grantsWatch(path, isRestored) ?? true;
+      return this.#accounts.room?.grantsWatch(path, isRestored, this.rule) ?? true;
     account.add("refusedWatches", 1);
     this.#accounts.warn(account, "watches");
     return false;
   }
 
-  countWatches(change: number): void {
+  countWatches(change: number, pathBytes: number): void {
     this.#watches += change;
-    this.#account?.add("watches", change);
+    this.#watchPathBytes += pathBytes;
+    this.#account?.watched(change, pathBytes);
   }
 
   takeTurn(): void {
@@ -256,7 +267,7 @@ export class Meter implements WatchAllowance, Waiter {
   }
 
   #addUsage(account: Account, sign: 1 | -1): void {
-    account.add("watches", sign * this.#watches);
+    account.watched(sign * this.#watches, sign * this.#watchPathBytes);
     account.add("readers", sign * this.#readers);
     if (this.#isCounted) account.add("connections", sign);
   }

@@ -1,7 +1,9 @@
 /**
  * Limits the watches and sessions of one server by its own memory and heap. Clients may take what
  * the data leaves of its limits, and a number of reserves more that depends on what they ask for.
+ * The unused shares of tenants are only for those tenants.
  */
+import type { LogFields } from "../../base/index.ts";
 import { ENTRIES_MAX, textHeapBytes } from "../../tree/index.ts";
 import type { DataTree, TreeBytes, WatchTable } from "../../tree/index.ts";
 import type { RateLimitedLog } from "../limits/index.ts";
@@ -9,6 +11,7 @@ import type { ServerMetrics } from "../metrics/index.ts";
 import { CONNECTION_BYTES, SESSION_BYTES, UNIT_BYTES, WATCH_BYTES } from "./client-memory.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
+import type { TenantShares } from "./tenant-shares.ts";
 
 /** One reserve, as a share of the data's limit. Twelve fit into what `memory-budget.ts` leaves. */
 const HEAP_RESERVE_SHARE = 1 / 32;
@@ -30,7 +33,7 @@ const Reserves = {
 const EVICT_EVERY_MS = 100;
 
 interface Evictable {
-  readonly meter: { readonly watchCount: number };
+  readonly meter: { readonly watchCount: number; readonly rule: string };
   readonly remoteAddress: string;
   readonly canResume: boolean;
   destroy(): void;
@@ -47,6 +50,8 @@ export interface ClientRoomOptions {
     readonly clientMemory: Pick<ClientMemory, "connectionBytes" | "watchBytes">;
     readonly metrics: Pick<ServerMetrics, "noteRejection">;
   };
+  /** @default none */
+  readonly shares?: TenantShares;
   readonly limitedLog: Pick<RateLimitedLog, "warn">;
 }
 
@@ -71,15 +76,21 @@ export class ClientRoom {
     return { footprintBytes: maxOf(memory), heapBytes: maxOf(heap) };
   }
 
-  /** @param isRestored whether it takes the place of a watch that the client has restored. */
-  grantsWatch(path: string, isRestored: boolean): boolean {
+  /**
+   * @param isRestored whether it takes the place of a watch that the client has restored.
+   * @param rule the limit rule of the client's account.
+   */
+  grantsWatch(path: string, isRestored: boolean, rule = ""): boolean {
     const bytes = watchBytesOf(path);
     if ((this.#grantedBytes -= bytes) >= 0) return true;
-    const freeBytes = this.#freeForWatches(Reserves.newWatch, 1) - bytes;
+    if (this.#isInShare(rule, bytes) && this.#freeForWatches(Reserves.restoredWatch, 1) >= bytes)
+      return true;
+    const freeBytes = this.#freeForWatches(Reserves.newWatch, 1, this.#reservedBytes()) - bytes;
     this.#grantedBytes = Math.min(freeBytes, UNIT_BYTES);
     if (freeBytes >= 0) return true;
     if (isRestored && this.#freeForWatches(Reserves.restoredWatch, 1) >= bytes) return true;
-    return this.#refuse("Watch refused: this server's memory is full", { path });
+    const fields = { path, ...this.#describeShare(rule) };
+    return this.#refuse("Watch refused: this server's memory is full", fields);
   }
 
   /** Decides on a reconnected client's watches as a whole, because none may be left out. */
@@ -92,11 +103,20 @@ export class ClientRoom {
   }
 
   admitsSession(): boolean {
-    const { watchBytes } = this.#options.server().clientMemory;
-    const excessBytes = Math.max(0, watchBytes - this.#roomBytes(Reserves.newWatch));
+    // Before its login, any client may be a tenant with an unused share.
+    const reserves = this.#options.shares?.isOn ? Reserves.restoredWatch : Reserves.newSession;
     const hasEntry = this.#sessionCount < ENTRIES_MAX || !this.#options.isOn();
-    if (hasEntry && this.#freeBytes(Reserves.newSession) + excessBytes > 0) return true;
+    if (hasEntry && this.#freeForSessions(reserves) > 0) return true;
     return this.#refuse("Refusing client: this server's memory is full of sessions and watches");
+  }
+
+  /** Decides on a new session again, once its account is known. */
+  keepsSession(rule: string): boolean {
+    if (this.#options.shares?.isOn !== true || rule === "super") return true;
+    if (this.#isInShare(rule, CONNECTION_BYTES + SESSION_BYTES)) return true;
+    if (this.#freeForSessions(Reserves.newSession, this.#reservedBytes()) > 0) return true;
+    const message = "Refusing client: this server's free memory is reserved for other tenants";
+    return this.#refuse(message, this.#describeShare(rule));
   }
 
   admitsResumedSession(): boolean {
@@ -107,22 +127,25 @@ export class ClientRoom {
   /**
    * Closes the connections with the most watches if the data has grown into their memory, or the
    * limit has shrunk. A leader hears of watches late, and does not consider those of observers.
-   * Those that would lose their session go last. Call when the watches of closed connections are
-   * gone.
+   * Those that would lose their session go last. Tenants within their shares go after all others.
+   * Call when the watches of closed connections are gone.
    */
   evict(nowMs: number): void {
     if (nowMs < this.#evictAtMs) return;
     this.#evictAtMs = nowMs + EVICT_EVERY_MS;
-    if (this.#freeBytes(Reserves.beforeEviction) >= 0) return;
+    if (this.#freeBytes(Reserves.beforeEviction, this.#options.shares?.unusedBytes) >= 0) return;
     const { connections, watches, clientMemory, metrics } = this.#options.server();
     const watchesOf = ({ meter }: Evictable): number => meter.watchCount;
     const watchers = [...connections].filter((connection) => watchesOf(connection) > 0);
+    const isInShare = ({ meter }: Evictable): number => Number(this.#isInShare(meter.rule, 0));
     watchers.sort(
       (left, right) =>
-        Number(right.canResume) - Number(left.canResume) || watchesOf(right) - watchesOf(left),
+        isInShare(left) - isInShare(right) ||
+        Number(right.canResume) - Number(left.canResume) ||
+        watchesOf(right) - watchesOf(left),
     );
     const bytesPerWatch = clientMemory.watchBytes / watches.watchCount;
-    let freeBytes = this.#freeBytes(Reserves.afterEviction);
+    let freeBytes = this.#freeBytes(Reserves.afterEviction, this.#reservedBytes());
     for (const connection of watchers) {
       if (freeBytes >= 0) return;
       freeBytes += CONNECTION_BYTES + watchesOf(connection) * bytesPerWatch;
@@ -149,25 +172,47 @@ export class ClientRoom {
     return connectionBytes + watchBytes + this.#sessionCount * SESSION_BYTES;
   }
 
-  #freeForWatches(reserves: number, count: number): number {
-    const { isOn, server } = this.#options;
-    const hasEntries = server().watches.pathCount + count <= ENTRIES_MAX || !isOn();
-    return hasEntries ? this.#freeBytes(reserves) : 0;
+  #isInShare(rule: string, bytes: number): boolean {
+    const { shares } = this.#options;
+    const share = shares?.ofRule(rule);
+    return share !== undefined && shares !== undefined && shares.leftOf(share) >= bytes;
   }
 
-  #freeBytes(reserves: number): number {
-    return this.#roomBytes(reserves) - this.#usedBytes;
+  #reservedBytes(): number {
+    this.#options.shares?.refresh();
+    return this.#options.shares?.unusedBytes ?? 0;
+  }
+
+  #describeShare(rule: string): LogFields {
+    const { shares } = this.#options;
+    return shares?.isOn === true ? shares.describe(shares.ofRule(rule)) : {};
+  }
+
+  #freeForWatches(reserves: number, count: number, reservedBytes = 0): number {
+    const { isOn, server } = this.#options;
+    const hasEntries = server().watches.pathCount + count <= ENTRIES_MAX || !isOn();
+    return hasEntries ? this.#freeBytes(reserves, reservedBytes) : 0;
+  }
+
+  #freeForSessions(reserves: number, reservedBytes = 0): number {
+    const { watchBytes } = this.#options.server().clientMemory;
+    const excessBytes = Math.max(0, watchBytes - this.#roomBytes(Reserves.newWatch, reservedBytes));
+    return this.#freeBytes(reserves, reservedBytes) + excessBytes;
+  }
+
+  #freeBytes(reserves: number, reservedBytes = 0): number {
+    return this.#roomBytes(reserves, reservedBytes) - this.#usedBytes;
   }
 
   /** Write results count as data, and data above its limit takes nothing from the reserves. */
-  #roomBytes(reserves: number): number {
+  #roomBytes(reserves: number, reservedBytes: number): number {
     const { isOn, budget, server } = this.#options;
     if (!isOn()) return Infinity;
     const { footprintBytes, heapBytes, results } = server().replica.tree;
     const { memory, heap } = limitsOf(budget);
     const roomOf = (treeBytes: number, { maxBytes, reserveBytes }: Limit): number =>
       Math.max(0, maxBytes - treeBytes - results.footprintBytes) + reserves * reserveBytes;
-    return Math.min(roomOf(footprintBytes, memory), roomOf(heapBytes, heap));
+    return Math.min(roomOf(footprintBytes + reservedBytes, memory), roomOf(heapBytes, heap));
   }
 }
 

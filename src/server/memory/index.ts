@@ -6,3 +6,4 @@ export { followMemoryLimit, footprintBytesMax, readMemoryBudget } from "./memory
 export type { MemoryBudget } from "./memory-budget.ts";
 export { MemoryGuard } from "./memory-guard.ts";
 export { VoterLimits } from "./voter-limits.ts";
+export { TenantShares } from "./tenant-shares.ts";

@@ -13,6 +13,7 @@ import type { RateLimitedLog } from "../limits/index.ts";
 import { SESSION_BYTES, UNIT_BYTES } from "./client-memory.ts";
 import { collectIfWorth } from "./garbage-watch.ts";
 import { MIB, footprintBytesMax, heapBytesMax, type MemoryBudget } from "./memory-budget.ts";
+import type { TenantShares } from "./tenant-shares.ts";
 import type { VoterLimits } from "./voter-limits.ts";
 
 /** Data memory usage against its limit, as the leader sees it. */
@@ -24,6 +25,7 @@ export interface MemoryGuardOptions {
   /** Returns the memory of connections and watches; on a leader, of the voter that has most. */
   readonly clientBytes: () => number;
   readonly tree: () => DataTree;
+  readonly shares?: TenantShares;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly limitedLog: RateLimitedLog;
@@ -66,6 +68,10 @@ export class MemoryGuard implements FootprintLimitOptions {
     return this.#options.voterLimits.treeBytesMax;
   }
 
+  get shares(): TenantShares | undefined {
+    return this.#options.shares;
+  }
+
   get usedBytes(): number {
     return this.#options.tree().footprintBytes + this.clientBytes;
   }
@@ -100,8 +106,13 @@ export class MemoryGuard implements FootprintLimitOptions {
   refused(path: string, growthBytes: number, isOnHeap = false): void {
     this.refusedCount += 1;
     this.#refused = { bytes: growthBytes, isOnHeap };
-    const message = "Write refused: the data would exceed a voter's memory limit";
-    this.#options.limitedLog.warn(message, { path, growthBytes, ...this.room });
+    const { limitedLog, shares } = this.#options;
+    const fields = { path, growthBytes, ...this.room };
+    const isReserved = !isOnHeap && this.usedBytes + growthBytes <= this.footprintBytesMax;
+    if (isReserved && shares?.isOn === true) {
+      const message = "Write refused: the free memory is reserved for other tenants";
+      limitedLog.warn(message, { ...fields, ...shares.describe(shares.above(path)) });
+    } else limitedLog.warn("Write refused: the data would exceed a voter's memory limit", fields);
   }
 
   start(): void {
@@ -116,6 +127,7 @@ export class MemoryGuard implements FootprintLimitOptions {
   async check(): Promise<void> {
     const { clock, logger, tree, clientBytes, budget, voterLimits } = this.#options;
     voterLimits.refresh();
+    this.shares?.refresh();
     tree().results.fitTo(Math.min(footprintBytesMax(budget.limitMiB), this.heapBytesMax));
     const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
     this.clientBytes = bytes - (bytes % UNIT_BYTES);

@@ -213,10 +213,16 @@ export class NodeStore {
 
   #countIn(path: PathKey, node: ZNode, dataLength: number): void {
     if (node.hasOwner && !path.isRoot) this.ephemerals.add(path, node);
+    this.#countOwned(path, node, 1);
     if (node.hasOwner && node.kind === NodeKind.ttl) this.listener?.ttlNodeChanged?.("created");
     this.#bytes += path.units + dataLength;
     node.contentCrc = path.isSystem ? UNCOUNTED : this.nodes.memory.checksumOf(node.row);
     this.#refreshDigest(node);
+  }
+
+  #countOwned(path: PathKey, node: ZNode, count: 1 | -1): void {
+    const { sizes } = this.quotas;
+    if (!sizes.isEmpty && node.hasOwner) sizes.ownedChanged(path.text, node.row, count);
   }
 
   /**
@@ -236,6 +242,7 @@ export class NodeStore {
     const { dataLength } = node;
     this.acls.release(node.aclIndex);
     if (node.hasOwner) this.ephemerals.remove(path, node);
+    this.#countOwned(path, node, -1);
     if (node.hasOwner && node.kind === NodeKind.ttl) this.listener?.ttlNodeChanged?.("deleted");
     if (isBusyCounter(node.cversion)) this.busyParents.delete(path.text);
     this.#bytes -= path.units + dataLength;

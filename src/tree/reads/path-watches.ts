@@ -11,7 +11,7 @@ import { textHeapBytes } from "../nodes/footprint.ts";
 const MAP_BYTES = 128;
 
 interface Counted {
-  readonly meter?: { countWatches(change: number): void };
+  readonly meter?: { countWatches(change: number, pathBytes: number): void };
 }
 
 interface WatchList<Watcher> {
@@ -138,8 +138,9 @@ export class PathWatches<Watcher extends Counted> {
     else list.last.next = watch;
     list.last = watch;
     this.count += 1;
-    this.pathBytes += textHeapBytes(path);
-    watcher.meter?.countWatches(1);
+    const bytes = textHeapBytes(path);
+    this.pathBytes += bytes;
+    watcher.meter?.countWatches(1, bytes);
     return watch;
   }
 
@@ -152,7 +153,8 @@ export class PathWatches<Watcher extends Counted> {
     // An old watch that is garbage must not keep young ones alive.
     watch.previous = watch.next = null;
     this.count -= 1;
-    this.pathBytes -= textHeapBytes(watch.path);
-    list.watcher.meter?.countWatches(-1);
+    const bytes = textHeapBytes(watch.path);
+    this.pathBytes -= bytes;
+    list.watcher.meter?.countWatches(-1, -bytes);
   }
 }

@@ -16,7 +16,7 @@ export interface WatchAllowance {
   /** Decides on a request for one more watch. */
   grantWatch(path: string): boolean;
   /** Called when watches were added or, with a negative number, removed. */
-  countWatches(change: number): void;
+  countWatches(change: number, pathBytes: number): void;
 }
 
 /** A receiver of watch events: a client's connection. Compared by identity. */

@@ -2,7 +2,7 @@
  * The leader's limit on the footprint of the tree (`footprint.ts`), with the changes that are
  * proposed but not applied yet. A request fails only if it grows the tree, and a multi counts as a
  * whole. Small changes may go on into a reserve above the limit, so that locks, elections and
- * counters keep working.
+ * counters keep working. So may a tenant within its share, whose unused part nobody else can take.
  *
  * What lives on the JavaScript heap must also fit the limits of the heap, in bytes and in entries.
  * In the footprint, the ACL of a new node counts from the moment when the node is applied.
@@ -15,8 +15,17 @@ import { ENTRIES_MAX, EPHEMERAL_HEAP_BYTES, SPARE_ROW_BYTES } from "../nodes/foo
 import { aclFootprint, nodeFootprint, pathHeapBytes } from "../nodes/footprint.ts";
 import { NodeKind } from "../nodes/node-kind.ts";
 import { PathKey } from "../nodes/path-key.ts";
+import { PendingSums } from "./pending-sums.ts";
 
 export type TreeBytes = Pick<DataTree, "footprintBytes" | "heapBytes">;
+
+/** The parts of the limit that are reserved for subtrees. */
+export interface MemoryShares<Share extends { readonly path: string } = { readonly path: string }> {
+  readonly isOn: boolean;
+  readonly unusedBytes: number;
+  above(path: string): Share | undefined;
+  leftOf(share: Share): number;
+}
 
 export interface FootprintLimitOptions {
   /** The most that the footprint may grow to; it may change at any time. */
@@ -27,6 +36,8 @@ export interface FootprintLimitOptions {
   readonly clientBytes?: number;
   /** The most that every voter can hold beside its own clients. It also limits small changes. */
   readonly treeBytesMax?: TreeBytes;
+  /** @default none */
+  readonly shares?: MemoryShares | undefined;
   /** Called for each refused request, with the first path that it would have grown. */
   refused(path: string, growthBytes: number, isOnHeap?: true): void;
 }
@@ -56,6 +67,7 @@ export class FootprintLimit {
   #pendingNodes = 0;
   #pendingHeapBytes = 0;
   #pendingEntries = 0;
+  readonly #pendingInShares = new PendingSums<string>();
   /** The request that is being prepared. */
   #growth = 0;
   #nodes = 0;
@@ -66,6 +78,9 @@ export class FootprintLimit {
   #isUnchecked = false;
   #hasGrown = false;
   readonly #grownPath = new PathKey();
+  /** The share that all its growth counts against, if there is one, and that growth. */
+  #share: { readonly path: string } | undefined;
+  #growthInShare = 0;
 
   constructor(tree: DataTree, options = unlimited) {
     this.#tree = tree;
@@ -87,6 +102,8 @@ export class FootprintLimit {
     this.#isHeapSmall = true;
     this.#isUnchecked = isMulti;
     this.#hasGrown = false;
+    this.#share = undefined;
+    this.#growthInShare = 0;
   }
 
   /** Lets all `take…` of the present request succeed. A multi must still fit as a whole. */
@@ -134,9 +151,7 @@ export class FootprintLimit {
     const before = this.#footprintWith(0, 0);
     const after = this.#footprintWith(this.#growth, this.#nodes);
     if (after <= before) return true;
-    const { footprintBytesMax: max, clientBytes = 0 } = this.#options;
-    const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
-    if (after <= limit) return true;
+    if (after <= this.#limit()) return true;
     this.#options.refused(this.#hasGrown ? this.#grownPath.text : "/", after - before);
     return false;
   }
@@ -145,6 +160,8 @@ export class FootprintLimit {
   proposed(zxid: bigint): void {
     const heapBytes = this.#heapGrowth;
     const entries = this.#entries;
+    if (this.#share !== undefined)
+      this.#pendingInShares.add(zxid, this.#share.path, { count: 0, bytes: this.#growthInShare });
     if (this.#growth === 0 && this.#nodes === 0 && heapBytes === 0) return;
     this.#pending.push({ zxid, bytes: this.#growth, nodes: this.#nodes, heapBytes, entries });
     this.#pendingHeapBytes += heapBytes;
@@ -155,6 +172,7 @@ export class FootprintLimit {
 
   /** Drops the pending bytes up to `zxid`, because the tree has applied them. */
   applied(zxid: bigint): void {
+    this.#pendingInShares.applied(zxid);
     const pending = this.#pending;
     for (let next = pending.peek(); next && next.zxid <= zxid; next = pending.peek()) {
       this.#pendingBytes -= next.bytes;
@@ -163,6 +181,21 @@ export class FootprintLimit {
       this.#pendingEntries -= next.entries;
       pending.shift();
     }
+  }
+
+  /** Returns the most that the present request may bring the footprint to. */
+  #limit(): number {
+    const { footprintBytesMax: max, clientBytes = 0, shares } = this.#options;
+    if (this.#isInShare()) return this.#withReserve(max, "footprintBytes");
+    const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
+    return limit - (shares?.unusedBytes ?? 0);
+  }
+
+  #isInShare(): boolean {
+    const share = this.#share;
+    if (share === undefined) return false;
+    const growth = this.#pendingInShares.of(share.path).bytes + this.#growthInShare;
+    return growth <= (this.#options.shares?.leftOf(share) ?? 0);
   }
 
   /** Returns the footprint after the pending changes and a further one. */
@@ -178,15 +211,18 @@ export class FootprintLimit {
     if (max === Infinity) return true;
     const bytes = this.#tree.heapBytes + this.#pendingHeapBytes + this.#heapGrowth;
     const entries = this.#tree.heapEntries + this.#pendingEntries + this.#entries;
-    if (!this.#isHeapSmall) return bytes + clientBytes <= max && entries <= ENTRIES_MAX;
+    if (!this.#isHeapSmall && !this.#isInShare())
+      return bytes + clientBytes <= max && entries <= ENTRIES_MAX;
     const hasEntries = entries <= ENTRIES_MAX * (1 + RESERVE_SHARE);
     return hasEntries && bytes <= this.#withReserve(max, "heapBytes");
   }
 
-  /** Returns the limit for small changes. */
+  /** Returns the limit for small changes. Tenants within their shares have half the reserve. */
   #withReserve(max: number, kind: keyof TreeBytes): number {
     if (max === Infinity) return max;
-    return Math.min(max * (1 + RESERVE_SHARE), this.#options.treeBytesMax?.[kind] ?? Infinity);
+    const isHalved = this.#options.shares?.isOn === true && !this.#isInShare();
+    const reserveBytes = (max * RESERVE_SHARE) / (isHalved ? 2 : 1);
+    return Math.min(max + reserveBytes, this.#options.treeBytesMax?.[kind] ?? Infinity);
   }
 
   /** Looking an ACL up is slow, so each one counts as new while the heap has ample room. */
@@ -214,6 +250,10 @@ export class FootprintLimit {
     if (bytes <= 0) return true;
     this.#isSmall &&= isSmall;
     if (!this.#hasGrown) this.#grownPath.setKey(path);
+    const { shares } = this.#options;
+    const share = shares?.isOn === true ? shares.above(path.text) : undefined;
+    this.#share = !this.#hasGrown || share === this.#share ? share : undefined;
+    this.#growthInShare += bytes;
     this.#hasGrown = true;
     return this.#isUnchecked || this.fits();
   }

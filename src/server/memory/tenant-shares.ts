@@ -1,0 +1,129 @@
+/**
+ * Reserves a share of the data limit for each tenant (decision 0043). Its znodes count against it
+ * as the guard counts them, and so do its connections and watches on this server. What a tenant
+ * needs beyond its share comes from the unreserved rest, as for clients without a tenant.
+ */
+import type { LogFields } from "../../base/index.ts";
+import { ruleOfTenant, type AuthSettings, type TenancyRules } from "../../config/index.ts";
+import { NODE_BYTES, SubtreeIndex, type DataTree, type MemoryShares } from "../../tree/index.ts";
+import type { Usage } from "../accounts/index.ts";
+import { CONNECTION_BYTES, SESSION_BYTES, WATCH_BYTES } from "./client-memory.ts";
+
+/** The most that is reserved, unless the quotas' `bytes` are more and fit. */
+const RESERVED_SHARE_MAX = 3 / 4;
+/** Divided equally, this is the least that a tenant gets, also without a quota. */
+const EQUAL_SHARE = 1 / 8;
+
+export interface TenantShare {
+  readonly name: string;
+  readonly path: string;
+  readonly rule: string;
+  readonly bytes: number;
+}
+
+export interface TenantSharesOptions {
+  readonly auth: Pick<AuthSettings, "tenancy">;
+  /** Returns the data limit; Infinity without a guard. */
+  readonly limitBytes: () => number;
+  readonly tree: () => DataTree;
+  readonly usageOf: (rule: string) => Usage | undefined;
+}
+
+/** Returns each tenant's share: its `bytes` first, and then the overhead of its `znodes`. */
+export function divideMemory({ tenants }: TenancyRules, limitBytes: number): TenantShare[] {
+  const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+  const least = (limitBytes * EQUAL_SHARE) / tenants.length;
+  const quotas = tenants.map(({ bytes = 0 }) => bytes);
+  const extras = tenants.map(({ bytes = 0, znodes = 0 }) =>
+    Math.max(znodes * NODE_BYTES, least - bytes),
+  );
+  const budget = limitBytes * RESERVED_SHARE_MAX;
+  const quotaFactor = sum(quotas) <= limitBytes ? 1 : budget / sum(quotas);
+  const left = Math.max(0, budget - quotaFactor * sum(quotas));
+  const extraFactor = left >= sum(extras) ? 1 : left / sum(extras);
+  return tenants.map(({ name, path }, at) => {
+    const bytes = Math.floor(quotaFactor * quotas[at]! + extraFactor * extras[at]!);
+    return { name, path, rule: ruleOfTenant(name), bytes };
+  });
+}
+
+interface Division {
+  readonly tenancy: TenancyRules;
+  readonly limitBytes: number;
+  readonly byPath: SubtreeIndex<TenantShare>;
+  readonly byRule: ReadonlyMap<string, TenantShare>;
+}
+
+export class TenantShares implements MemoryShares<TenantShare> {
+  readonly #options: TenantSharesOptions;
+  #division: Division | undefined;
+  #unused: { readonly tree: DataTree; readonly zxid: bigint; readonly bytes: number } | undefined;
+
+  constructor(options: TenantSharesOptions) {
+    this.#options = options;
+  }
+
+  get isOn(): boolean {
+    return this.#current() !== undefined;
+  }
+
+  /** What is reserved and not used. It follows the data at once, and the clients at `refresh`. */
+  get unusedBytes(): number {
+    const division = this.#current();
+    if (division === undefined) return 0;
+    const tree = this.#options.tree();
+    const zxid = tree.lastProcessedZxid;
+    if (this.#unused?.tree === tree && this.#unused.zxid === zxid) return this.#unused.bytes;
+    let bytes = 0;
+    for (const share of division.byRule.values()) bytes += Math.max(0, this.leftOf(share));
+    this.#unused = { tree, zxid, bytes };
+    return bytes;
+  }
+
+  refresh(): void {
+    this.#unused = undefined;
+  }
+
+  /** Returns the share that a znode counts against. */
+  above(path: string): TenantShare | undefined {
+    return this.#current()?.byPath.above(path)[0];
+  }
+
+  /** Returns the share that the clients of a limit rule count against. */
+  ofRule(rule: string): TenantShare | undefined {
+    return this.#current()?.byRule.get(rule);
+  }
+
+  /** Negative if the tenant uses more than its share. */
+  leftOf({ path, rule, bytes }: TenantShare): number {
+    const size = this.#options.tree().quotas.sizeOf(path);
+    const { connections = 0, watches = 0, watchPathBytes = 0 } = this.#options.usageOf(rule) ?? {};
+    const dataBytes = size.count * NODE_BYTES + size.bytes + size.ownedBytes;
+    const watchBytes = watches * WATCH_BYTES + watchPathBytes;
+    return bytes - dataBytes - watchBytes - connections * (CONNECTION_BYTES + SESSION_BYTES);
+  }
+
+  /** Returns the log fields that name the limit which a refused client has met. */
+  describe(share: TenantShare | undefined): LogFields {
+    const reserved = { reservedBytes: this.unusedBytes };
+    if (share === undefined) return reserved;
+    const tenantBytes = share.bytes - this.leftOf(share);
+    return { tenant: share.name, tenantBytes, shareBytes: share.bytes, ...reserved };
+  }
+
+  #current(): Division | undefined {
+    const { tenancy } = this.#options.auth;
+    if (tenancy === undefined || tenancy.tenants.length === 0) return undefined;
+    const limitBytes = this.#options.limitBytes();
+    if (limitBytes === Infinity) return undefined;
+    const known = this.#division;
+    if (known?.tenancy === tenancy && known.limitBytes === limitBytes) return known;
+    const shares = divideMemory(tenancy, limitBytes);
+    const byPath = new SubtreeIndex<TenantShare>();
+    for (const share of shares) byPath.set(share.path, share);
+    const byRule = new Map(shares.map((share) => [share.rule, share]));
+    this.#division = { tenancy, limitBytes, byPath, byRule };
+    this.refresh();
+    return this.#division;
+  }
+}
