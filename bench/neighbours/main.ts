@@ -1,6 +1,6 @@
 /**
  * Measures what a noisy team does to the p99 latency of a quiet one, beside ZooKeeper. Each
- * neighbour gets three new servers without any limit, and warms them up with the same load. The
+ * neighbour gets three new servers without rate limits, and warms them up with the same load. The
  * exit code is 1 if Ensemble cuts a client off.
  *
  *     npm run bench -- neighbours [--only multis,counts] [--side ours|apache|both] [--seconds 10]

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Worker } from "node:worker_threads";
+import { eventually } from "../../test/support/eventually.ts";
 import type { BuiltPackage } from "../built-package.ts";
 import { encodeCreate, encodeGetData, encodeSetData } from "../raw-frames.ts";
 import { startSide, type Side } from "../side.ts";
-import { eventually } from "../../test/support/eventually.ts";
 import type { Neighbour } from "./neighbours.ts";
 import type { NoisyTask } from "./noisy-thread.ts";
 import { openQuiet } from "./quiet-client.ts";
@@ -38,7 +38,11 @@ const QUIET_FRAMES = [encodeGetData(1, "/bank"), encodeSetData(1, "/bank", VALUE
 export async function measure(trial: Trial): Promise<Outcome> {
   const { built } = trial;
   const baseFolder = mkdtempSync(path.join(trial.folder, "trial-"));
-  const config = { maxClientCnxns: 0, enforceQuota: "true", ...(built && tenantsIn(baseFolder)) };
+  const config = {
+    maxClientCnxns: 0,
+    enforceQuota: "true",
+    ...(built && tenantsIn(baseFolder, trial.neighbour)),
+  };
   const kind = built ? ({ name: "ours", built } as const) : ({ name: "apache" } as const);
   const side = await startSide({ ...kind, serverCount: 3, baseFolder, config });
   const worker = new Worker(new URL("./noisy-thread.ts", import.meta.url));
@@ -53,11 +57,11 @@ export async function measure(trial: Trial): Promise<Outcome> {
   }
 }
 
-/** Writes the tenants, without any limit, and returns the setting for them. */
-function tenantsIn(folder: string): Record<string, string> {
+/** Writes the tenants, and returns the setting for them. */
+function tenantsIn(folder: string, { tenantLines = "" }: Neighbour): Record<string, string> {
   const file = path.join(folder, "tenants");
   const lines = TEAMS.map((team) => `${team}.path=/${team}\n${team}.password=${PASSWORD}\n`);
-  writeFileSync(file, lines.join(""), { mode: 0o600 });
+  writeFileSync(file, lines.join("") + tenantLines, { mode: 0o600 });
   return { "ensemble.tenants.file": file };
 }
 
@@ -69,7 +73,7 @@ async function prepare(side: Side, { neighbour, built }: Trial): Promise<void> {
     if (built === undefined) await session.succeedAll(1, () => encodeCreate(1, `/${team}`, VALUE));
     const read = encodeGetData(1, `/${team}`);
     await eventually(`/${team} exists`, async () => (await session.request(read)).errorCode === 0);
-    if (team === "shop") await neighbour.prepare?.(session);
+    if (team === "shop") await neighbour.prepare?.(session, built !== undefined);
     await session.close();
   }
 }

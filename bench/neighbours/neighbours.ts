@@ -15,8 +15,10 @@ export interface Stage {
 
 export interface Neighbour {
   readonly title: string;
+  /** Further lines for Ensemble's file of tenants. */
+  readonly tenantLines?: string;
   /** Creates its znodes. */
-  prepare?(session: RawConnection): Promise<void>;
+  prepare?(session: RawConnection, isTenant: boolean): Promise<void>;
   /** Runs to the end, but finishes what it has begun. Returns the number of its requests. */
   run(stage: Stage): Promise<number>;
 }
@@ -117,10 +119,12 @@ function creates(data: Buffer, childCount = 0): (session: RawConnection) => Prom
   };
 }
 
-async function fillQuota(session: RawConnection): Promise<void> {
+/** ZooKeeper gets a hard quota in place of the tenant's. */
+async function fillQuota(session: RawConnection, isTenant: boolean): Promise<void> {
+  await creates(EMPTY)(session);
+  if (isTenant) return;
   const quota = "/zookeeper/quota/shop";
   const frames = [
-    encodeCreate(1, "/shop/a", EMPTY),
     encodeCreate(1, quota, EMPTY),
     encodeCreate(1, `${quota}/a`, EMPTY),
     encodeCreate(
@@ -194,6 +198,7 @@ export const NEIGHBOURS: Readonly<Record<string, Neighbour>> = {
   },
   "full-quota": {
     title: "writes at a full quota",
+    tenantLines: "shop.znodes=2\n",
     prepare: fillQuota,
     run: pipelines({ frame: CREATE_CHILD, depth: 1000, errorCode: QUOTA_EXCEEDED }),
   },
