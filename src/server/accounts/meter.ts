@@ -88,6 +88,11 @@ export class Meter implements WatchAllowance, Waiter {
     return this.#requests.isWaiting;
   }
 
+  /** Whether its account has requests in flight. If not, any request has room. */
+  get sharesWindow(): boolean {
+    return this.#requests.share.bytesInFlight > 0;
+  }
+
   /** Like `admit` for a ConnectRequest, which no rate limits. */
   admitConnect(frameBytes: number): boolean {
     this.#currentAccount();

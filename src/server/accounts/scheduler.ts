@@ -63,6 +63,8 @@ export class Scheduler {
   #isLanding = false;
   #landedBytes = 0;
   #unmeasuredBytes = 0;
+  /** The flow that has time until the next reading. */
+  #cleared: Flow | null = null;
 
   constructor(readClock: () => number, scheduleTurn: () => void) {
     this.#readClock = readClock;
@@ -76,12 +78,14 @@ export class Scheduler {
    * @param needsRoom whether the request will be in flight afterwards.
    */
   admit(flow: Flow, type: number, bytes: number, needsRoom: boolean): boolean {
-    if (flow.isWaiting) return false;
     const { share } = flow;
-    if (flow !== this.#flow || share !== this.#share || this.#isLanding) this.#begin(flow);
-    else if (this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) this.#measure();
+    const isCleared = flow === this.#cleared && share === this.#share;
+    if (!isCleared || this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) {
+      if (flow.isWaiting) return false;
+      this.#check(flow);
+    }
     const weight = bytes + (isLight(type) ? UNMEASURED_BYTES_PER_REQUEST : UNMEASURED_BYTES_MAX);
-    if (this.#hasTime(flow) && (!needsRoom || share.hasRoom(this.#windowMs()))) {
+    if (flow === this.#cleared && (!needsRoom || share.hasRoom(this.#windowMs()))) {
       this.#unmeasuredBytes += weight;
       return true;
     }
@@ -164,6 +168,13 @@ export class Scheduler {
     this.stop();
   }
 
+  /** Reads the clock if that is due, and clears the flow if it has time. */
+  #check(flow: Flow): void {
+    if (flow !== this.#flow || flow.share !== this.#share || this.#isLanding) this.#begin(flow);
+    else if (this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) this.#measure();
+    this.#cleared = this.#hasTime(flow) ? flow : null;
+  }
+
   #begin(flow: Flow): void {
     this.#measure();
     this.#chargeTo(flow);
@@ -195,6 +206,7 @@ export class Scheduler {
     const hasServed = this.#unmeasuredBytes > 0 && !this.#isLanding;
     this.#nowMs = nowMs;
     this.#unmeasuredBytes = 0;
+    this.#cleared = null;
     if (share === null) return;
     share.usedMs += ms;
     share.busyMs += ms;
@@ -224,6 +236,7 @@ export class Scheduler {
   #enqueue(flow: Flow, weight: number, needsRoom: boolean): void {
     const { share } = flow;
     if (this.#unmeasuredBytes > 0) this.#measure();
+    this.#cleared = null;
     flow.expectedMs = Math.max(flow.stepMs, Math.min(EXPECTED.msMax, weight * EXPECTED.msPerByte));
     (needsRoom ? share.forRoom : share.forTime).add(flow, flow.expectedMs, this.#nowMs);
     if (needsRoom) this.#windowed.add(share);

@@ -335,9 +335,10 @@ export class ClientConnection implements Watcher, ReadContext, FrameReceiver, Li
     return false;
   }
 
-  /** Whether a request will be in flight. A lone sync does not count: it may confirm a lease. */
+  /** Whether a request adds to others in flight. A lone sync does not: it may confirm a lease. */
   #needsRoom(type: number): boolean {
     if (this.#pending.length > 0) return true;
+    if (!this.meter.sharesWindow) return false;
     const route = this.#routeOf(type);
     return route === "write" || route === "round";
   }
