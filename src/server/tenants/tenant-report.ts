@@ -1,6 +1,7 @@
 /** Each tenant's state, and its usage beside its limits. Connections are those of this server. */
 import type { TenantReport } from "../../admin/index.ts";
-import { ruleOfTenant, type ServerConfig } from "../../config/index.ts";
+import { forEachInSteps, type Stream } from "../../base/index.ts";
+import { ruleOfTenant, type Limits, type ServerConfig } from "../../config/index.ts";
 import { NodeKind, stateOfTenant, type DataTree } from "../../tree/index.ts";
 import { parentPath } from "../../wire/index.ts";
 import type { Accounts } from "../accounts/index.ts";
@@ -11,39 +12,38 @@ interface Clients {
   readonly connections: Iterable<{ readonly identity: Identity }>;
 }
 
-export function reportTenants(
+export function* reportTenants(
   { auth, live }: ServerConfig,
   tree: DataTree,
   { accounts, connections }: Clients,
-): TenantReport[] {
-  if (auth.tenancy === undefined) return [];
-  const logins = [...connections].flatMap(({ identity }) => identity.tenants);
-  const outdated = Map.groupBy(logins, ({ tenant, isOutdated }) => isOutdated && tenant.name);
-  const rules = new Map(live.identityLimits.rules.map(({ name, limits }) => [name, limits]));
-  const { usageByRule } = accounts;
-  // A revision is reported once it is in force, and SASL has its passwords on this server too.
-  const loaded = new Set(
-    auth.tenantsFile?.tenants.map(({ name, revision }) => `${name} ${revision}`),
-  );
-  return auth.tenancy.tenants.map((tenant) => {
-    const { name, path, acl, revision } = tenant;
+): Stream<TenantReport> {
+  const { tenancy, tenantsFile } = auth;
+  if (tenancy === undefined) return;
+  const outdated = new Map<string, number>();
+  yield* forEachInSteps(connections, ({ identity }) => {
+    for (const { tenant, isOutdated } of identity.tenants)
+      if (isOutdated) outdated.set(tenant.name, (outdated.get(tenant.name) ?? 0) + 1);
+  });
+  const rules = new Map<string, Limits>();
+  yield* forEachInSteps(live.identityLimits.rules, (rule) => rules.set(rule.name, rule.limits));
+  const loaded = new Map<string, string | undefined>();
+  yield* forEachInSteps(tenantsFile?.tenants ?? [], (one) => loaded.set(one.name, one.revision));
+  for (const tenant of tenancy.tenants) {
+    const { name, path, acl, revision = null } = tenant;
     const root = tree.getNode(path);
     const limits = rules.get(ruleOfTenant(name));
-    const usage = usageByRule.get(ruleOfTenant(name));
+    const usage = accounts.usageByRule.get(ruleOfTenant(name));
     const { count, bytes } = tree.quotas.sizeOf(path);
-    return {
-      ...{
-        name,
-        path,
-        acl,
-        revision: loaded.has(`${name} ${revision}`) ? (revision ?? null) : null,
-      },
+    yield {
+      ...{ name, path, acl },
+      // A revision is reported once it is in force, and SASL has its passwords on this server too.
+      revision: loaded.get(name) === revision ? revision : null,
       state: isBlocked(tree, path) ? "PathTaken" : stateOfTenant(tenant, root && tree.aclOf(root)),
       usage: {
         ...{ znodes: count, bytes },
         ...{ connections: usage?.connections ?? 0, watches: usage?.watches ?? 0 },
         ...{ requests: usage?.requests ?? 0, delayed_requests: usage?.delayedRequests ?? 0 },
-        previous_password_connections: outdated.get(name)?.length ?? 0,
+        previous_password_connections: outdated.get(name) ?? 0,
       },
       limits: {
         ...{ znodes: tenant.znodes ?? null, bytes: tenant.bytes ?? null },
@@ -52,7 +52,7 @@ export function reportTenants(
         bytes_per_second: limits?.bytesPerSecond || null,
       },
     };
-  });
+  }
 }
 
 /** Whether an ephemeral znode is where a parent of `path` has to be. */
