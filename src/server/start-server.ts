@@ -484,6 +484,7 @@ function createMemoryGuard(
   const shares = new TenantShares({
     ...{ auth: config.auth, tree },
     limitBytes: () => (isOn() ? footprintBytesMax(limit()?.mib ?? budget.limitMiB) : Infinity),
+    nowMs: () => processor().turnMs(),
     usageOf: (rule) => processor().accounts.usageByRule.get(rule),
   });
   const clientRoom = new ClientRoom({ budget, isOn, server: processor, shares, limitedLog });

@@ -13,6 +13,7 @@ import { ErrorCode, JuteWriter, OpCode, TxnView, WireError } from "../wire/index
 import { encodeData, isCreateOp, writeTxn } from "../wire/index.ts";
 import type { Acl, Operation, Txn, TxnHeader } from "../wire/index.ts";
 import type { SnapshotNode, SnapshotSink, SnapshotSource, TxnDigest } from "../wire/index.ts";
+import { TENANCY_PATH, isClientsOwn } from "./access/tenant-acls.ts";
 import { OPEN_ACL_INDEX, type AclTable } from "./access/acl-table.ts";
 import type { FormerAcls } from "./access/former-acls.ts";
 import { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
@@ -207,6 +208,12 @@ export class DataTree implements SnapshotSource {
   *eachEphemeralOf(sessionId: bigint): Generator<string, void, undefined> {
     const { ephemerals, nodes } = this.#store;
     for (const row of ephemerals.ofSession(sessionId)) yield nodes.memory.pathOf(row);
+  }
+
+  /** Without the marks of a tenant's logins. */
+  clientEphemeralCountOf(sessionId: bigint): number {
+    if (this.getNode(TENANCY_PATH) === undefined) return this.ephemeralCountOf(sessionId);
+    return this.ephemeralsOf(sessionId).filter(isClientsOwn).length;
   }
 
   ephemeralCountOf(sessionId: bigint): number {

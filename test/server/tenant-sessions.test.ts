@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { MISSING_TENANTS, parseTenancy, rulesOfFile } from "../../src/config/index.ts";
 import { RecordWriter } from "../../src/server/tenants/record-writer.ts";
 import { RECORD_ACL, decodeRules, encodeRules } from "../../src/server/tenants/rules-record.ts";
+import { succeed } from "../../src/server/tenants/rules-record.ts";
 import { TENANCY_PATH } from "../../src/tree/index.ts";
 import { OpCode, Xid, openAcl, writeAuthPacket } from "../../src/wire/index.ts";
 import { ScriptedServer, type ScriptedClient } from "./requests/scripted-server.ts";
@@ -25,14 +26,15 @@ function start(lines = "", record = rulesWith("old"), acl = RECORD_ACL) {
   let nowMs = 0;
   const server = new ScriptedServer(() => nowMs, lines);
   const others = new RecordWriter((request) => server.commitOther(request));
-  others.create(TENANCY_PATH, record, acl);
+  others.create(TENANCY_PATH, Buffer.alloc(0), acl);
+  others.setData(TENANCY_PATH, record, -1);
   server.commitAll();
   const pass = (ms: number): void => {
     nowMs += ms;
     server.processor.flush();
   };
   return {
-    ...{ server, pass },
+    ...{ server, pass, others },
     setPassword: (password: string) => others.setData(TENANCY_PATH, rulesWith(password), -1),
     closesAfter: (ms: number): number => {
       pass(ms);
@@ -170,4 +172,43 @@ test.each([
   Object.assign(server.processor.authenticator.settings, { tenantsFile });
   pass(1000);
   expect(server.sent).toEqual(sent);
+});
+
+test("a local session survives if the same edit grants another of its logins", () => {
+  const { server, setPassword, pass } = start(`${QUORUM}localSessionsEnabled=true`);
+  pass(2000);
+  const client = server.client();
+  client.connect();
+  for (const password of ["old", "new"]) logIn(client, password);
+  setPassword("new");
+  expect(server.processor.sessions.knows(client.sessionId)).toBe(true);
+});
+
+test.each([
+  ["switched off", encodeRules(undefined)],
+  ["unreadable", Buffer.from("no gzip")],
+])("a stale file ends no session, and grants nothing, when the rules are %s", (_, record) => {
+  const { server, others, closesAfter, tenantsOf, pass } = startWithSession();
+  others.create("/shop", Buffer.alloc(0), [{ perms: 31, id: { scheme: "sasl", id: "shop" } }]);
+  Object.assign(server.processor.authenticator.settings, { tenantsFile: fileWith("leaked") });
+  pass(5000);
+  others.setData(TENANCY_PATH, record, -1);
+  expect(closesAfter(5000)).toBe(0);
+  server.commitAll();
+  const other = server.clientWithSession();
+  logIn(other, "leaked");
+  expect(tenantsOf(other)).toBe(0);
+});
+
+test("only the removal of an Enforced tenant revokes its sessions", () => {
+  const tree = start().server.tree;
+  const revokedAfter = (...files: string[]) => {
+    const all = files.map((text) => rulesOfFile(parseTenancy(text, "tenants")));
+    const rules = all.reduce((before, next) => succeed(before, next, tree));
+    return rules.formerPaths.filter(({ isRevoked }) => isRevoked).length;
+  };
+  const [here, moved] = ["/a", "/b"].map((path) => `shop.path=${path}\nshop.password=old`);
+  tree.getNode = () => tree.table.get("/");
+  expect(revokedAfter(here, moved, "closeRoot=false")).toBe(1);
+  expect(revokedAfter(here, moved, `${moved}\nshop.acl=Open`, "closeRoot=false")).toBe(0);
 });

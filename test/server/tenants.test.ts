@@ -300,6 +300,9 @@ test("a former path stays closed, until a superuser opens it", async () => {
   await whenStates("Ready");
   const [shop, other] = [await open(digest("shop:one")), await open()];
   await edit(SHOP.replace("/shop", "/store"));
+  // Another tenant has that path for a while, without owning it.
+  await edit(`${SHOP.replace("/shop", "/store")}bank.path=/shop\nbank.password=two`);
+  await edit(SHOP.replace("/shop", "/store") + BANK);
   await refused(other.delete("/shop"));
   await shop.create("/shop/late", "secret", { acl: openAcl });
   await shop.setAcl("/shop", openAcl);

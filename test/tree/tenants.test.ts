@@ -127,7 +127,7 @@ test("the quota counts names, and writes that are not applied yet", () => {
   });
   expect(types).toEqual([OpCode.create, OpCode.create, OpCode.create, OpCode.error]);
   rig.applyAll();
-  const size = { count: 4, bytes: 5 + 3 * 106 };
+  const size = { count: 4, bytes: 5 + 3 * 106, ownedBytes: 0 };
   expect([rig.tree, copyTree(rig.tree)].map(({ quotas }) => quotas.sizeOf("/shop"))).toEqual([
     size,
     size,
@@ -149,7 +149,7 @@ test("a full tenant can shrink, and a failed multi takes no room", () => {
   rig.run(OpCode.closeSession, Buffer.alloc(0));
   grant({ bytes: 10 });
   expect([set(82), set(40)]).toEqual([quotaExceeded, 0]);
-  expect(rig.tree.quotas.sizeOf("/shop")).toEqual({ count: 2, bytes: 52 });
+  expect(rig.tree.quotas.sizeOf("/shop")).toEqual({ count: 2, bytes: 52, ownedBytes: 0 });
 });
 
 test("a write checks and changes its own znode, not the tenant's root", () => {

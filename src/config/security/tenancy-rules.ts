@@ -9,7 +9,10 @@ export interface TenantRule extends Omit<Tenant, "password" | "previousPassword"
 }
 
 /** The subtree of an `Enforced` tenant that was removed, or has got another path. */
-export type FormerPath = Pick<Tenant, "name" | "path">;
+export interface FormerPath extends Pick<Tenant, "name" | "path"> {
+  /** Whether the tenant was removed from here, and has not come back. */
+  readonly isRevoked?: true;
+}
 
 export interface TenancyRules {
   /** The same for all files that say the same. It would help to guess passwords. */

@@ -72,7 +72,7 @@ export class SessionLister {
       const id = formatHex(sessionId);
       const session = { id, address: null, identities: null };
       if (!(yield* this.#matches(sessionId, session, filter, rights))) continue;
-      const ephemerals = tree.ephemeralCountOf(sessionId);
+      const ephemerals = tree.clientEphemeralCountOf(sessionId);
       const key = `${timeoutMs} ${ephemerals}`;
       const group = groups.get(key) ?? { timeoutMs, ephemerals, ids: [] };
       groups.set(key, group);
@@ -114,7 +114,7 @@ export class SessionLister {
       identities: showsIdentities ? this.#namesOf(connection.authInfo) : null,
       serverId: Number(reportedId),
       timeoutMs: connection.timeoutMs,
-      ephemerals: tree.ephemeralCountOf(sessionId),
+      ephemerals: tree.clientEphemeralCountOf(sessionId),
       watches: connection.meter.watchCount,
       perSecond: rate.perSecond,
       lastOperation: shortOpName(activity.lastType),

@@ -4,6 +4,7 @@
  * ZooKeeper 3.9's `AuditHelper` does. Every server records the deletion of a closed session's
  * ephemeral nodes, under the name of the user who runs the server.
  */
+import { isClientsOwn } from "../../tree/index.ts";
 import {
   CreateMode,
   JuteReader,
@@ -176,7 +177,7 @@ export class AuditTrail {
 
   #sessionClosed(sessionId: bigint, paths: readonly string[]): void {
     this.#pending.delete(sessionId);
-    for (const znode of paths) {
+    for (const znode of paths.filter(isClientsOwn)) {
       this.#writeOutcome({
         session: formatHex(sessionId),
         user: this.#serverUser,

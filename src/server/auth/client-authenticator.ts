@@ -265,7 +265,8 @@ export class Identity {
     if (step.kind === "accepted") {
       const { settings, tenants } = this.#authenticator;
       const { password = "" } = this.#sasl;
-      const isTenant = tenants.passwordsOf(step.user).includes(password);
+      const isJaasUser = settings.saslPasswords?.get(step.user) === password;
+      const isTenant = !isJaasUser && tenants.passwordsOf(step.user).includes(password);
       const proofs = password === "" ? [] : [passwordProof(`${step.user}:${password}`)];
       if (!this.#add(isTenant ? proofs : [...saslIds(step.user, settings), ...proofs])) {
         return { ...tooMany("sasl"), token: null };

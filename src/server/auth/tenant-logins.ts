@@ -64,9 +64,9 @@ export class TenantLogins {
 
   /** An `Open` tenant owns no sessions, so that an adoption can be given up without harm. */
   ownsSessions(name: string): boolean {
-    const { byName, formerNames } = indexOf(this.#settings.tenancy);
+    const { byName, revokedNames } = indexOf(this.#settings.tenancy);
     const tenant = byName.get(name);
-    return tenant === undefined ? formerNames.has(name) : tenant.acl === "Enforced";
+    return tenant === undefined ? revokedNames.has(name) : tenant.acl === "Enforced";
   }
 }
 
@@ -74,10 +74,12 @@ class RulesIndex {
   readonly byName = new Map<string, TenantRule>();
   readonly byProof = new Map<string, Grant[]>();
   readonly marks = new Set<string>();
-  readonly formerNames: ReadonlySet<string>;
+  readonly revokedNames: ReadonlySet<string>;
 
   constructor(rules?: TenancyRules) {
-    this.formerNames = new Set(rules?.formerPaths.map(({ name }) => name));
+    this.revokedNames = new Set(
+      rules?.formerPaths.flatMap((one) => (one.isRevoked ? one.name : [])),
+    );
     for (const tenant of rules?.tenants ?? []) {
       const { name, identities, passwordHash, previousPasswordHash } = tenant;
       this.byName.set(name, tenant);

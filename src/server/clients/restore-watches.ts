@@ -27,7 +27,7 @@ export function restoreWatches(
   const watches = readSetWatches(body, type === OpCode.setWatches2);
   const { relativeZxid, ...lists } = watches;
   const paths = Object.values(lists).flat();
-  if (room?.admitsWatches(paths) === false) return undefined;
+  if (room?.admitsWatches(paths, client.meter.rule) === false) return undefined;
   client.meter.restoring(paths.length);
   reads.setWatches(watches, client);
   return client.replies.hasAnswered || relativeZxid > lastZxid ? 0n : relativeZxid;

@@ -83,20 +83,20 @@ export class ClientRoom {
   grantsWatch(path: string, isRestored: boolean, rule = ""): boolean {
     const bytes = watchBytesOf(path);
     if ((this.#grantedBytes -= bytes) >= 0) return true;
-    if (this.#isInShare(rule, bytes) && this.#freeForWatches(Reserves.restoredWatch, 1) >= bytes)
-      return true;
     const freeBytes = this.#freeForWatches(Reserves.newWatch, 1, this.#reservedBytes()) - bytes;
     this.#grantedBytes = Math.min(freeBytes, UNIT_BYTES);
     if (freeBytes >= 0) return true;
-    if (isRestored && this.#freeForWatches(Reserves.restoredWatch, 1) >= bytes) return true;
+    if (this.#fitsShare(rule, bytes, 1) || (isRestored && this.#fitsRestored(bytes, 1)))
+      return true;
     const fields = { path, ...this.#describeShare(rule) };
     return this.#refuse("Watch refused: this server's memory is full", fields);
   }
 
   /** Decides on a reconnected client's watches as a whole, because none may be left out. */
-  admitsWatches(paths: readonly string[]): boolean {
+  admitsWatches(paths: readonly string[], rule = ""): boolean {
     const bytes = paths.reduce((sum, path) => sum + watchBytesOf(path), 0);
-    if (bytes === 0 || this.#freeForWatches(Reserves.restoredWatch, paths.length) >= bytes)
+    const count = paths.length;
+    if (bytes === 0 || this.#fitsRestored(bytes, count) || this.#fitsShare(rule, bytes, count))
       return true;
     const message = "Closing client connection: this server has no memory for its watches";
     return this.#refuse(message, { watches: paths.length });
@@ -133,7 +133,7 @@ export class ClientRoom {
   evict(nowMs: number): void {
     if (nowMs < this.#evictAtMs) return;
     this.#evictAtMs = nowMs + EVICT_EVERY_MS;
-    if (this.#freeBytes(Reserves.beforeEviction, this.#options.shares?.unusedBytes) >= 0) return;
+    if (this.#freeBytes(Reserves.beforeEviction) >= 0) return;
     const { connections, watches, clientMemory, metrics } = this.#options.server();
     const watchesOf = ({ meter }: Evictable): number => meter.watchCount;
     const watchers = [...connections].filter((connection) => watchesOf(connection) > 0);
@@ -145,7 +145,7 @@ export class ClientRoom {
         watchesOf(right) - watchesOf(left),
     );
     const bytesPerWatch = clientMemory.watchBytes / watches.watchCount;
-    let freeBytes = this.#freeBytes(Reserves.afterEviction, this.#reservedBytes());
+    let freeBytes = this.#freeBytes(Reserves.afterEviction);
     for (const connection of watchers) {
       if (freeBytes >= 0) return;
       freeBytes += CONNECTION_BYTES + watchesOf(connection) * bytesPerWatch;
@@ -172,6 +172,15 @@ export class ClientRoom {
     return connectionBytes + watchBytes + this.#sessionCount * SESSION_BYTES;
   }
 
+  #fitsRestored(bytes: number, count: number): boolean {
+    return this.#freeForWatches(Reserves.restoredWatch, count, this.#reservedBytes()) >= bytes;
+  }
+
+  #fitsShare(rule: string, bytes: number, count: number): boolean {
+    if (!this.#isInShare(rule, bytes)) return false;
+    return this.#freeForWatches(Reserves.afterEviction, count) >= bytes;
+  }
+
   #isInShare(rule: string, bytes: number): boolean {
     const { shares } = this.#options;
     const share = shares?.ofRule(rule);
@@ -179,7 +188,6 @@ export class ClientRoom {
   }
 
   #reservedBytes(): number {
-    this.#options.shares?.refresh();
     return this.#options.shares?.unusedBytes ?? 0;
   }
 

@@ -127,7 +127,6 @@ export class MemoryGuard implements FootprintLimitOptions {
   async check(): Promise<void> {
     const { clock, logger, tree, clientBytes, budget, voterLimits } = this.#options;
     voterLimits.refresh();
-    this.shares?.refresh();
     tree().results.fitTo(Math.min(footprintBytesMax(budget.limitMiB), this.heapBytesMax));
     const bytes = clientBytes() + tree().globalSessions.size * SESSION_BYTES;
     this.clientBytes = bytes - (bytes % UNIT_BYTES);

@@ -13,6 +13,10 @@ import { CONNECTION_BYTES, SESSION_BYTES, WATCH_BYTES } from "./client-memory.ts
 const RESERVED_SHARE_MAX = 3 / 4;
 /** Divided equally, this is the least that a tenant gets, also without a quota. */
 const EQUAL_SHARE = 1 / 8;
+/** What small changes outside the shares may take beyond the limit. */
+const SMALL_CHANGES_SHARE = 1 / 64;
+/** The sum over all tenants may be so old. */
+const RECOUNT_MS = 20;
 
 export interface TenantShare {
   readonly name: string;
@@ -26,6 +30,7 @@ export interface TenantSharesOptions {
   /** Returns the data limit; Infinity without a guard. */
   readonly limitBytes: () => number;
   readonly tree: () => DataTree;
+  readonly nowMs: () => number;
   readonly usageOf: (rule: string) => Usage | undefined;
 }
 
@@ -50,6 +55,9 @@ export function divideMemory({ tenants }: TenancyRules, limitBytes: number): Ten
 interface Division {
   readonly tenancy: TenancyRules;
   readonly limitBytes: number;
+  readonly tree: DataTree;
+  /** The part of the shares that others hold. */
+  takenBytes?: number;
   readonly byPath: SubtreeIndex<TenantShare>;
   readonly byRule: ReadonlyMap<string, TenantShare>;
 }
@@ -57,7 +65,7 @@ interface Division {
 export class TenantShares implements MemoryShares<TenantShare> {
   readonly #options: TenantSharesOptions;
   #division: Division | undefined;
-  #unused: { readonly tree: DataTree; readonly zxid: bigint; readonly bytes: number } | undefined;
+  #unused: { readonly untilMs: number; readonly bytes: number } | undefined;
 
   constructor(options: TenantSharesOptions) {
     this.#options = options;
@@ -67,21 +75,24 @@ export class TenantShares implements MemoryShares<TenantShare> {
     return this.#current() !== undefined;
   }
 
-  /** What is reserved and not used. It follows the data at once, and the clients at `refresh`. */
+  /**
+   * What is reserved and not used. Memory that others held when the shares were divided is not
+   * taken back, so their locks and small changes go on working.
+   */
   get unusedBytes(): number {
     const division = this.#current();
     if (division === undefined) return 0;
-    const tree = this.#options.tree();
-    const zxid = tree.lastProcessedZxid;
-    if (this.#unused?.tree === tree && this.#unused.zxid === zxid) return this.#unused.bytes;
+    const nowMs = this.#options.nowMs();
+    if (this.#unused !== undefined && nowMs < this.#unused.untilMs) return this.#unused.bytes;
     let bytes = 0;
     for (const share of division.byRule.values()) bytes += Math.max(0, this.leftOf(share));
-    this.#unused = { tree, zxid, bytes };
-    return bytes;
-  }
-
-  refresh(): void {
-    this.#unused = undefined;
+    const { tree, limitBytes } = division;
+    const lackingBytes = Math.max(0, tree.footprintBytes + bytes - limitBytes);
+    // Small changes may have used their reserve, which must not become theirs at each division.
+    division.takenBytes ??= lackingBytes > limitBytes * SMALL_CHANGES_SHARE ? lackingBytes : 0;
+    division.takenBytes = Math.min(division.takenBytes, lackingBytes);
+    this.#unused = { untilMs: nowMs + RECOUNT_MS, bytes: Math.max(0, bytes - division.takenBytes) };
+    return this.#unused.bytes;
   }
 
   /** Returns the share that a znode counts against. */
@@ -117,13 +128,15 @@ export class TenantShares implements MemoryShares<TenantShare> {
     const limitBytes = this.#options.limitBytes();
     if (limitBytes === Infinity) return undefined;
     const known = this.#division;
-    if (known?.tenancy === tenancy && known.limitBytes === limitBytes) return known;
+    const tree = this.#options.tree();
+    if (known?.tenancy === tenancy && known.limitBytes === limitBytes && known.tree === tree)
+      return known;
     const shares = divideMemory(tenancy, limitBytes);
     const byPath = new SubtreeIndex<TenantShare>();
     for (const share of shares) byPath.set(share.path, share);
     const byRule = new Map(shares.map((share) => [share.rule, share]));
-    this.#division = { tenancy, limitBytes, byPath, byRule };
-    this.refresh();
+    this.#division = { tenancy, limitBytes, tree, byPath, byRule };
+    this.#unused = undefined;
     return this.#division;
   }
 }

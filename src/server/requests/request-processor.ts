@@ -6,7 +6,7 @@
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
-import { WatchTable, isAllowed, isClientsOwn, ReadService } from "../../tree/index.ts";
+import { WatchTable, isAllowed, ReadService } from "../../tree/index.ts";
 import type { TreeListener, WaitingRequest, DataTree, WriteResults } from "../../tree/index.ts";
 import { OpCode, Perms, makeZxid } from "../../wire/index.ts";
 import type { Acl, ConnectRequest, Id, TxnHeader, WireError } from "../../wire/index.ts";
@@ -185,6 +185,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.tenants = new Tenants({
       ...{ ...options, replica, sessions, connections },
       logins: this.authenticator.tenants,
+      isReadOnly: () => this.isReadOnly,
       route: (submission) => router.route(submission),
     });
     // A single server is about to serve, and its first clients may not try again.
@@ -313,7 +314,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   ownsEphemerals({ sessionId }: ClientConnection): boolean {
-    return this.replica.tree.ephemeralsOf(sessionId).some(isClientsOwn);
+    return this.replica.tree.clientEphemeralCountOf(sessionId) > 0;
   }
 
   closeAbandoned(connection: ClientConnection): void {
@@ -466,6 +467,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       this.replica.undecided.apply();
       this.#options.logger.warn("Serving reads without a quorum");
       this.sessions.begin(true);
+      this.tenants.restart();
     }
     if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.closes.closingCost);
     if (this.#isRoleReady && !this.drain.hasBegun) this.renewal.tick(this.turnMs());

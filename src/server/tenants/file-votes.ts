@@ -3,7 +3,7 @@
  * that sees a quorum for its own file writes that file's rules. So a minority changes nothing,
  * whoever leads.
  */
-import type { Logger } from "../../base/index.ts";
+import type { Clock, Logger } from "../../base/index.ts";
 import type { TenancyRules } from "../../config/index.ts";
 import { TENANCY_PATH, type ZNode } from "../../tree/index.ts";
 import { Voters } from "../../zab/index.ts";
@@ -14,6 +14,8 @@ import { RECORD_ACL, encodeRules, findRecord, pathOfVote, succeed } from "./rule
 /** A failed write is repeated ever more slowly: only Ensemble 0.7.0 or later takes it as leader. */
 const RETRY_MIN_MS = 1000;
 const RETRY_MAX_MS = 60_000;
+/** A new record has its first vote by then. */
+const FIRST_VOTE_MS = 5000;
 const DELETED_PER_STEP_MAX = 200;
 /** What a request has besides its data, generously. */
 const REQUEST_EXTRA_BYTES = 256;
@@ -24,7 +26,14 @@ export interface FileVotesOptions {
   readonly replica: Replica;
   readonly writer: RecordWriter;
   readonly sid: bigint;
+  readonly clock: Clock;
   readonly logger: Logger;
+}
+
+interface Rules {
+  readonly recorded: TenancyRules | undefined;
+  /** They differ while the record is missing. */
+  readonly enforced: TenancyRules | undefined;
 }
 
 /** The next write. `key` tells whether it is the same as the last one. */
@@ -47,8 +56,8 @@ export class FileVotes {
   }
 
   /** Takes the next step, if there is one. Call only in service. */
-  advance(file: TenancyRules | undefined, recorded: TenancyRules | undefined, nowMs: number): void {
-    const step = this.#nextStep(file, recorded);
+  advance(file: TenancyRules | undefined, rules: Rules, nowMs: number): void {
+    const step = this.#nextStep(file, rules);
     const last = this.#last;
     if (step === undefined) return this.restart();
     const isRepeated = step.key === last?.key;
@@ -58,8 +67,8 @@ export class FileVotes {
     step.run();
   }
 
-  #nextStep(file: TenancyRules | undefined, recorded: TenancyRules | undefined): Step | undefined {
-    const { replica, writer, sid } = this.#options;
+  #nextStep(file: TenancyRules | undefined, { recorded, enforced }: Rules): Step | undefined {
+    const { replica, writer, sid, clock } = this.#options;
     const record = findRecord(replica.tree);
     if (record === undefined && file === undefined) return undefined;
     const { voters } = replica.peer.membership;
@@ -76,11 +85,11 @@ export class FileVotes {
     }
     if (!isInForce && this.#hasQuorum(own)) {
       const { version } = record;
-      const run = (): void => this.#publish(file && succeed(recorded, file, replica.tree), version);
+      const run = (): void => this.#publish(file && succeed(enforced, file, replica.tree), version);
       return { key: `publish ${own} ${version}`, run };
     }
-    // Version 0 is a record that awaits its first votes.
-    const isUnused = isInForce && record.version > 0 && voters.every((id) => !this.#voteOf(id));
+    const isOld = clock.wallMs() - record.ctimeMs > FIRST_VOTE_MS;
+    const isUnused = isInForce && isOld && voters.every((id) => !this.#voteOf(id));
     if (!isUnused || replica.peer.role !== "leading") return undefined;
     return { key: `delete ${record.childCount}`, run: () => this.#deleteSome(record) };
   }

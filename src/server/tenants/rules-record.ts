@@ -34,7 +34,9 @@ const record = v.object({
       revision: v.exactOptional(text),
     }),
   ),
-  formerPaths: v.array(v.object({ name: text, path: text })),
+  formerPaths: v.array(
+    v.object({ name: text, path: text, isRevoked: v.exactOptional(v.literal(true)) }),
+  ),
 });
 
 /** Returns the znode with the rules, unless it is missing or a client has made it. */
@@ -61,14 +63,18 @@ export function succeed(
   next: TenancyRules,
   tree: DataTree,
 ): TenancyRules {
-  const candidates: FormerPath[] = [
-    ...(before?.formerPaths ?? []).filter(({ path }) => tree.getNode(path) !== undefined),
-    ...(before?.tenants ?? []).filter(({ acl }) => acl === "Enforced"),
-  ];
   const keyOf = ({ name, path }: FormerPath): string => `${name}${path}`;
   const present = new Set(next.tenants.map(keyOf));
-  const left = candidates.filter((one) => !present.has(keyOf(one)));
-  return { ...next, formerPaths: left.map(({ name, path }) => ({ name, path })) };
+  const names = new Set(next.tenants.map(({ name }) => name));
+  const earlier = before?.formerPaths.filter(({ path }) => tree.getNode(path) !== undefined) ?? [];
+  const enforced = before?.tenants.filter(({ acl }) => acl === "Enforced") ?? [];
+  const latest = enforced.map(({ name, path }): FormerPath => ({ name, path, isRevoked: true }));
+  const formerPaths = [...earlier, ...latest]
+    .filter((one) => !present.has(keyOf(one)))
+    .map(({ name, path, isRevoked }): FormerPath => {
+      return isRevoked && !names.has(name) ? { name, path, isRevoked } : { name, path };
+    });
+  return { ...next, formerPaths };
 }
 
 export function pathOfVote(sid: bigint): string {

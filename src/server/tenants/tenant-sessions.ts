@@ -43,11 +43,14 @@ export class TenantSessions {
   bind(connection: ClientConnection): void {
     const { sessions, logins, replica, writer } = this.#options;
     const { sessionId, identity, isLocal } = connection;
-    if (isLocal && logins.isRevoked(sessions.localMarksOf(sessionId))) return this.#end(connection);
-    if (identity.tenants.length === 0 || connection.isMovedAway) return;
+    if (!isLocal && identity.tenants.length === 0) return;
     const marks = identity.tenants.flatMap((login) => login.marks);
-    if (isLocal) return sessions.addLocalMarks(sessionId, marks);
-    if (findRecord(replica.tree) === undefined) return;
+    if (isLocal) {
+      if (marks.length > 0) sessions.addLocalMarks(sessionId, marks);
+      if (logins.isRevoked(sessions.localMarksOf(sessionId))) this.#end(connection);
+      return;
+    }
+    if (connection.isMovedAway || findRecord(replica.tree) === undefined) return;
     for (const path of marks.map((mark) => pathOfMark(sessionId, mark))) {
       const sent = this.#sent.get(sessionId) ?? new Set<string>();
       if (sent.has(path) || replica.tree.getNode(path) !== undefined) continue;
@@ -89,13 +92,13 @@ export class TenantSessions {
       this.#sweepAtMs = Math.min(this.#sweepAtMs, nowMs + SWEEP_DELAY_MS);
   }
 
-  /** Does one turn's work. Returns whether more is left. */
-  step(nowMs: number): boolean {
+  /** Does one turn's work. Returns whether more is left. Only recorded rules judge all sessions. */
+  step(nowMs: number, isRecorded: boolean): boolean {
     const { replica, sessions } = this.#options;
-    if (sessions.leading === undefined) this.#toSweep = undefined;
+    if (sessions.leading === undefined || !isRecorded) this.#toSweep = undefined;
     else if (this.#toSweep === undefined && nowMs >= this.#sweepAtMs) {
       this.#sweepAtMs = Infinity;
-      this.#toSweep = findRecord(replica.tree) && replica.tree.table.walk(TENANCY_PATH);
+      this.#toSweep = replica.tree.table.walk(TENANCY_PATH);
     }
     for (let cost = 0; cost < STEP_COST_MAX;) {
       if (this.#toRenew !== undefined) cost += this.#renewNext(this.#toRenew);

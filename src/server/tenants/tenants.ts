@@ -2,17 +2,16 @@
  * Keeps `auth.tenancy`, which all parts of a server enforce, equal to the rules in the tree, and
  * drives the work that follows from them (decision 0041).
  */
-import { messageOf, type Clock, type Logger } from "../../base/index.ts";
+import type { Clock, Logger } from "../../base/index.ts";
 import { rulesOfFile, withTenantRules } from "../../config/index.ts";
-import type { ServerConfig, Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
-import { stateOfTenant, type DataTree } from "../../tree/index.ts";
+import type { ServerConfig, Tenancy } from "../../config/index.ts";
 import type { TxnView } from "../../wire/index.ts";
 import type { ClientConnection } from "../clients/client-connection.ts";
 import { PauseReason } from "../clients/framed-socket.ts";
 import type { Submission } from "../clients/pending-requests.ts";
 import { FileVotes } from "./file-votes.ts";
 import { RecordWriter } from "./record-writer.ts";
-import { decodeRules, findRecord, succeed } from "./rules-record.ts";
+import { RulesInForce } from "./rules-in-force.ts";
 import { TenantKeeper } from "./tenant-keeper.ts";
 import { TenantSessions, type TenantSessionsOptions } from "./tenant-sessions.ts";
 
@@ -26,6 +25,7 @@ export interface TenantsOptions extends Omit<TenantSessionsOptions, "writer"> {
   readonly sid: bigint;
   readonly clock: Clock;
   readonly logger: Logger;
+  isReadOnly(): boolean;
   route(submission: Submission): void;
 }
 
@@ -34,13 +34,9 @@ export class Tenants {
   readonly #options: TenantsOptions;
   readonly #votes: FileVotes;
   readonly #keeper: TenantKeeper;
-  /** The rules in the tree, and the zxid that wrote them. */
-  #recorded: TenancyRules | undefined;
-  #recordedZxid: bigint | undefined;
+  readonly #rules: RulesInForce;
   /** The file of the last check. */
   #file: Tenancy | undefined;
-  /** Without recorded rules: the file in force, and those of its tenants that have no root yet. */
-  #unrecorded: { file: Tenancy | undefined; waiting: readonly TenantRule[] } | undefined;
   #checkAtMs = 0;
   #hasServed = false;
   #pendingUntilMs = -Infinity;
@@ -52,6 +48,7 @@ export class Tenants {
     this.#options = options;
     this.#file = options.config.auth.tenantsFile;
     this.sessions = new TenantSessions({ ...options, writer });
+    this.#rules = new RulesInForce(options.logger);
     this.#votes = new FileVotes({ ...options, writer });
     this.#keeper = new TenantKeeper(options.replica, options.clock);
   }
@@ -59,8 +56,9 @@ export class Tenants {
   /** Whether this server's file is the one in force; null while no rules are recorded. */
   get fileState(): "in force" | "not in force" | null {
     const { tenantsFile } = this.#options.config.auth;
-    if (this.#recorded === undefined) return null;
-    const isOwn = tenantsFile && rulesOfFile(tenantsFile).fileHash === this.#recorded.fileHash;
+    if (this.#rules.recorded === undefined) return null;
+    const isOwn =
+      tenantsFile && rulesOfFile(tenantsFile).fileHash === this.#rules.recorded.fileHash;
     return isOwn ? "in force" : "not in force";
   }
 
@@ -75,7 +73,7 @@ export class Tenants {
     this.sessions.bind(connection);
   }
 
-  /** Call when service begins, before any request is handled. */
+  /** Call when service begins, also in read-only mode, before any request is handled. */
   restart(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (!this.#hasServed) this.#pendingUntilMs = nowMs + PENDING_MS;
@@ -98,11 +96,13 @@ export class Tenants {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS;
       this.#follow(nowMs);
       const file = this.#file && rulesOfFile(this.#file);
-      if (isServing && !this.#file?.isMissing) this.#votes.advance(file, this.#recorded, nowMs);
+      const rules = { recorded: this.#rules.recorded, enforced: this.#options.config.auth.tenancy };
+      if (isServing && !this.#file?.isMissing) this.#votes.advance(file, rules, nowMs);
     }
-    if (this.sessions.step(nowMs)) this.#options.replica.schedule();
+    const isRecorded = this.#rules.recorded !== undefined;
+    if (this.sessions.step(nowMs, isRecorded)) this.#options.replica.schedule();
     if (this.#held.size > 0) this.#release(nowMs);
-    this.#keeper.tick(nowMs, this.#recorded);
+    this.#keeper.tick(nowMs, this.#rules.recorded);
   }
 
   #noteFile(nowMs: number): void {
@@ -113,7 +113,7 @@ export class Tenants {
 
   #isPending(nowMs: number): boolean {
     if (nowMs >= this.#pendingUntilMs) return false;
-    return (this.#file && rulesOfFile(this.#file).fileHash) !== this.#recorded?.fileHash;
+    return (this.#file && rulesOfFile(this.#file).fileHash) !== this.#rules.recorded?.fileHash;
   }
 
   #release(nowMs: number): void {
@@ -127,9 +127,8 @@ export class Tenants {
 
   #follow(nowMs: number): void {
     const { config, replica } = this.#options;
-    this.#readRecord(replica.tree);
-    if (this.#recorded !== undefined) this.#unrecorded = undefined;
-    const rules = this.#recorded ?? this.#rulesWithoutRecord(replica.tree);
+    const { tenantsFile } = config.auth;
+    const rules = this.#rules.choose(replica.tree, tenantsFile, this.#options.isReadOnly());
     if (rules === config.auth.tenancy) return;
     // All parts of the server share these objects, and see the new values when they next read them.
     Object.assign(config.auth, { tenancy: rules });
@@ -138,43 +137,4 @@ export class Tenants {
     });
     this.sessions.rulesChanged(nowMs);
   }
-
-  #readRecord(tree: DataTree): void {
-    const { logger } = this.#options;
-    const record = findRecord(tree);
-    if (record?.mzxid === this.#recordedZxid) return;
-    this.#recordedZxid = record?.mzxid;
-    try {
-      this.#recorded = record && decodeRules(record.data);
-      if (this.#recorded === undefined) return;
-      logger.info("Tenants in force", { tenants: this.#recorded.tenants.length });
-    } catch (error) {
-      // The files' rules replace what cannot be read.
-      this.#recorded = undefined;
-      logger.error("Cannot read the recorded tenants", { reason: messageOf(error) });
-    }
-  }
-
-  /**
-   * Until a quorum has a file, as in a rolling restart, a server enforces its own. It lets only
-   * those tenants log in that own their root: a leader might know nothing of the others.
-   */
-  #rulesWithoutRecord(tree: DataTree): TenancyRules | undefined {
-    const { tenancy, tenantsFile: file } = this.#options.config.auth;
-    const hasRoot = (tenant: TenantRule): boolean => {
-      const root = tree.getNode(tenant.path);
-      return ["Adopting", "Ready"].includes(stateOfTenant(tenant, root && tree.aclOf(root)));
-    };
-    const known = this.#unrecorded;
-    if (known !== undefined && known.file === file && !known.waiting.some(hasRoot)) return tenancy;
-    const rules = file && succeed(known && tenancy, rulesOfFile(file), tree);
-    const waiting = new Set(rules?.tenants.filter((tenant) => !hasRoot(tenant)));
-    this.#unrecorded = { file, waiting: [...waiting] };
-    const tenants = rules?.tenants.map((one) => (waiting.has(one) ? withoutLogins(one) : one));
-    return rules && tenants && { ...rules, tenants };
-  }
-}
-
-function withoutLogins(tenant: TenantRule): TenantRule {
-  return { ...tenant, identities: [], passwordHash: "", previousPasswordHash: "" };
 }

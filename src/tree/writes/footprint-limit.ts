@@ -81,6 +81,8 @@ export class FootprintLimit {
   /** The share that all its growth counts against, if there is one, and that growth. */
   #share: { readonly path: string } | undefined;
   #growthInShare = 0;
+  /** The ACLs that it stores, if there are shares. */
+  readonly #acls: (readonly Acl[])[] = [];
 
   constructor(tree: DataTree, options = unlimited) {
     this.#tree = tree;
@@ -104,6 +106,7 @@ export class FootprintLimit {
     this.#hasGrown = false;
     this.#share = undefined;
     this.#growthInShare = 0;
+    if (this.#acls.length > 0) this.#acls.length = 0;
   }
 
   /** Lets all `take…` of the present request succeed. A multi must still fit as a whole. */
@@ -131,6 +134,7 @@ export class FootprintLimit {
   /** Counts an ACL that no node has yet; returns false if there is no room. */
   takeAcl(path: PathKey, acl: readonly Acl[]): boolean {
     if (isOpen(acl) || this.#tree.hasAcl(acl)) return true;
+    this.#noteAcl(acl);
     const bytes = aclFootprint(acl);
     this.#countOnHeap(bytes, 1, bytes <= SMALL_ACL_BYTES);
     return this.#take(path, bytes, bytes <= SMALL_ACL_BYTES);
@@ -151,7 +155,7 @@ export class FootprintLimit {
     const before = this.#footprintWith(0, 0);
     const after = this.#footprintWith(this.#growth, this.#nodes);
     if (after <= before) return true;
-    if (after <= this.#limit()) return true;
+    if (this.#fitsMemory(after)) return true;
     this.#options.refused(this.#hasGrown ? this.#grownPath.text : "/", after - before);
     return false;
   }
@@ -183,19 +187,23 @@ export class FootprintLimit {
     }
   }
 
-  /** Returns the most that the present request may bring the footprint to. */
-  #limit(): number {
+  #fitsMemory(bytes: number): boolean {
     const { footprintBytesMax: max, clientBytes = 0, shares } = this.#options;
-    if (this.#isInShare()) return this.#withReserve(max, "footprintBytes");
     const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
-    return limit - (shares?.unusedBytes ?? 0);
+    if (bytes <= limit - (shares?.unusedBytes ?? 0)) return true;
+    return this.#isInShare() && bytes <= this.#withReserve(max, "footprintBytes", true);
   }
 
+  /** ACLs are shared between subtrees, so no share pays for a new one. */
   #isInShare(): boolean {
     const share = this.#share;
-    if (share === undefined) return false;
+    if (share === undefined || this.#acls.some((acl) => !this.#tree.hasAcl(acl))) return false;
     const growth = this.#pendingInShares.of(share.path).bytes + this.#growthInShare;
     return growth <= (this.#options.shares?.leftOf(share) ?? 0);
+  }
+
+  #noteAcl(acl: readonly Acl[]): void {
+    if (this.#options.shares?.isOn === true && acl !== this.#acls.at(-1)) this.#acls.push(acl);
   }
 
   /** Returns the footprint after the pending changes and a further one. */
@@ -211,16 +219,16 @@ export class FootprintLimit {
     if (max === Infinity) return true;
     const bytes = this.#tree.heapBytes + this.#pendingHeapBytes + this.#heapGrowth;
     const entries = this.#tree.heapEntries + this.#pendingEntries + this.#entries;
-    if (!this.#isHeapSmall && !this.#isInShare())
-      return bytes + clientBytes <= max && entries <= ENTRIES_MAX;
-    const hasEntries = entries <= ENTRIES_MAX * (1 + RESERVE_SHARE);
-    return hasEntries && bytes <= this.#withReserve(max, "heapBytes");
+    if (!this.#isHeapSmall && bytes + clientBytes <= max && entries <= ENTRIES_MAX) return true;
+    if (entries > ENTRIES_MAX * (1 + RESERVE_SHARE)) return false;
+    if (this.#isHeapSmall && bytes <= this.#withReserve(max, "heapBytes")) return true;
+    return this.#isInShare() && bytes <= this.#withReserve(max, "heapBytes", true);
   }
 
   /** Returns the limit for small changes. Tenants within their shares have half the reserve. */
-  #withReserve(max: number, kind: keyof TreeBytes): number {
+  #withReserve(max: number, kind: keyof TreeBytes, isInShare = false): number {
     if (max === Infinity) return max;
-    const isHalved = this.#options.shares?.isOn === true && !this.#isInShare();
+    const isHalved = !isInShare && this.#options.shares?.isOn === true;
     const reserveBytes = (max * RESERVE_SHARE) / (isHalved ? 2 : 1);
     return Math.min(max + reserveBytes, this.#options.treeBytesMax?.[kind] ?? Infinity);
   }
@@ -229,6 +237,7 @@ export class FootprintLimit {
   #countNewNodeAcl(acl: readonly Acl[], isShortLived: boolean): void {
     const { heapBytesMax = Infinity, clientBytes = 0 } = this.#options;
     const tree = this.#tree;
+    this.#noteAcl(acl);
     const bytes = aclFootprint(acl);
     const pendingBytes = this.#pendingHeapBytes + this.#heapGrowth + bytes;
     const isAmple =

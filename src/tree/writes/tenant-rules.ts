@@ -23,7 +23,7 @@ export class TenantRules {
   readonly #root = new PathKey();
   #tenancy: TreeTenancy | undefined;
   #present = new SubtreeIndex<TenantTree>();
-  #former = new SubtreeIndex<TenantTree>();
+  #former = new SubtreeIndex<readonly TenantTree[]>();
 
   /** @param read - returns another object after each change, and undefined without tenants. */
   constructor(changes: PendingChanges, read: () => TreeTenancy | undefined) {
@@ -79,6 +79,7 @@ export class TenantRules {
     if (this.#former.isEmpty) return undefined;
     const innermostFirst = this.#former
       .above(path.text)
+      .flat()
       .sort((a, b) => b.path.length - a.path.length);
     return innermostFirst.find((tenant) => {
       const acl = this.#aclOfRoot(tenant);
@@ -100,7 +101,10 @@ export class TenantRules {
     ];
     for (const tenant of tenancy?.tenants ?? []) this.#present.set(tenant.path, tenant);
     for (const { name, path } of tenancy?.formerPaths ?? [])
-      this.#former.set(path, { name, path, acl: "Enforced", adopt: false });
+      this.#former.set(path, [
+        ...(this.#former.get(path) ?? []),
+        { name, path, acl: "Enforced", adopt: false },
+      ]);
     return tenancy;
   }
 }

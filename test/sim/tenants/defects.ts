@@ -9,9 +9,9 @@ export const defects: readonly { name: string; defect: string; edits: readonly E
     defect: "each server enforces its own file",
     edits: [
       {
-        file: `${folder}/tenants.ts`,
-        find: "this.#recorded ?? this.#rulesWithoutRecord(replica.tree)",
-        replace: "this.#rulesWithoutRecord(replica.tree)",
+        file: `${folder}/rules-in-force.ts`,
+        find: "if (this.#decided === undefined) return",
+        replace: "return",
       },
     ],
   },

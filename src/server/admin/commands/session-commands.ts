@@ -1,6 +1,7 @@
 /** The admin commands `sessions` and `POST end_session`, which ZooKeeper lacks. */
 import { setTimeout as delay } from "node:timers/promises";
 import { mapInSteps, type Steps } from "../../../base/index.ts";
+import { isClientsOwn } from "../../../tree/index.ts";
 import { SESSION_ORDERS, formatHex } from "../../../wire/index.ts";
 import type { ListedSession, SessionQuery } from "../../../wire/index.ts";
 import type { ServerFacts } from "../server-facts.ts";
@@ -96,13 +97,13 @@ function describeOne({ facts, parameters, rights }: CommandContext): CommandResu
   // Ids are consecutive, so an unknown session gets the same answer as a hidden one.
   if (!rights.seesSession(id))
     return refuseCaller("only an administrator sees the sessions of others");
-  const paths = facts.tree.eachEphemeralOf(id).take(PATHS_MAX).toArray();
+  const paths = facts.tree.eachEphemeralOf(id).filter(isClientsOwn).take(PATHS_MAX).toArray();
   return {
     data: {
       server_id: facts.reportedId,
       known: facts.clients.sessions.knows(id),
       connected: facts.clients.sessions.connectionOf(id)?.isMovedAway === false,
-      ephemerals: facts.tree.ephemeralCountOf(id),
+      ephemerals: facts.tree.clientEphemeralCountOf(id),
       ephemeral_paths: paths.map(rights.showPath),
     },
   };
@@ -158,7 +159,7 @@ export async function endSession(
   if (leadership.isChanging) {
     return { statusCode: 409, data: { error: "Leadership transfer in progress: try again" } };
   }
-  const ephemerals = facts.tree.ephemeralCountOf(id);
+  const ephemerals = facts.tree.clientEphemeralCountOf(id);
   const isGlobal = facts.tree.globalSessions.has(id);
   sessions.end(id);
   const endMs = facts.clock.monotonicMs() + END_MS_MAX;

@@ -1,0 +1,98 @@
+/** Chooses the rules that a server enforces: those in its tree, wherever there are any. */
+import { messageOf, type Logger } from "../../base/index.ts";
+import { rulesOfFile } from "../../config/index.ts";
+import type { Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
+import { stateOfTenant, type DataTree } from "../../tree/index.ts";
+import { decodeRules, findRecord, succeed } from "./rules-record.ts";
+
+/** The rules of a server that has never seen a record. */
+interface Unrecorded {
+  readonly file: Tenancy;
+  readonly rules: TenancyRules;
+  /** The tenants that may not log in yet. */
+  readonly waiting: readonly TenantRule[];
+}
+
+export class RulesInForce {
+  /** The rules in the tree. Undefined if it has none, or none that can be read. */
+  recorded: TenancyRules | undefined;
+  readonly #logger: Logger;
+  #recordedZxid: bigint | undefined;
+  /** The last that a quorum has decided; without `rules`, to have no tenants. */
+  #decided: { readonly rules: TenancyRules | undefined } | undefined;
+  #unrecorded: Unrecorded | undefined;
+  #readOnly: { decided: TenancyRules; file: Tenancy; rules: TenancyRules } | undefined;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Returns the same object for as long as nothing changes. */
+  choose(tree: DataTree, file: Tenancy | undefined, isReadOnly: boolean): TenancyRules | undefined {
+    this.#read(tree);
+    if (file === undefined) return this.recorded;
+    if (this.#decided === undefined) return this.#beforeRecord(tree, file);
+    // If the record is gone, the files restore it. Until then, a stale one must not count.
+    const { rules } = this.#decided;
+    return rules && isReadOnly && !file.isMissing ? this.#withoutQuorum(rules, file) : rules;
+  }
+
+  #read(tree: DataTree): void {
+    const record = findRecord(tree);
+    if (record?.mzxid === this.#recordedZxid) return;
+    [this.#recordedZxid, this.recorded] = [record?.mzxid, undefined];
+    // Version 0 awaits the first quorum.
+    if (record === undefined || record.version === 0) return;
+    try {
+      this.recorded = decodeRules(record.data);
+      [this.#decided, this.#unrecorded] = [{ rules: this.recorded }, undefined];
+      this.#logger.info("Tenants in force", { tenants: this.recorded?.tenants.length ?? 0 });
+    } catch (error) {
+      this.#logger.error("Cannot read the recorded tenants", { reason: messageOf(error) });
+    }
+  }
+
+  /**
+   * Until a quorum has a file, as in a rolling restart, a server enforces its own. A tenant may log
+   * in once it has owned its root: a leader might know nothing of the others.
+   */
+  #beforeRecord(tree: DataTree, file: Tenancy): TenancyRules {
+    const hasRoot = (tenant: TenantRule): boolean => {
+      const root = tree.getNode(tenant.path);
+      return ["Adopting", "Ready"].includes(stateOfTenant(tenant, root && tree.aclOf(root)));
+    };
+    const known = this.#unrecorded;
+    if (known?.file === file && !known.waiting.some(hasRoot)) return known.rules;
+    const admitted = new Set(known?.rules.tenants.map(({ name }) => name));
+    for (const { name } of known?.waiting ?? []) admitted.delete(name);
+    const all = succeed(known?.rules, rulesOfFile(file), tree);
+    const waiting = new Set(all.tenants.filter((one) => !admitted.has(one.name) && !hasRoot(one)));
+    const tenants = all.tenants.map((one) => (waiting.has(one) ? withCommonLogins(one) : one));
+    this.#unrecorded = { file, rules: { ...all, tenants }, waiting: [...waiting] };
+    return this.#unrecorded.rules;
+  }
+
+  /** No change of the rules reaches a read-only server, so its file can take logins away. */
+  #withoutQuorum(decided: TenancyRules, file: Tenancy): TenancyRules {
+    if (this.#readOnly?.decided !== decided || this.#readOnly.file !== file) {
+      const own = new Map(rulesOfFile(file).tenants.map((tenant) => [tenant.name, tenant]));
+      const tenants = decided.tenants.map((one) => withCommonLogins(one, own.get(one.name)));
+      this.#readOnly = { decided, file, rules: { ...decided, tenants } };
+    }
+    return this.#readOnly.rules;
+  }
+}
+
+/** Returns `tenant` with only those logins that `other` has too. */
+function withCommonLogins(tenant: TenantRule, other?: TenantRule): TenantRule {
+  const common = (hash = ""): string =>
+    hash === other?.passwordHash || hash === other?.previousPasswordHash ? hash : "";
+  return {
+    ...tenant,
+    passwordHash: common(tenant.passwordHash),
+    previousPasswordHash: common(tenant.previousPasswordHash),
+    identities: tenant.identities.filter(({ scheme, id }) =>
+      other?.identities.some((one) => one.scheme === scheme && one.id === id),
+    ),
+  };
+}
