@@ -238,7 +238,9 @@ export class Scheduler {
     if (this.#unmeasuredBytes > 0) this.#measure();
     this.#cleared = null;
     flow.expectedMs = Math.max(flow.stepMs, Math.min(EXPECTED.msMax, weight * EXPECTED.msPerByte));
-    (needsRoom ? share.forRoom : share.forTime).add(flow, flow.expectedMs, this.#nowMs);
+    if (flow.isShared) flow.usedMs = 0;
+    const rankMs = flow.isShared ? 0 : flow.expectedMs;
+    (needsRoom ? share.forRoom : share.forTime).add(flow, rankMs, this.#nowMs);
     if (needsRoom) this.#windowed.add(share);
     this.#offer(share);
   }

@@ -25,9 +25,12 @@ export class Flow extends Contender {
   expectedMs = 0;
   /** Offers the waiting request again, and then the later ones. */
   readonly resume: () => void;
+  /** Whether other accounts wait behind it. It then goes ahead of its account's other flows. */
+  readonly isShared: boolean;
 
-  constructor(share: Share, resume: () => void) {
+  constructor(share: Share, resume: () => void, isShared = false) {
     super();
+    this.isShared = isShared;
     this.#share = share;
     this.resume = resume;
   }

@@ -131,7 +131,7 @@ async function createApp(options: AdminServerOptions): Promise<Express> {
       remoteAddress: peerAddress(request.socket),
       certificate: certificateOf(request.socket),
     });
-    await send(response, answer, sender);
+    await send(response, answer, sender, nameOf(request));
   });
   app.use(config.commandUrl, router);
   app.get("/", (_request, response) => {
@@ -187,10 +187,11 @@ async function send(
   response: Response,
   answer: CommandAnswer,
   sender: AnswerSender,
+  name: string,
 ): Promise<void> {
   response.status(answer.statusCode).set(answer.headers);
   if (answer.file === undefined) {
-    await sender.send(answer.json, readerOf(response.type("application/json")));
+    await sender.send(answer.json, readerOf(response.type("application/json")), name);
     return;
   }
   response.type("application/octet-stream").set("Content-Length", answer.headers["snapshot_size"]);

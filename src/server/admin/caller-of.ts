@@ -54,9 +54,11 @@ export function isManaged({ auth }: ServerConfig): boolean {
 }
 
 function guard(server: Server): Guarded {
+  // A report in steps goes on reading the tree that it began with. Another one cannot judge that.
+  const first = server.parts?.replica.tree;
   return {
     config: server.config,
-    tree: () => server.parts?.replica.tree,
+    tree: () => (server.parts?.replica.tree === first ? first : undefined),
     idsOf: (id) => {
       const connection = server.parts?.clients.sessions.connectionOf(id);
       return connection?.isMovedAway === false ? connection.authInfo : undefined;

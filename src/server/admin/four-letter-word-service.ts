@@ -120,7 +120,7 @@ export class FourLetterWordService {
       // A caller that waits for its answer is not idle.
       frames.suspendIdleTimeout();
       try {
-        await this.#sender.send(truncate(answer), socket);
+        await this.#sender.send(truncate(answer), socket, word);
         if (!socket.destroyed) frames.end();
       } finally {
         this.#steppedAnswers -= 1;

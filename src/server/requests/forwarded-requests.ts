@@ -71,6 +71,8 @@ export class ForwardedRequests {
   /** Charges a transaction that is about to be applied, and that no client here waits for. */
   applying(header: TxnHeader): void {
     const { scheduler } = this.#options;
+    // A client here may have taken an earlier one for its own, after its session moved.
+    while ((this.#zxids.peek() ?? header.zxid) < header.zxid) this.#landOldest();
     const share = this.#shares.peek();
     if (share === undefined || this.#zxids.peek() !== header.zxid) {
       scheduler.stop();
@@ -102,7 +104,7 @@ export class ForwardedRequests {
   }
 
   #open(link: LinkId): LinkQueue {
-    const flow = new Flow(this.#options.scheduler.common, () => this.#resume(queue));
+    const flow = new Flow(this.#options.scheduler.common, () => this.#resume(queue), true);
     const packets = new Fifo<QuorumPacket>();
     const queue: LinkQueue = { link, flow, packets, bytes: 0, requests: undefined, takenCount: 0 };
     this.#queues.set(link, queue);

@@ -20,7 +20,10 @@ export interface Reader {
 /** An answer is made in pieces of so many characters or steps. It is long if it has several. */
 const PIECE_LENGTH = 64 * 1024;
 const STEPS_PER_PIECE = 5000;
-/** The long answers in progress. The others wait after their first piece. */
+/**
+ * The long answers in progress. The others wait after their first piece, unless none of their kind
+ * is in progress: stalled readers of `dump` must not keep the operator from its report.
+ */
 export const LONG_ANSWERS_MAX = 4;
 
 type Parts = Iterator<string | undefined, unknown, undefined>;
@@ -29,9 +32,8 @@ export class AnswerSender {
   readonly #steps: StepRunner;
   readonly #clock: Clock;
   readonly #readerMsMax: number;
-  readonly #sending = new Set<Reader>();
-  /** Each has the function that lets it go on. */
-  readonly #waiting = new Map<Reader, () => void>();
+  readonly #sending = new Map<Reader, string>();
+  readonly #waiting = new Map<Reader, { readonly kind: string; resume(): void }>();
 
   /** @param readerMsMax how long an answer waits for its reader, in all. */
   constructor(steps: StepRunner, clock: Clock, readerMsMax: number) {
@@ -41,7 +43,7 @@ export class AnswerSender {
   }
 
   /** Sends `text` and ends the output. Stops making the text if the reader is gone. */
-  async send(text: Stepped<string>, reader: Reader): Promise<void> {
+  async send(text: Stepped<string>, reader: Reader, kind = ""): Promise<void> {
     const parts = text[Symbol.iterator]();
     let unsent = "";
     let leftMs = this.#readerMsMax;
@@ -49,7 +51,7 @@ export class AnswerSender {
       while (!reader.destroyed) {
         const { piece, isLast } = await this.#steps.run(takePiece(parts));
         unsent += piece;
-        if (!isLast) await this.#admit(reader);
+        if (!isLast) await this.#admit(reader, kind);
         if (reader.destroyed) return;
         if (isLast) {
           reader.end(unsent);
@@ -65,20 +67,26 @@ export class AnswerSender {
     }
   }
 
-  async #admit(reader: Reader): Promise<void> {
-    if (this.#sending.size < LONG_ANSWERS_MAX) this.#sending.add(reader);
+  async #admit(reader: Reader, kind: string): Promise<void> {
+    if (this.#hasRoom(kind)) this.#sending.set(reader, kind);
     if (this.#sending.has(reader)) return;
-    await untilResumed(reader, (resume) => this.#waiting.set(reader, resume));
+    await untilResumed(reader, (resume) => this.#waiting.set(reader, { kind, resume }));
+  }
+
+  #hasRoom(kind: string): boolean {
+    return this.#sending.size < LONG_ANSWERS_MAX || ![...this.#sending.values()].includes(kind);
   }
 
   #release(reader: Reader): void {
     this.#waiting.delete(reader);
-    const [first] = this.#waiting;
-    if (!this.#sending.delete(reader) || first === undefined) return;
-    const [next, resume] = first;
-    this.#waiting.delete(next);
-    this.#sending.add(next);
-    resume();
+    if (!this.#sending.delete(reader)) return;
+    for (const [next, waiter] of this.#waiting) {
+      if (!this.#hasRoom(waiter.kind)) continue;
+      this.#waiting.delete(next);
+      this.#sending.set(next, waiter.kind);
+      waiter.resume();
+      return;
+    }
   }
 
   /** Returns how long it has waited. */

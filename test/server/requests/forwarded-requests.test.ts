@@ -129,3 +129,10 @@ test("a malformed packet that has waited ends its link's requests", () => {
   commit();
   expect(taken).toEqual([1, 2, "refusal"]);
 });
+
+test("a transaction that a client here has taken for its own lands with the next one", () => {
+  const { shares, forwarded, send } = start();
+  for (const cxid of [1, 2]) send(2, cxid, { bytes: 10 });
+  forwarded.applying({ zxid: 2n } as TxnHeader);
+  expect(shares.shop.bytesInFlight).toBe(0);
+});

@@ -37,7 +37,7 @@ function setUp() {
   onTestFinished(() => void vi.useRealTimers());
   const clock = { monotonicMs: () => Date.now(), wallMs: () => 0 };
   const sender = new AnswerSender(new StepRunner(clock), clock, READER_MS_MAX);
-  return (count: number, part: string | null = KIB) => {
+  return (count: number, part: string | null = KIB, kind = "dump") => {
     const state = { made: 0, isReleased: false, reader: new SlowReader() };
     function* text(): Stream<string> {
       try {
@@ -49,7 +49,7 @@ function setUp() {
         state.isReleased = true;
       }
     }
-    return Object.assign(state, { sent: sender.send(text(), state.reader) });
+    return Object.assign(state, { sent: sender.send(text(), state.reader, kind) });
   };
 }
 
@@ -104,4 +104,13 @@ test("long answers wait for each other, in order, and short ones do not", async 
   first.reader.destroy();
   await second.sent;
   expect(second.reader.isEnded).toBe(true);
+});
+
+test("stalled readers of one kind of answer do not hold up another kind", async () => {
+  const send = setUp();
+  for (let count = 0; count <= LONG_ANSWERS_MAX; count++) send(10 * PIECE);
+  await settle();
+  const [state, dump] = [send(6000, null, "member_state"), send(6000, null)];
+  await state.sent;
+  expect([state.reader.isEnded, dump.reader.isEnded]).toEqual([true, false]);
 });
