@@ -10,12 +10,13 @@
  */
 import { OpCode } from "../../wire/index.ts";
 import { FairQueue, VirtualClock } from "./fair-queue.ts";
+import { FlightWindow } from "./flight-window.ts";
 import { Share, type Flow } from "./share.ts";
 
 interface Allowance {
   /** The time for requests in one turn. */
   readonly sliceMs: number;
-  /** The expected cost of all requests in flight. */
+  /** The expected cost of all requests in flight, beyond the latency of a commit. */
   readonly windowMs: number;
 }
 
@@ -25,8 +26,6 @@ const SHARED: Allowance = { sliceMs: 2, windowMs: 8 };
 /** The server counts as shared for this long after it has changed from one account to another. */
 const SHARED_FOR_MS = 1000;
 const FLOWS_PER_SLICE = 4;
-/** An account's part of the window, however many accounts write. */
-const WINDOW_MS_MIN = 1;
 const STALL_CHECK_EVERY_MS = 1000;
 
 /** The clock is read after this many bytes of requests and replies, or 32 small requests. */
@@ -45,7 +44,7 @@ export class Scheduler {
   /** The shares that have had a flow waiting for room since the last check for stalls. */
   readonly #windowed = new Set<Share>();
   #stallsCheckedAtMs = 0;
-  #sharesInFlight = 0;
+  readonly #window = new FlightWindow();
   #allowance = ALONE;
   #lastShare: Share | null = null;
   #sharedUntilMs = -Infinity;
@@ -105,7 +104,9 @@ export class Scheduler {
 
   /** Counts a request as in flight until `land`. */
   launch(share: Share, bytes: number): void {
-    if (share.bytesInFlight === 0 && bytes > 0) this.#sharesInFlight += 1;
+    if (bytes === 0) return;
+    this.#window.launching(this.#nowMs);
+    this.#window.changed(share.bytesInFlight, share.bytesInFlight + bytes);
     share.bytesInFlight += bytes;
   }
 
@@ -121,9 +122,12 @@ export class Scheduler {
   /** Counts requests as answered, or given up. */
   land(share: Share, bytes: number): void {
     if (bytes === 0) return;
+    if (this.#isLanding && share === this.#share) {
+      this.#landedBytes += bytes;
+      this.#window.answering(this.#nowMs);
+    }
+    this.#window.changed(share.bytesInFlight, share.bytesInFlight - bytes);
     share.land(bytes);
-    if (share.bytesInFlight === 0) this.#sharesInFlight -= 1;
-    if (this.#isLanding && share === this.#share) this.#landedBytes += bytes;
     if (share.forRoom.size > 0) this.#offer(share);
   }
 
@@ -230,7 +234,7 @@ export class Scheduler {
   }
 
   #windowMs(): number {
-    return Math.max(WINDOW_MS_MIN, this.#allowance.windowMs / Math.max(1, this.#sharesInFlight));
+    return this.#window.partMs(this.#allowance.windowMs);
   }
 
   #enqueue(flow: Flow, weight: number, needsRoom: boolean): void {
