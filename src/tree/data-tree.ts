@@ -13,7 +13,6 @@ import { ErrorCode, JuteWriter, OpCode, TxnView, WireError } from "../wire/index
 import { encodeData, isCreateOp, writeTxn } from "../wire/index.ts";
 import type { Acl, Operation, Txn, TxnHeader } from "../wire/index.ts";
 import type { SnapshotNode, SnapshotSink, SnapshotSource, TxnDigest } from "../wire/index.ts";
-import { TENANCY_PATH, isClientsOwn } from "./access/tenant-acls.ts";
 import { OPEN_ACL_INDEX, type AclTable } from "./access/acl-table.ts";
 import type { FormerAcls } from "./access/former-acls.ts";
 import { publicPerms, type OpenNodes } from "./access/open-nodes.ts";
@@ -212,8 +211,7 @@ export class DataTree implements SnapshotSource {
 
   /** Without the marks of a tenant's logins. */
   clientEphemeralCountOf(sessionId: bigint): number {
-    if (this.getNode(TENANCY_PATH) === undefined) return this.ephemeralCountOf(sessionId);
-    return this.ephemeralsOf(sessionId).filter(isClientsOwn).length;
+    return this.ephemeralCountOf(sessionId) - this.#store.ephemerals.markCountOf(sessionId);
   }
 
   ephemeralCountOf(sessionId: bigint): number {

@@ -116,7 +116,7 @@ test("a client port that needs a certificate admits no other remote caller", () 
     const auth = { operatorDigest: isManaged ? "x" : null };
     const config = { auth, tls: { clientAuth: "need" }, clientPort: null };
     const authenticator = { settings: auth, tenants: {}, admits: () => true };
-    const server = { config, parts: { ensemble: {}, clients: { authenticator } } };
+    const server = { config, parts: { ensemble: {}, replica: {}, clients: { authenticator } } };
     const logins = hasCertificate ? [{ scheme: "x509", id: "CN=ada" }] : [];
     return rightsOf(server as never, address, logins).isAdmitted;
   };

@@ -3,6 +3,7 @@
  * session, and the paths of containers and TTL nodes, which the leader checks from time to time.
  * The tree updates the index whenever it adds or removes a node.
  */
+import { isClientsOwn } from "../access/tenant-acls.ts";
 import { EPHEMERAL_HEAP_BYTES, ownedFootprint, pathHeapBytes } from "./footprint.ts";
 import { NodeKind, nodeKind } from "./node-kind.ts";
 import type { PathKey } from "./path-key.ts";
@@ -16,6 +17,8 @@ interface OwnedNodes {
   readonly rows: Set<number>;
   /** Bytes that the paths take in a transaction. */
   pathBytes: number;
+  /** How many of them are marks of a tenant's logins. */
+  markCount: number;
 }
 
 /** Indexes ephemeral, container and TTL nodes. */
@@ -65,6 +68,10 @@ export class EphemeralIndex {
     return this.#bySession.get(sessionId)?.pathBytes ?? 0;
   }
 
+  markCountOf(sessionId: bigint): number {
+    return this.#bySession.get(sessionId)?.markCount ?? 0;
+  }
+
   add(path: PathKey, { row, ephemeralOwner }: ZNode): void {
     const kind = nodeKind(ephemeralOwner, this.#reads353);
     if (kind === NodeKind.persistent) return;
@@ -76,11 +83,12 @@ export class EphemeralIndex {
     }
     let owned = this.#bySession.get(ephemeralOwner);
     if (owned === undefined) {
-      owned = { rows: new Set(), pathBytes: 0 };
+      owned = { rows: new Set(), pathBytes: 0, markCount: 0 };
       this.#bySession.set(ephemeralOwner, owned);
     }
     owned.rows.add(row);
     owned.pathBytes += 4 + path.length;
+    if (isMark(path)) owned.markCount += 1;
     this.#count += 1;
   }
 
@@ -95,7 +103,12 @@ export class EphemeralIndex {
     const owned = this.#bySession.get(ephemeralOwner);
     if (owned === undefined || !owned.rows.delete(row)) return;
     owned.pathBytes -= 4 + path.length;
+    if (isMark(path)) owned.markCount -= 1;
     this.#count -= 1;
     if (owned.rows.size === 0) this.#bySession.delete(ephemeralOwner);
   }
+}
+
+function isMark(path: PathKey): boolean {
+  return path.isSystem && !isClientsOwn(path.text);
 }
