@@ -9,8 +9,8 @@ const LIGHT_BYTES_MAX = 4096;
 const PART_MS_MIN = 1;
 /** A commit with more work than this would delay other accounts' reads. */
 const LATENCY_MS_MAX = 50;
-/** The weight of a new sample of the latency. */
-const SAMPLE_WEIGHT = 1 / 4;
+/** The latency is the least of so many samples, because one slow fsync must not widen it. */
+const SAMPLE_COUNT = 4;
 
 export class FlightWindow {
   #bytes = 0;
@@ -18,6 +18,8 @@ export class FlightWindow {
   #busyCount = 0;
   /** Measured only on an idle pipeline. Under load it would grow with the window itself. */
   #latencyMs = 0;
+  readonly #samplesMs = new Float64Array(SAMPLE_COUNT);
+  #nextSample = 0;
   /** When the pipeline was last empty, if nothing has landed since. */
   #probedSinceMs: number | undefined;
 
@@ -41,7 +43,10 @@ export class FlightWindow {
   /** Call before answered requests are counted as landed. */
   answering(nowMs: number): void {
     if (this.#probedSinceMs === undefined) return;
-    const sampleMs = Math.min(LATENCY_MS_MAX, nowMs - this.#probedSinceMs);
-    this.#latencyMs += (sampleMs - this.#latencyMs) * SAMPLE_WEIGHT;
+    this.#samplesMs[this.#nextSample] = nowMs - this.#probedSinceMs;
+    this.#nextSample = (this.#nextSample + 1) % SAMPLE_COUNT;
+    let leastMs = LATENCY_MS_MAX;
+    for (const ms of this.#samplesMs) leastMs = Math.min(leastMs, ms);
+    this.#latencyMs = leastMs;
   }
 }

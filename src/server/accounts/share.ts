@@ -25,7 +25,7 @@ export class Flow extends Contender {
   expectedMs = 0;
   /** Offers the waiting request again, and then the later ones. */
   readonly resume: () => void;
-  /** Whether other accounts wait behind it. It then goes ahead of its account's other flows. */
+  /** Whether other accounts wait behind it. It then gets every other place in its account. */
   readonly isShared: boolean;
 
   constructor(share: Share, resume: () => void, isShared = false) {
@@ -108,7 +108,9 @@ export class Share extends Contender {
   /** Removes and returns the flow whose turn it is. */
   takeFlow(windowMs: number, nowMs: number): Flow | undefined {
     const queue = this.nextQueue(windowMs);
-    const flow = queue?.peek(nowMs);
+    const first = queue?.peek(nowMs);
+    // A shared flow is always first, so all that wait behind it count as overdue.
+    const flow = first?.isShared === true ? queue?.peek(Infinity) : first;
     if (flow !== undefined) queue?.take(flow);
     this.#wasLastForRoom = queue === this.forRoom;
     return flow;

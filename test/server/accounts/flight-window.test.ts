@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { FlightWindow } from "../../../src/server/accounts/flight-window.ts";
 
-function write(window: FlightWindow, bytes: number, latencyMs: number): void {
-  for (let count = 0; count < 40; count++) {
+function write(window: FlightWindow, bytes: number, latencyMs: number, times = 40): void {
+  for (let count = 0; count < times; count++) {
     window.launching(1000 * count);
     window.changed(0, bytes);
     window.answering(1000 * count + latencyMs);
@@ -26,6 +26,13 @@ test("the window ignores a small write that waits behind others", () => {
   window.changed(0, 500_000);
   write(window, 300, 20);
   expect(window.partMs(8)).toBe(8);
+});
+
+test("the window ignores a few slow commits", () => {
+  const window = new FlightWindow();
+  write(window, 300, 1);
+  write(window, 300, 400, 3);
+  expect(window.partMs(8)).toBe(9);
 });
 
 test("only busy accounts divide the window", () => {

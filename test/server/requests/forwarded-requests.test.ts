@@ -1,6 +1,6 @@
 /** A leader's queues for the requests of its learners. A request is known by its cxid. */
 import { expect, test } from "vitest";
-import { Scheduler, Share } from "../../../src/server/accounts/index.ts";
+import { Flow, Scheduler, Share } from "../../../src/server/accounts/index.ts";
 import { ForwardedRequests } from "../../../src/server/requests/forwarded-requests.ts";
 import { JuteWriter, OpCode, PacketType, type TxnHeader } from "../../../src/wire/index.ts";
 
@@ -56,7 +56,7 @@ function start() {
   };
   send(9, 0, { id: "bank", bytes: 0, isSync: true });
   taken.length = 0;
-  return { state, taken, shares, forwarded, receive, send, turn, commit };
+  return { state, taken, scheduler, shares, forwarded, receive, send, turn, commit };
 }
 
 test("an account has one window, whichever links bring its writes", () => {
@@ -79,6 +79,17 @@ test("a link keeps the order of writes, syncs and revalidations of all accounts"
   expect(taken).toEqual([1]);
   commit();
   expect(taken).toEqual([1, 2, 3, "revalidation", 4]);
+});
+
+test("a busy link leaves every other place to its account's clients on the leader", () => {
+  const { taken, scheduler, shares, send, commit } = start();
+  for (let cxid = 1; cxid <= 10; cxid++) send(2, cxid);
+  const local: Flow = new Flow(shares.shop, () => {
+    if (scheduler.admit(local, OpCode.setData, 10, true)) taken.push(0);
+  });
+  local.resume();
+  for (let count = 0; count < 3; count++) commit(1);
+  expect(taken).toContain(0);
 });
 
 test("the time to apply a write is charged to its account", () => {
