@@ -85,7 +85,6 @@ export class AnswerSender {
       this.#waiting.delete(next);
       this.#sending.set(next, waiter.kind);
       waiter.resume();
-      return;
     }
   }
 
