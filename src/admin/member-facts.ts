@@ -87,6 +87,7 @@ export const DETAIL_LINES = {
   slowLearners: each("Too slow: {id} {rates}", v.object({ id: count, rates: text })),
   roomUse: one("Data room: {state} {usedBytes} {maxBytes} {serverId} {memoryBytes}", roomUse),
   clientBytes: one("Client memory: {}", count),
+  reservedBytes: one("Reserved memory: {}", count),
   fullHeapBytes: one("Data room heap: {}", count),
   largest: each("Subtree: {bytes} {nodes} {path}", subtree),
   alertCount: one("Alerts: {}", count),

@@ -43,12 +43,13 @@ export function parseSrvr(text: string, isLocal = false) {
   if (all.mode === null && !text.includes("not currently serving")) return null;
   // Tools get these lines only in the forms below.
   const { serverId, admin, adminAddress, adminHttps, storedNodes, members, ...others } = all;
-  const { roomUse, largest, clientBytes, fullHeapBytes, ...rest } = others;
+  const { roomUse, largest, clientBytes, reservedBytes, fullHeapBytes, ...rest } = others;
   const { alertCount, alerts, tenancy, ...lines } = rest;
   const dataRoom: DataRoom | null = roomUse && {
     ...roomUse,
     largest,
     ...(clientBytes !== null && { clientBytes }),
+    ...(reservedBytes !== null && { reservedBytes }),
     ...(fullHeapBytes !== null && { heapBytes: fullHeapBytes }),
   };
   const concerns: readonly ActiveAlert[] = alerts.map(({ alert, weight, message }) => {

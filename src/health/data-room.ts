@@ -13,4 +13,6 @@ export interface DataRoom {
   readonly largest: readonly { path: string; bytes: number; nodes: number }[];
   /** The part of `usedBytes` that sessions and watches take. Only `srvr more` reports it. */
   readonly clientBytes?: number;
+  /** The same for the unused shares of tenants, which count only while writes are refused. */
+  readonly reservedBytes?: number;
 }

@@ -33,6 +33,7 @@ Learner: 3 0x100000327
 Too slow: 4 It receives 1 MB/s
 Data room: low 900 1000 2 4000
 Client memory: 65536
+Reserved memory: 4096
 Data room heap: 2000
 Subtree: 800 4 /my jobs
 Alerts: 1

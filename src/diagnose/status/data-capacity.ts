@@ -13,6 +13,10 @@ export function describeCapacity(room: DataRoom): string {
     const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;
   });
+  if (room.reservedBytes !== undefined) {
+    const reserved = formatBytes(room.reservedBytes);
+    return `${use} that ${limit} are taken, ${reserved} by the unused shares of tenants`;
+  }
   if (isMostlyClientMemory(room)) {
     return `${use} that ${limit} are used, most by sessions and watches`;
   }
@@ -28,13 +32,18 @@ export function adviseOnCapacity(room: DataRoom | null): string[] {
 
 /** Returns the step that frees most of the room. */
 export function stepForCapacity(room: DataRoom): string {
-  const step = isMostlyClientMemory(room)
-    ? "stop the clients that 'ensemble sessions --sort watches' lists first"
-    : room.heapBytes === undefined
-      ? "delete znodes"
-      : "delete containers, TTL znodes or znodes with distinct ACLs";
   const more = room.heapBytes === undefined ? "more memory" : "a larger --max-old-space-size";
-  return `${step}, or give the servers ${more}`;
+  return `${stepToFree(room)}, or give the servers ${more}`;
+}
+
+function stepToFree(room: DataRoom): string {
+  if (isMostlyClientMemory(room))
+    return "stop the clients that 'ensemble sessions --sort watches' lists first";
+  if (room.heapBytes !== undefined)
+    return "delete containers, TTL znodes or znodes with distinct ACLs";
+  return room.reservedBytes === undefined
+    ? "delete znodes"
+    : "delete znodes, lower tenants' quotas";
 }
 
 function isMostlyClientMemory({ clientBytes = 0, usedBytes }: DataRoom): boolean {

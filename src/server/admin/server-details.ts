@@ -39,7 +39,7 @@ export function formatDetails(
 ): string {
   const { adminPort, config, parts, settings } = facts;
   const peer = parts?.replica.peer;
-  const { room, clientBytes = 0 } = parts?.memory ?? {};
+  const { room, clientBytes = 0, reservedBytes = 0 } = parts?.memory ?? {};
   const showsMembers = config.replicated && parts !== undefined && maySeeMembers(facts, rights);
   const usesMajority = config.replicated && parts !== undefined && facts.members.groups.size === 0;
   const { tickTimeMs: tickTime, initLimitTicks: initLimit, syncLimitTicks: syncLimit } = config;
@@ -81,6 +81,7 @@ export function formatDetails(
     roomUse: room,
     fullHeapBytes: room?.heapBytes,
     clientBytes: room !== undefined && clientBytes > 0 ? clientBytes : null,
+    reservedBytes: room !== undefined && reservedBytes > 0 ? reservedBytes : null,
     largest: room && showPaths(room.largest, rights.showPath),
     alertCount: alerts?.length,
     alerts: alerts?.map((one) => ({ ...one, weight: one.isFault ? "fault" : "warning" })),

@@ -91,7 +91,7 @@ export interface ServerParts {
   readonly ensemble: EnsembleView;
   readonly clients: ClientSide;
   readonly storage: Pick<Storage, "isDamaged" | "keysInUse" | "stats" | "unprovenCount">;
-  readonly memory: Pick<MemoryGuard, "room" | "clientBytes">;
+  readonly memory: Pick<MemoryGuard, "room" | "clientBytes" | "reservedBytes">;
   /** Further values for `mntr` and its admin command. */
   readonly metrics: Pick<MetricsService, "metricPairs" | "reset" | "sources">;
 }

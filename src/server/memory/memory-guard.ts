@@ -76,6 +76,12 @@ export class MemoryGuard implements FootprintLimitOptions {
     return this.#options.tree().footprintBytes + this.clientBytes;
   }
 
+  /** The tenants' unused shares. They count as used once a write has been refused beside them. */
+  get reservedBytes(): number {
+    const { bytes, isOnHeap } = this.#refused;
+    return bytes > 0 && !isOnHeap ? (this.#options.shares?.unusedBytes ?? 0) : 0;
+  }
+
   /**
    * Undefined unless this server leads and guards. If the heap is nearly full and fuller than the
    * memory, `maxBytes` is how much data of the present kind fits.
@@ -83,8 +89,8 @@ export class MemoryGuard implements FootprintLimitOptions {
   get room(): DataRoom | undefined {
     const limit = this.#options.limit();
     if (limit === undefined) return undefined;
-    const { usedBytes } = this;
     const { bytes, isOnHeap } = this.#refused;
+    const usedBytes = this.usedBytes + this.reservedBytes;
     const dataBytesMax = footprintBytesMax(limit.mib);
     const heapShare = this.#heapShare(0);
     const isHeapFull = isOnHeap && this.#heapShare(bytes) >= 1;

@@ -15,8 +15,9 @@ const RESERVED_SHARE_MAX = 3 / 4;
 const EQUAL_SHARE = 1 / 8;
 /** What small changes outside the shares may take beyond the limit. */
 const SMALL_CHANGES_SHARE = 1 / 64;
-/** The sum over all tenants may be so old. */
+/** The sum over all tenants may be so old, unless the data has shrunk by this part of the limit. */
 const RECOUNT_MS = 20;
+const RECOUNT_SHARE = 1 / 256;
 
 export interface TenantShare {
   readonly name: string;
@@ -39,16 +40,19 @@ export function divideMemory({ tenants }: TenancyRules, limitBytes: number): Ten
   const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
   const least = (limitBytes * EQUAL_SHARE) / tenants.length;
   const quotas = tenants.map(({ bytes = 0 }) => bytes);
+  const budget = limitBytes * RESERVED_SHARE_MAX;
+  const left = Math.max(0, budget - sum(quotas));
   const extras = tenants.map(({ bytes = 0, znodes = 0 }) =>
     Math.max(znodes * NODE_BYTES, least - bytes),
   );
-  const budget = limitBytes * RESERVED_SHARE_MAX;
-  const quotaFactor = sum(quotas) <= limitBytes ? 1 : budget / sum(quotas);
-  const left = Math.max(0, budget - quotaFactor * sum(quotas));
   const extraFactor = left >= sum(extras) ? 1 : left / sum(extras);
+  // One generous quota must not take the others' least share.
+  const shrinkFactor = (budget - limitBytes * EQUAL_SHARE) / sum(quotas);
+  const fits = sum(quotas) <= limitBytes;
   return tenants.map(({ name, path }, at) => {
-    const bytes = Math.floor(quotaFactor * quotas[at]! + extraFactor * extras[at]!);
-    return { name, path, rule: ruleOfTenant(name), bytes };
+    const quota = quotas[at]!;
+    const bytes = fits ? quota + extraFactor * extras[at]! : least + shrinkFactor * quota;
+    return { name, path, rule: ruleOfTenant(name), bytes: Math.floor(bytes) };
   });
 }
 
@@ -62,10 +66,17 @@ interface Division {
   readonly byRule: ReadonlyMap<string, TenantShare>;
 }
 
+interface Count {
+  readonly bytes: number;
+  /** It holds until then, while the tree has at least this footprint. */
+  readonly untilMs: number;
+  readonly leastBytes: number;
+}
+
 export class TenantShares implements MemoryShares<TenantShare> {
   readonly #options: TenantSharesOptions;
   #division: Division | undefined;
-  #unused: { readonly untilMs: number; readonly bytes: number } | undefined;
+  #unused: Count | undefined;
 
   constructor(options: TenantSharesOptions) {
     this.#options = options;
@@ -83,15 +94,10 @@ export class TenantShares implements MemoryShares<TenantShare> {
     const division = this.#current();
     if (division === undefined) return 0;
     const nowMs = this.#options.nowMs();
-    if (this.#unused !== undefined && nowMs < this.#unused.untilMs) return this.#unused.bytes;
-    let bytes = 0;
-    for (const share of division.byRule.values()) bytes += Math.max(0, this.leftOf(share));
-    const { tree, limitBytes } = division;
-    const lackingBytes = Math.max(0, tree.footprintBytes + bytes - limitBytes);
-    // Small changes may have used their reserve, which must not become theirs at each division.
-    division.takenBytes ??= lackingBytes > limitBytes * SMALL_CHANGES_SHARE ? lackingBytes : 0;
-    division.takenBytes = Math.min(division.takenBytes, lackingBytes);
-    this.#unused = { untilMs: nowMs + RECOUNT_MS, bytes: Math.max(0, bytes - division.takenBytes) };
+    const known = this.#unused;
+    if (known && nowMs < known.untilMs && division.tree.footprintBytes >= known.leastBytes)
+      return known.bytes;
+    this.#unused = this.#count(division, nowMs);
     return this.#unused.bytes;
   }
 
@@ -106,12 +112,8 @@ export class TenantShares implements MemoryShares<TenantShare> {
   }
 
   /** Negative if the tenant uses more than its share. */
-  leftOf({ path, rule, bytes }: TenantShare): number {
-    const size = this.#options.tree().quotas.sizeOf(path);
-    const { connections = 0, watches = 0, watchPathBytes = 0 } = this.#options.usageOf(rule) ?? {};
-    const dataBytes = size.count * NODE_BYTES + size.bytes + size.ownedBytes;
-    const watchBytes = watches * WATCH_BYTES + watchPathBytes;
-    return bytes - dataBytes - watchBytes - connections * (CONNECTION_BYTES + SESSION_BYTES);
+  leftOf(share: TenantShare): number {
+    return this.#leftByData(share) - this.#clientBytesOf(share);
   }
 
   /** Returns the log fields that name the limit which a refused client has met. */
@@ -120,6 +122,38 @@ export class TenantShares implements MemoryShares<TenantShare> {
     if (share === undefined) return reserved;
     const tenantBytes = share.bytes - this.leftOf(share);
     return { tenant: share.name, tenantBytes, shareBytes: share.bytes, ...reserved };
+  }
+
+  #count(division: Division, nowMs: number): Count {
+    const { tree, limitBytes } = division;
+    let unusedBytes = 0;
+    let unusedByData = 0;
+    for (const share of division.byRule.values()) {
+      const leftBytes = this.#leftByData(share);
+      unusedByData += Math.max(0, leftBytes);
+      unusedBytes += Math.max(0, leftBytes - this.#clientBytesOf(share));
+    }
+    const lackingBytes = Math.max(0, tree.footprintBytes + unusedByData - limitBytes);
+    // Small changes may have used their reserve, which must not become theirs at each division.
+    division.takenBytes ??= lackingBytes > limitBytes * SMALL_CHANGES_SHARE ? lackingBytes : 0;
+    division.takenBytes = Math.min(division.takenBytes, lackingBytes);
+    return {
+      bytes: Math.max(0, unusedBytes - division.takenBytes),
+      untilMs: nowMs + RECOUNT_MS,
+      leastBytes: tree.footprintBytes - limitBytes * RECOUNT_SHARE,
+    };
+  }
+
+  #leftByData({ path, bytes }: TenantShare): number {
+    const size = this.#options.tree().quotas.sizeOf(path);
+    return bytes - size.count * NODE_BYTES - size.bytes - size.ownedBytes;
+  }
+
+  #clientBytesOf({ rule }: TenantShare): number {
+    const { connections = 0, watches = 0, watchPathBytes = 0 } = this.#options.usageOf(rule) ?? {};
+    return (
+      watches * WATCH_BYTES + watchPathBytes + connections * (CONNECTION_BYTES + SESSION_BYTES)
+    );
   }
 
   #current(): Division | undefined {

@@ -62,11 +62,14 @@ export class FootprintLimit {
     readonly nodes: number;
     readonly heapBytes: number;
     readonly entries: number;
+    readonly freedInShares: number;
   }>();
   #pendingBytes = 0;
   #pendingNodes = 0;
   #pendingHeapBytes = 0;
   #pendingEntries = 0;
+  /** It will be part of the unused shares, and so is not free for others. */
+  #pendingFreedInShares = 0;
   readonly #pendingInShares = new PendingSums<string>();
   /** The request that is being prepared. */
   #growth = 0;
@@ -81,6 +84,7 @@ export class FootprintLimit {
   /** The share that all its growth counts against, if there is one, and that growth. */
   #share: { readonly path: string } | undefined;
   #growthInShare = 0;
+  #freedInShares = 0;
   /** The ACLs that it stores, if there are shares. */
   readonly #acls: (readonly Acl[])[] = [];
 
@@ -106,6 +110,7 @@ export class FootprintLimit {
     this.#hasGrown = false;
     this.#share = undefined;
     this.#growthInShare = 0;
+    this.#freedInShares = 0;
     if (this.#acls.length > 0) this.#acls.length = 0;
   }
 
@@ -142,7 +147,7 @@ export class FootprintLimit {
 
   freeNode(path: PathKey, dataLength: number, owner: bigint): void {
     this.#nodes -= 1;
-    this.#growth -= nodeFootprint(path.units, dataLength, owner !== 0n);
+    this.#free(path, nodeFootprint(path.units, dataLength, owner !== 0n));
     if (owner !== 0n) this.#countOnHeap(nodeHeapBytes(path, this.#tree.kindOf(owner)), -1, true);
   }
 
@@ -167,7 +172,11 @@ export class FootprintLimit {
     if (this.#share !== undefined)
       this.#pendingInShares.add(zxid, this.#share.path, { count: 0, bytes: this.#growthInShare });
     if (this.#growth === 0 && this.#nodes === 0 && heapBytes === 0) return;
-    this.#pending.push({ zxid, bytes: this.#growth, nodes: this.#nodes, heapBytes, entries });
+    // What the same request takes again does not become unused.
+    const freedInShares = Math.max(0, Math.min(this.#freedInShares, -this.#growth));
+    const bytes = this.#growth;
+    this.#pending.push({ zxid, bytes, nodes: this.#nodes, heapBytes, entries, freedInShares });
+    this.#pendingFreedInShares += freedInShares;
     this.#pendingHeapBytes += heapBytes;
     this.#pendingEntries += entries;
     this.#pendingBytes += this.#growth;
@@ -183,6 +192,7 @@ export class FootprintLimit {
       this.#pendingNodes -= next.nodes;
       this.#pendingHeapBytes -= next.heapBytes;
       this.#pendingEntries -= next.entries;
+      this.#pendingFreedInShares -= next.freedInShares;
       pending.shift();
     }
   }
@@ -190,7 +200,7 @@ export class FootprintLimit {
   #fitsMemory(bytes: number): boolean {
     const { footprintBytesMax: max, clientBytes = 0, shares } = this.#options;
     const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
-    if (bytes <= limit - (shares?.unusedBytes ?? 0)) return true;
+    if (bytes <= limit - (shares?.unusedBytes ?? 0) - this.#pendingFreedInShares) return true;
     return this.#isInShare() && bytes <= this.#withReserve(max, "footprintBytes", true);
   }
 
@@ -254,9 +264,17 @@ export class FootprintLimit {
     this.#isHeapSmall &&= isSmall;
   }
 
+  #free(path: PathKey, bytes: number): void {
+    const { shares } = this.#options;
+    this.#growth -= bytes;
+    if (shares?.isOn === true && shares.above(path.text) !== undefined)
+      this.#freedInShares += bytes;
+  }
+
   #take(path: PathKey, bytes: number, isSmall: boolean): boolean {
-    this.#growth += bytes;
+    if (bytes < 0) this.#free(path, -bytes);
     if (bytes <= 0) return true;
+    this.#growth += bytes;
     this.#isSmall &&= isSmall;
     if (!this.#hasGrown) this.#grownPath.setKey(path);
     const { shares } = this.#options;

@@ -193,6 +193,7 @@ export class NodeWrites {
     if (!isVersion(op.version, node.aversion)) return ErrorCode.badVersion;
     const version = nextVersion(node.aversion);
     if (!this.limits.allowsLength(path, 0, acl)) return ErrorCode.badArguments;
+    this.#exemptTenancy(request);
     if (!this.memory.takeAcl(path, acl)) return ErrorCode.quotaExceeded;
     this.changes.setAcl(node, acl, version, request.zxid);
     this.output.setAcl(path, acl, version);
@@ -225,11 +226,11 @@ export class NodeWrites {
     return this.#tenants.isOn ? this.#aclSchemes.withTenants : this.#aclSchemes.plain;
   }
 
-  /** A full server must still be able to revoke the tenant that has filled it. */
-  #exemptTenancy({ authInfo }: PrepareRequest): void {
+  /** A full server must still be able to add and close a tenant, and to revoke one. */
+  #exemptTenancy({ sessionId, authInfo }: PrepareRequest): void {
     const { path } = this;
-    if (path.isSystem && isSuper(authInfo) && isInSubtree(path.text, TENANCY_PATH))
-      this.memory.exempt();
+    const isTenancy = sessionId === 0n || (path.isSystem && isInSubtree(path.text, TENANCY_PATH));
+    if (isTenancy && isSuper(authInfo)) this.memory.exempt();
   }
 
   /** Whether the new node at `path` takes its parent's ACL in the place of the open one. */

@@ -5,9 +5,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { parseSrvr } from "../../../src/admin/parse-words.ts";
 import { parseTenancy, rulesOfFile } from "../../../src/config/index.ts";
+import { adviseOnCapacity } from "../../../src/diagnose/status/data-capacity.ts";
 import { connect, type EnsembleClient } from "../../../src/index.ts";
 import { divideMemory } from "../../../src/server/memory/tenant-shares.ts";
+import { askFourLetterWord } from "../../support/clients/four-letter-word.ts";
 import { DEADLINE_MS } from "../../support/deadline.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { startLocal } from "../support/local-server.ts";
@@ -32,8 +35,9 @@ describe("the division of 64 MB", () => {
     [
       "a quarter less than all for more",
       [`bytes=${96 * MB}`, `bytes=${32 * MB}`],
-      [36 * MB, 12 * MB],
+      [34 * MB, 14 * MB],
     ],
+    ["the least share beside a generous quota", [`bytes=${1000 * MB}`, ""], [44 * MB, 4 * MB]],
     ["overhead only as far as it fits", [`bytes=${8 * MB}\nznodes=${MB}`], [48 * MB]],
   ])("reserves %s", (_, quotas, shares) => {
     expect(divide(...quotas)).toEqual(shares);
@@ -41,18 +45,19 @@ describe("the division of 64 MB", () => {
 });
 
 /** 128 MiB of memory allow 32 MiB of data. */
-async function start() {
+async function start(bankBytes = 20 * MB) {
   const file = join(temporaryFolder(), "tenants");
-  writeFileSync(file, linesOf("shop", `bytes=${4 * MB}`) + linesOf("bank", `bytes=${20 * MB}`));
+  writeFileSync(file, linesOf("shop", `bytes=${4 * MB}`) + linesOf("bank", `bytes=${bankBytes}`));
   const settings = `ensemble.tenants.file=${file}\nensemble.memoryLimitInMb=128\nforceSync=no`;
   const { port, root } = await startLocal(settings);
   await expect.poll(() => root.exists("/bank"), { timeout: DEADLINE_MS }).not.toBeNull();
-  return async (name: string | null): Promise<EnsembleClient> => {
+  const open = async (name: string | null): Promise<EnsembleClient> => {
     const auth = name === null ? [] : [{ scheme: "digest", auth: `${name}:secret` }];
     const client = await connect(`127.0.0.1:${port}`, { auth, followMembers: false });
     onTestFinished(() => client.close());
     return client;
   };
+  return Object.assign(open, { port });
 }
 
 /** Returns how many requests succeeded before the memory was full. */
@@ -99,4 +104,36 @@ test("a tenant exceeds its share while there is room, up to its quota", async ()
   // With its overhead, each znode takes about twice what the quota counts.
   const count = await fill((at) => shop.create(`/shop/${100_000 + at}`, "x".repeat(148)));
   expect(count).toBe(Math.floor((4 * MB - "/shop".length) / 160));
+});
+
+test("tenants get their roots although their quotas take all memory", async () => {
+  const open = await start(32 * 2 ** 20 - 4 * MB);
+  for (const name of ["shop", "bank"]) await (await open(name)).create(`/${name}/a`, LONG);
+});
+
+test("what a tenant frees stays its own, also while the deletion is in flight", async () => {
+  const open = await start();
+  const [shop, stranger] = [await open("shop"), await open(null)];
+  const paths = Array.from({ length: 39 }, (_, at) => `/shop/n${at}`);
+  const value = Buffer.alloc(100_000);
+  for (const path of paths) await shop.create(path, value);
+  await fill((at) => stranger.create(`/n${at}`, LONG));
+  const outcomes = await Promise.allSettled([
+    shop.multi(paths.map((path) => ({ type: "delete", path }))),
+    ...paths.map((_, at) => stranger.create(`/large${at}`, value)),
+  ]);
+  expect(outcomes.map(({ status }) => status).lastIndexOf("fulfilled")).toBe(0);
+  for (const path of paths) await shop.create(path, value);
+});
+
+test("the status reports writes that are refused beside unused shares", async () => {
+  const open = await start();
+  const advice = async () => {
+    const report = parseSrvr(await askFourLetterWord("127.0.0.1", open.port, "srvr more"));
+    return adviseOnCapacity(report!.dataRoom).join();
+  };
+  expect(await advice()).toBe("");
+  const stranger = await open(null);
+  await fill((at) => stranger.create(`/n${at}`, LONG));
+  expect(await advice()).toMatch(/lower tenants' quotas.* by the unused shares of tenants/u);
 });
