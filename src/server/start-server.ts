@@ -9,6 +9,7 @@ import { formatAddress, messageOf, type Clock, type Logger } from "../base/index
 import { loadServerConfig, ConfigError, type ServerConfig } from "../config/index.ts";
 import { ADVERTISED_KEY } from "../config/keys/index.ts";
 import { Storage, readServerKeys, StorageError } from "../storage/index.ts";
+import { KnownAddresses } from "../system/index.ts";
 import { DISPLACED_VOTE, capabilitiesOf, type ServerSpec } from "../wire/index.ts";
 import { quarantineCheck } from "./admin/disk-checks.ts";
 import {
@@ -35,7 +36,6 @@ import { footprintBytesMax, readMemoryBudget, watchGarbage, MemoryGuard } from "
 import { ClientRoom, VoterLimits, followMemoryLimit, type MemoryBudget } from "./memory/index.ts";
 import { TenantShares } from "./memory/index.ts";
 import { ServerMetrics, type MetricsService } from "./metrics/index.ts";
-import { KnownAddresses } from "./net/known-addresses.ts";
 import { ElectionNetwork, type ElectionNetworkOptions } from "./peers/election-network.ts";
 import { MemberProof } from "./peers/member-proof.ts";
 import { PeerGate } from "./peers/peer-gate.ts";
@@ -233,10 +233,8 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const processor: RequestProcessor = new RequestProcessor({ ...options, ...limits }, newReplica);
   const { replica } = processor;
   processor.leadership.findUnreachable = () => reach.unreachableVoters;
-  const metricsService = createMetricsService(
-    { ...parts, processor, replica, fileWatch },
-    facts.steps,
-  );
+  const measured = { ...parts, processor, replica, fileWatch };
+  const metricsService = createMetricsService(measured, facts.steps);
   facts.attach({
     replica,
     reach,
@@ -250,8 +248,7 @@ async function startOn(storage: Storage, context: MemberContext): Promise<Runnin
   const election = createElectionNetwork({ ...parts, failed: reject }, processor, reach);
   const clients = createClientPorts(context, limitedLog, processor);
   facts.attachPorts(clients);
-  const reaper = createReaper(processor, config, clock);
-  const periodic = [reaper, memory];
+  const periodic = [createReaper(processor, config, clock), memory];
   followEnsemble(context, election, clients);
   const stop = createStop(processor, async () => {
     admin.close();

@@ -2,7 +2,6 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { lookUpOrRecall } from "../../src/client/transport/known-addresses.ts";
 import { nodeTransport, tlsTransport } from "../../src/client/transport/transport-node.ts";
 import { spyOnBuiltin } from "../support/spy-on-builtin.ts";
 
@@ -36,28 +35,4 @@ test("a failure of TLS is reported by its reason alone", async () => {
     tlsTransport({}).connect(address, { opened: vi.fn(), received: vi.fn(), closed });
   });
   expect(cause?.message).toMatch(/^TLS failed: [a-z ]+$/u);
-});
-
-test("a name keeps its last address while DNS fails or is silent, until it is gone", () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const lookup = spyOnBuiltin(vi.spyOn(dns, "lookup")).mockImplementation(() => undefined);
-  const answers: unknown[] = [];
-  const ask = (host = "known.test") => {
-    lookUpOrRecall(host, {}, (error, found) => answers.push(error?.code ?? found[0].address));
-    const answer = lookup.mock.lastCall?.at(-1) as (...results: unknown[]) => void;
-    return {
-      find: (address: string) => answer(null, [{ address, family: 4 }]),
-      fail: (code: string) => answer(Object.assign(new Error(code), { code })),
-    };
-  };
-  ask().find("127.0.0.1");
-  ask().fail("EAI_AGAIN");
-  ask("other.test").fail("EAI_AGAIN");
-  const slow = ask();
-  vi.runAllTimers();
-  slow.find("127.0.0.2");
-  expect(answers.splice(0)).toEqual(["127.0.0.1", "127.0.0.1", "EAI_AGAIN", "127.0.0.1"]);
-  for (const code of ["EAI_AGAIN", "ENOTFOUND", "EAI_AGAIN"]) ask().fail(code);
-  expect(answers).toEqual(["127.0.0.2", "ENOTFOUND", "EAI_AGAIN"]);
 });

@@ -3,12 +3,12 @@
  * name again, because the server may come back at another address. Small writes leave at once (no
  * Nagle delay).
  */
-import type { LookupAddress, LookupOptions } from "node:dns";
+import { ADDRCONFIG, lookup, type LookupAddress } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { errnoOf, messageOf } from "../../base/index.ts";
+import { KnownAddresses } from "../../system/index.ts";
 import type { ServerAddress } from "../servers/connect-string.ts";
-import { lookUpOrRecall } from "./known-addresses.ts";
 import type { Transport, TransportConnection, TransportHandlers } from "./transport.ts";
 
 /** Milliseconds that a closed connection has to send its remaining bytes before it is destroyed. */
@@ -69,26 +69,19 @@ function addressOf({ host, port }: ServerAddress): {
   port: number;
   lookup: LookupFunction;
 } {
-  return { host, port, lookup: lookUpShuffled };
+  return { host, port, lookup: knownAddresses.lookup };
 }
 
-/**
- * Looks up a name, and puts its addresses in random order, so that clients spread over the servers
- * behind one name. The first address is still of the family that the system prefers.
- */
-const lookUpShuffled: LookupFunction = (host, options, callback) => {
-  const wanted: LookupOptions = options;
-  lookUpOrRecall(host, wanted, (error, found) => {
-    if (error !== null) {
-      callback(error, "");
-      return;
-    }
-    const addresses = shuffle(found);
-    if (wanted.all === true) callback(null, addresses);
-    else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
-  });
-};
+/** Shared by all clients of the process, as the resolver is. */
+const knownAddresses = new KnownAddresses(
+  (host, options, callback) => lookup(host, { ...options, hints: ADDRCONFIG }, callback),
+  { order: shuffle, keepsMissing: false },
+);
 
+/**
+ * Puts addresses in random order, so that clients spread over the servers behind one name. The
+ * first address is still of the family that the system prefers.
+ */
 function shuffle(found: readonly LookupAddress[]): LookupAddress[] {
   const preferred = found[0]?.family;
   return found

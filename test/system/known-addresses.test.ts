@@ -1,13 +1,13 @@
 /** Tests of resolving the names of servers while the DNS answers, fails, or takes long. */
 import type { LookupAddress } from "node:dns";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { KnownAddresses } from "../../../src/server/net/known-addresses.ts";
+import { KnownAddresses, type AddressRules } from "../../src/system/known-addresses.ts";
 
 const before: LookupAddress = { address: "10.0.0.1", family: 4 };
 const after: LookupAddress = { address: "10.0.0.2", family: 4 };
 const ipv6: LookupAddress = { address: "fd00::1", family: 6 };
 
-type Answer = LookupAddress[] | "away" | "silent";
+type Answer = LookupAddress[] | "away" | "gone" | "silent";
 
 /** The current answer of the DNS. */
 let answer: Answer;
@@ -20,12 +20,14 @@ beforeEach(() => {
 
 afterEach(() => vi.useRealTimers());
 
-function knownAddresses(): (name?: string) => Promise<string[]> {
+function knownAddresses(rules?: AddressRules): (name?: string) => Promise<string[]> {
   const known = new KnownAddresses((_name, _options, callback) => {
     questions += 1;
     if (answer === "away") callback(new Error("getaddrinfo EAI_AGAIN"), "");
+    else if (answer === "gone")
+      callback(Object.assign(new Error("gone"), { code: "ENOTFOUND" }), "");
     else if (answer !== "silent") callback(null, answer);
-  });
+  }, rules);
   return (name = "zk1.test") =>
     new Promise((resolve, reject) => {
       known.lookup(name, { all: true }, (error, found) => {
@@ -61,4 +63,18 @@ test("lookups share one DNS query, and return the last known address after 500 m
   await vi.advanceTimersByTimeAsync(500);
   expect(await found).toEqual([["10.0.0.1"], ["10.0.0.1"]]);
   expect(questions).toBe(2);
+});
+
+test("a name that no longer exists keeps its address for a member, but not for a client", async () => {
+  const member = knownAddresses();
+  const client = knownAddresses({ order: (found) => [...found], keepsMissing: false });
+  answer = [before];
+  await Promise.all([member(), client()]);
+  answer = "away";
+  expect(await client()).toEqual(["10.0.0.1"]);
+  answer = "gone";
+  expect(await member()).toEqual(["10.0.0.1"]);
+  await expect(client()).rejects.toThrow("gone");
+  answer = "away";
+  await expect(client()).rejects.toThrow("EAI_AGAIN");
 });
