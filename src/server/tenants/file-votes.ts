@@ -59,7 +59,10 @@ export class FileVotes {
   advance(file: TenancyRules | undefined, rules: Rules, nowMs: number): void {
     const step = this.#nextStep(file, rules);
     const last = this.#last;
-    if (step === undefined) return this.restart();
+    if (step === undefined) {
+      this.restart();
+      return;
+    }
     const isRepeated = step.key === last?.key;
     if (isRepeated && nowMs < last.retryAtMs) return;
     const delayMs = isRepeated ? Math.min(2 * last.delayMs, RETRY_MAX_MS) : RETRY_MIN_MS;
@@ -78,7 +81,8 @@ export class FileVotes {
     const vote = this.#voteOf(sid);
     const isInForce = own === (recorded?.fileHash ?? NO_FILE);
     if (vote !== own && (vote !== undefined || file !== undefined || !isInForce)) {
-      const [path, data] = [pathOfVote(sid), Buffer.from(own)];
+      const path = pathOfVote(sid);
+      const data = Buffer.from(own);
       const run = (): void =>
         vote === undefined ? writer.create(path, data) : writer.setData(path, data, -1);
       return { key: `vote ${own}`, run };

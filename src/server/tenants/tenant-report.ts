@@ -9,7 +9,7 @@ import type { Identity } from "../auth/index.ts";
 
 interface Clients {
   readonly accounts: Accounts;
-  readonly connections: Iterable<{ readonly identity: Identity }>;
+  readonly connections: ReadonlySet<{ readonly identity: Identity }>;
 }
 
 export function* reportTenants(

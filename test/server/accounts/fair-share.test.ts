@@ -179,7 +179,14 @@ describe("A request that waits for its share", () => {
   });
 
   test.each([
-    ["a change of leader", () => [server.loseLeader(), turns(3), server.changeRole({ epoch: 2 })]],
+    [
+      "a change of leader",
+      () => {
+        server.loseLeader();
+        turns(3);
+        server.changeRole({ epoch: 2 });
+      },
+    ],
     ["a reload", () => server.reload("")],
     [
       "a leadership transfer that fails",

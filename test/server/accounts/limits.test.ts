@@ -251,14 +251,14 @@ describe("The limit on connections", () => {
   });
 
   test.each([
-    ["owns an ephemeral znode", "/lock", 1, true, "reply 2"],
-    ["is creating one", "/lock", 1, false, "reply 2"],
-    ["owns none", "/plain", 0, true, "closed"],
-  ])("after a late login of a session that %s", (_, path, flags, isCommitted, outcome) => {
+    ["owns an ephemeral znode", 1, true, "reply 2"],
+    ["is creating one", 1, false, "reply 2"],
+    ["owns none", 0, true, "closed"],
+  ])("after a late login of a session that %s", (_, flags, isCommitted, outcome) => {
     limit(BOB, "bob.connections=1");
     read(open("bob:pw"));
     const late = open();
-    const ops = [createOp(path, "", flags)];
+    const ops = [createOp("/node", "", flags)];
     late.request(1, OpCode.multi, (writer) => writeMultiRequest(writer, ops));
     if (isCommitted) server.commit();
     logIn(late, "bob:pw");

@@ -13,7 +13,7 @@ export function digest(user: string, password: string): ClientOptions {
 }
 
 /** Resolves to the code of a request's error, or to "ok". */
-export async function outcomeOf(request: Promise<unknown>): Promise<string> {
+async function outcomeOf(request: Promise<unknown>): Promise<string> {
   try {
     await request;
     return "ok";
