@@ -6,6 +6,7 @@
  * Invariant: a watch is under its path if and only if it is in its watcher's list.
  */
 import { textHeapBytes } from "../nodes/footprint.ts";
+import { ShardedMap } from "./sharded-map.ts";
 
 /** The map of a path that has had several watchers, besides its entries. */
 const MAP_BYTES = 128;
@@ -44,7 +45,7 @@ export function watchOf<Watcher>(
 }
 
 export class PathWatches<Watcher extends Counted> {
-  readonly #byPath = new Map<string, Watches<Watcher>>();
+  readonly #byPath = new ShardedMap<Watches<Watcher>>();
   /** A list stays until `removeWatcher`, because most clients set a fired watch again. */
   readonly #byWatcher = new Map<Watcher, WatchList<Watcher>>();
   count = 0;
@@ -84,10 +85,10 @@ export class PathWatches<Watcher extends Counted> {
     if (watchOf(present, watcher) !== undefined) return true;
     if (allowance?.grantWatch(path) === false) return false;
     const watch = this.#link(path, watcher);
-    if (present === undefined) this.#byPath.set(path, watch);
+    if (present === undefined) this.#byPath.add(path, watch);
     else if (present instanceof Map) present.set(watcher, watch);
     else {
-      this.#byPath.set(path, new Map([[present.list.watcher, present]]).set(watcher, watch));
+      this.#byPath.replace(path, new Map([[present.list.watcher, present]]).set(watcher, watch));
       this.pathBytes += MAP_BYTES;
     }
     return true;
