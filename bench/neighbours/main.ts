@@ -4,11 +4,12 @@
  * exit code is 1 if Ensemble cuts a client off.
  *
  *     npm run bench -- neighbours [--only multis,counts] [--side ours|apache|both] [--seconds 10]
- *                                 [--warm-up 20] [--follower] [--cpu] [--checkout DIR]
- *                                 [--folder DIR]
+ *                                 [--warm-up 20] [--follower shop,bank] [--cpu]
+ *                                 [--checkout DIR] [--folder DIR]
  *
- * Both teams use the leader; with `--follower`, the noisy one uses a follower. `--cpu` gives
- * Ensemble's latencies in CPU time of the leader, which depends less on other processes.
+ * The noisy team is `shop`, and the quiet one `bank`. They use the leader, except those that
+ * `--follower` names. `--cpu` gives Ensemble's latencies in CPU time of the quiet team's server,
+ * which depends less on other processes.
  * `--checkout` measures the last build of a checkout.
  */
 import { parseArgs } from "node:util";
@@ -19,6 +20,7 @@ import { formatMarkdown } from "../report.ts";
 import { openWorkspace } from "../workspace.ts";
 import { measure, type Trial } from "./measure.ts";
 import { NEIGHBOURS } from "./neighbours.ts";
+import { TEAMS } from "./sessions.ts";
 
 const { values } = parseArgs({
   options: {
@@ -26,7 +28,7 @@ const { values } = parseArgs({
     side: { type: "string", default: "both" },
     seconds: { type: "string", default: "10" },
     "warm-up": { type: "string", default: "20" },
-    follower: { type: "boolean", default: false },
+    follower: { type: "string" },
     cpu: { type: "boolean", default: false },
     checkout: { type: "string" },
     folder: { type: "string" },
@@ -44,10 +46,15 @@ const chosen = values.only.split(",").map((name) => {
     throw new RangeError(`Cannot read --only: "${name}" is no neighbour`);
   return { name, neighbour };
 });
+const atFollower = (values.follower?.split(",") ?? []).map((name) => {
+  const team = TEAMS.find((known) => known === name);
+  if (team === undefined) throw new RangeError(`Cannot read --follower: "${name}" is no team`);
+  return team;
+});
 const settings = {
   measuredMs: parseNumber("--seconds", values.seconds, 0.1, 600) * 1000,
   warmUpMs: parseNumber("--warm-up", values["warm-up"], 0, 600) * 1000,
-  isNoisyAtFollower: values.follower,
+  atFollower,
   countsCpu: values.cpu,
 };
 

@@ -10,7 +10,7 @@ import { startSide, type Side } from "../side.ts";
 import type { Neighbour } from "./neighbours.ts";
 import type { NoisyTask } from "./noisy-thread.ts";
 import { openQuiet } from "./quiet-client.ts";
-import { PASSWORD, TEAMS, openAs } from "./sessions.ts";
+import { PASSWORD, TEAMS, openAs, type Team } from "./sessions.ts";
 
 export interface Trial {
   readonly name: string;
@@ -20,8 +20,9 @@ export interface Trial {
   readonly built: BuiltPackage | undefined;
   readonly warmUpMs: number;
   readonly measuredMs: number;
-  readonly isNoisyAtFollower: boolean;
-  /** Whether latencies are in CPU time of the leader's main thread. */
+  /** The teams that use a follower; it is the same for both. */
+  readonly atFollower: readonly Team[];
+  /** Whether latencies are in CPU time of the main thread of the quiet team's server. */
   readonly countsCpu: boolean;
 }
 
@@ -80,14 +81,16 @@ async function prepare(side: Side, { neighbour, built }: Trial): Promise<void> {
 
 async function runBoth(side: Side, worker: Worker, trial: Trial, forMs: number): Promise<Outcome> {
   const leader = await side.findLeader();
-  const { pid } = side.servers[leader.id - 1]!;
+  const serverOf = (team: Team) =>
+    trial.atFollower.includes(team) ? side.members[leader.id % 3]! : leader;
+  const { id, ports } = serverOf("bank");
+  const { pid } = side.servers[id - 1]!;
   const cpuMs = (): number => parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e6;
   const nowMs = trial.countsCpu ? cpuMs : () => performance.now();
   const quiet = await Promise.all(
-    QUIET_FRAMES.map((frame) => openQuiet(leader.ports.client, frame, nowMs)),
+    QUIET_FRAMES.map((frame) => openQuiet(ports.client, frame, nowMs)),
   );
-  const entry = trial.isNoisyAtFollower ? side.members[leader.id % 3]! : leader;
-  const task: NoisyTask = { name: trial.name, port: entry.ports.client, forMs };
+  const task: NoisyTask = { name: trial.name, port: serverOf("shop").ports.client, forMs };
   worker.postMessage(task);
   const load = once(worker, "message") as Promise<[number]>;
   const [readMs, writeMs] = await Promise.all(quiet.map((client) => client.measureDuring(load)));
