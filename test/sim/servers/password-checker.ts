@@ -18,6 +18,7 @@ export class PasswordChecker {
   #wantsZooKeeper = false;
   #phase = "keyed";
   #newestEpoch = 0;
+  #hasLedAlone = false;
 
   constructor(world: World, clients: readonly SimClient[]) {
     this.#world = world;
@@ -51,7 +52,8 @@ export class PasswordChecker {
     if (phase !== this.#phase) this.changeCount += 1;
     this.#phase = phase;
     // A sole voter cannot tell its own crash in a new log file from ZooKeeper's writes.
-    const isClosed = options.passwordFlipEveryMs === undefined && options.voters > 1;
+    this.#hasLedAlone ||= options.voters === 1 || replica.peer.membership.voters.length === 1;
+    const isClosed = options.passwordFlipEveryMs === undefined && !this.#hasLedAlone;
     for (const { sessionId, password } of this.#clients) {
       if (!replica.tree.globalSessions.has(sessionId)) continue;
       const session = `session ${formatHex(sessionId)} in phase ${phase}`;
