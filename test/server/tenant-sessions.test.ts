@@ -200,6 +200,17 @@ test.each([
   expect(tenantsOf(other)).toBe(0);
 });
 
+test("a SASL client whose password only other servers have is passed on, and not refused", () => {
+  const { server } = start();
+  const { authenticator } = server.processor;
+  const isPassedOn = (user: string, password: string) => {
+    Object.assign(authenticator.settings, { tenantsFile: fileWith(password) });
+    return authenticator.refuseSasl("wrong password", "127.0.0.1", user).isWithheld === true;
+  };
+  expect(isPassedOn("shop", "typo")).toBe(true);
+  expect([isPassedOn("shop", "old"), isPassedOn("other", "typo")]).toEqual([false, false]);
+});
+
 test("only the removal of an Enforced tenant revokes its sessions", () => {
   const tree = start().server.tree;
   const revokedAfter = (...files: string[]) => {

@@ -19,6 +19,7 @@ interface Passwords {
 }
 
 export class DigestMd5Acceptor implements SaslAcceptor {
+  user: string | undefined;
   password: string | undefined;
   readonly #passwords: Passwords;
   readonly #nonce: string;
@@ -58,6 +59,7 @@ export class DigestMd5Acceptor implements SaslAcceptor {
     const problem = this.#problemOf(response);
     if (problem !== null) return failed(problem);
     const user = response.get("username") ?? "";
+    this.user = user;
     const password = [this.#passwords.get(user) ?? []]
       .flat()
       .find((one) =>

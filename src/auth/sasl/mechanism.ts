@@ -11,6 +11,8 @@ export type SaslStep =
 
 /** The side that checks a login. */
 export interface SaslAcceptor {
+  /** The user whose password was checked, if the mechanism has any. */
+  readonly user?: string | undefined;
   /** The password that was accepted, if the mechanism has any. */
   readonly password?: string | undefined;
   /** Handles the next message. Every message after the end of the login fails. */

@@ -33,6 +33,8 @@ export interface AuthReply {
   readonly token?: Buffer | null;
   /** Whether the connection must be closed after the answer. */
   readonly isLast: boolean;
+  /** Whether it is closed without the answer, so that the client tries another server. */
+  readonly isWithheld?: true;
 }
 
 /** Optional authentication mechanisms, present only if configured. */
@@ -120,7 +122,15 @@ export class ClientAuthenticator {
   }
 
   /** Logs a failed SASL authentication, and returns the answer to the client. */
-  refuseSasl(reason: string, remoteAddress: string): AuthReply {
+  refuseSasl(reason: string, remoteAddress: string, user = ""): AuthReply {
+    if (this.tenants.lacksPasswordOf(user)) {
+      const refusal = {
+        scheme: "sasl",
+        reason: `this server's file lacks a password of '${user}'`,
+      };
+      this.#logger.warn("SASL authentication failed", { remote: remoteAddress, ...refusal });
+      return { err: ErrorCode.authFailed, isLast: true, isWithheld: true, refusal };
+    }
     const { requiredSchemes, allowSaslFailedClients } = this.settings;
     const isRequired = requiredSchemes?.has("sasl") === true;
     const isTolerated = allowSaslFailedClients && !isRequired;
@@ -261,7 +271,7 @@ export class Identity {
     if (this.#sasl === null) return { err: ErrorCode.ok, token: null, isLast: false };
     const step = this.#sasl.step(message);
     if (step.kind === "failed")
-      return this.#authenticator.refuseSasl(step.reason, this.#remoteAddress);
+      return this.#authenticator.refuseSasl(step.reason, this.#remoteAddress, this.#sasl.user);
     if (step.kind === "accepted") {
       const { settings, tenants } = this.#authenticator;
       const { password = "" } = this.#sasl;

@@ -32,6 +32,17 @@ export class TenantLogins {
     return (tenantsFile && passwordsIn(tenantsFile).get(user)) ?? [];
   }
 
+  /** Whether the tenant has a password that only other servers' files have. */
+  lacksPasswordOf(user: string): boolean {
+    const { tenancy, tenantsFile } = this.#settings;
+    const hashesIn = (rules: TenancyRules | undefined): string[] => {
+      const tenant = indexOf(rules).byName.get(user);
+      return [tenant?.passwordHash ?? "", tenant?.previousPasswordHash ?? ""];
+    };
+    const own = hashesIn(tenantsFile && rulesOfFile(tenantsFile));
+    return hashesIn(tenancy).some((hash) => hash !== "" && !own.includes(hash));
+  }
+
   /** A JAAS user or Kerberos principal of a tenant's name is that tenant only if it is listed. */
   isReserved({ scheme, id }: Id): boolean {
     return scheme === "sasl" && indexOf(this.#settings.tenancy).byName.has(id);

@@ -39,7 +39,7 @@ export function answerLogin<Connection extends Client>(
   frames.after(identity.answer(type, body), (answer) => {
     if (identity.tenants.length > tenantCount) meter.recount();
     reportLogin(client, reports, answer);
-    if (answer === null) client.destroy();
+    if (answer === null || answer.isWithheld) client.destroy();
     else sendAnswer(client, xid, answer);
     if (answer?.isLast === false) reports.tenants?.identified(client);
   });
