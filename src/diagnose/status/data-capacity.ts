@@ -5,7 +5,10 @@ import type { DataRoom } from "../../health/index.ts";
 /** Returns how much of the room is used, and by what. */
 export function describeCapacity(room: DataRoom): string {
   const { usedBytes, maxBytes, serverId, memoryBytes, heapBytes, largest } = room;
-  const use = `${formatBytes(usedBytes)} of the ${formatBytes(maxBytes)}`;
+  const { reservedBytes = 0 } = room;
+  const use = `${formatBytes(usedBytes - reservedBytes)} of the ${formatBytes(maxBytes)}`;
+  const reserved =
+    reservedBytes === 0 ? "" : `, beside ${formatBytes(reservedBytes)} reserved for tenants`;
   const where = heapBytes === undefined ? "" : "a JavaScript heap of ";
   const mib = (heapBytes ?? memoryBytes) / 2 ** 20;
   const limit = `server ${serverId} can hold in ${where}${mib} MiB`;
@@ -13,15 +16,11 @@ export function describeCapacity(room: DataRoom): string {
     const count = nodes === 1 ? "1 znode" : `${formatCount(nodes)} znodes`;
     return `${path} (${formatBytes(bytes)}, ${count})`;
   });
-  if (room.reservedBytes !== undefined) {
-    const reserved = formatBytes(room.reservedBytes);
-    return `${use} that ${limit} are taken, ${reserved} by the unused shares of tenants`;
-  }
   if (isMostlyClientMemory(room)) {
-    return `${use} that ${limit} are used, most by sessions and watches`;
+    return `${use} that ${limit} are used, most by sessions and watches${reserved}`;
   }
   const most = names.length === 0 ? "" : `; most is in ${names.join(", ")}`;
-  return `the data takes ${use} that ${limit}${most}`;
+  return `the data takes ${use} that ${limit}${reserved}${most}`;
 }
 
 /** Returns the step to take; none while the room is ample or unknown. */
@@ -46,6 +45,10 @@ function stepToFree(room: DataRoom): string {
     : "delete znodes, lower tenants' quotas";
 }
 
-function isMostlyClientMemory({ clientBytes = 0, usedBytes }: DataRoom): boolean {
-  return clientBytes > usedBytes / 2;
+function isMostlyClientMemory({
+  clientBytes = 0,
+  reservedBytes = 0,
+  usedBytes,
+}: DataRoom): boolean {
+  return clientBytes > (usedBytes - reservedBytes) / 2;
 }

@@ -135,5 +135,5 @@ test("the status reports writes that are refused beside unused shares", async ()
   expect(await advice()).toBe("");
   const stranger = await open(null);
   await fill((at) => stranger.create(`/n${at}`, LONG));
-  expect(await advice()).toMatch(/lower tenants' quotas.* by the unused shares of tenants/u);
+  expect(await advice()).toMatch(/lower tenants' quotas.* reserved for tenants/u);
 });
