@@ -36,7 +36,7 @@ release servers-clients "${vitest[@]}" test/integration/{clickhouse,client-*,loc
 release servers-features "${vitest[@]}" test/integration/{changes*,exactly-once*,inherited-acls,linearizable-reads}.test.ts
 release servers-security "${vitest[@]}" test/integration/{accounts,audit,command-access,endpoint-authentication}.test.ts \
   test/integration/{encryption,fuzz-handshakes,hostile,https,*-identities,member-ids,quorum-tls,safety}.test.ts \
-  test/integration/{attack-surface/*,secrets-in-logs,secured-tools,tenants,tls}.test.ts
+  test/integration/{attack-surface/*,secrets-in-logs,secured-tools,tenants*,tls}.test.ts
 release servers-backups "${vitest[@]}" test/integration/{archive*,backup-*,blame,mirror*,restore-*,subtree*}.test.ts
 release servers-tools "${vitest[@]}" test/integration/{admin*,completion,discovery,doctor,four-letter-words,health}.test.ts \
   test/integration/{image,machines,metrics,pipes,reload,scripts,server-settings,shell,signals}.test.ts \

@@ -9,7 +9,8 @@ import { TENANCY_PATH, type ZNode } from "../../tree/index.ts";
 import { Voters } from "../../zab/index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RecordWriter } from "./record-writer.ts";
-import { RECORD_ACL, encodeRules, findRecord, pathOfVote, succeed } from "./rules-record.ts";
+import { NO_FILE, RECORD_ACL, encodeRules, findRecord } from "./rules-record.ts";
+import { hasClosedSubtree, pathOfVote, succeed } from "./rules-record.ts";
 
 /** A failed write is repeated ever more slowly: only Ensemble 0.7.0 or later takes it as leader. */
 const RETRY_MIN_MS = 1000;
@@ -19,8 +20,6 @@ const FIRST_VOTE_MS = 5000;
 const DELETED_PER_STEP_MAX = 200;
 /** What a request has besides its data, generously. */
 const REQUEST_EXTRA_BYTES = 256;
-
-const NO_FILE = "";
 
 export interface FileVotesOptions {
   readonly replica: Replica;
@@ -32,8 +31,8 @@ export interface FileVotesOptions {
 
 interface Rules {
   readonly recorded: TenancyRules | undefined;
-  /** They differ while the record is missing. */
-  readonly enforced: TenancyRules | undefined;
+  /** They differ while the record is missing, or tenants are switched off. */
+  readonly last: TenancyRules | undefined;
 }
 
 /** The next write. `key` tells whether it is the same as the last one. */
@@ -70,7 +69,7 @@ export class FileVotes {
     step.run();
   }
 
-  #nextStep(file: TenancyRules | undefined, { recorded, enforced }: Rules): Step | undefined {
+  #nextStep(file: TenancyRules | undefined, { recorded, last }: Rules): Step | undefined {
     const { replica, writer, sid, clock } = this.#options;
     const record = findRecord(replica.tree);
     if (record === undefined && file === undefined) return undefined;
@@ -89,12 +88,14 @@ export class FileVotes {
     }
     if (!isInForce && this.#hasQuorum(own)) {
       const { version } = record;
-      const run = (): void => this.#publish(file && succeed(enforced, file, replica.tree), version);
-      return { key: `publish ${own} ${version}`, run };
+      const next = () =>
+        file ? succeed(last, file, replica.tree) : last && { ...last, fileHash: NO_FILE };
+      return { key: `publish ${own} ${version}`, run: () => this.#publish(next(), version) };
     }
     const isOld = clock.wallMs() - record.ctimeMs > FIRST_VOTE_MS;
     const isUnused = isInForce && isOld && voters.every((id) => !this.#voteOf(id));
     if (!isUnused || replica.peer.role !== "leading") return undefined;
+    if (last !== undefined && hasClosedSubtree(last, replica.tree)) return undefined;
     return { key: `delete ${record.childCount}`, run: () => this.#deleteSome(record) };
   }
 
@@ -131,7 +132,7 @@ export class FileVotes {
     }
   }
 
-  /** An ensemble without tenants keeps nothing that only superusers could read. */
+  /** An ensemble without tenants or their closed data keeps nothing that only superusers could read. */
   #deleteSome(record: ZNode): void {
     const { replica, writer } = this.#options;
     const children = replica.tree.table.walk(TENANCY_PATH).drop(1).take(DELETED_PER_STEP_MAX);

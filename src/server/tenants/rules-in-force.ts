@@ -3,7 +3,7 @@ import { messageOf, type Logger } from "../../base/index.ts";
 import { rulesOfFile } from "../../config/index.ts";
 import type { Tenancy, TenancyRules, TenantRule } from "../../config/index.ts";
 import { stateOfTenant, type DataTree } from "../../tree/index.ts";
-import { decodeRules, findRecord, succeed } from "./rules-record.ts";
+import { NO_FILE, decodeRules, findRecord, succeed } from "./rules-record.ts";
 
 /** The rules of a server that has never seen a record. */
 interface Unrecorded {
@@ -16,6 +16,8 @@ interface Unrecorded {
 export class RulesInForce {
   /** The rules in the tree. Undefined if it has none, or none that can be read. */
   recorded: TenancyRules | undefined;
+  /** The last rules before tenants were switched off. The next ones succeed them. */
+  dormant: TenancyRules | undefined;
   readonly #logger: Logger;
   #recordedZxid: bigint | undefined;
   /** The last that a quorum has decided; without `rules`, to have no tenants. */
@@ -40,11 +42,14 @@ export class RulesInForce {
   #read(tree: DataTree): void {
     const record = findRecord(tree);
     if (record?.mzxid === this.#recordedZxid) return;
-    [this.#recordedZxid, this.recorded] = [record?.mzxid, undefined];
+    this.#recordedZxid = record?.mzxid;
+    this.recorded = this.dormant = undefined;
     // Version 0 awaits the first quorum.
     if (record === undefined || record.version === 0) return;
     try {
-      this.recorded = decodeRules(record.data);
+      const rules = decodeRules(record.data);
+      if (rules?.fileHash === NO_FILE) this.dormant = rules;
+      else this.recorded = rules;
       [this.#decided, this.#unrecorded] = [{ rules: this.recorded }, undefined];
       this.#logger.info("Tenants in force", { tenants: this.recorded?.tenants.length ?? 0 });
     } catch (error) {

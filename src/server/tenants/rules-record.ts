@@ -2,18 +2,22 @@
  * The tenants' rules in the tree (decision 0041). ZooKeeper and 0.6.0 store these znodes like any
  * other.
  *
- * - `/zookeeper/tenants`: the rules in force as gzipped JSON, in format 1; empty for none.
+ * - `/zookeeper/tenants`: the rules in force as gzipped JSON, in format 1. While tenants are
+ *   switched off, it has the last rules with an empty `fileHash`, or is empty.
  * - `file-ID` below it: the `fileHash` of that voter's file; empty if it has no file.
  * - `session-ID.MARK` below it: an ephemeral znode for each login of a session.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as v from "valibot";
 import type { FormerPath, TenancyRules } from "../../config/index.ts";
-import { TENANCY_PATH, type DataTree, type ZNode } from "../../tree/index.ts";
+import { TENANCY_PATH, stateOfTenant, type DataTree, type ZNode } from "../../tree/index.ts";
 import { Perms, isSameAcl, type Acl } from "../../wire/index.ts";
 
 /** No client can set this ACL, on any server. So it proves that a server has made the record. */
 export const RECORD_ACL: readonly Acl[] = [{ perms: Perms.all, id: { scheme: "super", id: "" } }];
+
+/** The `fileHash` of a server without a file. */
+export const NO_FILE = "";
 
 const FORMAT = 1;
 const JSON_BYTES_MAX = 64 * 1024 * 1024;
@@ -75,6 +79,15 @@ export function succeed(
       return isRevoked && !names.has(name) ? { name, path, isRevoked } : { name, path };
     });
   return { ...next, formerPaths };
+}
+
+/** Whether a subtree that these rules have closed is still closed. */
+export function hasClosedSubtree({ tenants, formerPaths }: TenancyRules, tree: DataTree): boolean {
+  return [...tenants, ...formerPaths].some(({ name, path }) => {
+    const root = tree.getNode(path);
+    const tenant = { name, path, acl: "Enforced", adopt: false } as const;
+    return root !== undefined && stateOfTenant(tenant, tree.aclOf(root)) === "Ready";
+  });
 }
 
 export function pathOfVote(sid: bigint): string {

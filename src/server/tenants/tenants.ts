@@ -96,7 +96,8 @@ export class Tenants {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS;
       this.#follow(nowMs);
       const file = this.#file && rulesOfFile(this.#file);
-      const rules = { recorded: this.#rules.recorded, enforced: this.#options.config.auth.tenancy };
+      const { recorded, dormant } = this.#rules;
+      const rules = { recorded, last: dormant ?? this.#options.config.auth.tenancy };
       if (isServing && !this.#file?.isMissing) this.#votes.advance(file, rules, nowMs);
     }
     const isRecorded = this.#rules.recorded !== undefined;
