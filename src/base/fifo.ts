@@ -51,6 +51,13 @@ export class Fifo<T> {
     return item;
   }
 
+  /** Removes the newest item. */
+  dropNewest(): void {
+    if (this.#length === 0) return;
+    this.#length -= 1;
+    this.#slots[(this.#head + this.#length) & (this.#slots.length - 1)] = undefined;
+  }
+
   clear(): void {
     this.#slots = emptySlots(SLOTS_MIN);
     this.#head = 0;

@@ -13,7 +13,7 @@ import { CommanderError } from "commander";
 import { hideSecrets, markHidden } from "../base/index.ts";
 import { exitCodeOf, createPlugin, createProgram } from "../cli/index.ts";
 import { explainDenial } from "../system/files/explain-denial.ts";
-import { systemTimers } from "../system/index.ts";
+import { serverClock, systemTimers } from "../system/index.ts";
 import { commandOf, manifest, quickstartFile } from "../system/installation.ts";
 import {
   onRelayedSignal,
@@ -79,7 +79,7 @@ async function main(): Promise<void> {
       tuneEngine();
       // Loaded only here to save memory, because commands such as the operator run no server.
       const { startServer } = await import("../server/index.ts");
-      const server = await startServer({ ...options, clock: systemTimers });
+      const server = await startServer({ ...options, clock: serverClock });
       describeServer = () => server.describe();
       started.resolve(server);
       return server;

@@ -8,4 +8,4 @@ export { ANSWER_BYTES_MAX, readAnswer, readStream } from "./read-stream.ts";
 export { SortedRecords } from "./sorted-records.ts";
 export { escapeForTerminal, escapeLine } from "./terminal-text.ts";
 export { pause, systemTimers, unlessAborted, type Timers } from "./timers.ts";
-export { countingSleep, type SleepTimers } from "./timers.ts";
+export { countingSleep, serverClock, type SleepTimers } from "./timers.ts";

@@ -2,6 +2,7 @@
  * Timers as a parameter, so that tests can advance the time without waiting. Timers keep the
  * process alive, as an open socket does, so a client that is no longer needed must be closed.
  */
+import { performance as ownPerformance } from "node:perf_hooks";
 import type { Clock } from "../base/index.ts";
 import { SleepClock } from "./sleep-clock.ts";
 
@@ -32,6 +33,12 @@ export const systemTimers: Timers = {
   defer(callback: () => void): void {
     setImmediate(callback);
   },
+};
+
+/** The same clocks, for many readings: the global `performance`, which tests replace, is a getter. */
+export const serverClock: Clock = {
+  monotonicMs: () => ownPerformance.now(),
+  wallMs: () => Date.now(),
 };
 
 /** Timers to which a sleep of the machine looks like a pause of the process. */

@@ -34,13 +34,21 @@ export class Namespace {
 
   /** Whether the path in the string field at `at` is sure to lie below the top node. */
   hasBelow(view: DataView, at: number): boolean {
+    return view.getInt32(at) >= this.#prefixBytes && this.#isPrefixAt(view, at + 4);
+  }
+
+  hasKeyBelow(path: PathKey): boolean {
+    return path.length >= this.#prefixBytes && this.#isPrefixAt(path.view, 0);
+  }
+
+  #isPrefixAt(view: DataView, at: number): boolean {
     const last = this.#prefixBytes - 4;
-    if (last < 0 || view.getInt32(at) < this.#prefixBytes) return false;
+    if (last < 0) return false;
     const prefix = this.#prefix;
     for (let done = 0; done < last; done += 4) {
-      if (view.getInt32(at + 4 + done, true) !== prefix.getInt32(done, true)) return false;
+      if (view.getInt32(at + done, true) !== prefix.getInt32(done, true)) return false;
     }
-    return view.getInt32(at + 4 + last, true) === prefix.getInt32(last, true);
+    return view.getInt32(at + last, true) === prefix.getInt32(last, true);
   }
 }
 
@@ -49,7 +57,7 @@ export class NamespaceLoad {
   readonly #key = new PathKey();
   readonly #other = new Namespace(OTHER);
   #all: Namespace[] = [];
-  /** The namespace of the last write, which is likely to be that of the next. */
+  /** The namespace of the last read or write, which is likely to be that of the next. */
   #recent = this.#other;
 
   constructor() {
@@ -62,7 +70,10 @@ export class NamespaceLoad {
 
   /** Counts a read of an existing node, with the bytes of its data or of its children's names. */
   read(path: PathKey, bytes: number): void {
-    this.#find(path)?.reads.add(path.length + bytes + STAT_BYTES);
+    const namespace = this.#recent.hasKeyBelow(path) ? this.#recent : this.#find(path);
+    if (namespace === undefined) return;
+    namespace.reads.add(path.length + bytes + STAT_BYTES);
+    this.#recent = namespace;
   }
 
   /** Counts the changes of nodes in a transaction that was applied. */

@@ -17,6 +17,10 @@ test("a queue keeps its order while its ring wraps around, grows and is given up
       }
       const shifted = Array.from({ length: -count }, () => queue.shift());
       expect(shifted).toEqual(Array.from({ length: -count }, () => model.shift()));
+      if (count % 3 === 0) {
+        queue.dropNewest();
+        model.pop();
+      }
       expect(queue.slice()).toEqual(model);
       expect(queue.peek()).toBe(model[0]);
       expect([queue.at(-1), queue.at(model.length)]).toEqual([undefined, undefined]);

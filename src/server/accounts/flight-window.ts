@@ -20,8 +20,9 @@ export class FlightWindow {
   #latencyMs = 0;
   readonly #samplesMs = new Float64Array(SAMPLE_COUNT);
   #nextSample = 0;
-  /** When the pipeline was last empty, if nothing has landed since. */
-  #probedSinceMs: number | undefined;
+  /** When the pipeline was last empty, and whether it has had only light requests since. */
+  #probedSinceMs = 0;
+  #isProbing = false;
 
   /** Returns the expected cost that one account may have in flight. */
   partMs(queuedMsMax: number): number {
@@ -31,18 +32,21 @@ export class FlightWindow {
   /** Notes that an account's bytes in flight have changed. */
   changed(before: number, after: number): void {
     this.#bytes += after - before;
-    this.#busyCount += Number(after > LIGHT_BYTES_MAX) - Number(before > LIGHT_BYTES_MAX);
-    if (after < before || this.#bytes > LIGHT_BYTES_MAX) this.#probedSinceMs = undefined;
+    if (after > LIGHT_BYTES_MAX) this.#busyCount += 1;
+    if (before > LIGHT_BYTES_MAX) this.#busyCount -= 1;
+    if (after < before || this.#bytes > LIGHT_BYTES_MAX) this.#isProbing = false;
   }
 
   /** Call before requests are counted as in flight. */
   launching(nowMs: number): void {
-    if (this.#bytes === 0) this.#probedSinceMs = nowMs;
+    if (this.#bytes > 0) return;
+    this.#probedSinceMs = nowMs;
+    this.#isProbing = true;
   }
 
   /** Call before answered requests are counted as landed. */
   answering(nowMs: number): void {
-    if (this.#probedSinceMs === undefined) return;
+    if (!this.#isProbing) return;
     this.#samplesMs[this.#nextSample] = nowMs - this.#probedSinceMs;
     this.#nextSample = (this.#nextSample + 1) % SAMPLE_COUNT;
     let leastMs = LATENCY_MS_MAX;

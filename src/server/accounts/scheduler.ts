@@ -99,7 +99,8 @@ export class Scheduler {
 
   /** Ends a batch of admitted requests. */
   end(flow: Flow): void {
-    if (flow === this.#flow && flow !== this.#granted && !this.#isLanding) this.stop();
+    if (flow !== this.#flow || flow === this.#granted || this.#isLanding) return;
+    if (!this.#isUncontended()) this.stop();
   }
 
   /** Counts a request as in flight until `land`. */
@@ -112,7 +113,8 @@ export class Scheduler {
 
   /** Charges the time from now on for requests that were in flight, up to `stop` or other work. */
   beginLanding(share: Share, flow: Flow | null): void {
-    if (this.#isLanding && share === this.#share && flow === this.#flow) return;
+    const isSame = flow === this.#flow || this.#isUncontended();
+    if (this.#isLanding && share === this.#share && isSame) return;
     this.#measure();
     this.#share = share;
     this.#flow = flow;
@@ -172,17 +174,32 @@ export class Scheduler {
     this.stop();
   }
 
+  /** Whether one account is active, and nothing waits. Its flows then need no exact times. */
+  #isUncontended(): boolean {
+    const isAlone = this.#allowance === ALONE && this.#granted === null;
+    return isAlone && this.#queue.size === 0 && this.#share?.forRoom.size === 0;
+  }
+
   /** Reads the clock if that is due, and clears the flow if it has time. */
   #check(flow: Flow): void {
-    if (flow !== this.#flow || flow.share !== this.#share || this.#isLanding) this.#begin(flow);
-    else if (this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) this.#measure();
+    const isSame = flow === this.#flow || this.#isUncontended();
+    if (!isSame || flow.share !== this.#share || this.#isLanding) this.#begin(flow);
+    else {
+      if (this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) this.#measure();
+      if (flow !== this.#flow) flow.share.clock.follow(flow);
+      this.#flow = flow;
+    }
     this.#cleared = this.#hasTime(flow) ? flow : null;
   }
 
   #begin(flow: Flow): void {
     this.#measure();
     this.#chargeTo(flow);
-    if (this.#sliceEndMs === Infinity) this.#sliceEndMs = this.#nowMs + this.#allowance.sliceMs;
+    if (this.#sliceEndMs === Infinity) {
+      this.#sliceEndMs = this.#nowMs + this.#allowance.sliceMs;
+      // A lone account pays until the turn ends, and must not pay for a wait.
+      this.#scheduleTurn();
+    }
     if (this.#granted !== null || !this.#hasTime(flow)) return;
     this.#clock.follow(flow.share);
     flow.share.clock.follow(flow);

@@ -83,7 +83,7 @@ export class PendingRequests {
   readonly #services: Services;
   readonly #requests = new Fifo<PendingRequest>();
   /** A monotonic queue of pending writes by size, so the first is the largest. */
-  readonly #longest: PendingRequest[] = [];
+  readonly #longest = new Fifo<PendingRequest>();
 
   constructor(connection: Connection, services: Services) {
     this.#connection = connection;
@@ -121,7 +121,8 @@ export class PendingRequests {
     this.#connection.meter.launch(weightOf(request));
     if (written !== undefined) {
       const longest = this.#longest;
-      while (longest.length > 0 && longest[longest.length - 1]!.bytes <= bytes) longest.pop();
+      while (longest.length > 0 && longest.at(longest.length - 1)!.bytes <= bytes)
+        longest.dropNewest();
       longest.push(request);
     }
     if (this.#requests.length > PENDING_MAX) this.#connection.frames.hold(PauseReason.pending);
@@ -160,7 +161,7 @@ export class PendingRequests {
   shift(): void {
     const request = this.#requests.shift();
     if (request === undefined) return;
-    if (request === this.#longest[0]) this.#longest.shift();
+    if (request === this.#longest.peek()) this.#longest.shift();
     this.#connection.frames.expectedBytes -= request.expectedBytes;
     this.#connection.meter.land(weightOf(request));
   }
@@ -191,7 +192,7 @@ export class PendingRequests {
   }
 
   #replyBytesOf(type: number, body: Buffer): number {
-    const writtenBytes = this.#longest[0]?.bytes ?? 0;
+    const writtenBytes = this.#longest.peek()?.bytes ?? 0;
     return this.#services.reads.forecast.bytesOf(type, body, this.#connection, writtenBytes);
   }
 

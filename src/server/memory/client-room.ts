@@ -70,7 +70,7 @@ export class ClientRoom {
     const { isOn, budget } = this.#options;
     if (!isOn()) return undefined;
     const { memory, heap } = limitsOf(budget);
-    const clientBytes = this.#usedBytes;
+    const clientBytes = this.#usedBytes();
     const maxOf = ({ maxBytes, reserveBytes }: Limit): number =>
       maxBytes + Reserves.smallChange * reserveBytes - clientBytes;
     return { footprintBytes: maxOf(memory), heapBytes: maxOf(heap) };
@@ -105,7 +105,7 @@ export class ClientRoom {
   admitsSession(): boolean {
     // Before its login, any client may be a tenant with an unused share.
     const reserves = this.#options.shares?.isOn ? Reserves.restoredWatch : Reserves.newSession;
-    const hasEntry = this.#sessionCount < ENTRIES_MAX || !this.#options.isOn();
+    const hasEntry = this.#sessionCount() < ENTRIES_MAX || !this.#options.isOn();
     if (hasEntry && this.#freeForSessions(reserves) > 0) return true;
     return this.#refuse("Refusing client: this server's memory is full of sessions and watches");
   }
@@ -162,14 +162,14 @@ export class ClientRoom {
     return false;
   }
 
-  get #sessionCount(): number {
+  #sessionCount(): number {
     const { replica, sessions } = this.#options.server();
     return replica.tree.globalSessions.size + sessions.localCount;
   }
 
-  get #usedBytes(): number {
+  #usedBytes(): number {
     const { connectionBytes, watchBytes } = this.#options.server().clientMemory;
-    return connectionBytes + watchBytes + this.#sessionCount * SESSION_BYTES;
+    return connectionBytes + watchBytes + this.#sessionCount() * SESSION_BYTES;
   }
 
   #fitsRestored(bytes: number, count: number): boolean {
@@ -209,7 +209,7 @@ export class ClientRoom {
   }
 
   #freeBytes(reserves: number, reservedBytes = 0): number {
-    return this.#roomBytes(reserves, reservedBytes) - this.#usedBytes;
+    return this.#roomBytes(reserves, reservedBytes) - this.#usedBytes();
   }
 
   /** Write results count as data, and data above its limit takes nothing from the reserves. */

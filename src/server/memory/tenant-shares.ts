@@ -83,7 +83,7 @@ export class TenantShares implements MemoryShares<TenantShare> {
   }
 
   get isOn(): boolean {
-    return this.#current() !== undefined;
+    return this.#options.auth.tenancy !== undefined && this.#current() !== undefined;
   }
 
   /**

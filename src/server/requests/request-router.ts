@@ -326,7 +326,7 @@ export class RequestRouter {
     // This error, and no other, makes the client's server close the connection.
     let err: number = this.#isTooLong(submission) ? ErrorCode.sessionMoved : ErrorCode.ok;
     // A member's own writes have session 0.
-    if (err === ErrorCode.ok && (sessionId !== 0n || cxid !== TENANCY_CXID))
+    if (err === ErrorCode.ok && (cxid !== TENANCY_CXID || sessionId !== 0n))
       err = sessions.admit(sessionId, type, owner, body);
     if (type === OpCode.reconfig && err === ErrorCode.ok && mayWait) {
       if (this.#reconfig.isOn) err = ErrorCode.reconfigInProgress;

@@ -62,13 +62,13 @@ export class PasswordRenewal {
     this.#router = router;
   }
 
-  get #key(): SessionKeyState | undefined {
+  #key(): SessionKeyState | undefined {
     return this.#server.replica.peer.sessionKey;
   }
 
   /** On a leader: how many sessions may hold a password of the former kind, if that is known. */
   get unsettledCount(): number | undefined {
-    const key = this.#key;
+    const key = this.#key();
     const count = key?.round === this.#round ? this.#unsettled?.ids?.size : undefined;
     return count !== undefined && key?.phase === "keyed" ? key.exempt.size : count;
   }
@@ -82,7 +82,7 @@ export class PasswordRenewal {
 
   /** Notes a connection that has begun to serve a global session. */
   connected(connection: ClientConnection): void {
-    const key = this.#key;
+    const key = this.#key();
     if (key !== undefined && concerns(key, connection)) this.#due.add(connection);
   }
 
@@ -126,7 +126,7 @@ export class PasswordRenewal {
   }
 
   #followRound(): SessionKeyState | undefined {
-    const key = this.#key;
+    const key = this.#key();
     if (key === undefined || key.round === this.#round) return key;
     this.#round = key.round;
     this.#dueCountMax = 0;
@@ -174,7 +174,7 @@ export class PasswordRenewal {
 
   #tell(news: PasswordNews): void {
     if (this.#unsettled !== undefined) this.receive(news);
-    else if ((this.#key?.round ?? NO_ROUND) !== NO_ROUND) {
+    else if ((this.#key()?.round ?? NO_ROUND) !== NO_ROUND) {
       const data = encodePasswordNews(news);
       this.#router().sendToLeader({ type: PacketType.passwordNews, zxid: -1n, data });
     }
@@ -183,9 +183,9 @@ export class PasswordRenewal {
   #publish(): void {
     const sessions = this.#unsettled?.ids;
     const { replica } = this.#server;
-    const key = this.#key;
+    const key = this.#key();
     if (sessions !== undefined) replica.peer.leader?.keyRollout.noteUnsettled(sessions);
-    if (this.#key !== key) replica.schedule();
+    if (this.#key() !== key) replica.schedule();
   }
 }
 

@@ -36,8 +36,7 @@ export class DescendantCounts {
     this.#change = 0;
     const memory = this.#memory;
     for (let row = this.#parent; row !== NO_ROW; row = memory.getFamily(row, Family.parent)) {
-      const before = memory.getFamily(row, Family.descendantCount);
-      memory.setFamily(row, Family.descendantCount, before + change);
+      memory.addToFamily(row, Family.descendantCount, change);
     }
   }
 }

@@ -126,6 +126,14 @@ export class NodeMemory implements KeyedRows<PathKey> {
     view.setInt32(at + field, value, true);
   }
 
+  /** Adds to a field of a node that has a family. */
+  addToFamily(row: number, field: Family, change: number): void {
+    const family = this.get(row, Field.family);
+    const view = this.#families.pageOf(family);
+    const at = this.#families.offsetOf(family) + field;
+    view.setInt32(at, view.getInt32(at, true) + change, true);
+  }
+
   /** Returns a number that grows with each new node and is never reused; 0 for a free row. */
   serialOf(row: number): number {
     return this.rows.pageOf(row).getFloat64(this.rows.offsetOf(row) + SERIAL_AT, true);
@@ -203,6 +211,27 @@ export class NodeMemory implements KeyedRows<PathKey> {
     const to = fieldEnd(view, this.#at);
     writer.writeInt(to - from);
     writer.writeBytesOf(view, from, to);
+  }
+
+  /** Like `writeName` for all children, in order of creation. */
+  writeNames(parent: number, writer: JuteWriter): void {
+    const skipBytes = this.pathBytesOf(parent) + 1;
+    let at = writer.length;
+    const out = writer.reserve(this.getFamily(parent, Family.nameBytes));
+    let child = this.getFamily(parent, Family.firstChild);
+    for (; child !== NO_ROW; child = this.get(child, Field.nextSibling)) {
+      const { view } = this.#locate(child);
+      const length = view.getInt32(this.#at) - skipBytes;
+      // The four bytes before the name are copied too, so that a last word can overlap them.
+      const from = this.#at + skipBytes;
+      let done = 4;
+      for (; done + 8 <= 4 + length; done += 8)
+        out.setBigInt64(at + done, view.getBigInt64(from + done, true), true);
+      if (done < length) out.setInt32(at + done, view.getInt32(from + done, true), true);
+      out.setInt32(at + length, view.getInt32(from + length, true), true);
+      out.setInt32(at, length);
+      at += 4 + length;
+    }
   }
 
   /** Appends path and data. */

@@ -212,9 +212,10 @@ export class NodeStore {
   }
 
   #countIn(path: PathKey, node: ZNode, dataLength: number): void {
-    if (node.hasOwner && !path.isRoot) this.ephemerals.add(path, node);
-    this.#countOwned(path, node, 1);
-    if (node.hasOwner && node.kind === NodeKind.ttl) this.listener?.ttlNodeChanged?.("created");
+    if (node.hasOwner) {
+      if (!path.isRoot) this.ephemerals.add(path, node);
+      this.#countOwned(path, node, 1);
+    }
     this.#bytes += path.units + dataLength;
     node.contentCrc = path.isSystem ? UNCOUNTED : this.nodes.memory.checksumOf(node.row);
     this.#refreshDigest(node);
@@ -222,7 +223,9 @@ export class NodeStore {
 
   #countOwned(path: PathKey, node: ZNode, count: 1 | -1): void {
     const { sizes } = this.quotas;
-    if (!sizes.isEmpty && node.hasOwner) sizes.ownedChanged(path.text, node.row, count);
+    if (!sizes.isEmpty) sizes.ownedChanged(path.text, node.row, count);
+    if (node.kind === NodeKind.ttl)
+      this.listener?.ttlNodeChanged?.(count === 1 ? "created" : "deleted");
   }
 
   /**
@@ -241,9 +244,10 @@ export class NodeStore {
   #remove(path: PathKey, parent: ZNode, node: ZNode): void {
     const { dataLength } = node;
     this.acls.release(node.aclIndex);
-    if (node.hasOwner) this.ephemerals.remove(path, node);
-    this.#countOwned(path, node, -1);
-    if (node.hasOwner && node.kind === NodeKind.ttl) this.listener?.ttlNodeChanged?.("deleted");
+    if (node.hasOwner) {
+      this.ephemerals.remove(path, node);
+      this.#countOwned(path, node, -1);
+    }
     if (isBusyCounter(node.cversion)) this.busyParents.delete(path.text);
     this.#bytes -= path.units + dataLength;
     this.digest.replace(node.digest, 0);

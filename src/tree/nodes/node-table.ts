@@ -192,11 +192,7 @@ export class NodeTable {
     const { memory } = this;
     this.descendants.count(parent, sign);
     const nameBytes = 4 + pathBytes - (memory.pathBytesOf(parent) + 1);
-    memory.setFamily(parent, Family.childCount, memory.getFamily(parent, Family.childCount) + sign);
-    memory.setFamily(
-      parent,
-      Family.nameBytes,
-      memory.getFamily(parent, Family.nameBytes) + sign * nameBytes,
-    );
+    memory.addToFamily(parent, Family.childCount, sign);
+    memory.addToFamily(parent, Family.nameBytes, sign * nameBytes);
   }
 }

@@ -12,6 +12,7 @@ const INITIAL_BYTES = 1024;
 const SLASH = 0x2f;
 const DOT = 0x2e;
 const ZERO = 0x30;
+const LOWER_Z = 0x7a;
 const SEQUENCE_DIGITS = 10;
 
 const systemFolder = Buffer.from("/zookeeper");
@@ -49,6 +50,11 @@ export class PathKey {
     return this.#length;
   }
 
+  /** Its bytes, from offset 0. */
+  get view(): DataView {
+    return this.#view;
+  }
+
   /** True for "/" and for "". */
   get isRoot(): boolean {
     return this.#length === 0 || (this.#length === 1 && this.#bytes[0] === SLASH);
@@ -69,6 +75,7 @@ export class PathKey {
 
   /** True for `/zookeeper/…`. */
   get isSystem(): boolean {
+    if (this.#bytes[1] !== LOWER_Z) return false;
     return this.#length > systemFolder.length && this.isWithin(systemFolder) && this.isAbsolute;
   }
 
@@ -100,6 +107,7 @@ export class PathKey {
   setParentOf(child: PathKey): this {
     const source = child.#bytes;
     let length = child.#length - 1;
+    while (length >= 4 && !hasSlash(child.#view.getInt32(length - 3, true))) length -= 4;
     while (length > 0 && source[length] !== SLASH) length--;
     if (length <= 0) return this.setText("/");
     return this.#isStartOf(child, length) ? this : this.setKey(child, length);
@@ -292,4 +300,10 @@ export class PathKey {
 
 function rotate(word: number, bits: number): number {
   return (word << bits) | (word >>> (32 - bits));
+}
+
+/** Whether one of a word's four bytes is a slash. Only a zero byte sets its top bit by a borrow. */
+function hasSlash(word: number): boolean {
+  const bits = word ^ 0x2f2f2f2f;
+  return ((bits - 0x01010101) & ~bits & 0x80808080) !== 0;
 }

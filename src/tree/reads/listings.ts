@@ -5,7 +5,7 @@
  */
 import { JuteWriter } from "../../wire/index.ts";
 import { ChildCursor } from "../nodes/child-cursor.ts";
-import { Family, Field, type NodeMemory } from "../nodes/node-memory.ts";
+import { Family, type NodeMemory } from "../nodes/node-memory.ts";
 import { NO_ROW } from "../nodes/stat-pages.ts";
 
 const CACHED_CHILDREN_MIN = 32;
@@ -57,7 +57,7 @@ export class Listings {
   write(parent: number, writer: JuteWriter): void {
     const memory = this.#memory;
     if (memory.getFamily(parent, Family.childCount) < CACHED_CHILDREN_MIN || this.isLong(parent)) {
-      this.#encode(parent, writer);
+      this.#memory.writeNames(parent, writer);
       return;
     }
     const names = this.#cache.get(parent);
@@ -107,18 +107,9 @@ export class Listings {
     }
   }
 
-  #encode(parent: number, writer: JuteWriter): void {
-    const memory = this.#memory;
-    const skipBytes = memory.pathBytesOf(parent) + 1;
-    let child = memory.getFamily(parent, Family.firstChild);
-    for (; child !== NO_ROW; child = memory.get(child, Field.nextSibling)) {
-      memory.writeName(child, skipBytes, writer);
-    }
-  }
-
   #encodeAndCache(parent: number, writer: JuteWriter): void {
     const start = writer.length;
-    this.#encode(parent, writer);
+    this.#memory.writeNames(parent, writer);
     const names = Buffer.allocUnsafeSlow(writer.length - start);
     names.set(writer.peek().subarray(start));
     this.#cache.set(parent, names);

@@ -81,6 +81,8 @@ export class FootprintLimit {
   #isUnchecked = false;
   #hasGrown = false;
   readonly #grownPath = new PathKey();
+  /** Undefined while there are none. */
+  #shares: MemoryShares | undefined;
   /** The share that all its growth counts against, if there is one, and that growth. */
   #share: { readonly path: string } | undefined;
   #growthInShare = 0;
@@ -108,6 +110,8 @@ export class FootprintLimit {
     this.#isHeapSmall = true;
     this.#isUnchecked = isMulti;
     this.#hasGrown = false;
+    const { shares } = this.#options;
+    this.#shares = shares?.isOn === true ? shares : undefined;
     this.#share = undefined;
     this.#growthInShare = 0;
     this.#freedInShares = 0;
@@ -198,9 +202,9 @@ export class FootprintLimit {
   }
 
   #fitsMemory(bytes: number): boolean {
-    const { footprintBytesMax: max, clientBytes = 0, shares } = this.#options;
+    const { footprintBytesMax: max, clientBytes = 0 } = this.#options;
     const limit = this.#isSmall ? this.#withReserve(max, "footprintBytes") : max - clientBytes;
-    if (bytes <= limit - (shares?.unusedBytes ?? 0) - this.#pendingFreedInShares) return true;
+    if (bytes <= limit - (this.#shares?.unusedBytes ?? 0) - this.#pendingFreedInShares) return true;
     return this.#isInShare() && bytes <= this.#withReserve(max, "footprintBytes", true);
   }
 
@@ -209,11 +213,11 @@ export class FootprintLimit {
     const share = this.#share;
     if (share === undefined || this.#acls.some((acl) => !this.#tree.hasAcl(acl))) return false;
     const growth = this.#pendingInShares.of(share.path).bytes + this.#growthInShare;
-    return growth <= (this.#options.shares?.leftOf(share) ?? 0);
+    return growth <= (this.#shares?.leftOf(share) ?? 0);
   }
 
   #noteAcl(acl: readonly Acl[]): void {
-    if (this.#options.shares?.isOn === true && acl !== this.#acls.at(-1)) this.#acls.push(acl);
+    if (this.#shares !== undefined && acl !== this.#acls.at(-1)) this.#acls.push(acl);
   }
 
   /** Returns the footprint after the pending changes and a further one. */
@@ -238,7 +242,7 @@ export class FootprintLimit {
   /** Returns the limit for small changes. Tenants within their shares have half the reserve. */
   #withReserve(max: number, kind: keyof TreeBytes, isInShare = false): number {
     if (max === Infinity) return max;
-    const isHalved = !isInShare && this.#options.shares?.isOn === true;
+    const isHalved = !isInShare && this.#shares !== undefined;
     const reserveBytes = (max * RESERVE_SHARE) / (isHalved ? 2 : 1);
     return Math.min(max + reserveBytes, this.#options.treeBytesMax?.[kind] ?? Infinity);
   }
@@ -265,10 +269,8 @@ export class FootprintLimit {
   }
 
   #free(path: PathKey, bytes: number): void {
-    const { shares } = this.#options;
     this.#growth -= bytes;
-    if (shares?.isOn === true && shares.above(path.text) !== undefined)
-      this.#freedInShares += bytes;
+    if (this.#shares?.above(path.text) !== undefined) this.#freedInShares += bytes;
   }
 
   #take(path: PathKey, bytes: number, isSmall: boolean): boolean {
@@ -277,8 +279,7 @@ export class FootprintLimit {
     this.#growth += bytes;
     this.#isSmall &&= isSmall;
     if (!this.#hasGrown) this.#grownPath.setKey(path);
-    const { shares } = this.#options;
-    const share = shares?.isOn === true ? shares.above(path.text) : undefined;
+    const share = this.#shares?.above(path.text);
     this.#share = !this.#hasGrown || share === this.#share ? share : undefined;
     this.#growthInShare += bytes;
     this.#hasGrown = true;

@@ -11,7 +11,6 @@ import { NodeKind } from "../nodes/node-kind.ts";
 import type { PathKey } from "../nodes/path-key.ts";
 import { QUOTA_BYTES_MAX, quotaValue, type QuotaValues } from "../quota-values.ts";
 import { holdsQuotaValues } from "../quotas.ts";
-import type { PendingNode } from "./pending-node.ts";
 import { PendingSums, type Amount } from "./pending-sums.ts";
 import type { TenantRules } from "./tenant-rules.ts";
 import { bytesLeftAfter } from "./txn-size.ts";
@@ -105,12 +104,10 @@ export class Limits {
   }
 
   /** Counts a node that will be deleted. */
-  deleted(zxid: bigint, path: PathKey, node: PendingNode): void {
-    this.#add(zxid, path, -1, 0 - node.dataLength);
-    if (!node.hasOwner) return;
-    const { ephemeralOwner } = node;
-    if (this.#tree.kindOf(ephemeralOwner) !== NodeKind.ephemeral) return;
-    this.#ofSessions.add(zxid, ephemeralOwner, { count: -1, bytes: -(4 + path.length) });
+  deleted(zxid: bigint, path: PathKey, dataLength: number, owner: bigint): void {
+    this.#add(zxid, path, -1, 0 - dataLength);
+    if (this.#tree.kindOf(owner) !== NodeKind.ephemeral) return;
+    this.#ofSessions.add(zxid, owner, { count: -1, bytes: -(4 + path.length) });
   }
 
   /** Drops the pending amounts up to `zxid`, because the tree has applied them. */

@@ -241,8 +241,9 @@ export class NodeWrites {
 
   #remove(parent: PendingNode, node: PendingNode, zxid: bigint): void {
     const { dataLength } = node;
-    this.limits.deleted(zxid, this.path, node);
-    this.memory.freeNode(this.path, dataLength, node.hasOwner ? node.ephemeralOwner : 0n);
+    const owner = node.hasOwner ? node.ephemeralOwner : 0n;
+    this.limits.deleted(zxid, this.path, dataLength, owner);
+    this.memory.freeNode(this.path, dataLength, owner);
     this.changes.delete(parent, node, zxid);
   }
 

@@ -93,18 +93,19 @@ export class TenantRules {
 
   #current(): TreeTenancy | undefined {
     const tenancy = this.#read();
-    if (tenancy === this.#tenancy) return tenancy;
-    [this.#tenancy, this.#present, this.#former] = [
-      tenancy,
-      new SubtreeIndex(),
-      new SubtreeIndex(),
-    ];
+    if (tenancy !== this.#tenancy) this.#index(tenancy);
+    return tenancy;
+  }
+
+  #index(tenancy: TreeTenancy | undefined): void {
+    this.#tenancy = tenancy;
+    this.#present = new SubtreeIndex();
+    this.#former = new SubtreeIndex();
     for (const tenant of tenancy?.tenants ?? []) this.#present.set(tenant.path, tenant);
     for (const { name, path } of tenancy?.formerPaths ?? [])
       this.#former.set(path, [
         ...(this.#former.get(path) ?? []),
         { name, path, acl: "Enforced", adopt: false },
       ]);
-    return tenancy;
   }
 }

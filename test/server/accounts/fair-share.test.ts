@@ -134,6 +134,21 @@ describe("Time", () => {
     expect(clock.mock.calls.length).toBeLessThan(50);
   });
 
+  test("is read once for many connections of a lone account, but for each beside another", () => {
+    const readings = (names: string[]): number => {
+      const clock = vi.fn(() => 0);
+      server = new ScriptedServer(undefined, RULES, undefined, clock);
+      const clients = many(20, (at) => open(names[at % names.length]!));
+      clock.mockReturnValue(2000);
+      clients[0]!.getData(1, "/");
+      clock.mockClear();
+      for (const client of clients) client.beforeTurn(() => client.getData(2, "/"));
+      return clock.mock.calls.length;
+    };
+    expect(readings(["shop"])).toBeLessThan(4);
+    expect(readings(["shop", "bank"])).toBeGreaterThan(20);
+  });
+
   test("is needed for new sessions and for the pieces of a listing, but not for a ping", async () => {
     const header = { clientId: 1n, cxid: 1, zxid: 1n, timeMs: 1, type: OpCode.create };
     const node = { data: null, acl: openAcl, ephemeral: false, parentCVersion: -1 };
