@@ -14,6 +14,7 @@ import { ErrorCode } from "../wire/index.ts";
 export type SessionOwner = number | bigint;
 
 interface Session {
+  readonly id: bigint;
   timeoutMs: number;
   /** A multiple of the tick. */
   deadlineMs: number;
@@ -29,7 +30,9 @@ export class SessionTracker {
   /** Goes through a bucket that is due. A new iterator would skip all that were deleted again. */
   #overdue: Iterator<bigint, undefined> | undefined;
 
-  /** @param tickMs granularity of expiry in milliseconds, above 0. */
+  /** @param tickMs granularity of expiry in milliseconds, above 0. */ /** Writes often come in a row from one session, and a `Map` is slow to hash a bigint. */
+  #lastChecked: Session | undefined;
+
   constructor(tickMs: number) {
     assert(Number.isInteger(tickMs) && tickMs > 0, "A tick is a positive number of milliseconds");
     this.#tickMs = tickMs;
@@ -49,7 +52,7 @@ export class SessionTracker {
     const session = this.#sessions.get(id);
     if (session === undefined) {
       const deadlineMs = this.#deadline(nowMs, timeoutMs);
-      this.#sessions.set(id, { timeoutMs, deadlineMs, owner: undefined, closing: false });
+      this.#sessions.set(id, { id, timeoutMs, deadlineMs, owner: undefined, closing: false });
       this.#enter(id, deadlineMs);
       return;
     }
@@ -78,6 +81,7 @@ export class SessionTracker {
     if (session === undefined) return;
     this.#leave(id, session.deadlineMs);
     this.#sessions.delete(id);
+    this.#lastChecked = undefined;
   }
 
   has(id: bigint): boolean {
@@ -106,7 +110,9 @@ export class SessionTracker {
    * `sessionMoved`. A session without an owner is assigned to the first server that asks.
    */
   check(id: bigint, owner: SessionOwner): ErrorCode {
-    const session = this.#sessions.get(id);
+    const last = this.#lastChecked;
+    const session = last !== undefined && last.id === id ? last : this.#sessions.get(id);
+    this.#lastChecked = session;
     if (session === undefined || session.closing) return ErrorCode.sessionExpired;
     session.owner ??= owner;
     return session.owner === owner ? ErrorCode.ok : ErrorCode.sessionMoved;

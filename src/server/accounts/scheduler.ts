@@ -64,6 +64,8 @@ export class Scheduler {
   #unmeasuredBytes = 0;
   /** The flow that has time until the next reading. */
   #cleared: Flow | null = null;
+  /** What its account may have in flight until then; 0 until a request needs room. */
+  #bytesInFlightMax = 0;
 
   constructor(readClock: () => number, scheduleTurn: () => void) {
     this.#readClock = readClock;
@@ -84,7 +86,7 @@ export class Scheduler {
       this.#check(flow);
     }
     const weight = bytes + (isLight(type) ? UNMEASURED_BYTES_PER_REQUEST : UNMEASURED_BYTES_MAX);
-    if (flow === this.#cleared && (!needsRoom || share.hasRoom(this.#windowMs()))) {
+    if (flow === this.#cleared && (!needsRoom || this.#hasRoom(share))) {
       this.#unmeasuredBytes += weight;
       return true;
     }
@@ -190,6 +192,13 @@ export class Scheduler {
       this.#flow = flow;
     }
     this.#cleared = this.#hasTime(flow) ? flow : null;
+    this.#bytesInFlightMax = 0;
+  }
+
+  #hasRoom(share: Share): boolean {
+    if (share.bytesInFlight < this.#bytesInFlightMax) return true;
+    this.#bytesInFlightMax = share.bytesMaxIn(this.#windowMs());
+    return share.bytesInFlight < this.#bytesInFlightMax;
   }
 
   #begin(flow: Flow): void {

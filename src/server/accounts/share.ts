@@ -74,14 +74,18 @@ export class Share extends Contender {
 
   /** Whether its requests in flight are expected to cost less than this. True without any. */
   hasRoom(windowMs: number): boolean {
+    return this.bytesInFlight < this.bytesMaxIn(windowMs);
+  }
+
+  /** Returns the bytes in flight that fill a window. */
+  bytesMaxIn(windowMs: number): number {
     const msPerByte = (COST_PER_APPLY * this.#sampledMs) / this.#sampledBytes;
-    const bytes = this.bytesInFlight - this.#stalledBytes;
-    return bytes * (msPerByte + TRANSFER_MS_PER_BYTE) < windowMs;
+    return this.#stalledBytes + windowMs / (msPerByte + TRANSFER_MS_PER_BYTE);
   }
 
   land(bytes: number): void {
     this.bytesInFlight -= bytes;
-    this.#stalledBytes = Math.max(0, this.#stalledBytes - bytes);
+    if (this.#stalledBytes > 0) this.#stalledBytes = Math.max(0, this.#stalledBytes - bytes);
     this.#hasAdvanced = true;
   }
 

@@ -136,7 +136,7 @@ export class RequestLimits {
     if (this.#isFull()) return true;
     if (connection.pendingCount === 0) return false;
     if (this.#bytes > this.#bytesMax) return true;
-    return this.#inFlight > Math.floor(this.#live.globalOutstandingLimit / this.#shareCount());
+    return this.#inFlight * this.#shareCount() > this.#live.globalOutstandingLimit;
   }
 
   #release(connection: LimitedConnection): void {
