@@ -54,6 +54,8 @@ export class Member {
   /** Whether the administrator is at work on it, so that nothing else stops or starts it. */
   isHeld = false;
   takesWrites = true;
+  /** Whether `configure` sets `ensemble.joiners`, with which every id is believed. */
+  takesJoiners = false;
   /** Whether `configure` sets `reconfigEnabled`. */
   isChangeable = false;
   /** Whether `configure` sets `ensemble.runAlone`. */
@@ -105,6 +107,7 @@ export class Member {
       ...{ snapCount, commitLogCount, preAllocSize: 1, maxClientCnxns: 0 },
       "admin.enableServer": false,
       ...(this.isChangeable && { reconfigEnabled: true, skipACL: "yes" }),
+      ...(this.takesJoiners && { "ensemble.joiners": true }),
       ...(this.mayRunAlone && { "ensemble.runAlone": true }),
       ...(lines.length > 0 && { standaloneEnabled: false, "ensemble.bootstrap": bootstrap }),
     };

@@ -21,12 +21,15 @@ export function retirePeers(site: Site): void {
     isWildcard ? own.replace(first.machine.host, "0.0.0.0") : respell(own),
     ...peers,
   ];
+  // A retired machine's id is then believed, as it is with a certificate.
+  const takesJoiners = stage.chance(0.5);
   site.quieten();
   for (const member of members) member.hold();
   site.ledger.clear();
   for (const member of members.toReversed()) {
     member.putImage();
     member.isChangeable = true;
+    member.takesJoiners = takesJoiners;
     member.configure(member === first ? template : linesOf(members));
     member.initialize();
     member.release();
@@ -98,6 +101,7 @@ function replace(
     next.putImage();
     next.machine.disk.install(`${DATA}/myid`, `${sid}\n`);
     next.isChangeable = true;
+    next.takesJoiners = first.takesJoiners;
     next.configure([...lines]);
     next.release();
     stage.wait(stage.pick([0, 400]));
