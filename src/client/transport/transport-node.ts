@@ -72,9 +72,12 @@ function addressOf({ host, port }: ServerAddress): {
   return { host, port, lookup: knownAddresses.lookup };
 }
 
+/** As in `net.connect`. With this flag, Windows would not count loopback addresses. */
+const HINTS = process.platform === "win32" ? 0 : ADDRCONFIG;
+
 /** Shared by all clients of the process, as the resolver is. */
 const knownAddresses = new KnownAddresses(
-  (host, options, callback) => lookup(host, { ...options, hints: ADDRCONFIG }, callback),
+  (host, options, callback) => lookup(host, { ...options, hints: HINTS }, callback),
   { order: shuffle, keepsMissing: false },
 );
 
