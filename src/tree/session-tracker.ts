@@ -29,10 +29,10 @@ export class SessionTracker {
   readonly #buckets = new Map<number, Set<bigint>>();
   /** Goes through a bucket that is due. A new iterator would skip all that were deleted again. */
   #overdue: Iterator<bigint, undefined> | undefined;
-
-  /** @param tickMs granularity of expiry in milliseconds, above 0. */ /** Writes often come in a row from one session, and a `Map` is slow to hash a bigint. */
+  /** Writes often come in a row from one session, and a `Map` is slow to hash a bigint. */
   #lastChecked: Session | undefined;
 
+  /** @param tickMs granularity of expiry in milliseconds, above 0. */
   constructor(tickMs: number) {
     assert(Number.isInteger(tickMs) && tickMs > 0, "A tick is a positive number of milliseconds");
     this.#tickMs = tickMs;

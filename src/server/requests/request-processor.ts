@@ -455,6 +455,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   flush(): void {
+    this.scheduler.stop();
     this.sessions.enforceLeases(this.turnMs());
     this.#hold.tick(this.turnMs());
     this.#admission.tick(this.replica);
