@@ -48,10 +48,12 @@ export function divideMemory({ tenants }: TenancyRules, limitBytes: number): Ten
   const extraFactor = left >= sum(extras) ? 1 : left / sum(extras);
   // One generous quota must not take the others' least share.
   const shrinkFactor = (budget - limitBytes * EQUAL_SHARE) / sum(quotas);
-  const fits = sum(quotas) <= limitBytes;
+  const spareBytes = limitBytes - sum(quotas);
   return tenants.map(({ name, path }, at) => {
     const quota = quotas[at]!;
-    const bytes = fits ? quota + extraFactor * extras[at]! : least + shrinkFactor * quota;
+    const floor = Math.min(least, spareBytes / tenants.length + quota);
+    const fitting = Math.max(floor, quota + extraFactor * extras[at]!);
+    const bytes = spareBytes >= 0 ? fitting : least + shrinkFactor * quota;
     return { name, path, rule: ruleOfTenant(name), bytes: Math.floor(bytes) };
   });
 }

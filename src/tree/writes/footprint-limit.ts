@@ -86,7 +86,9 @@ export class FootprintLimit {
   /** The share that all its growth counts against, if there is one, and that growth. */
   #share: { readonly path: string } | undefined;
   #growthInShare = 0;
+  /** What it frees in shares, and their one share, if there is only one. */
   #freedInShares = 0;
+  #freeingShare: { readonly path: string } | undefined;
   /** The ACLs that it stores, if there are shares. */
   readonly #acls: (readonly Acl[])[] = [];
 
@@ -181,6 +183,8 @@ export class FootprintLimit {
     const bytes = this.#growth;
     this.#pending.push({ zxid, bytes, nodes: this.#nodes, heapBytes, entries, freedInShares });
     this.#pendingFreedInShares += freedInShares;
+    if (freedInShares > 0 && this.#freeingShare !== undefined)
+      this.#pendingInShares.add(zxid, this.#freeingShare.path, { count: 0, bytes: -freedInShares });
     this.#pendingHeapBytes += heapBytes;
     this.#pendingEntries += entries;
     this.#pendingBytes += this.#growth;
@@ -270,7 +274,11 @@ export class FootprintLimit {
 
   #free(path: PathKey, bytes: number): void {
     this.#growth -= bytes;
-    if (this.#shares?.above(path.text) !== undefined) this.#freedInShares += bytes;
+    const share = this.#shares?.above(path.text);
+    if (share === undefined) return;
+    const isOnly = this.#freedInShares === 0 || share === this.#freeingShare;
+    this.#freeingShare = isOnly ? share : undefined;
+    this.#freedInShares += bytes;
   }
 
   #take(path: PathKey, bytes: number, isSmall: boolean): boolean {

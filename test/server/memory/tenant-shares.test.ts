@@ -38,6 +38,7 @@ describe("the division of 64 MB", () => {
       [34 * MB, 14 * MB],
     ],
     ["the least share beside a generous quota", [`bytes=${1000 * MB}`, ""], [44 * MB, 4 * MB]],
+    ["the least share beside a large quota", [`bytes=${50 * MB}`, ""], [50 * MB, 4 * MB]],
     ["overhead only as far as it fits", [`bytes=${8 * MB}\nznodes=${MB}`], [48 * MB]],
   ])("reserves %s", (_, quotas, shares) => {
     expect(divide(...quotas)).toEqual(shares);
@@ -124,6 +125,16 @@ test("what a tenant frees stays its own, also while the deletion is in flight", 
   ]);
   expect(outcomes.map(({ status }) => status).lastIndexOf("fulfilled")).toBe(0);
   for (const path of paths) await shop.create(path, value);
+});
+
+test("a tenant can take at once what its own deletion frees", async () => {
+  const open = await start();
+  const [shop, stranger] = [await open("shop"), await open(null)];
+  const value = Buffer.alloc(100_000);
+  for (let at = 0; at < 39; at++) await shop.create(`/shop/n${at}`, value);
+  await fill((at) => stranger.create(`/n${at}`, LONG));
+  await Promise.all([shop.delete("/shop/n0"), shop.create("/shop/n0", value)]);
+  expect(await shop.exists("/shop/n0")).toMatchObject({ dataLength: 100_000 });
 });
 
 test("the status reports writes that are refused beside unused shares", async () => {
