@@ -121,8 +121,7 @@ export class PendingRequests {
     this.#connection.meter.launch(weightOf(request));
     if (written !== undefined) {
       const longest = this.#longest;
-      while (longest.length > 0 && longest.at(longest.length - 1)!.bytes <= bytes)
-        longest.dropNewest();
+      while ((longest.at(longest.length - 1)?.bytes ?? Infinity) <= bytes) longest.dropNewest();
       longest.push(request);
     }
     if (this.#requests.length > PENDING_MAX) this.#connection.frames.hold(PauseReason.pending);
