@@ -35,7 +35,7 @@ export const systemTimers: Timers = {
   },
 };
 
-/** The same clocks, for many readings: the global `performance`, which tests replace, is a getter. */
+/** The same clocks, but faster: the global `performance`, which tests replace, is a getter. */
 export const serverClock: Clock = {
   monotonicMs: () => ownPerformance.now(),
   wallMs: () => Date.now(),

@@ -12,7 +12,7 @@ import type { RecordWriter } from "./record-writer.ts";
 import { NO_FILE, RECORD_ACL, encodeRules, findRecord } from "./rules-record.ts";
 import { hasClosedSubtree, pathOfVote, succeed } from "./rules-record.ts";
 
-/** A failed write is repeated ever more slowly: only Ensemble 0.7.0 or later takes it as leader. */
+/** A failed write is repeated ever more slowly: ZooKeeper and 0.6.0 refuse it as leaders. */
 const RETRY_MIN_MS = 1000;
 const RETRY_MAX_MS = 60_000;
 /** A new record has its first vote by then. */
@@ -132,7 +132,7 @@ export class FileVotes {
     }
   }
 
-  /** An ensemble without tenants or their closed data keeps nothing that only superusers could read. */
+  /** Without tenants or their closed data, nothing remains that only superusers could read. */
   #deleteSome(record: ZNode): void {
     const { replica, writer } = this.#options;
     const children = replica.tree.table.walk(TENANCY_PATH).drop(1).take(DELETED_PER_STEP_MAX);
