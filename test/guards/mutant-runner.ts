@@ -23,7 +23,7 @@ export class MutantRunner {
     const sources = new Map<string, string>();
     const vitest = await createVitest(
       "test",
-      { config: false, watch: false, reporters: [{}], bail: 1, tagsFilter: ["!slow"] },
+      { config: false, watch: false, reporters: [{}], bail: 1 },
       {
         test: {
           ...SUITES["unit"],

@@ -71,6 +71,15 @@ async function startClosed(settings = "") {
   return { ...server, ada, id, namesSession };
 }
 
+async function startWithMetrics() {
+  const [metricsPort = 0] = await findFreePorts(1);
+  const server = await startClosed(
+    `metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+metricsProvider.httpHost=${host}\nmetricsProvider.httpPort=${metricsPort}`,
+  );
+  return { ...server, scrape: async () => String((await askAdmin(metricsPort, "/metrics")).body) };
+}
+
 test("an open root makes an administrator only while nothing is closed", async () => {
   const { root, administers, isRefused } = await start();
   expect(await administers("ip")).toBe(true);
@@ -264,7 +273,7 @@ test("settings and findings hide identities and closed paths", async () => {
 });
 
 test("reports hide the closed names of large subtrees and busy parents", async () => {
-  const { read, word } = await startClosed();
+  const { read, word, scrape } = await startWithMetrics();
   const [path, bytes] = ["/team/secret", 2 ** 30];
   const room = { usedBytes: bytes, maxBytes: bytes, memoryBytes: bytes, serverId: 1 };
   const largest = [{ path, bytes, nodes: 1 }];
@@ -279,7 +288,8 @@ test("reports hide the closed names of large subtrees and busy parents", async (
     expect(await read(name), name).not.toContain("secret");
     if (name !== "monitor") expect(await read(name, AS_SUPER), name).toContain("secret");
   }
-  expect(await word("srvr more")).toMatch(/^(?!.*secret).*\/team\/\*/su);
+  for (const text of [await word("srvr more"), await scrape()])
+    expect(text).toMatch(/^(?!.*secret).*\/team\/\*/su);
 });
 
 test("reports hide sessions that are connected elsewhere", async () => {
@@ -292,12 +302,7 @@ test("reports hide sessions that are connected elsewhere", async () => {
 });
 
 test("metrics hide closed names, and keep their totals", async () => {
-  const [metricsPort] = await findFreePorts(1);
-  const { root, read, word } = await startClosed(
-    `metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
-metricsProvider.httpHost=${host}\nmetricsProvider.httpPort=${metricsPort}`,
-  );
-  const scrape = async () => String((await askAdmin(metricsPort ?? 0, "/metrics")).body);
+  const { root, read, word, scrape } = await startWithMetrics();
   await root.create("/zookeeper/quota/team");
   for (const name of ["secret", "secret2"]) {
     await root.create(`/zookeeper/quota/team/${name}`);

@@ -56,6 +56,12 @@ async function start(text: string, settings = "") {
         .toContain("Tenants file: in force");
       return reloaded;
     },
+    /** The closed record alone would keep a tenant from the whole tree, and so hide other guards. */
+    openRules: async () => {
+      await local.root.setAcl(TENANCY_PATH, openAcl);
+      for (const name of (await local.root.getChildren(TENANCY_PATH)).children)
+        await local.root.setAcl(`${TENANCY_PATH}/${name}`, openAcl);
+    },
     open: async (options = {}) => {
       const client = await connect(`127.0.0.1:${local.port}`, options);
       onTestFinished(() => client.close());
@@ -92,7 +98,7 @@ test("a neighbour sees nothing through reads, watches, multis or the change feed
 });
 
 test("reports hide a tenant's names, and only a superuser gets a snapshot", async () => {
-  const { open, whenStates, port, adminPort } = await start(
+  const { open, openRules, whenStates, port, adminPort } = await start(
     SHOP,
     "4lw.commands.whitelist=*\nadmin.snapshot.enabled=true",
   );
@@ -121,6 +127,7 @@ test("reports hide a tenant's names, and only a superuser gets a snapshot", asyn
     unknown
   >;
   expect(watchers["/shop/*"]).toHaveLength(2);
+  await openRules();
   expect((await ask("snapshot", login("shop:one"))).statusCode).toBe(403);
   expect((await ask("snapshot", login(SUPER))).statusCode).toBe(200);
 });
@@ -142,8 +149,9 @@ test("the advice on an open root closes it, and locks no tenant out", async () =
 });
 
 test("a tenant cannot archive the ensemble, even as its only one", async () => {
-  const { whenStates, port } = await start(SHOP);
+  const { whenStates, openRules, port } = await start(SHOP);
   await whenStates("Ready");
+  await openRules();
   const backUp = async (credentials: string) => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, "login"), `digest:${credentials}`);
@@ -337,8 +345,12 @@ test("a JAAS user of a tenant's name cannot archive its znodes", async () => {
   const module = "org.apache.zookeeper.server.auth.DigestLoginModule";
   writeFileSync(jaas, `Server { ${module} required user_shop="other"; };`);
   writeFileSync(password, "other");
-  const { whenStates, port } = await start(SHOP, `java.security.auth.login.config=${jaas}`);
+  const { whenStates, openRules, port } = await start(
+    SHOP,
+    `java.security.auth.login.config=${jaas}`,
+  );
   await whenStates("Ready");
+  await openRules();
   const flags = ["-s", `127.0.0.1:${port}`, "--sasl-user=shop", `--sasl-password-file=${password}`];
   const run = new CommandRun(folder, "backup", "create", join(folder, "archive"), ...flags);
   expect(await run.exit, run.output).not.toBe(0);
