@@ -22,5 +22,6 @@ export async function exportLive(options: LiveExport): Promise<Subtree> {
   const found = await readSubtree(client, path, { passes: PASSES, onProgress });
   const { nodes, ephemeral, ephemeralCount, zxid, isConsistent } = found;
   if (nodes.length === 0 || ephemeral === "") throw ZkError.withCode("noNode", "export", { path });
-  return { path, zxid, timeMs, source, isConsistent, hasKinds: false, ephemeralCount, nodes };
+  const header = { path, chroot: client.chroot, zxid, timeMs, source };
+  return { ...header, isConsistent, hasKinds: false, ephemeralCount, nodes };
 }

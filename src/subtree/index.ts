@@ -10,5 +10,5 @@ export { describeExposed } from "./protection.ts";
 export { isHidden, readSubtree, retryRead, type LiveSubtree } from "./read-subtree.ts";
 export { SubtreeError } from "./subtree-error.ts";
 export { SubtreeParser, blocksOf, formatEntry, formatSubtree } from "./subtree-format.ts";
-export { pathAt, subpathIn, type Subtree } from "./subtree-format.ts";
+export { absolutePathOf, pathAt, subpathIn, type Subtree } from "./subtree-format.ts";
 export { NodeList, SubtreeTable, inBatches, type SubtreeNode } from "./subtree-table.ts";

@@ -40,6 +40,10 @@ const PATH = v.pipe(
   PATH_TEXT,
   v.check((path) => pathProblem(path) === undefined, "a znode path"),
 );
+const CHROOT = v.message(
+  v.optional(v.union([v.literal(""), v.pipe(PATH, v.notValue("/"))])),
+  "a znode path other than '/', or an empty string",
+);
 const KIND = v.picklist(["persistent", "container", "ttl"], "'persistent', 'container' or 'ttl'");
 const ENTRIES = v.message(
   v.optional(v.pipe(v.array(v.unknown()), v.nonEmpty())),
@@ -47,7 +51,10 @@ const ENTRIES = v.message(
 );
 
 export interface SubtreeHeader {
+  /** The root. Like all paths of the file, it is relative to `chroot`. */
   readonly path: string;
+  /** The chroot through which it was read, or "" for none. Files before 0.7.0 do not say. */
+  readonly chroot?: string | undefined;
   /** The zxid at which the subtree was read. */
   readonly zxid: bigint;
   /** Time of that zxid; for a live ensemble, the time of the export. */
@@ -72,6 +79,11 @@ export function pathAt(root: string, subpath: string): string {
   return root === "/" ? subpath : `${root}${subpath}`;
 }
 
+/** Returns the path that the servers have for a subtree's root; null if its file does not say. */
+export function absolutePathOf({ path, chroot }: SubtreeHeader): string | null {
+  return chroot === undefined ? null : pathAt(chroot || "/", path === "/" ? "" : path);
+}
+
 /** Returns the relative path of `path` in the subtree at `root`; null if it is outside. */
 export function subpathIn(root: string, path: string): string | null {
   if (path === root) return "";
@@ -87,6 +99,7 @@ export function* formatSubtree(subtree: Subtree): Generator<string> {
     type: TYPE,
     format: FORMAT,
     path,
+    chroot: subtree.chroot,
     nodes: nodes.length,
     zxid: formatHex(zxid),
     time: new Date(timeMs).toISOString(),
@@ -207,6 +220,7 @@ export class SubtreeParser {
     this.#last = read("last", v.optional(PATH_TEXT));
     return {
       path,
+      chroot: read("chroot", CHROOT),
       zxid: read("zxid", ZXID),
       timeMs: read("time", TIME),
       source: String(fields["source"]),

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { NodeList, SubtreeError, SubtreeParser, formatSubtree } from "../../src/subtree/index.ts";
+import { NodeList, SubtreeError, SubtreeParser } from "../../src/subtree/index.ts";
+import { absolutePathOf, formatSubtree } from "../../src/subtree/index.ts";
 import type { Subtree, SubtreeNode } from "../../src/subtree/index.ts";
 import { openAcl } from "../../src/wire/index.ts";
 import { SLOW } from "../support/scale.ts";
@@ -88,6 +89,24 @@ test("a subtree of the root has plain paths", () => {
   const lines = [...format(subtree)];
   expect(lines[2]).toContain('"path":"/a"');
   expect(parse(lines)).toEqual(subtree);
+});
+
+test.each([
+  ["", "/app", "/app"],
+  ["", "/", "/"],
+  ["/shop", "/app", "/shop/app"],
+  ["/shop", "/", "/shop"],
+  [undefined, "/app", null],
+])("with the chroot %j, an export of %s has the absolute path %s", (chroot, path, absolute) => {
+  const { nodes, ...read } = parse(
+    format({ ...header, chroot, path, nodes: [{ ...plain, subpath: "" }] }),
+  );
+  expect([read.path, absolutePathOf(read), nodes.length]).toEqual([path, absolute, 1]);
+});
+
+test.each(["/", "shop", "/shop/"])("the chroot %j is refused", (chroot) => {
+  const lines = format({ ...header, chroot, nodes: [{ ...plain, subpath: "" }] });
+  expect(() => parse(lines)).toThrow(`'chroot' is "${chroot}": expected a znode path`);
 });
 
 const good = [

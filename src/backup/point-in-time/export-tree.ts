@@ -47,5 +47,6 @@ async function exportTree(
     if (node.kind === NodeKind.ephemeral) ephemeralCount += 1;
     return node.kind !== NodeKind.ephemeral;
   });
-  return { path, zxid, timeMs, source, isConsistent: true, hasKinds: true, ephemeralCount, nodes };
+  const header = { path, chroot: "", zxid, timeMs, source };
+  return { ...header, isConsistent: true, hasKinds: true, ephemeralCount, nodes };
 }

@@ -124,7 +124,7 @@ async function readExact(root: string, flags: ExportFlags, deps: CommandDeps): P
   const place = root === "/" ? chroot || "/" : chroot + root;
   const loading = exportFromArchive(store, ensemble, place, { kind: "latest" });
   const subtree = await output.progress.during("Loading the snapshot", loading);
-  return { ...subtree, path: root, source: server };
+  return { ...subtree, path: root, chroot, source: server };
 }
 
 /** The subtree is the result. If it goes to a file, `--json` prints the file's first line. */
