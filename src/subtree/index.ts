@@ -12,3 +12,4 @@ export { SubtreeError } from "./subtree-error.ts";
 export { SubtreeParser, blocksOf, formatEntry, formatSubtree } from "./subtree-format.ts";
 export { absolutePathOf, pathAt, subpathIn, type Subtree } from "./subtree-format.ts";
 export { NodeList, SubtreeTable, inBatches, type SubtreeNode } from "./subtree-table.ts";
+export { isTemporaryPath, newPinName } from "./temporary-names.ts";

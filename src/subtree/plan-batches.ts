@@ -2,6 +2,7 @@
 import type { TransactionOp } from "../client/index.ts";
 import { joinPath } from "../wire/index.ts";
 import type { ImportStep } from "./plan-import.ts";
+import { COUNTER_NAME } from "./temporary-names.ts";
 
 /** Operations that are sent together. Those of a `multi` are all executed, or none. */
 export type Batch =
@@ -20,9 +21,6 @@ const BYTES_MAX = 128 * 1024;
 
 /** Bytes of an operation in a request or a reply, besides its path, data and ACL. */
 const OP_BYTES = 100;
-
-/** Name of the nodes that exist only within a transaction, to raise a counter. */
-const COUNTER_NAME = ".n";
 
 /**
  * Yields the operations in the same order; those that set ACLs must come last. Only larger data

@@ -48,6 +48,10 @@ export interface ImportPlan {
   readonly unchanged: number;
   /** Nodes that the subtree does not have, and that stay. */
   readonly extra: number;
+  /** Of the znodes that `keepsPresent` leaves alone, those with other data or another ACL. */
+  readonly differing: number;
+  /** Their paths, parents first. */
+  readonly differingPaths: () => Generator<string>;
   /** Paths whose sequence counter is not raised, because it is exhausted in the subtree. */
   readonly usedUp: readonly string[];
   /** What the import breaks for the applications that own the nodes. */
@@ -93,6 +97,7 @@ const Flag = {
   /** It is ephemeral or above an ephemeral znode, and so cannot be deleted. */
   pinned: 256,
   exposed: 512,
+  differing: 1024,
 } as const;
 
 /**
@@ -134,8 +139,9 @@ export class ImportPlanner {
       at = this.#table.parentOf(at);
     }
     if (!this.#is(row, Flag.wanted)) this.#counts.extra += 1;
-    else if (!this.#options.keepsPresent && !isSameData(live.data, this.#table.at(row).data)) {
-      this.#addStep(row, Flag.setData);
+    else if (!isSameData(live.data, this.#table.at(row).data)) {
+      if (this.#options.keepsPresent) this.#mark(row, Flag.differing);
+      else this.#addStep(row, Flag.setData);
     }
   }
 
@@ -179,6 +185,8 @@ export class ImportPlanner {
     return {
       ...this.#counts,
       changeCount: this.#changeCount,
+      differing: this.#rowsWith(Flag.differing).reduce((sum) => sum + 1, 0),
+      differingPaths: () => this.#pathsWith(Flag.differing),
       usedUp: this.#usedUp,
       warnings: findClickHouseWarnings({
         rows: this.#rows,
@@ -215,6 +223,10 @@ export class ImportPlanner {
     if (this.#is(row, Flag.present)) {
       const old = this.#table.acls.get(this.#oldAcls.get(row));
       if (!isSameAcl(old, this.#acl(row), { ordered: true })) this.#addStep(row, Flag.setAcl);
+      const asked = this.#table.acls.get(this.#newAcls.get(row) || this.#table.at(row).aclIndex);
+      if (this.#options.keepsPresent && asked.length > 0 && !isSameAcl(old, asked)) {
+        this.#mark(row, Flag.differing);
+      }
       const isChanged = this.#is(row, Flag.setData | Flag.setAcl | Flag.raise);
       this.#counts[isChanged ? "changed" : "unchanged"] += 1;
     } else {
@@ -278,6 +290,10 @@ export class ImportPlanner {
 
   *#rowsWith(flag: number, rows = this.#rows): Generator<number> {
     for (const row of rows) if (this.#is(row, flag)) yield row;
+  }
+
+  *#pathsWith(flag: number): Generator<string> {
+    for (const row of this.#rowsWith(flag)) yield this.#path(row);
   }
 
   /** Returns the ACL that a wanted znode has after the import. */

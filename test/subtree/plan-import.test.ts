@@ -180,3 +180,18 @@ test("with keepsPresent, only missing nodes are created, also beside an ephemera
   const plan = await planOf(wanted, present, { ...options, keepsPresent: true });
   expect(describePlan(plan)).toEqual(["create /app/gone"]);
 });
+
+test("with keepsPresent, the plan names the znodes that differ and are kept", async () => {
+  const acl = [{ perms: 1, id: { scheme: "world", id: "anyone" } }];
+  const data = Buffer.from("old");
+  const wanted = [
+    node(""),
+    node("/acl", { acl }),
+    node("/data", { data }),
+    node("/silent", { acl: [] }),
+  ];
+  const present = [live(""), live("/acl"), live("/data"), live("/silent", { acl })];
+  const plan = await planOf(wanted, present, { ...options, keepsPresent: true });
+  expect([plan.differing, ...plan.differingPaths()]).toEqual([2, "/app/acl", "/app/data"]);
+  expect((await planOf(wanted, present, options)).differing).toBe(0);
+});

@@ -1,4 +1,5 @@
 /** `ensemble import`: brings a subtree back into a running ensemble. */
+import { countOf } from "../../base/index.ts";
 import {
   SubtreeError,
   SubtreeParser,
@@ -14,6 +15,9 @@ import { readCount } from "../shared/option-values.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { Output, type OutputFlags } from "../shared/output/output.ts";
 import { readFileLines, readTextLines } from "../shared/read-text-lines.ts";
+
+/** The most kept znodes that the result names. */
+const LISTED_MAX = 100;
 
 export interface ImportFlags extends ConnectFlags, OutputFlags {
   readonly to?: string;
@@ -64,7 +68,13 @@ export async function runImport(
     }
     for (const warning of plan.warnings) output.remark(`warning: ${warning}`);
     for (const path of plan.exposed()) output.remark(`warning: ${describeExposed(path)}`);
-    output.result({ dryRun, created, changed, deleted, unchanged, extra }, summarise);
+    const counts = { dryRun, created, changed, deleted, unchanged, extra };
+    const differingPaths = plan.differingPaths().take(LISTED_MAX).toArray();
+    const kept = options.keepsPresent ? { differing: plan.differing, differingPaths } : {};
+    output.result({ ...counts, ...kept }, (result) => [
+      ...summarise(result),
+      ...describeDiffering(plan.differing, differingPaths),
+    ]);
   } finally {
     progress.end();
     await client.close();
@@ -102,4 +112,14 @@ function summarise(
   const changes = `${created} created, ${changed} changed, ${deleted} deleted`;
   const stay = extra === 0 ? "" : `; ${extra} kept that are not in the file`;
   return [`${dryRun ? "Would import" : "Imported"}: ${changes}, ${unchanged} unchanged${stay}`];
+}
+
+function describeDiffering(count: number, paths: readonly string[]): string[] {
+  if (count === 0) return [];
+  const unlisted = count - paths.length;
+  return [
+    `Kept ${countOf(count, "existing znode")} whose data or ACL differs from the file:`,
+    ...paths.map((path) => `  ${path}`),
+    ...(unlisted > 0 ? [`  and ${unlisted} more; --dry-run without --only-missing lists all`] : []),
+  ];
 }

@@ -8,11 +8,11 @@
  *   leaf gets an ephemeral child, a pin, before the data is read. Nobody can delete a node without
  *   deleting a pin first, and the transaction fails if a pin is missing.
  */
-import { randomUUID } from "node:crypto";
 import { EnsembleError } from "../../../base/index.ts";
 import { MultiError, ZkError, deleteForSure } from "../../../client/index.ts";
 import type { EnsembleClient, TransactionOp } from "../../../client/index.ts";
 import { NodeList, batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
+import { isTemporaryPath, newPinName } from "../../../subtree/index.ts";
 import type { ImportStep, SubtreeNode } from "../../../subtree/index.ts";
 import { parentPath, DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
@@ -38,7 +38,7 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   const nodes = withVersions(found);
   const paths = nodes.map(({ subpath }) => pathAt(source, subpath));
   const parents = new Set(paths.map(parentPath));
-  const pinName = `.mv-${randomUUID().slice(0, 8)}`;
+  const pinName = newPinName();
   const pins = paths.filter((path) => !parents.has(path)).map((leaf) => `${leaf}/${pinName}`);
   // Refuses what is too large, or a wrong target, before the first change.
   await planMove(client, transfer, nodes, pins);
@@ -118,7 +118,8 @@ function explain(error: unknown, { source, target }: Transfer): unknown {
     return ZkError.because(error.code, "move", { path: source, reason, cause: error });
   }
   if (!(error instanceof MultiError)) return error;
-  const path = (error.path ?? source).replace(/\/\.mv-\w+$/u, "");
+  const failed = error.path ?? source;
+  const path = isTemporaryPath(failed) ? parentPath(failed) : failed;
   const conflicts = ["badVersion", "nodeExists", "noChildrenForEphemerals", "noNode", "notEmpty"];
   if (conflicts.includes(error.code)) return conflictError(source, path);
   return ZkError.withCode(error.code, `move '${source}' because of`, { path, cause: error });
