@@ -52,6 +52,7 @@ import { Leadership } from "./leadership.ts";
 import { ReadOnlyMode } from "./read-only-mode.ts";
 import { ReadRounds } from "./read-rounds.ts";
 import { RequestRouter } from "./request-router.ts";
+import { RoleChanges, type RoleEvent } from "./role-changes.ts";
 
 /** What a `setData` has besides path and data: xid, type, two lengths and the version. */
 const REQUEST_EXTRA_BYTES = 20;
@@ -103,6 +104,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   readonly #router: RequestRouter;
   readonly #rounds: ReadRounds;
   readonly #retention: ClientRetention;
+  readonly #roles: RoleChanges;
   readonly #options: RequestProcessorOptions;
   readonly #connections = new Set<ClientConnection>();
   readonly #hold = new ClientPause(this.#connections);
@@ -119,8 +121,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   /** The connection of the session whose transaction is being applied. */
   #requester: ClientConnection | undefined;
   #reads: ReadService;
-  /** The core may be serving for up to a turn before its role event sets up the sessions. */
-  #isRoleReady = false;
 
   /** Fires the watches of each change, and counts them. */
   readonly treeListener: TreeListener = {
@@ -188,8 +188,18 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       isReadOnly: () => this.isReadOnly,
       route: (submission) => router.route(submission),
     });
-    // A single server is about to serve, and its first clients may not try again.
-    if (!config.replicated) this.#hold.hold(this.nowMs());
+    this.#roles = new RoleChanges({
+      ...{ ...options, replica, router, sessions, closer, connections },
+      renewal: this.renewal,
+      tenants: this.tenants,
+      feeds: this.feeds,
+      retention: this.#retention,
+      readOnly: this.#readOnly,
+      hold: this.#hold,
+      output: this.#output,
+      nowMs: () => this.nowMs(),
+      prepared: () => renewKeeperOffer(config, replica, this),
+    });
   }
 
   get room(): ClientRoom | undefined {
@@ -274,7 +284,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     // A serving server has everything before its epoch, even if no transaction shows that yet.
     const epochStart = isReadOnly ? 0n : makeZxid(this.replica.peer.currentEpoch, 0);
     const lastZxid = this.lastZxid > epochStart ? this.lastZxid : epochStart;
-    const state = { isServing: this.#takesClients(), isReadOnly, lastZxid };
+    const state = { isServing: this.#roles.takesClients, isReadOnly, lastZxid };
     if (this.drain.hasBegun || !this.#admission.admits(connection, request, state)) {
       connection.destroy();
       return;
@@ -395,17 +405,8 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     if (this.#retention.isOn) this.#tellClients(applied);
   }
 
-  /** Stops serving, and retains the clients for the next leader if that is safe. */
-  suspend(isHandOver = false): void {
-    if (!this.#isRoleReady) return;
-    this.#isRoleReady = false;
-    this.feeds.changes.reset();
-    this.#output.flush(Infinity);
-    this.sessions.suspend();
-    this.renewal.restart(false);
-    this.#options.audit?.suspend();
-    this.#retention.begin(this.nowMs(), isHandOver);
-    if (!this.#retention.isOn) this.#dropClients();
+  suspend(): void {
+    this.#roles.suspend(false);
   }
 
   #tellClients({ txn, err, reply }: AppliedTxn): void {
@@ -459,20 +460,11 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     this.sessions.enforceLeases(this.turnMs());
     this.#hold.tick(this.turnMs());
     this.#admission.tick(this.replica);
-    if (this.#retention.isOverdue(this.turnMs())) {
-      if (this.#isRoleReady) this.#retention.abort("The leader commits nothing");
-      else this.#dropClients("No leader was found in time");
-    }
-    if (!this.#retention.isAfterSilence && this.#readOnly.isDue(this.replica, this.turnMs())) {
-      if (this.#retention.isOn) this.#dropClients("Read-only mode begins");
-      this.replica.undecided.apply();
-      this.#options.logger.warn("Serving reads without a quorum");
-      this.sessions.begin(true);
-      this.tenants.restart();
-    }
+    this.#roles.tick(this.turnMs());
     if (this.isReadOnly || this.replica.isServing) this.sessions.tick(this.closes.closingCost);
-    if (this.#isRoleReady && !this.drain.hasBegun) this.renewal.tick(this.turnMs());
-    this.tenants.tick(this.turnMs(), this.#isRoleReady && !this.drain.hasBegun);
+    const isInService = this.#roles.isReady && !this.drain.hasBegun;
+    if (isInService) this.renewal.tick(this.turnMs());
+    this.tenants.tick(this.turnMs(), isInService);
     this.accounts.tick();
     renewKeeperOffer(this.#options.config, this.replica, this);
     this.closes.tick();
@@ -494,7 +486,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
 
   treeReplaced(): void {
     this.#readOnly.treeReplaced();
-    this.#dropClients("The tree is reloaded");
+    this.#roles.dropClients("The tree is reloaded");
     this.#watches = new WatchTable();
     this.#reads = this.#createReads();
   }
@@ -504,19 +496,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
   }
 
   close(): void {
-    this.#dropClients();
-  }
-
-  #takesClients(): boolean {
-    return this.#isRoleReady && this.#mayServe();
-  }
-
-  /** Whether this server accepts clients in its current role. */
-  #mayServe(): boolean {
-    const { replicated, leaderServes } = this.#options.config;
-    if (!this.replica.isServing) return false;
-    const isLeading = replicated && this.replica.peer.role === "leading";
-    return !isLeading || (leaderServes && this.#router.canPropose);
+    this.#roles.dropClients();
   }
 
   #createSessions(): SessionService {
@@ -527,7 +507,7 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
       {
         contact: this.replica.peer.contact,
         renewal: this.renewal,
-        takesClients: () => this.#takesClients(),
+        takesClients: () => this.#roles.takesClients,
         newestZxid: () => this.replica.peer.newestZxid,
         globalSessions: () => this.replica.tree.globalSessions,
         submitSession: (sessionId, type, body) => {
@@ -559,48 +539,13 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     return new ReadService(this.replica.tree, this.#watches, { ...options, inheritingPaths });
   }
 
-  #changeRole(event: Extract<PeerEvent, { kind: "role" }>): void {
-    const { role, serving, epoch, leader, isHandOver } = event;
+  #changeRole(event: RoleEvent): void {
+    const { role, serving, epoch, leader } = event;
     this.metrics.roles.changed(event, this.nowMs());
     this.metrics.flaps.roleChanged(event, this.#options.config.myId ?? 0n);
     this.#options.events.addRole(event);
     this.#options.logger.info("Role changed", { role, serving, epoch, leader });
-    if (serving) {
-      // The role may have ended again in the same turn.
-      if (this.replica.isServing) this.#serve(event);
-      return;
-    }
-    this.#readOnly.roleChanged(role, this.nowMs());
-    this.suspend(isHandOver);
-    if (!this.#options.config.replicated && this.#hold.isOn) return;
-    if (!this.#retention.isOn) this.#dropClients();
-    // Connects wait only for a leader that is already chosen.
-    else if (isHandOver) this.#hold.hold(this.nowMs());
-    else if (role === "looking") this.#hold.release();
-  }
-
-  #serve({ role, epoch }: Extract<PeerEvent, { kind: "role" }>): void {
-    const canResume = this.#retention.canResumeIn(epoch) && this.#mayServe();
-    if (this.#retention.isOn && !canResume)
-      this.#dropClients("The new role cannot resume their requests");
-    this.sessions.begin(false);
-    if (role === "leading") this.sessions.lead(this.replica.tree.globalSessions);
-    this.renewal.restart(role === "leading");
-    this.sessions.resume(this.#retention.isSameEpoch(epoch));
-    this.tenants.restart();
-    renewKeeperOffer(this.#options.config, this.replica, this);
-    this.#isRoleReady = true;
-    this.#options.audit?.resume();
-    this.#retention.resume(epoch);
-    this.#hold.release();
-  }
-
-  #dropClients(reason = "The server stops serving"): void {
-    this.#retention.abort(reason);
-    for (const connection of this.#connections) this.closer.drop(connection);
-    this.#hold.release();
-    this.sessions.reset();
-    this.#options.audit?.reset();
+    this.#roles.change(event);
   }
 }
 

@@ -127,8 +127,8 @@ function installRetentionChecker(): void {
     return checker;
   };
   wrap(RequestProcessor.prototype, "suspend", (suspend) => {
-    return function (this: RequestProcessor, isHandOver): void {
-      checkerOf(this).watch(() => suspend.call(this, isHandOver));
+    return function (this: RequestProcessor): void {
+      checkerOf(this).watch(() => suspend.call(this));
     };
   });
   wrap(RequestProcessor.prototype, "event", (event) => {

@@ -58,11 +58,11 @@ export const handOverMutations: readonly Mutation[] = [
     edits: [
       {
         file: processor,
-        find: "    this.sessions.suspend();\n",
+        find: "    this.#roles.change(event);\n",
         replace:
-          "    this.sessions.suspend();\n" +
-          "    this.#watches = new WatchTable();\n" +
-          "    this.#reads = this.#createReads();\n",
+          "    this.#roles.change(event);\n" +
+          "    if (!serving) this.#watches = new WatchTable();\n" +
+          "    if (!serving) this.#reads = this.#createReads();\n",
       },
     ],
   },

@@ -77,7 +77,7 @@ export const retentionMutations: readonly Mutation[] = [
       snapshotSizeFactor: -1,
       electionTimeoutMs: 1_000,
     },
-    edits: edit(processor, 'this.#dropClients("The tree is reloaded");'),
+    edits: edit(processor, 'this.#roles.dropClients("The tree is reloaded");'),
   },
   {
     name: "move-record-ignored",
