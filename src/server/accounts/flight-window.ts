@@ -16,6 +16,8 @@ export class FlightWindow {
   #bytes = 0;
   /** The accounts that have more than light requests in flight. They divide the window. */
   #busyCount = 0;
+  /** The accounts that have any requests in flight. */
+  #activeCount = 0;
   /** Measured only on an idle pipeline. Under load it would grow with the window itself. */
   #latencyMs = 0;
   readonly #samplesMs = new Float64Array(SAMPLE_COUNT);
@@ -29,11 +31,18 @@ export class FlightWindow {
     return Math.max(PART_MS_MIN, (queuedMsMax + this.#latencyMs) / Math.max(1, this.#busyCount));
   }
 
+  /** Whether others than the account with these bytes in flight wait for light requests only. */
+  hasLightBeside(ownBytes: number): boolean {
+    const ownCount = ownBytes > 0 && ownBytes <= LIGHT_BYTES_MAX ? 1 : 0;
+    return this.#activeCount - this.#busyCount > ownCount;
+  }
+
   /** Notes that an account's bytes in flight have changed. */
   changed(before: number, after: number): void {
     this.#bytes += after - before;
     if (after > LIGHT_BYTES_MAX) this.#busyCount += 1;
     if (before > LIGHT_BYTES_MAX) this.#busyCount -= 1;
+    this.#activeCount += Math.sign(after) - Math.sign(before);
     if (after < before || this.#bytes > LIGHT_BYTES_MAX) this.#isProbing = false;
   }
 

@@ -5,8 +5,8 @@
  *
  * The scheduler holds no requests: a flow that is refused keeps them, and offers them again.
  *
- * Invariant: the share of a waiting flow is in `#queue`, or has requests in flight and is in
- * `#windowed`. While `#queue` has a member, a turn is due.
+ * Invariant: the share of a waiting flow is in `#queue` or `#yielding`, or has requests in flight and
+ * is in `#windowed`. While `#queue` has a member, a turn is due.
  */
 import { OpCode } from "../../wire/index.ts";
 import { FairQueue, VirtualClock } from "./fair-queue.ts";
@@ -26,6 +26,8 @@ const SHARED: Allowance = { sliceMs: 2, windowMs: 8 };
 /** The server counts as shared for this long after it has changed from one account to another. */
 const SHARED_FOR_MS = 1000;
 const FLOWS_PER_SLICE = 4;
+/** A slow account yields for as long as its last request took, up to this. */
+const YIELD_MS_MAX = 25;
 const STALL_CHECK_EVERY_MS = 1000;
 
 /** The clock is read after this many bytes of requests and replies, or 32 small requests. */
@@ -44,6 +46,8 @@ export class Scheduler {
   /** The shares that have had a flow waiting for room since the last check for stalls. */
   readonly #windowed = new Set<Share>();
   #stallsCheckedAtMs = 0;
+  /** The slow shares that let other accounts' writes finish first, each with its deadline. */
+  readonly #yielding = new Map<Share, number>();
   readonly #window = new FlightWindow();
   #allowance = ALONE;
   #lastShare: Share | null = null;
@@ -148,6 +152,7 @@ export class Scheduler {
     this.stop();
     if (this.#windowed.size > 0) this.#checkStalls();
     if (this.#queue.size > 0) this.#serveSlice();
+    if (this.#yielding.size > 0) this.#endYields();
     this.#sliceEndMs = Infinity;
     if (this.#queue.size > 0) this.#scheduleTurn();
   }
@@ -275,13 +280,31 @@ export class Scheduler {
     this.#offer(share);
   }
 
-  /** Puts a share into the queue if one of its flows can be served. */
+  /**
+   * Lets a share wait for its turn if one of its flows can be served. A slow one yields first, or a
+   * write that has waited for its last long request would wait for the next one too.
+   */
   #offer(share: Share): void {
-    if (share.isWaiting) return;
-    const flow = share.nextQueue(this.#windowMs())?.peek(this.#nowMs);
-    if (flow === undefined) return;
-    this.#queue.add(share, flow.expectedMs, this.#nowMs);
+    if (share.isWaiting || share.nextQueue(this.#windowMs()) === undefined) return;
+    if (this.#yielding.has(share)) return;
+    if (this.#isSlow(share))
+      this.#yielding.set(share, this.#nowMs + Math.min(share.longestMs, YIELD_MS_MAX));
+    else this.#join(share);
     if (this.#granted === null) this.#scheduleTurn();
+  }
+
+  #join(share: Share): void {
+    const flow = share.nextQueue(this.#windowMs())?.peek(this.#nowMs);
+    if (flow !== undefined) this.#queue.add(share, flow.expectedMs, this.#nowMs);
+  }
+
+  #endYields(): void {
+    this.#measure();
+    for (const [share, untilMs] of this.#yielding) {
+      if (this.#nowMs < untilMs && this.#window.hasLightBeside(share.bytesInFlight)) continue;
+      this.#yielding.delete(share);
+      this.#join(share);
+    }
   }
 
   /** A request that gets no answer, such as a waiting reconfig, must not stop its account. */

@@ -242,6 +242,48 @@ describe("A request that waits for its share", () => {
   });
 });
 
+describe("A slow account", () => {
+  /** Each of the shop's requests takes 30 ms, and the bank's write has waited for the first. */
+  function beside(writer: string): { shop: ScriptedClient; other: ScriptedClient } {
+    const [shop, other] = [open("shop", 30), open(writer), open("bank")];
+    ask(shop, 5);
+    other.beforeTurn(() => other.setData(1, "/", "x"));
+    return { shop, other };
+  }
+
+  test("lets another's small write finish before its next request", () => {
+    const { shop, other } = beside("bank");
+    turns(10);
+    expect([sentCount(), shop.received]).toEqual([1, replies(1)]);
+    server.commit();
+    expect(other.received).toEqual(replies(1));
+    turns(10);
+    expect(shop.received).toEqual(replies(5));
+  });
+
+  test("waits only for a moment if that write takes long", () => {
+    const { shop } = beside("bank");
+    turns(10);
+    nowMs += 30;
+    turns(10);
+    expect(shop.received).toEqual(replies(2));
+  });
+
+  test("does not wait for its own write", () => {
+    const { shop } = beside("shop");
+    turns(20);
+    expect([sentCount(), shop.received]).toEqual([1, replies(5)]);
+  });
+
+  test("does not wait for a bulk load", () => {
+    const [shop, bank] = [open("shop", 30), open("bank")];
+    write(bank, 1);
+    ask(shop, 5);
+    turns(10);
+    expect(shop.received).toEqual(replies(5));
+  });
+});
+
 describe("Requests in flight", () => {
   test("of one account leave the way free for another's, and keep their order", () => {
     const [shops, bank] = [many(3, () => open("shop")), open("bank")];
