@@ -1,11 +1,16 @@
 /** Tunes V8 for a server, whose request objects live for one disk write. */
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { PerformanceObserver } from "node:perf_hooks";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 
 const MiB = 1024 * 1024;
 /** By how many percent the heap may grow between two full collections. */
 const Growth = { byEngine: 0, tight: 40, roomy: 100 } as const;
 /** Milliseconds between two checks of the heap. */
 const checkEveryMs = 2000;
+/** How full the young generation is when it is collected, in percent. The most is V8's default. */
+const Trigger = { least: 10, most: 80 } as const;
+/** Moving so much to the old generation takes a young collection about 4 ms. */
+const PROMOTED_BYTES_MAX = MiB;
 
 /** Call once, before the server starts. */
 export function tuneEngine(): void {
@@ -16,6 +21,7 @@ export function tuneEngine(): void {
   // Finished compilations would otherwise pile up on other threads, which then keep 20 MiB.
   setFlagsFromString("--no-maglev-destroy-on-background");
   controlHeapGrowth();
+  controlPauses();
 }
 
 /**
@@ -38,4 +44,31 @@ function controlHeapGrowth(): void {
     if (percent === Growth.tight) clearInterval(timer);
   }, checkEveryMs);
   timer.unref();
+}
+
+/**
+ * A young collection takes as long as it has survivors to move. While nearly everything survives,
+ * as when a client sets a million watches, earlier collections divide that work into short pauses.
+ * The pause itself is no guide, because it also grows while other processes have the CPU.
+ */
+export function chooseTriggerPercent(percent: number, promotedBytes: number): number {
+  const fitting = Math.floor((percent * PROMOTED_BYTES_MAX) / Math.max(1, promotedBytes));
+  return Math.max(Trigger.least, Math.min(Trigger.most, percent + Trigger.least, fitting));
+}
+
+function controlPauses(): void {
+  let percent: number = Trigger.most;
+  let oldBytes = oldSpaceBytes();
+  new PerformanceObserver((collections) => {
+    const grownBytes = oldSpaceBytes() - oldBytes;
+    oldBytes += grownBytes;
+    const next = chooseTriggerPercent(percent, grownBytes / collections.getEntries().length);
+    if (next !== percent) setFlagsFromString(`--minor-gc-task-trigger=${next}`);
+    percent = next;
+  }).observe({ type: "gc" });
+}
+
+function oldSpaceBytes(): number {
+  const old = getHeapSpaceStatistics().find((space) => space.space_name === "old_space");
+  return old?.space_used_size ?? 0;
 }
