@@ -21,6 +21,7 @@ export class TenantRules {
   readonly #changes: PendingChanges;
   readonly #read: () => TreeTenancy | undefined;
   readonly #root = new PathKey();
+  #rootPath = "";
   #tenancy: TreeTenancy | undefined;
   #present = new SubtreeIndex<TenantTree>();
   #former = new SubtreeIndex<readonly TenantTree[]>();
@@ -38,7 +39,7 @@ export class TenantRules {
   /** Returns the tenant that owns the znode at `path`, which need not exist. */
   ownerOf(path: PathKey): TenantTree | undefined {
     if (!this.isOn) return undefined;
-    const [tenant] = this.#present.above(path.text);
+    const tenant = this.#present.covering(path.text);
     return tenant === undefined || isPathTaken(tenant, this.#aclOfRoot(tenant))
       ? undefined
       : tenant;
@@ -88,7 +89,10 @@ export class TenantRules {
   }
 
   #aclOfRoot({ path }: TenantTree): readonly Acl[] | undefined {
-    return this.#changes.aclAt(this.#root.setText(path));
+    // The key keeps its hash for as long as it keeps its path.
+    if (path !== this.#rootPath) this.#root.setText(path);
+    this.#rootPath = path;
+    return this.#changes.aclAt(this.#root);
   }
 
   #current(): TreeTenancy | undefined {
