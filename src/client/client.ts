@@ -9,6 +9,7 @@ import { toError } from "../base/index.ts";
 import { OpCode, readMultiResponse, readStat, writeCreateRequest } from "../wire/index.ts";
 import { writeMultiRequest, writePathVersionRequest, writeReadRequest } from "../wire/index.ts";
 import { writeReconfigRequest, writeSetAclRequest, writeSetDataRequest } from "../wire/index.ts";
+import { STORED_OWNER_PROBE } from "../wire/index.ts";
 import type { Acl, JuteReader, JuteWriter, Stat } from "../wire/index.ts";
 import * as rules from "./argument-rules.ts";
 import { checkArgument, checkOptions, is } from "./arguments.ts";
@@ -31,6 +32,7 @@ import { readAclAndStat, readChildrenAndStat, readDataAndStat } from "./replies.
 import { readIdentities, readNothing, readPaths } from "./replies.ts";
 import type { AclAndStat, ChildrenAndStat, ClientIdentity, DataAndStat } from "./replies.ts";
 import type { WatchEvent, WatchRegistration, Watcher } from "./session/watch-table.ts";
+import { wantsStoredOwner } from "./stored-owner.ts";
 import { watchEvents } from "./streams.ts";
 import { Transaction } from "./transaction-builder.ts";
 import { checkPath, decodeTransaction, encodeCreate } from "./transaction.ts";
@@ -340,7 +342,7 @@ export class EnsembleClient extends ClientSession {
   async getAcl(path: string, options: RequestOptions = {}): Promise<AclAndStat> {
     const parts = { op: OpCode.getACL, action: "get the ACL of", path, read: readAclAndStat };
     return await this.#callPath(parts, options, (writer, serverPath) => {
-      writer.writeString(serverPath);
+      writer.writeString(wantsStoredOwner(options) ? serverPath + STORED_OWNER_PROBE : serverPath);
     });
   }
 

@@ -38,6 +38,7 @@ export type { ServerAddress } from "./servers/connect-string.ts";
 export type { SessionState } from "./session/session-request.ts";
 export { tellOfRemoval } from "./session/watch-table.ts";
 export type { WatchEvent, WatchEventType, Watcher } from "./session/watch-table.ts";
+export { withStoredOwner } from "./stored-owner.ts";
 export { Transaction } from "./transaction-builder.ts";
 export type { CreateInTransaction } from "./transaction-builder.ts";
 export { copyData } from "./transaction.ts";

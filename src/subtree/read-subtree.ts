@@ -1,21 +1,28 @@
 /**
- * Reads a subtree from a running ensemble, as any client can, while others may write. First it
- * reads the data of all nodes, and then their ACLs. Each response has the node's stat. If no stat
- * has changed from the first to the second response, the nodes are those of one point in time: the
- * one between the two passes. Otherwise it reads again what has changed, and checks again.
- *
- * A client cannot see whether a node is a container or has a time to live.
+ * Reads a subtree at one point in time, as any client can, while others may write. First it reads
+ * the data of all nodes, and then their ACLs. Each response has the node's stat. If no stat has
+ * changed from the first to the second response, the nodes are as they were between the two passes.
+ * Otherwise it replays the change feed of that time over them. Without a feed, as on ZooKeeper, it
+ * reads again what has changed, and checks again.
  */
-import { ZkError, hasCode, retry, type DataAndStat, type EnsembleClient } from "../client/index.ts";
+import { ZkError, hasCode, retry, withStoredOwner } from "../client/index.ts";
+import type { AclAndStat, DataAndStat, EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
-import { counterOf } from "../tree/index.ts";
+import { NodeKind, counterOf } from "../tree/index.ts";
 import { isZooKeeperPath, type Acl, type Stat, type StatPersisted } from "../wire/index.ts";
+import { ANY_SESSION, SubtreeDraft } from "./subtree-draft.ts";
 import { SubtreeError } from "./subtree-error.ts";
 import { pathAt } from "./subtree-format.ts";
-import { Column, SubtreeTable, inBatches, type NodeList } from "./subtree-table.ts";
+import { Column, inBatches, type NodeList, type SubtreeTable } from "./subtree-table.ts";
 
+/** How often a subtree that keeps changing is checked, without a change feed. */
+const PASSES_MAX = 5;
 /** How often a read is tried whose connection is lost. */
 const TRIES_MAX = 10;
+
+/** What to tell the user unless a subtree `hasKinds`. */
+export const KINDS_UNKNOWN =
+  "container and TTL znodes become persistent, because this server hides those types from clients";
 
 export interface LiveSubtree {
   /** In order of path; empty when the root does not exist. Their rows have the versions. */
@@ -27,70 +34,161 @@ export interface LiveSubtree {
   readonly zxid: bigint;
   /** Whether all nodes are as they were at `zxid`. */
   readonly isConsistent: boolean;
+  /** False if containers and TTL nodes may look persistent, as on ZooKeeper. */
+  readonly hasKinds: boolean;
 }
 
 /** Called with the number of nodes that were read, and of those that are known. */
 export type OnProgress = (done: number, known: number) => void;
 
 export interface ReadSubtreeOptions {
-  /** How often to look for changes, at least once. */
-  readonly passes: number;
+  /** Whether the nodes may be from different times if the servers cannot give one. */
+  readonly allowsInconsistent?: boolean | undefined;
+  /** Whether to leave out the children. The root's counter is then 0. */
+  readonly isRootOnly?: boolean;
   readonly onProgress: OnProgress;
 }
 
 /**
  * @param root its path; the servers' own nodes below it are left out.
- * @throws SubtreeError `access` for a node that this client may not read; ZkError.
+ * @throws SubtreeError `access` for a node that this client may not read, and `conflict` if it gets
+ *     no consistent state; ZkError.
  */
 export async function readSubtree(
   client: EnsembleClient,
   root: string,
-  { passes, onProgress }: ReadSubtreeOptions,
+  options: ReadSubtreeOptions,
 ): Promise<LiveSubtree> {
-  const table = new SubtreeTable();
-  const reader = new LiveReader(client, root, table);
-  const exists = new Column();
-  const cversions = new Column();
-  const read = async (row: number): Promise<number[]> => {
-    const found = await reader.readData(row);
+  const draft = new SubtreeDraft(root);
+  const passes = new Passes(new LiveReader(client, root, draft.table), draft, options);
+  await retryRead(() => client.sync(root));
+  const from = client.lastZxidSeen;
+  let zxid = from;
+  let feedProblem: string | null = null;
+  for (let pass = 0; pass < PASSES_MAX && draft.stale.size > 0; pass++) {
+    await passes.readStale();
+    zxid = client.lastZxidSeen;
+    await passes.checkAll();
+    if (pass > 0 || draft.stale.size === 0 || options.isRootOnly === true) continue;
+    zxid = client.lastZxidSeen;
+    feedProblem = await draft.replay(client, from, zxid);
+  }
+  const isConsistent = draft.stale.size === 0;
+  if (!isConsistent && options.allowsInconsistent !== true) throw keepsChanging(root, feedProblem);
+  return { ...(await listNodes(draft, root)), zxid, isConsistent, hasKinds: draft.hasKinds };
+}
+
+/** Whether the client's server tells containers and TTL nodes, or refuses to show `path` at all. */
+export async function tellsKinds(client: EnsembleClient, path: string): Promise<boolean> {
+  try {
+    await retryRead(() => client.getAcl(path, withStoredOwner));
+  } catch (error) {
+    if (!hasCode(error, "noAuth", "noNode")) throw error;
+    return hasCode(error, "noAuth");
+  }
+  return true;
+}
+
+/** The two passes over a draft. */
+class Passes {
+  readonly #reader: LiveReader;
+  readonly #draft: SubtreeDraft;
+  readonly #options: ReadSubtreeOptions;
+  /** As clients see them: they change also when a counter is exhausted. */
+  readonly #cversions = new Column();
+
+  constructor(reader: LiveReader, draft: SubtreeDraft, options: ReadSubtreeOptions) {
+    this.#reader = reader;
+    this.#draft = draft;
+    this.#options = options;
+  }
+
+  /** Reads the data of the stale rows, and of the nodes below them that are new. */
+  async readStale(): Promise<void> {
+    const rows = [...this.#draft.stale];
+    this.#draft.stale.clear();
+    await walkRows(rows, (row) => this.#read(row), this.#options.onProgress);
+  }
+
+  /** Reads each node's ACL and kind, and notes the rows that have become stale. */
+  async checkAll(): Promise<void> {
+    const { table, exists } = this.#draft;
+    for await (const rows of inBatches(table.listAll().rows)) {
+      await Promise.all(rows.filter((row) => exists.get(row) === 1).map((row) => this.#check(row)));
+      this.#options.onProgress(rows.at(-1) ?? table.size, table.size);
+    }
+  }
+
+  async #read(row: number): Promise<number[]> {
+    const { table, exists } = this.#draft;
+    const { isRootOnly = false } = this.#options;
+    const found = await this.#reader.readData(row, { listsChildren: !isRootOnly });
     exists.set(row, Number(found !== null));
     if (found === null) return [];
     const { data, stat, children } = found;
     table.setData(row, data);
-    // A negative session id could be mistaken for a TTL.
-    const ephemeralOwner = BigInt(stat.ephemeralOwner !== 0n);
-    table.at(row).setStat({ ...stat, cversion: counterOf(stat), ephemeralOwner });
-    cversions.set(row, stat.cversion);
+    const ephemeralOwner = stat.ephemeralOwner === 0n ? 0n : ANY_SESSION;
+    table.at(row).setStat({ ...stat, cversion: isRootOnly ? 0 : counterOf(stat), ephemeralOwner });
+    this.#cversions.set(row, stat.cversion);
     return children.filter((child) => exists.get(child) === 0);
-  };
-  const changed = [table.intern("")];
-  const check = async (row: number): Promise<void> => {
+  }
+
+  async #check(row: number): Promise<void> {
+    const { table, exists, stale } = this.#draft;
     const node = table.at(row);
-    const found = await reader.readAcl(row);
-    if (found?.stat.cversion !== cversions.get(row) || !isSame(found.stat, node)) changed.push(row);
+    const withKind = this.#draft.hasKinds ? await this.#reader.readAcl(row, withStoredOwner) : null;
+    const found = withKind ?? (await this.#reader.readAcl(row));
     if (found === null) exists.set(row, 0);
     else node.aclIndex = table.acls.acquire(found.acl);
-  };
-  await retryRead(() => client.sync(root));
-  let zxid = 0n;
-  for (let pass = 0; pass < passes && changed.length > 0; pass++) {
-    await walkRows(changed.splice(0), read, onProgress);
-    zxid = client.lastZxidSeen;
-    for await (const rows of inBatches(table.listAll().rows)) {
-      await Promise.all(rows.filter((row) => exists.get(row) === 1).map(check));
-      onProgress(rows.at(-1) ?? table.size, table.size);
+    if (found?.stat.czxid !== node.czxid) {
+      stale.add(row);
+      return;
     }
+    // The node has existed throughout, so the server did not know the first request.
+    if (withKind === null) this.#draft.hasKinds = false;
+    else if (node.kind !== NodeKind.ephemeral) node.ephemeralOwner = withKind.stat.ephemeralOwner;
+    if (this.#hasChanged(row, found.stat)) stale.add(row);
   }
+
+  /** Only what the result has counts. */
+  #hasChanged(row: number, stat: Stat): boolean {
+    const { table } = this.#draft;
+    const read: StatPersisted = table.at(row);
+    if (read.ephemeralOwner === ANY_SESSION && table.subpathAt(row) !== "") return false;
+    if (stat.aversion !== read.aversion) return true;
+    // A single node is as it was when its data was read.
+    if (this.#options.isRootOnly === true) return false;
+    const { mzxid, pzxid, cversion } = stat;
+    return mzxid !== read.mzxid || pzxid !== read.pzxid || cversion !== this.#cversions.get(row);
+  }
+}
+
+async function listNodes(
+  { table, exists }: SubtreeDraft,
+  root: string,
+): Promise<Pick<LiveSubtree, "nodes" | "ephemeral" | "ephemeralCount">> {
   let ephemeral: string | undefined;
   let ephemeralCount = 0;
-  const nodes = await table.listSorted(({ row, hasOwner }) => {
+  const nodes = await table.listSorted(({ row, kind, aclIndex }) => {
     if (exists.get(row) === 0) return false;
-    if (hasOwner) ephemeral ??= table.subpathAt(row);
-    if (!hasOwner || ephemeral === "") return true;
-    ephemeralCount += 1;
-    return false;
+    if (kind === NodeKind.ephemeral) ephemeral ??= table.subpathAt(row);
+    if (kind === NodeKind.ephemeral && ephemeral !== "") {
+      ephemeralCount += 1;
+      return false;
+    }
+    // The feed hides password hashes as `getAcl` does.
+    if (!table.acls.get(aclIndex).some(isHidden)) return true;
+    const path = pathAt(root, table.subpathAt(row));
+    throw refusedRead(path, ZkError.withCode("noAuth", "get the ACL of", { path }));
   });
-  return { nodes, ephemeralCount, ephemeral, zxid, isConsistent: changed.length === 0 };
+  return { nodes, ephemeralCount, ephemeral };
+}
+
+function keepsChanging(root: string, feedProblem: string | null): SubtreeError {
+  const problem = `Cannot read a consistent snapshot of '${root}': it keeps changing`;
+  const advice = ". Pause its writers, or accept znodes from different times: --allow-inconsistent";
+  const why = feedProblem === null ? "" : `. ${feedProblem}`;
+  return new SubtreeError("conflict", problem + why, { advice });
 }
 
 /** Walks depth first, which keeps few rows waiting. `visit` returns the rows to go on with. */
@@ -116,10 +214,13 @@ export class LiveReader {
   }
 
   /** Also gives each child a row. */
-  readData(row: number): Promise<(DataAndStat & { children: number[] }) | null> {
+  readData(
+    row: number,
+    { listsChildren = true } = {},
+  ): Promise<(DataAndStat & { children: number[] }) | null> {
     return this.#ask(row, async (path) => {
       const { data, stat } = await this.#client.getData(path);
-      if (stat.numChildren === 0) return { data, stat, children: [] };
+      if (stat.numChildren === 0 || !listsChildren) return { data, stat, children: [] };
       const { children: names, stat: listed } = await this.#client.getChildren(path);
       const parent = this.#table.subpathAt(row);
       const children = names
@@ -132,9 +233,9 @@ export class LiveReader {
     });
   }
 
-  readAcl(row: number): Promise<{ acl: Acl[]; stat: Stat } | null> {
+  readAcl(row: number, options: object = {}): Promise<AclAndStat | null> {
     return this.#ask(row, async (path) => {
-      const answer = await this.#client.getAcl(path);
+      const answer = await this.#client.getAcl(path, options);
       if (answer.acl.some(isHidden)) throw ZkError.withCode("noAuth", "get the ACL of", { path });
       return answer;
     });
@@ -172,15 +273,6 @@ export async function hasNode(client: EnsembleClient, path: string): Promise<boo
 export function retryRead<T>(read: () => Promise<T>): Promise<T> {
   const isTransient = (error: unknown): boolean => hasCode(error, "connectionLoss");
   return retry({ isTransient, triesMax: TRIES_MAX, delayMs: 0 }, read);
-}
-
-function isSame(left: Stat, right: StatPersisted): boolean {
-  return (
-    left.czxid === right.czxid &&
-    left.mzxid === right.mzxid &&
-    left.pzxid === right.pzxid &&
-    left.aversion === right.aversion
-  );
 }
 
 /** Whether the server has hidden the password's hash, as it does from all but administrators. */

@@ -63,7 +63,7 @@ export interface SubtreeHeader {
   readonly source: string;
   /** Whether all znodes are from the same point in time. */
   readonly isConsistent: boolean;
-  /** Whether the kinds of the nodes are known; if not, all are `persistent`. */
+  /** Whether the kinds of the nodes are known; if not, any may look `persistent`. */
   readonly hasKinds: boolean;
   /** Number of ephemeral nodes, which the file leaves out. */
   readonly ephemeralCount: number;

@@ -36,6 +36,8 @@ export type Change =
       readonly acl: readonly Acl[];
       /** The session of an ephemeral node; 0 for other nodes. */
       readonly ephemeralOwner: bigint;
+      /** Internal, and only on request: the owner as it is stored, which marks containers and TTLs. */
+      readonly storedOwner?: bigint;
     }
   | {
       readonly type: "setData";
@@ -54,6 +56,8 @@ export interface ChangesRequest {
   readonly after: bigint;
   /** The history that `after` belongs to, if the reader knows it. */
   readonly history: string | null;
+  /** Asks for `storedOwner`. Servers of 0.6.0 ignore it. */
+  readonly wantsOwners?: boolean;
 }
 
 export interface ChangedTxn {
@@ -99,16 +103,22 @@ export function writeChangesRequest(writer: JuteWriter, request: ChangesRequest)
   writer.writeString(request.path);
   writer.writeLong(request.after);
   writer.writeString(request.history);
+  if (request.wantsOwners === true) writer.writeBool(true);
 }
 
 /** @throws WireError */
 export function readChangesRequest(reader: JuteReader): ChangesRequest {
   const id = reader.readInt();
   const path = reader.readString();
-  return { id, path, after: reader.readLong(), history: reader.readString() };
+  const position = { after: reader.readLong(), history: reader.readString() };
+  return { id, path, ...position, wantsOwners: reader.remaining > 0 && reader.readBool() };
 }
 
-export function writeChangesReply(writer: JuteWriter, reply: ChangeBatch | ChangesRefusal): void {
+export function writeChangesReply(
+  writer: JuteWriter,
+  reply: ChangeBatch | ChangesRefusal,
+  wantsOwners = false,
+): void {
   if ("code" in reply) {
     writer.writeString(reply.code);
     writer.writeString(reply.reason);
@@ -122,7 +132,7 @@ export function writeChangesReply(writer: JuteWriter, reply: ChangeBatch | Chang
   writer.writeVector(reply.txns, ({ zxid, timeMs, changes }) => {
     writer.writeLong(zxid);
     writer.writeLongNumber(timeMs);
-    writer.writeVector(changes, (change) => writeChange(writer, change));
+    writer.writeVector(changes, (change) => writeChange(writer, change, wantsOwners));
   });
 }
 
@@ -150,10 +160,12 @@ const TYPES = {
   setData: OpCode.setData,
   setAcl: OpCode.setACL,
   delete: OpCode.delete,
+  createWithOwner: OpCode.create2,
 };
 
-function writeChange(writer: JuteWriter, change: Change): void {
-  writer.writeInt(TYPES[change.type]);
+function writeChange(writer: JuteWriter, change: Change, wantsOwners: boolean): void {
+  const storedOwner = wantsOwners && change.type === "create" ? change.storedOwner : undefined;
+  writer.writeInt(storedOwner === undefined ? TYPES[change.type] : TYPES.createWithOwner);
   writer.writeString(change.path);
   if ("data" in change) {
     writer.writeBuffer(change.data);
@@ -161,6 +173,7 @@ function writeChange(writer: JuteWriter, change: Change): void {
   }
   if ("acl" in change) writeAcl(writer, change.acl);
   if (change.type === "create") writer.writeLong(change.ephemeralOwner);
+  if (storedOwner !== undefined) writer.writeLong(storedOwner);
 }
 
 function readChange(reader: JuteReader): Change {
@@ -171,7 +184,10 @@ function readChange(reader: JuteReader): Change {
   const view = reader.readBuffer();
   const value = { path, data: view && Buffer.from(view), version: reader.readInt() };
   if (type === TYPES.setData) return { type: "setData", ...value };
-  if (type !== TYPES.create) throw new WireError("unknown-type", `Cannot decode change ${type}`);
+  if (type !== TYPES.create && type !== TYPES.createWithOwner) {
+    throw new WireError("unknown-type", `Cannot decode change ${type}`);
+  }
   const acl = readAcl(reader) ?? openAcl;
-  return { type: "create", ...value, acl, ephemeralOwner: reader.readLong() };
+  const created = { type: "create", ...value, acl, ephemeralOwner: reader.readLong() } as const;
+  return type === TYPES.create ? created : { ...created, storedOwner: reader.readLong() };
 }

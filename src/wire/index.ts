@@ -55,6 +55,8 @@ export { isKeeperRead, isKeeperWrite, isReadOp, isWriteOp } from "./op-table.ts"
 export { PacketStream, snapshotPieces, type SnapshotTaker } from "./packet-stream.ts";
 export {
   PROTECTION_PROBE,
+  STORED_OWNER_PROBE,
+  withoutOwnerProbe,
   baseName,
   isPermanent,
   isValidPath,

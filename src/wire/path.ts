@@ -78,6 +78,17 @@ export function isInSubtree(path: string, top: string): boolean {
 /** A getACL of a child with this name fails with `invalidAcl` if the parent is protected. */
 export const PROTECTION_PROBE = ".ensemble-protected";
 
+/**
+ * A getACL of a path with this ending returns that of the path, with the owner as it is stored.
+ * No znode can have such a path, so other servers answer `noNode`.
+ */
+export const STORED_OWNER_PROBE = "/./owner";
+
+/** Returns the path of the znode that a getACL asks for. */
+export function withoutOwnerProbe(path: string): string {
+  return path.endsWith(STORED_OWNER_PROBE) ? path.slice(0, -STORED_OWNER_PROBE.length) : path;
+}
+
 /** Whether a path is in the reserved `/zookeeper` subtree. */
 export function isZooKeeperPath(path: string): boolean {
   return path === "/zookeeper" || path.startsWith("/zookeeper/");

@@ -5,6 +5,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { ShellRun } from "../cli/shell/support/run-shell.ts";
+import { createBusyAccounts } from "../integration/support/busy-accounts.ts";
 import { CommandRun } from "../integration/support/command-run.ts";
 import { connect } from "../support/strict-client.ts";
 import { installApacheZooKeeper } from "../support/installs/apache-zookeeper.ts";
@@ -106,6 +108,23 @@ await describeWithPeers("Parts of a tree", [installApacheZooKeeper], () => {
     expect(next).toBe(`${root}/queue/job-0000001500`);
     await other.close();
     expect(complaintsOf(groupOf(to))).toEqual([]);
+  });
+
+  test("a busy ZooKeeper gives no copy by default, and hides the types", async () => {
+    const access = ["-s", groupOf("apache").connectString()];
+    const shell = (...words: string[]) => new ShellRun(["shell", ...access, ...words]).done;
+    await using writer = await connect(groupOf("apache").connectString());
+    await createBusyAccounts(writer, "/busy");
+    const refused = await shell("cp", "-r", "/busy", "/copy");
+    expect(refused.told).toMatch(/it keeps changing.* no change feed.*--allow-inconsistent/u);
+    expect([refused.exitCode, await writer.exists("/copy")]).toEqual([5, null]);
+    const warning = "warning: container and TTL znodes become persistent";
+    const told = expect.stringContaining(warning);
+    const accepted = await shell("cp", "-r", "--allow-inconsistent", "/busy", "/copy");
+    expect(accepted).toMatchObject({ exitCode: 0, told });
+    expect(await shell("mv", "/copy", "/moved")).toMatchObject({ exitCode: 0, told });
+    expect(await run("apache", "export", "/busy")).toContain(warning);
+    expect(await run("apache", "export", "/busy", "--exact")).toContain('"kind":"container"');
   });
 
   test.each(kinds)("%s without extended types refuses a time to live clearly", async (kind) => {

@@ -205,7 +205,7 @@ test.each(["end", "resetAndDestroy"] as const)(
     const server = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
     for (const words of [
       ["backup", "create", temporaryFolder()],
-      ["export", "/", "--exact"],
+      ["export", "/", "--exact", "--id", "9"],
     ]) {
       const { error } = await runCommands(
         [registerBackup, registerSubtree],

@@ -114,12 +114,9 @@ test("all kinds of nodes come back equal after a deletion", async () => {
   expect(stranger.code).toBe(1);
   expect(stranger.output).toContain("Cannot read '/app/mine");
   expect(stranger.output).toContain("--auth-file");
-  const exact = await run("export", "/app", "-s", ensemble.connectString(), "--exact");
-  expect(exact.code).not.toBe(0);
-  expect(exact.output).toMatch(/lacks ADMIN for .*'\/app\/mine.*--auth-file/u);
   const seen = await done("export", "/app", ...connection());
-  expect(seen).toContain('"consistent":true,"kinds":false,"ephemeralsLeftOut":1');
-  const report = await done("export", "/app", ...connection(), "--exact", "-o", "before");
+  expect(seen).toContain('"consistent":true,"kinds":true,"ephemeralsLeftOut":1');
+  const report = await done("export", "/app", ...connection(), "-o", "before");
   expect(report).toMatch(/^Exported 20 nodes at 0x[0-9a-f]+, without 1 ephemeral\n$/u);
   await writer.close();
   const owner = await connect(ensemble.connectString(), {
@@ -136,7 +133,7 @@ test("all kinds of nodes come back equal after a deletion", async () => {
   expect(await done("import", "before", ...connection())).toBe(
     "Imported: 20 created, 0 changed, 0 deleted, 0 unchanged\n",
   );
-  await done("export", "/app", ...connection(), "--exact", "-o", "after");
+  await done("export", "/app", ...connection(), "--exact", "--id", "9", "-o", "after");
   expect(nodesIn("after")).toEqual(nodesIn("before"));
   const again = await done("import", "before", ...connection(), "--json", "--delete-extra");
   expect(JSON.parse(again)).toEqual({
@@ -194,35 +191,6 @@ test("a change by somebody else since the comparison is not overwritten", async 
   expect((await client.getData("/busy/n8")).data?.toString()).toBe("new");
   await importSubtree(call, await compareSubtree(call));
   expect([...(await compareSubtree(call)).steps()]).toEqual([]);
-});
-
-test("an export under writes is of one moment, or reports that it is not", async () => {
-  await client.create("/pairs");
-  for (let pair = 0; pair < 200; pair++) await client.create(`/pairs/n${pair}`, "0");
-  const writer = await connect(ensemble.connectString());
-  let isStopped = false;
-  const work = (async () => {
-    for (let value = 1; !isStopped; value++) {
-      const paths = [`/pairs/n${value % 100}`, `/pairs/n${100 + (value % 100)}`];
-      const data = String(value);
-      await writer.multi(paths.map((node) => ({ type: "setData", path: node, data })));
-      // Pauses of different lengths, so that some exports find a quiet moment.
-      await new Promise((resolve) => setTimeout(resolve, value % 40));
-    }
-  })();
-  const found = { one: 0, several: 0 };
-  for (let count = 0; count < 100; count++) {
-    const { nodes, isConsistent } = await exportNow("/pairs");
-    const values = new Map([...nodes].map(({ subpath: place, data }) => [place, data?.toString()]));
-    found[isConsistent ? "one" : "several"] += 1;
-    for (let pair = 0; isConsistent && pair < 100; pair++) {
-      expect(values.get(`/n${pair}`)).toBe(values.get(`/n${100 + pair}`));
-    }
-  }
-  isStopped = true;
-  await work;
-  await writer.close();
-  expect(found.one).toBeGreaterThan(0);
 });
 
 test("an import that was killed is completed by the same command", async () => {
@@ -286,7 +254,7 @@ test("a deleted part comes back from an archive, as it was before the deletion",
   expect(same).toContain(nodesIn("past").join("\n"));
   expect(await done("import", "past", ...connection())).toContain("3 created");
   expect((await client.getData("/past")).data?.toString()).toBe("v2");
-  await done("export", "/past", ...connection(), "--exact", "-o", "past-again");
+  await done("export", "/past", ...connection(), "-o", "past-again");
   expect(nodesIn("past-again")).toEqual(nodesIn("past"));
 });
 
@@ -294,7 +262,8 @@ test("an exact export needs no temporary directory, which a signal would leave b
   await client.create("/exact", "value");
   vi.stubEnv("TMPDIR", path.join(folder, "me.auth"));
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await done("export", "/exact", ...connection(), "--exact")).toContain("Exported 1 nodes");
+  const exact = ["--exact", "--id", "9"];
+  expect(await done("export", "/exact", ...connection(), ...exact)).toContain("Exported 1 nodes");
 });
 
 test("what the servers refuse is explained", async () => {

@@ -169,8 +169,11 @@ describe.each([
     }
     expectShown(await ended(start(login, "shell", "ls", "-R", "/shop")), "ls");
     const exact = await ended(start(login, "export", "/shop", "--exact"));
-    expect(exact).toEqual({ code: 1, output: expect.stringContaining("superuser") });
-    expect(exact.output).not.toContain(SECRET);
+    expect(exact.code === 0, exact.output).toBe(isOwner);
+    expectShown(exact, "export --exact");
+    const whole = await ended(start(login, "export", "/shop", "--exact", "--id", "9"));
+    expect(whole).toEqual({ code: 1, output: expect.stringContaining("superuser") });
+    expect(whole.output).not.toContain(SECRET);
   });
 
   test("in the change feed and in a recursive watch", async () => {

@@ -22,5 +22,6 @@ export const WITHDRAWN: Readonly<Record<string, readonly RegExp[]>> = {
     /^'(?:end-session|transfer-leader) .*': (?:exit code was \d, and is 6|output.* is gone)/u,
     /^'shell -s \$SERVER stat \/held': /u,
     /backup prune \S+ --keep 60m/u,
+    /^'export .*': output(?:\.0)?\.kinds was false, and is true/u,
   ],
 };

@@ -27,10 +27,8 @@ export function registerSubtree(program: Command, deps: CommandDeps): void {
     .description("export a subtree as text, live or from a point in time")
     .helpGroup("Data:")
     .argument("<path>", "the znode")
-    .option(
-      "--exact",
-      "consistent snapshot with container and TTL types; reads all data, like a backup",
-    )
+    .option("--allow-inconsistent", "accept znodes from different times, as from a busy ZooKeeper")
+    .option("--exact", "on ZooKeeper: read all data like a backup, for one zxid and znode types")
     .option("--id <id>", "with --exact: server id for a quorum port (default: a free one)")
     .option("--archive <archive>", "read an archive or a server's dataDir, not running servers")
     .action(async (root: string, flags: ExportFlags) => {

@@ -11,6 +11,7 @@ import {
 import { parseConnectString } from "../../client/index.ts";
 import { readKeyFile } from "../../storage/index.ts";
 import { SubtreeError, exportLive, formatSubtree, type Subtree } from "../../subtree/index.ts";
+import { KINDS_UNKNOWN, hasNode, tellsKinds } from "../../subtree/index.ts";
 import { formatHex, pathProblem } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { openArchiveStore } from "../backup/open-archive-store.ts";
@@ -28,6 +29,7 @@ export interface ArchiveExportFlags extends RecoveryTargetFlags {
 
 export interface ExportFlags extends ConnectFlags, ArchiveExportFlags, DiallerFlags {
   readonly archive?: string;
+  readonly allowInconsistent?: boolean;
   readonly exact?: boolean;
   readonly id?: string;
 }
@@ -49,8 +51,10 @@ export async function runExport(
   if (flags.exact !== true && (flags.quorumTls ?? flags.quorumConfig) !== undefined) {
     throw new SubtreeError("usage", "--quorum-tls and --quorum-config require --exact");
   }
-  const subtree = await (flags.exact === true ? readExact : readByClient)(root, flags, deps);
-  await write(subtree, flags, deps);
+  const namesQuorumPort = (flags.id ?? flags.quorumTls ?? flags.quorumConfig) !== undefined;
+  const read =
+    flags.exact === true && namesQuorumPort ? null : await readByClient(root, flags, deps);
+  await write(read ?? (await readExact(root, flags, deps)), flags, deps);
 }
 
 /** Exports from an archive, or from the files of a server. */
@@ -92,13 +96,21 @@ function checkRoot(root: string): void {
   throw new SubtreeError("usage", `Cannot export '${root}': the path is not valid: ${problem}`);
 }
 
-async function readByClient(root: string, flags: ExportFlags, deps: CommandDeps): Promise<Subtree> {
+/** Returns null if `--exact` needs more than this server tells its clients. */
+async function readByClient(
+  root: string,
+  flags: ExportFlags,
+  deps: CommandDeps,
+): Promise<Subtree | null> {
   const client = await connectByFlags(flags, deps.env);
   const { progress } = new Output(flags, deps);
   try {
+    const isExact = flags.exact === true;
+    if (isExact && !(await tellsKinds(client, root)) && (await hasNode(client, root))) return null;
     const timeMs = deps.clock.wallMs();
     const onProgress = progress.of("Nodes read");
-    return await exportLive({ client, root, source: flags.server, timeMs, onProgress });
+    const reading = { onProgress, allowsInconsistent: flags.allowInconsistent };
+    return await exportLive({ client, root, source: flags.server, timeMs, ...reading });
   } finally {
     progress.end();
     await client.close();
@@ -151,13 +163,7 @@ async function write(
   const { nodes, ephemeralCount, isConsistent, hasKinds, zxid } = subtree;
   const left = ephemeralCount === 0 ? "" : `, without ${ephemeralCount} ephemeral`;
   const remarks = [`Exported ${nodes.length} nodes at ${formatHex(zxid)}${left}`];
-  if (!isConsistent && !hasKinds) {
-    remarks.push(
-      "The export is not a consistent snapshot because of concurrent writes: use --exact",
-    );
-  }
-  if (!hasKinds) {
-    remarks.push("Containers and TTL nodes look persistent to a client: see --exact");
-  }
+  if (!isConsistent) remarks.push("warning: the export is not a consistent snapshot");
+  if (!hasKinds) remarks.push(`warning: ${KINDS_UNKNOWN}. --exact keeps their types`);
   for (const remark of remarks) output.remark(remark);
 }

@@ -5,7 +5,7 @@
 import { pause, systemTimers } from "../../system/index.ts";
 import { CHANGES_OP, CHANGES_PROBE, OpCode, wakePathOf } from "../../wire/index.ts";
 import { readChangesReply, writeChangesRequest } from "../../wire/index.ts";
-import type { ChangeBatch, JuteReader } from "../../wire/index.ts";
+import type { ChangeBatch, ChangesRequest, JuteReader } from "../../wire/index.ts";
 import type { Caller } from "../caller.ts";
 import type { RequestOptions } from "../client-options.ts";
 import { retryTransient } from "../retry.ts";
@@ -24,6 +24,7 @@ export class ChangeSource {
   readonly #caller: Caller;
   readonly #path: string;
   readonly #options: RequestOptions;
+  readonly #wantsOwners: boolean;
   readonly #id = (lastId = (lastId + 1) | 0);
   /** The session to pull from: the client's, or an extra one. */
   #via: { readonly caller: Caller; readonly release: () => void };
@@ -36,11 +37,12 @@ export class ChangeSource {
   /** Aborts when there may be more than the last batch had. */
   #wakeUp = new AbortController();
 
-  constructor(caller: Caller, path: string, from: Position, options: RequestOptions) {
+  constructor(caller: Caller, path: string, from: Start, options: RequestOptions) {
     this.#caller = caller;
     this.#path = path;
     this.#after = from.after;
     this.#history = from.history;
+    this.#wantsOwners = from.wantsOwners === true;
     this.#options = options;
     this.#via = this.#attach(undefined);
     options.signal?.addEventListener("abort", this.#wake);
@@ -144,7 +146,7 @@ export class ChangeSource {
     if (this.#wakeUp.signal.aborted) this.#wakeUp = new AbortController();
     const watch = { kind: "data", path: wakePathOf(this.#id), watcher: this.#wake } as const;
     const parts = { op: CHANGES_OP, action: FOLLOW, path, watch, read: readChangesReply };
-    const from = { after: this.#after, history: this.#history };
+    const from = { after: this.#after, history: this.#history, wantsOwners: this.#wantsOwners };
     const reply = await caller.call(parts, this.#options, (writer) => {
       writeChangesRequest(writer, { id: this.#id, path: caller.chroot.toServer(path), ...from });
     });
@@ -167,7 +169,4 @@ export class ChangeSource {
   }
 }
 
-interface Position {
-  readonly after: bigint;
-  readonly history: string | null;
-}
+type Start = Pick<ChangesRequest, "after" | "history" | "wantsOwners">;

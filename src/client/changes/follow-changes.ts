@@ -6,6 +6,7 @@ import { checkOptions, is } from "../arguments.ts";
 import type { Caller } from "../caller.ts";
 import type { ChangesOptions, RequestOptions } from "../client-options.ts";
 import type { AclAndStat, ChildrenAndStat, DataAndStat } from "../replies.ts";
+import { wantsStoredOwner } from "../stored-owner.ts";
 import { checkPath } from "../transaction.ts";
 import { walkSubtree } from "../walk-subtree.ts";
 import { hasCode } from "../zk-error.ts";
@@ -68,7 +69,7 @@ async function* changeSets(
 ): AsyncGenerator<ChangeSet, void, undefined> {
   const { after, history = null, progressMs, signal, [snapshotSink]: sink } = given;
   const options = signal === undefined ? {} : { signal };
-  const from = { after: after ?? FROM_NOW, history };
+  const from = { after: after ?? FROM_NOW, history, wantsOwners: wantsStoredOwner(given) };
   const source = new ChangeSource(reading.caller, reading.path, from, options);
   try {
     if (after === undefined) yield await readSnapshot(reading, source, options, sink);

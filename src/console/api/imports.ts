@@ -65,13 +65,19 @@ export interface Exported {
   readonly nodeCount: number;
   readonly ephemeralCount: number;
   readonly isConsistent: boolean;
+  /** False if container and TTL znodes are persistent in the file. */
+  readonly hasKinds: boolean;
 }
 
 export const importCalls = {
   /** Reads the running servers if `when` is null. The file comes in pieces before the end. */
   exportNodes: {
     needs: "read",
-    input: v.object({ path: nodePath, when: v.nullable(when) }),
+    input: v.object({
+      path: nodePath,
+      when: v.nullable(when),
+      allowsInconsistent: v.optional(v.boolean()),
+    }),
     result: returns<Step<Exported> | { readonly text: string }>(),
   },
   compareImport: { needs: "read", input: importRequest, result: returns<Step<Comparison>>() },

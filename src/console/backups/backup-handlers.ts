@@ -78,9 +78,15 @@ export const backupHandlers: Handlers<typeof backupCalls & typeof importCalls> =
 
 type Line = (typeof importCalls)["exportNodes"]["result"];
 
+interface ExportRequest {
+  readonly path: string;
+  readonly when: RecoveryTargetInput | null;
+  readonly allowsInconsistent?: boolean | undefined;
+}
+
 /** Sends the file that `ensemble export` writes, in pieces. */
 async function* exportNodes(
-  { path, when }: { readonly path: string; readonly when: RecoveryTargetInput | null },
+  { path, when, allowsInconsistent }: ExportRequest,
   context: Context,
 ): AsyncGenerator<Line> {
   const { ensemble, signal } = context;
@@ -89,7 +95,8 @@ async function* exportNodes(
     const onProgress = report(when === null ? "Reading the znodes" : "Reading the backup");
     if (when !== null) return (await requireCapability(context, "read"))(path, when, signal);
     const client = await ensemble.reader();
-    return exportLive({ client, root: path, source, timeMs: clock.wallMs(), onProgress });
+    const timeMs = clock.wallMs();
+    return exportLive({ client, root: path, source, timeMs, allowsInconsistent, onProgress });
   });
   for await (const step of steps) yield* "done" in step ? linesOf(step.done) : [step];
 }
@@ -99,6 +106,6 @@ async function* linesOf(subtree: Subtree): AsyncGenerator<Line> {
     yield { text };
     await pause();
   }
-  const { nodes, ephemeralCount, isConsistent } = subtree;
-  yield { done: { nodeCount: nodes.length, ephemeralCount, isConsistent } };
+  const { nodes, ephemeralCount, isConsistent, hasKinds } = subtree;
+  yield { done: { nodeCount: nodes.length, ephemeralCount, isConsistent, hasKinds } };
 }

@@ -63,7 +63,8 @@ export class ReadReplies<Client extends Requester> {
     try {
       if (type !== CHANGES_OP) return gate.reads.serve(type, reader, frames.out, client);
       if (gate.feeds === undefined) return ErrorCode.unimplemented;
-      writeChangesReply(frames.out, gate.feeds.changes.pull(client, readChangesRequest(reader)));
+      const request = readChangesRequest(reader);
+      writeChangesReply(frames.out, gate.feeds.changes.pull(client, request), request.wantsOwners);
       return ErrorCode.ok;
     } catch (error) {
       if (error instanceof WireError) return ErrorCode.marshallingError;

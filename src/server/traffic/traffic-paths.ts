@@ -1,5 +1,5 @@
 /** Finds the path under which a request is counted. */
-import { CHANGES_OP, readChangesRequest } from "../../wire/index.ts";
+import { CHANGES_OP, readChangesRequest, withoutOwnerProbe } from "../../wire/index.ts";
 import { OpCode, WireError, opCodesWhere, type JuteReader } from "../../wire/index.ts";
 
 const DEPTH_MAX = 3;
@@ -15,6 +15,7 @@ export function pathOfRequest(type: number, body: JuteReader): string | null {
   if (withoutPath.has(type)) return null;
   try {
     if (type === CHANGES_OP) return readChangesRequest(body).path;
+    if (type === OpCode.getACL) return withoutOwnerProbe(body.readString() ?? "") || null;
     if (type !== OpCode.multi && type !== OpCode.multiRead) return body.readString();
     for (let path: string | null = null; ; body.readInt()) {
       const part = body.readInt();

@@ -148,6 +148,10 @@ export class StatRow implements StatPersisted {
     return this.view.getBigInt64(this.at + 52);
   }
 
+  set ephemeralOwner(owner: bigint) {
+    this.view.setBigInt64(this.at + 52, owner);
+  }
+
   /** False if `ephemeralOwner` is 0, as for most nodes. Saves them a bigint. */
   get hasOwner(): boolean {
     return (this.view.getInt32(this.at + 52) | this.view.getInt32(this.at + 56)) !== 0;

@@ -5,7 +5,7 @@
  */
 import type { JuteWriter, Stat } from "../../wire/index.ts";
 import type { Listings } from "../reads/listings.ts";
-import { nodeKind, visibleOwner, type NodeKind } from "./node-kind.ts";
+import { NodeKind, nodeKind, ttlOf, ttlOwner, visibleOwner } from "./node-kind.ts";
 import { Family, Field, type NodeMemory } from "./node-memory.ts";
 import { NO_ROW } from "./stat-pages.ts";
 import { StatRow } from "./stat-row.ts";
@@ -85,6 +85,11 @@ export class ZNode extends StatRow {
   /** The owner as clients see it. */
   get visibleOwner(): bigint {
     return this.hasOwner ? visibleOwner(this.ephemeralOwner, this.table.memory.reads353) : 0n;
+  }
+
+  /** The owner with the mark of a container or a TTL, never in the format of ZooKeeper 3.5.3. */
+  get storedOwner(): bigint {
+    return this.kind === NodeKind.ttl ? ttlOwner(ttlOf(this.ephemeralOwner)) : this.ephemeralOwner;
   }
 
   /** Appends the data as a buffer field, and returns the data's length. */

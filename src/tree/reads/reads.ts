@@ -12,6 +12,7 @@ import {
   Perms,
   WireError,
   isKeeperRead,
+  withoutOwnerProbe,
   writeAcl,
 } from "../../wire/index.ts";
 import type { Acl, Id, JuteReader, SetWatches } from "../../wire/index.ts";
@@ -257,8 +258,9 @@ export class ReadService {
   }
 
   #getAcl(reader: JuteReader, writer: JuteWriter, context: ReadContext): number {
-    const path = reader.readString() ?? "";
-    if (path.endsWith(`/${PROTECTION_PROBE}`)) {
+    const asked = reader.readString() ?? "";
+    const path = withoutOwnerProbe(asked);
+    if (asked.endsWith(`/${PROTECTION_PROBE}`)) {
       const parent = parentPath(path);
       const overlaps = (top: string) => isInSubtree(parent, top) || isInSubtree(top, parent);
       if (this.#inheritingPaths().some(overlaps)) return ErrorCode.invalidAcl;
@@ -271,7 +273,9 @@ export class ReadService {
     const isAdmin = this.#mayRead(node, Perms.admin, authInfo);
     const acl = this.#tree.aclOf(node);
     writeAcl(writer, isAdmin ? acl : withoutHashes(acl));
-    writeNodeStat(writer, context.view ? seenThrough(context.view, node) : node);
+    const seen = context.view ? seenThrough(context.view, node) : node;
+    const owner = asked === path ? seen.visibleOwner : seen.storedOwner;
+    seen.writeStat(writer, owner, seen.dataLength, seen.childCount);
     return ErrorCode.ok;
   }
 

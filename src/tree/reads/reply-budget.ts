@@ -4,6 +4,7 @@
  * other reply is no longer than one transaction, or is streamed.
  */
 import { JuteReader, KeeperOpCode, OpCode, WireError, type JuteWriter } from "../../wire/index.ts";
+import { withoutOwnerProbe } from "../../wire/index.ts";
 import type { DataTree } from "../data-tree.ts";
 import { PathKey } from "../nodes/path-key.ts";
 import { idBytes } from "../writes/txn-size.ts";
@@ -62,7 +63,7 @@ export class ReplySizeEstimator {
         case OpCode.multiRead:
           return this.#ofMulti(reader, writtenBytes);
         case OpCode.getACL: {
-          const node = this.#tree.table.find(reader.readStringInto(this.#path));
+          const node = this.#tree.getNode(withoutOwnerProbe(reader.readString() ?? ""));
           const acl = node === undefined ? [] : this.#tree.aclOf(node);
           return acl.reduce((sum, { id }) => sum + idBytes(id), writtenBytes);
         }

@@ -155,7 +155,7 @@ export const exporting: Probe = async ({ site, marks, clientPort, isInsider }) =
   if (isInsider) flags.push("--auth-file", "auth");
   const run = new CommandRun(folder, "export", marks.parent, ...flags);
   if ((await run.exit) === 0) return [ACCESS, Buffer.from(run.output)];
-  if (!/lacks READ|superuser/u.test(run.output)) throw new Error(run.output);
+  if (!/READ and ADMIN permissions/u.test(run.output)) throw new Error(run.output);
   return [Buffer.from(run.output)];
 };
 

@@ -16,6 +16,10 @@ export const cp: ShellCommand = {
   flags: [
     { name: "-r", text: "also copy everything below, except ephemeral znodes" },
     toFlag,
+    {
+      name: "--allow-inconsistent",
+      text: "accept znodes from different times, as from a busy ZooKeeper",
+    },
     noCountersFlag,
     dryRunFlag,
   ],
@@ -47,6 +51,7 @@ function transferOf({ session }: ShellContext, args: ShellArguments): Transfer {
     source: session.resolve(wordAt(args, 0), "/"),
     target: session.resolve(wordAt(args, 1), "/"),
     keepsCounters: !args.flags.has("--no-counters"),
+    allowsInconsistent: args.flags.has("--allow-inconsistent"),
     dryRun: args.flags.has("--dry-run"),
   };
 }

@@ -1,35 +1,29 @@
 /** Copies a node or a subtree with its data, ACLs and counters. It never overwrites a node. */
 import { formatCount } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
-import { NodeList, SubtreeError, importSubtree, isHidden } from "../../../subtree/index.ts";
-import type { Subtree, SubtreeNode } from "../../../subtree/index.ts";
+import { KINDS_UNKNOWN, SubtreeError, importSubtree } from "../../../subtree/index.ts";
+import type { Subtree } from "../../../subtree/index.ts";
 import type { ShellContext } from "../shell-context.ts";
-import { RAISE_MAX, cannotRead, planTarget, readSource } from "./subtree-transfer.ts";
+import { RAISE_MAX, planTarget, readSource } from "./subtree-transfer.ts";
 import type { Transfer } from "./subtree-transfer.ts";
 
 /** Reads the nodes to copy, and reports what the copy will lack. */
 export async function readOriginal(
   context: ShellContext,
-  { source: path }: Transfer,
+  { source: path, allowsInconsistent }: Transfer,
   isRecursive: boolean,
 ): Promise<Subtree> {
   const { client, session, deps, remark } = context;
-  const header = { path, source: session.servers, timeMs: deps.clock.wallMs(), hasKinds: false };
-  if (!isRecursive) {
-    const nodes = NodeList.of([await readNode(context, path)]);
-    return { ...header, zxid: client.lastZxidSeen, isConsistent: true, ephemeralCount: 0, nodes };
+  const isRootOnly = !isRecursive;
+  const found = await readSource(context, "copy", path, { allowsInconsistent, isRootOnly });
+  const { ephemeralCount, isConsistent, hasKinds } = found;
+  if (isRootOnly && ((await client.exists(path))?.numChildren ?? 0) > 0) {
+    remark(`The children of ${path} are left out; -r copies them`);
   }
-  const { nodes, ephemeralCount, zxid, isConsistent } = await readSource(context, "copy", path);
   if (ephemeralCount > 0) remark(`Ephemeral nodes left out: ${formatCount(ephemeralCount)}`);
   if (!isConsistent) remark(`${path} keeps changing, so the copy is not a consistent snapshot`);
-  return { ...header, zxid, isConsistent, ephemeralCount, nodes };
-}
-
-async function readNode({ client, remark }: ShellContext, path: string): Promise<SubtreeNode> {
-  const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
-  if (acl.some(isHidden)) throw cannotRead("copy", path);
-  if (stat.numChildren > 0) remark(`The children of ${path} are left out; -r copies them`);
-  return { subpath: "", data, acl, kind: "persistent", ttlMs: null, counter: 0 };
+  if (!hasKinds) remark(`warning: ${KINDS_UNKNOWN}`);
+  return { path, source: session.servers, timeMs: deps.clock.wallMs(), ...found };
 }
 
 /** Creates the copy on the servers of `client`. */

@@ -11,7 +11,7 @@
 import { EnsembleError } from "../../../base/index.ts";
 import { MultiError, ZkError, deleteForSure } from "../../../client/index.ts";
 import type { EnsembleClient, TransactionOp } from "../../../client/index.ts";
-import { NodeList, batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
+import { KINDS_UNKNOWN, NodeList, batchSteps, pathAt, subpathIn } from "../../../subtree/index.ts";
 import { isTemporaryPath, newPinName } from "../../../subtree/index.ts";
 import type { ImportStep, SubtreeNode } from "../../../subtree/index.ts";
 import { parentPath, DEFAULT_JUTE_MAX_BYTES } from "../../../wire/index.ts";
@@ -21,6 +21,9 @@ import { planTarget, readSource, type Transfer } from "./subtree-transfer.ts";
 /** Bytes of an operation besides its path, data and ACL, at most: in a request, log or reply. */
 const OP_BYTES = 90;
 
+/** The transaction itself fails unless all nodes are still as they were read. */
+const UNCHECKED = { allowsInconsistent: true };
+
 type LiveNode = SubtreeNode & { readonly version: number };
 
 /** Returns the number of nodes that were moved. @throws ZkError, EnsembleError */
@@ -28,7 +31,11 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   const { client } = context;
   const { source, target } = transfer;
   if (subpathIn(source, target) !== null) throw refusal(source, `the target '${target}' is in it`);
-  const { nodes: found, ephemeral } = await readSource(context, "move", source);
+  const {
+    nodes: found,
+    ephemeral,
+    hasKinds,
+  } = await readSource(context, "move", source, UNCHECKED);
   if (ephemeral !== undefined) {
     throw refusal(source, `'${pathAt(source, ephemeral)}' is an ephemeral znode`);
   }
@@ -42,6 +49,7 @@ export async function moveTree(context: ShellContext, transfer: Transfer): Promi
   const pins = paths.filter((path) => !parents.has(path)).map((leaf) => `${leaf}/${pinName}`);
   // Refuses what is too large, or a wrong target, before the first change.
   await planMove(client, transfer, nodes, pins);
+  if (!hasKinds) context.remark(`warning: ${KINDS_UNKNOWN}`);
   if (transfer.dryRun) return nodes.length;
   try {
     await client.multi(pins.map((path) => ({ type: "create", path, mode: "ephemeral" })));
@@ -60,7 +68,7 @@ async function readPinned(
   source: string,
   nodes: readonly LiveNode[],
 ): Promise<LiveNode[]> {
-  const { nodes: present } = await readSource(context, "move", source);
+  const { nodes: present } = await readSource(context, "move", source, UNCHECKED);
   const byPlace = new Map(withVersions(present).map((node) => [node.subpath, node]));
   return nodes.map(({ subpath, counter }) => {
     const node = byPlace.get(subpath);

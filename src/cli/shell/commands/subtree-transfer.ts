@@ -2,12 +2,15 @@
 import { EnsembleError } from "../../../base/index.ts";
 import { ZkError, type EnsembleClient } from "../../../client/index.ts";
 import { ImportPlanner, SubtreeError, readSubtree } from "../../../subtree/index.ts";
-import type { ImportPlan, LiveSubtree, NodeList } from "../../../subtree/index.ts";
+import type {
+  ImportPlan,
+  LiveSubtree,
+  NodeList,
+  ReadSubtreeOptions,
+} from "../../../subtree/index.ts";
 import { parentPath, isZooKeeperPath } from "../../../wire/index.ts";
 import type { ShellContext } from "../shell-context.ts";
 
-/** How often a subtree that changes meanwhile is read again. */
-const PASSES = 5;
 /** The most numbers to skip for one counter of sequential children. */
 export const RAISE_MAX = 1_000_000;
 
@@ -16,6 +19,7 @@ export interface Transfer {
   readonly target: string;
   /** Whether sequential children of the copies continue the numbers of the originals. */
   readonly keepsCounters: boolean;
+  readonly allowsInconsistent: boolean;
   readonly dryRun: boolean;
 }
 
@@ -26,13 +30,17 @@ export async function readSource(
   { client, progress }: ShellContext,
   action: Action,
   path: string,
+  options: Omit<ReadSubtreeOptions, "onProgress">,
 ): Promise<LiveSubtree> {
   if (isZooKeeperPath(client.chroot + path)) {
     throw new EnsembleError("refused", `Cannot ${action} '${path}': the path is reserved`);
   }
   const onProgress = progress.of(`Nodes read in ${path}`);
-  const found = await readSubtree(client, path, { passes: PASSES, onProgress }).catch(
+  const found = await readSubtree(client, path, { ...options, onProgress }).catch(
     (error: unknown) => {
+      if (error instanceof SubtreeError && error.code === "conflict") {
+        throw new EnsembleError("conditionNotMet", error.message);
+      }
       const cause = error instanceof SubtreeError ? error.cause : undefined;
       throw cause instanceof ZkError ? cannotRead(action, cause.path ?? path) : error;
     },
@@ -41,7 +49,7 @@ export async function readSource(
   return found;
 }
 
-export function cannotRead(action: Action, path: string): ZkError {
+function cannotRead(action: Action, path: string): ZkError {
   const reason = "reading it with its ACL needs the permissions r and a";
   return ZkError.because("noAuth", action, { path, reason });
 }

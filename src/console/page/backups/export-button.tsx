@@ -22,10 +22,10 @@ interface Props {
 export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
   const { run, isRunning, failure } = useAction("exportNodes");
   const [step, setStep] = useState<Step<Exported>>();
-  const download = async (): Promise<void> => {
+  const download = async (allowsInconsistent: boolean): Promise<void> => {
     const chunks: string[] = [];
     setStep(undefined);
-    const last = await run({ path, when }, (line) => {
+    const last = await run({ path, when, allowsInconsistent }, (line) => {
       if ("text" in line) chunks.push(line.text);
       else setStep(line);
     });
@@ -43,21 +43,31 @@ export function ExportButton({ path, when, blockedBy }: Props): JSX.Element {
       <Button
         needs="read"
         blockedBy={isRunning ? "Exporting" : blockedBy}
-        onClick={() => void download()}
+        onClick={() => void download(false)}
       >
         {when === null ? "Export" : "Download as a file"}
       </Button>
       {isRunning && <JobProgress step={step} />}
-      {done && <span class={done.isConsistent ? "weak" : "warn"}>{describe(done)}</span>}
+      {done && (
+        <span class={done.isConsistent && done.hasKinds ? "weak" : "warn"}>{describe(done)}</span>
+      )}
       <Problem of={failure} />
+      {failure?.code === "conflict" && (
+        <Button needs="read" onClick={() => void download(true)}>
+          Export znodes from different times
+        </Button>
+      )}
     </>
   );
 }
 
-function describe({ nodeCount, ephemeralCount, isConsistent }: Exported): string {
+function describe({ nodeCount, ephemeralCount, isConsistent, hasKinds }: Exported): string {
   const left = ephemeralCount === 0 ? "" : `, without ${formatCount(ephemeralCount)} ephemeral`;
   const caveat = isConsistent ? "" : " Concurrent writes may have made the export inconsistent.";
-  return `Exported ${countOf(nodeCount, "znode")}${left}.${caveat}`;
+  const kinds = hasKinds
+    ? ""
+    : " Container and TTL znodes become persistent: this server hides those types.";
+  return `Exported ${countOf(nodeCount, "znode")}${left}.${caveat}${kinds}`;
 }
 
 function save(file: Blob, name: string): void {

@@ -2,9 +2,9 @@
  * Readers that are fed together, from one point of the history. A transaction costs a look-up for
  * each level of its paths, and is decoded only if it concerns somebody.
  */
-import { PathKey } from "../../../tree/index.ts";
+import { PathKey, ttlOwner } from "../../../tree/index.ts";
 import { OpCode, effectiveParts, formatHex, isZooKeeperPath } from "../../../wire/index.ts";
-import { openAcl, parentPath, zxidCounter } from "../../../wire/index.ts";
+import { CONTAINER_OWNER, openAcl, parentPath, zxidCounter } from "../../../wire/index.ts";
 import type { Change, ChangesRefusal, SingleTxn, TxnView } from "../../../wire/index.ts";
 import { SLOT_BYTES, type ChangeReader, type SharedTxn } from "./change-reader.ts";
 
@@ -118,7 +118,9 @@ function changesOf(txn: SingleTxn, sessionId: bigint): Change[] {
   if ("parentCVersion" in txn) {
     const { path, data, acl } = txn;
     const ephemeralOwner = "ephemeral" in txn && txn.ephemeral ? sessionId : 0n;
-    return [{ type: "create", path, data, version: 0, acl: acl ?? openAcl, ephemeralOwner }];
+    const mark = txn.type === OpCode.createContainer ? CONTAINER_OWNER : ephemeralOwner;
+    const owners = { ephemeralOwner, storedOwner: "ttlMs" in txn ? ttlOwner(txn.ttlMs) : mark };
+    return [{ type: "create", path, data, version: 0, acl: acl ?? openAcl, ...owners }];
   }
   switch (txn.type) {
     case OpCode.setData:

@@ -1,0 +1,243 @@
+/** An export or a copy is a state that existed, with its types, whatever others write meanwhile. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { seededRandom } from "../../src/base/index.ts";
+import { registerSubtree } from "../../src/cli/index.ts";
+import { EnsembleClient, digestAcl, type TransactionOp } from "../../src/client/index.ts";
+import { readSubtree, type SubtreeNode } from "../../src/subtree/index.ts";
+import { openAcl, parentPath, type Acl } from "../../src/wire/index.ts";
+import { ShellRun } from "../cli/shell/support/run-shell.ts";
+import { runCommands } from "../cli/support/run-commands.ts";
+import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
+import { eventually } from "../support/eventually.ts";
+import { connect } from "../support/strict-client.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { ACCOUNTS_SUM, READS, beforeEachRead } from "./support/busy-accounts.ts";
+import { createBusyAccounts, sumOfAccounts } from "./support/busy-accounts.ts";
+
+const TTL_MS = 3_600_000;
+const TENANTS = "shop.path=/shop\nshop.password=secret\nbank.path=/bank\nbank.password=other\n";
+const onProgress = (): void => undefined;
+
+let ensemble: TestEnsemble;
+let feedless: TestEnsemble;
+
+beforeAll(async () => {
+  // No container is reaped during the tests.
+  const types = { extendedTypesEnabled: true, "znode.container.checkIntervalMs": TTL_MS };
+  ensemble = await TestEnsemble.layOut(1, types);
+  const file = join(ensemble.folder, "tenants");
+  writeFileSync(file, `closeRoot=false\n${TENANTS}`);
+  writeFileSync(ensemble.member(1).zooCfgPath, `ensemble.tenants.file=${file}\n`, { flag: "a" });
+  await ensemble.start("ensemble");
+  feedless = await TestEnsemble.start(1, { ...types, "ensemble.maxChangeReaders": 0 });
+});
+
+afterAll(() => Promise.all([ensemble.dispose(), feedless.dispose()]));
+
+async function open(address: string, login?: string): Promise<EnsembleClient> {
+  const auth = login === undefined ? [] : [{ scheme: "digest", auth: login }];
+  const client = await connect(address, { auth });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function exported(...words: string[]) {
+  const file = join(temporaryFolder(), "export");
+  const { error, remarks } = await runCommands([registerSubtree], ["export", ...words, "-o", file]);
+  const lines = error === undefined ? readFileSync(file, "utf8").trim().split("\n") : [];
+  const [header, ...nodes] = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
+  return { error, remarks, header, nodes };
+}
+
+/** Random transactions on a few paths, and the subtree after each. */
+class History {
+  readonly states: { zxid: bigint; nodes: SubtreeNode[]; ephemeralCount: number }[] = [];
+  readonly #nodes = new Map<string, SubtreeNode & { isEphemeral: boolean }>();
+  readonly #client: EnsembleClient;
+  readonly #root: string;
+  readonly #random: ReturnType<typeof seededRandom>;
+  #last = Promise.resolve();
+
+  constructor(client: EnsembleClient, root: string, seed: number) {
+    this.#client = client;
+    this.#root = root;
+    this.#random = seededRandom(seed);
+  }
+
+  /** Commits one transaction, after all earlier ones. */
+  step(): Promise<void> {
+    return (this.#last = this.#last.then(() => this.#commit()));
+  }
+
+  async #commit(): Promise<void> {
+    const subpath = this.#pickPath();
+    const node = this.#nodes.get(subpath);
+    if (node !== undefined && this.#pick([true, false, false, false])) {
+      const acl: Acl[] = [...openAcl, ...this.#pick([[], [digestAcl("a", "b")]])];
+      this.#nodes.set(subpath, { ...node, acl });
+      await this.#client.setAcl(this.#root + subpath, acl);
+    } else {
+      const ops = [subpath, this.#pickPath(), this.#pickPath()].flatMap((at) => this.#change(at));
+      if (ops.length === 0) return;
+      await this.#client.multi(ops);
+    }
+    const all = [...this.#nodes.values()].sort((one, other) =>
+      one.subpath < other.subpath ? -1 : 1,
+    );
+    const nodes = all.flatMap(({ isEphemeral, ...rest }) => (isEphemeral ? [] : [rest]));
+    const ephemeralCount = all.length - nodes.length;
+    this.states.push({ zxid: this.#client.lastZxidSeen, nodes, ephemeralCount });
+  }
+
+  #change(subpath: string): TransactionOp[] {
+    const [path, node] = [this.#root + subpath, this.#nodes.get(subpath)];
+    const data = Buffer.from(String(this.#random.next()));
+    if (node === undefined) return this.#create(subpath, data);
+    if (this.#pick([true, false])) {
+      this.#nodes.set(subpath, { ...node, data });
+      return [{ type: "setData", path, data }];
+    }
+    const doomed = [...this.#nodes.keys()].filter((other) => other.startsWith(subpath)).sort();
+    if (doomed.length > 4) return [];
+    for (const other of doomed) this.#nodes.delete(other);
+    return doomed.reverse().map((other) => ({ type: "delete", path: this.#root + other }));
+  }
+
+  #create(subpath: string, data: Buffer): TransactionOp[] {
+    const above = subpath.slice(0, -2);
+    const parent = subpath === "" ? undefined : this.#nodes.get(above);
+    if (subpath !== "" && parent === undefined) return this.#create(above, data);
+    if (parent?.isEphemeral === true) return [];
+    if (parent !== undefined) this.#nodes.set(above, { ...parent, counter: parent.counter + 1 });
+    const kind = this.#pick(["persistent", "container", "ttl"] as const);
+    const isEphemeral = kind === "persistent" && subpath !== "" && this.#pick([true, false]);
+    const ttlMs = kind === "ttl" ? TTL_MS + this.states.length : null;
+    this.#nodes.set(subpath, { subpath, data, acl: openAcl, kind, ttlMs, counter: 0, isEphemeral });
+    const create = { type: "create", path: this.#root + subpath, data } as const;
+    if (kind === "ttl") return [{ ...create, mode: "persistentWithTtl", ttlMs: ttlMs ?? 0 }];
+    return [{ ...create, mode: isEphemeral ? "ephemeral" : kind }];
+  }
+
+  #pickPath(): string {
+    const length = this.#pick([0, 1, 1, 2, 2, 2, 3, 3]);
+    return Array.from({ length }, () => this.#pick(["/a", "/b", "/c"])).join("");
+  }
+
+  #pick<T>(choices: readonly T[]): T {
+    return choices[Math.floor(this.#random.next() * choices.length)]!;
+  }
+}
+
+test.each([1, 2, 3])("under random writes, it is the state of its zxid (seed %i)", async (seed) => {
+  const writer = await open(ensemble.connectString());
+  const root = `/random-${seed}/top`;
+  await writer.create(parentPath(root));
+  const reader = await open(ensemble.connectString() + parentPath(root));
+  const history = new History(writer, root, seed);
+  for (let count = 0; count < 30; count++) await history.step();
+  beforeEachRead(() => history.step());
+  for (let count = 0; count < 15; count++) {
+    const { nodes, zxid, ...found } = await readSubtree(reader, "/top", { onProgress });
+    const { zxid: _, ...state } = history.states.findLast((past) => past.zxid <= zxid)!;
+    expect({ nodes: [...nodes], ephemeralCount: found.ephemeralCount }).toEqual(state);
+    expect(found).toMatchObject({ isConsistent: true, hasKinds: true });
+  }
+});
+
+test("a tenant exports, copies and moves its busy subtree with the types", async () => {
+  const address = `${ensemble.connectString()}/shop`;
+  const writer = await open(address, "shop:secret");
+  await eventually("the tenant has its root", async () => (await writer.exists("/")) !== null);
+  const login = join(temporaryFolder(), "login");
+  writeFileSync(login, "digest:shop:secret");
+  const access = ["-s", address, "--auth-file", login];
+  const shell = (...words: string[]) => new ShellRun(["shell", ...access, ...words]).done;
+  await createBusyAccounts(writer, "/busy");
+  const kinds = [{ kind: "persistent" }, { kind: "container" }, { kind: "ttl", ttlMs: TTL_MS }];
+
+  for (const flags of [[], ["--exact"]]) {
+    const { header, nodes, remarks } = await exported("/busy", ...access, ...flags);
+    expect(header).toMatchObject({ path: "/busy", chroot: "/shop", consistent: true, kinds: true });
+    expect(nodes).toMatchObject(kinds);
+    expect(nodes.reduce((sum, { data }) => sum + Number(data), 0)).toBe(ACCOUNTS_SUM);
+    expect(remarks.join()).not.toContain("warning");
+  }
+
+  expect(await shell("cp", "-r", "/busy", "/copy")).toMatchObject({ exitCode: 0, told: "" });
+  expect(await shell("mv", "/copy", "/moved")).toMatchObject({ exitCode: 0, told: "" });
+  expect(await sumOfAccounts(writer, "/moved")).toBe(ACCOUNTS_SUM);
+  expect((await exported("/moved", ...access)).nodes).toMatchObject(kinds);
+  expect(await shell("cp", "/busy/box/short", "/one")).toMatchObject({ exitCode: 0, told: "" });
+  expect((await exported("/one", ...access)).nodes).toMatchObject(kinds.slice(2));
+});
+
+test.each([
+  ["/unreadable", 0],
+  ["/hashed", 1],
+])("a closed znode that appears meanwhile below %s fails the read", async (root, perms) => {
+  const [writer, reader] = [
+    await open(ensemble.connectString()),
+    await open(ensemble.connectString()),
+  ];
+  const acl = [{ ...openAcl[0]!, perms }, digestAcl("a", "b")];
+  await writer.create(root);
+  let reads = 0;
+  beforeEachRead(async () => {
+    if (++reads === 2) await writer.create(`${root}/x`, "", { acl });
+  });
+  await expect(readSubtree(reader, root, { onProgress })).rejects.toMatchObject({
+    code: "access",
+    message: expect.stringContaining(`Cannot read '${root}/x'`),
+  });
+});
+
+test("without a feed, a busy subtree fails unless the user accepts that", async () => {
+  const access = ["-s", feedless.connectString()];
+  const shell = (...words: string[]) => new ShellRun(["shell", ...access, ...words]).done;
+  const writer = await open(feedless.connectString());
+  await createBusyAccounts(writer, "/busy");
+  const message = /it keeps changing.*ensemble\.maxChangeReaders.*--allow-inconsistent/u;
+
+  const { error } = await exported("/busy", ...access);
+  expect(error).toMatchObject({ code: "conflict", message: expect.stringMatching(message) });
+  const refused = await shell("cp", "-r", "/busy", "/copy");
+  expect(refused).toMatchObject({ exitCode: 5, told: expect.stringMatching(message) });
+  expect(await writer.exists("/copy")).toBeNull();
+
+  const { header, remarks } = await exported("/busy", ...access, "--allow-inconsistent");
+  expect(header).toMatchObject({ consistent: false, kinds: true });
+  expect(remarks.join()).toContain("not a consistent snapshot");
+  const accepted = await shell("cp", "-r", "--allow-inconsistent", "/busy", "/copy");
+  expect(accepted).toMatchObject({
+    exitCode: 0,
+    told: expect.stringContaining("not a consistent"),
+  });
+  // The writes of other subtrees do not count.
+  expect((await exported("/copy", ...access)).header).toMatchObject({ consistent: true });
+});
+
+test("without a feed, the values of ephemeral znodes may keep changing", async () => {
+  const [writer, reader] = [
+    await open(feedless.connectString()),
+    await open(feedless.connectString()),
+  ];
+  await writer.create("/members");
+  await writer.create("/members/one", "", { mode: "ephemeral" });
+  beforeEachRead(async () => void (await writer.setData("/members/one", "alive")));
+  const found = await readSubtree(reader, "/members", { onProgress });
+  expect(found).toMatchObject({ isConsistent: true, ephemeralCount: 1 });
+});
+
+test("the requests grow with the subtree, and not with the tree or the writes", async () => {
+  const [writer, reader] = [
+    await open(ensemble.connectString()),
+    await open(ensemble.connectString()),
+  ];
+  await createBusyAccounts(writer, "/counted");
+  await readSubtree(reader, "/counted", { onProgress });
+  const reads = READS.flatMap((name) => vi.mocked(EnsembleClient.prototype[name]).mock.contexts);
+  // The data and ACL of three znodes, and the children of two.
+  expect(reads.filter((client) => client === reader)).toHaveLength(8);
+});
