@@ -26,7 +26,7 @@ export { peekMembers } from "./folders/peek-members.ts";
 export { refuseStrayFiles } from "./folders/stray-files.ts";
 export { SWITCH_GUARD_NAME, rejectInterruptedRestore } from "./folders/switch-guard.ts";
 export { SESSION_KEY_NAME, formatSessionKey, readSessionKey } from "./session-key-file.ts";
-export { scanLogFile } from "./log/log-file-reader.ts";
+export { readFirstRecord, scanLogFile } from "./log/log-file-reader.ts";
 export { isNextZxid } from "./log/log-folder.ts";
 export {
   LOG_HEADER_BYTES,

@@ -3,6 +3,7 @@ export { exportLive } from "./export-live.ts";
 export { compareSubtree, importSubtree } from "./import-tree.ts";
 export type { SubtreeImport } from "./import-tree.ts";
 export { TIME, ZXID, ZXID_TEXT } from "./json-fields.ts";
+export { isReserved } from "./mirror/state-format.ts";
 export { batchSteps } from "./plan-batches.ts";
 export { ImportPlanner, describeStep } from "./plan-import.ts";
 export type { ImportOptions, ImportPlan, ImportStep } from "./plan-import.ts";

@@ -13,7 +13,7 @@ export { DIGEST_VERSION } from "./digest.ts";
 export { NamespaceLoad } from "./namespace-load.ts";
 export { CHILD_COUNTER_MAX, counterOf, isBusyCounter, rankParents } from "./nodes/child-counter.ts";
 export type { BusyParent } from "./nodes/child-counter.ts";
-export { NodeKind, ttlOf, ttlOwner } from "./nodes/node-kind.ts";
+export { NodeKind, nodeKind, ttlOf, ttlOwner } from "./nodes/node-kind.ts";
 export type { AclChange, TreeListener } from "./nodes/node-store.ts";
 export { NodeTable } from "./nodes/node-table.ts";
 export { PathKey, setHashSecret } from "./nodes/path-key.ts";

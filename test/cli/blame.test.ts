@@ -2,7 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
-import { DeletionFinder, type Tally, type TxnFilter } from "../../src/backup/index.ts";
+import type { Tally, TxnFilter } from "../../src/backup/index.ts";
+import { DeletionFinder } from "../../src/backup/search/deletion-finder.ts";
 import { formatBlame } from "../../src/cli/blame/blame-report.ts";
 import { undoCommand } from "../../src/cli/blame/run.ts";
 import { registerBlame } from "../../src/cli/index.ts";
@@ -21,7 +22,7 @@ const create = (path: string, ephemeral = false): SingleTxn => {
 };
 
 function find(path: string, steps: readonly Step[], filter: TxnFilter = {}) {
-  const finder = new DeletionFinder(path, filter, 3);
+  const finder = new DeletionFinder(path, { ...filter, limit: 3 });
   steps.forEach(([session, second, txn, cxid = 1], index) => {
     const place = { zxid: BigInt(index + 1), timeMs: second * 1000 };
     const header = { clientId: BigInt(session), cxid, type: txn.type, ...place };
@@ -59,9 +60,13 @@ test("a node that went with its ancestor leads to the whole deletion", () => {
   expect(find("/app/a/2", later).deletions[0]?.whole).toBeUndefined();
 });
 
+/** One deletion of each path by session 1, a second apart. */
+const removeEach = (...paths: string[]): Step[] => paths.map((path, at) => [1, at, remove(path)]);
+const queue = (count: number): string[] => Array.from({ length: count }, (_, at) => `/q/${at}`);
+
 test("a pause, another session, or a creation separates deletions", () => {
   const steps: Step[] = [
-    [1, 0, remove("/q/1")],
+    [1, 0, multi(remove("/q/0"), remove("/q/1"))],
     [1, 60, remove("/q/2")],
     [2, 61, remove("/q/3")],
     [1, 121, remove("/q/4")],
@@ -69,13 +74,75 @@ test("a pause, another session, or a creation separates deletions", () => {
     [1, 123, remove("/q/5")],
   ];
   expect(tallies("/q", steps)).toEqual([
-    "2 below /q in 1-2",
+    "3 below /q in 1-2",
     "1 with /q/5 in 6-6",
     "1 with /q/4 in 4-4",
   ]);
   expect(find("/q", steps).count).toBe(4);
   expect(tallies("/q", steps, { session: 2n })).toEqual(["1 with /q/3 in 3-3"]);
   expect(tallies("/q", steps, { since: 122_000 })).toEqual(["1 with /q/5 in 6-6"]);
+});
+
+test.for(["", "/team"])("unrelated subtrees below '%s' are separate deletions", (top) => {
+  const steps = removeEach(...["/old/a", "/old", "/pay/cfg", "/pay"].map((path) => top + path));
+  expect(tallies("/", steps)).toEqual([`2 with ${top}/pay in 3-4`, `2 with ${top}/old in 1-2`]);
+});
+
+test("a loop over many children is one deletion, and takes in nothing beside them", () => {
+  expect(find("/", removeEach(...queue(4))).count).toBe(4);
+  const steps = removeEach("/old", ...queue(5), "/pay", "/q/last");
+  expect(tallies("/", steps)).toEqual([
+    "6 below /q in 2-8",
+    "1 with /pay in 7-7",
+    "1 with /old in 1-1",
+  ]);
+});
+
+test("the releases of a lock are no loop, and no part of its parent's deletion", () => {
+  const steps = queue(9).flatMap((path): Step[] => [
+    [1, 0, create(path)],
+    [1, 0, remove(path)],
+  ]);
+  expect(find("/", steps).count).toBe(9);
+  expect(tallies("/q", [...steps, [1, 0, remove("/q")]])[0]).toBe("2 with /q in 18-19");
+});
+
+test("a long deletion stays one, although it leaves a branch alone and its session writes", () => {
+  const steps: Step[] = [
+    [1, 0, remove("/app/a/1")],
+    [1, 50, remove("/app/b/1")],
+    [1, 60, create("/heartbeat")],
+    [1, 100, remove("/app/b/2")],
+    [1, 150, remove("/app/a")],
+    [1, 150, remove("/app/b")],
+    [1, 150, remove("/app")],
+  ];
+  expect(tallies("/", steps)).toEqual(["6 with /app in 1-7"]);
+});
+
+test("a session that never pauses does not join what it deletes hours apart", () => {
+  const steps = Array.from({ length: 1200 }, (_, at): Step => {
+    return [1, at * 30, remove(at % 120 === 0 ? `/top-${at}` : `/q/${at}`)];
+  });
+  expect(find("/", steps).deletions.map(({ tally }) => tally.root)).not.toContain("/");
+});
+
+test("the tools' own writes are no deletions, but a user's znode with such a name is", () => {
+  const steps: Step[] = [
+    [1, 0, multi(create("/jobs/.n"), remove("/jobs/.n"), create("/jobs/.n"), remove("/jobs/.n"))],
+    [2, 0, create("/from/.mv-0123abcd", true)],
+    [2, 0, multi(create("/to"), remove("/from/.mv-0123abcd"), remove("/from"))],
+    [3, 0, multi(remove("/copy/a"), remove("/ensemble-mirror/copy/receipt"))],
+    [4, 0, remove("/zookeeper/quota/app")],
+    [5, 0, remove("/mine/.n")],
+  ];
+  expect(tallies("/", steps)).toEqual([
+    "1 with /mine/.n in 6-6",
+    "1 with /copy/a in 4-4",
+    "1 with /from in 3-3",
+  ]);
+  expect(find("/", steps).count).toBe(3);
+  expect(find("/zookeeper/quota", steps).count).toBe(1);
 });
 
 test("the last deletion of the node itself comes before larger ones", () => {
@@ -120,10 +187,13 @@ test("a container that the servers remove has its own cause", () => {
 
 test("a shell passes any name of a node in the undo command as it is", () => {
   const root = `/it's $(echo a) "b" *`;
-  const line = undoCommand({ source: "my backups", root, zxid: 26n }, { identity: ["key"] });
+  const line = undoCommand(
+    { source: "my backups", root, first: 26n, last: 27n },
+    { identity: ["key"] },
+  );
   const script = `ensemble() { if [ "$1" = export ]; then printf '%s\\n' "$@"; else cat; fi; }`;
   const words = execFileSync("sh", ["-c", `${script}; ${line}`], { encoding: "utf8" });
-  const options = ["--archive", "my backups", "--identity", "key", "--before", "0x1a"];
+  const options = ["--archive", "my backups", "--identity", "key", "--deletion", "0x1a-0x1b"];
   expect(words.trimEnd().split("\n")).toEqual(["export", root, ...options]);
 });
 
@@ -147,5 +217,7 @@ test.for([
   const end = { zxid: 1n, time: new Date(0).toISOString() };
   const searched = { from: end, to: end };
   const report = { path: "/q", searched, gaps: [], deletionCount: 0, deletions: [] };
-  expect(formatBlame(report, { nowMs, verify: "" }, (_, text) => text).at(-1)).toMatch(line);
+  expect(
+    formatBlame(report, { nowMs, verify: "", hasLater: false }, (_, text) => text).at(-1),
+  ).toMatch(line);
 });

@@ -74,8 +74,11 @@ test("--since and --until include their times, and a duration counts back from n
   const { lines, remarks } = await runCommands([registerInspect], words, { clock });
   const count = all.filter(({ time }) => time >= to).length;
   expect(lines).toHaveLength(count);
-  const span = `from ${all[0]!.time} to ${all[40]!.time}`;
-  expect(remarks).toEqual([`Found ${count} of 41 transactions ${span}`]);
+  const remark = new RegExp(
+    `^Found ${count} of \\d+ transactions from .* to ${all[40]!.time}$`,
+    "u",
+  );
+  expect(remarks).toEqual([expect.stringMatching(remark)]);
 });
 
 test("--session takes hexadecimal and decimal ids", async () => {

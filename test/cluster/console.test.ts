@@ -155,6 +155,8 @@ describe.skipIf(!HAS_PODS)("In pods", () => {
       expect(changes).toMatchObject([{ type: "create", path: "/kept" }]);
       await finish(plugin.call("importNodes", { ...order, fingerprint }));
       expect(await shell("get /kept")).toContain("precious");
+      const search = () => finish(plugin.call("findDeletions", { hours: 1, path: "/kept" }));
+      await expect.poll(search, POLL).toMatchObject({ deletions: [{ nodeCount: 1 }] });
       const absent = plugin.call("compareImport", { ...order, path: "/never" });
       await expect(absent).rejects.toThrow("/never");
     });

@@ -78,7 +78,13 @@ test("an export in a pod stops if the page has left while it started", async () 
   };
   const store = { spec: { recipients: [], volume: { claimName: "backups" } } };
   const objects = { store, schedule: { metadata, status: { archive: "demo" } } };
-  const { read } = await reachArchive({ cluster } as never, objects as never, async () => true);
+  const clock = { wallMs: () => 0, monotonicMs: () => 0 };
+  const { read } = await reachArchive(
+    { cluster } as never,
+    objects as never,
+    async () => true,
+    clock,
+  );
   if ("unknown" in read) throw new Error(read.unknown);
   const outcome = read("/", { kind: "latest" }, left.signal).catch((error: unknown) => error);
   await expect.poll(() => close).toHaveBeenCalled();

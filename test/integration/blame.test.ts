@@ -112,3 +112,29 @@ test("without an archive, a server's own files answer and bring a node back", as
   await runLine(undoOf((await blame()).lines));
   expect(String((await client.getData("/it's mine")).data)).toBe("precious");
 });
+
+test("an undo has the writes between a session's deletions, and names what it keeps", async () => {
+  const admin = await connect(ensemble.connectString([1]));
+  for (const node of ["/inv/tmp", "/inv/cfg", "/inv/limit", "/old/a"])
+    await client.create(node, "v1", { parents: "persistent" });
+  await admin.deleteSubtree("/old");
+  await admin.delete("/inv/tmp");
+  await client.setData("/inv/cfg", "v2");
+  await client.create("/inv/order-7", "paid");
+  await admin.deleteSubtree("/inv");
+  const filter = ["--session", formatHex(admin.sessionId), "--since", "1h"];
+  await admin.close();
+  await client.create("/inv/limit", "default", { parents: "persistent" });
+  const blame = () => run("blame", ensemble.member(1).dataFolder, "/", ...filter);
+  await eventually("the deletion is logged", async () => {
+    return (await blame()).lines[0] === "'/inv' and 4 nodes below it were deleted by a client";
+  });
+  const { lines } = await blame();
+  expect(lines).toContain("'/old' and 1 node below it were deleted by a client");
+  const { stdout } = await runLine(undoOf(lines));
+  expect(stdout).toMatch(/^Kept 1 existing znode .*\n {2}\/inv\/limit$/mu);
+  await client.sync("/inv");
+  const texts = ["cfg", "order-7", "limit"].map((name) => client.getText(`/inv/${name}`));
+  expect((await Promise.all(texts)).map(({ text }) => text)).toEqual(["v2", "paid", "default"]);
+  expect(await client.exists("/old")).toBeNull();
+});

@@ -16,17 +16,22 @@ export interface ArchivedTxn {
   readonly previous: bigint;
 }
 
-/** Yields the transactions after `zxid`. The reader notes the objects that fail. */
+/**
+ * Yields the transactions after `zxid`. The reader notes the objects that fail.
+ *
+ * @param upTo no object after this transaction is read.
+ */
 export async function* readTransactions(
   reader: ArchiveReader,
   zxid = 0n,
+  upTo?: bigint,
 ): AsyncGenerator<ArchivedTxn> {
   let reached = zxid;
   for (let isDone = false; !isDone;) {
     isDone = true;
-    const logs = await withBaseLogs(reader, reached);
+    const logs = await withBaseLogs(reader, reached, upTo);
     reader.requireAvailable(reached + 1n);
-    const wanted = objectsBetween(chainFrom(logs, reached, true), reached);
+    const wanted = objectsBetween(chainFrom(logs, reached, true), reached, upTo);
     for await (const read of readSegments(reader.store, wanted)) {
       const { segment, payloads, error } = read;
       if (error !== null) {
@@ -50,11 +55,12 @@ export async function* readTransactions(
 }
 
 /** Returns the archive with the logs of its bases among its segments, where no segment has them. */
-async function withBaseLogs(reader: ArchiveReader, zxid: bigint): Promise<Archive> {
+async function withBaseLogs(reader: ArchiveReader, zxid: bigint, upTo?: bigint): Promise<Archive> {
   const logs: Segment[] = [];
   const chain = chainFrom(reader.archive, zxid, true);
   for (const { log, zxid: previous, exactFrom } of reader.archive.bases) {
     if (log === null || exactFrom <= zxid || reader.archive.damage.has(log.name)) continue;
+    if (previous >= (upTo ?? Infinity)) continue;
     if (chain.some((each) => each.previous <= previous && exactFrom <= each.last.zxid)) continue;
     const { name, bytes } = log;
     try {

@@ -1,11 +1,16 @@
 /** The jobs that `runInWorker()` runs in a worker thread. Inputs and results are plain data. */
 import { deflateSync } from "node:zlib";
 import { blocksOf, formatSubtree } from "../../subtree/index.ts";
+import { ArchiveReader } from "../archive/archive-reader.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import { BackupError, type BackupErrorCode } from "../backup-error.ts";
 import { exportFromArchive } from "../point-in-time/export-tree.ts";
 import type { RecoveryTarget } from "../names/recovery-target.ts";
-import { findRecentDeletions, type RecentDeletion } from "../search/recent-deletions.ts";
+import { ArchiveHistory } from "../search/archive-history.ts";
+import type { DeletionSpan } from "../search/deletion-span.ts";
+import { exportDeletion } from "../search/export-deletion.ts";
+import { findRecentDeletions } from "../search/recent-deletions.ts";
+import type { RecentDeletions, RecentSearch } from "../search/recent-deletions.ts";
 import { ObservedStore } from "../stores/observed-store.ts";
 import { openStore, type StoreKeys } from "../stores/open-store.ts";
 import type { ArchiveStore } from "../stores/store.ts";
@@ -15,13 +20,10 @@ interface Jobs {
   drill: { order: DrillOptions; result: Drilled };
   /** Returns deflated blocks of whole lines, because they are held beside the tree. */
   export: {
-    order: { readonly path: string; readonly target: RecoveryTarget };
+    order: { readonly path: string; readonly target: RecoveryTarget | DeletionSpan };
     result: Uint8Array[];
   };
-  deletions: {
-    order: { readonly path: string; readonly withinMs: number };
-    result: RecentDeletion[];
-  };
+  deletions: { order: RecentSearch; result: RecentDeletions };
 }
 
 export type JobName = keyof Jobs;
@@ -47,13 +49,21 @@ const jobs: {
 } = {
   drill: (store, order) => drill(store, order.ensemble, order),
   export: async (store, { ensemble, path, target }) => {
-    const lines = formatSubtree(await exportFromArchive(store, ensemble, path, target));
+    const subtree =
+      "kind" in target
+        ? await exportFromArchive(store, ensemble, path, target)
+        : await exportDeletion(await openHistory(store, ensemble), path, target);
+    const lines = formatSubtree(subtree);
     return Array.from(blocksOf(lines), (block) => deflateSync(block, { level: 1 }));
   },
-  deletions: (store, { ensemble, path, withinMs }) => {
-    return findRecentDeletions(store, ensemble, path, withinMs);
+  deletions: async (store, order) => {
+    return findRecentDeletions(await openHistory(store, order.ensemble), order);
   },
 };
+
+async function openHistory(store: ArchiveStore, ensemble: string): Promise<ArchiveHistory> {
+  return new ArchiveHistory(await ArchiveReader.open(store, ensemble));
+}
 
 export async function runJob<Name extends JobName>(
   { name, order }: Job<Name>,

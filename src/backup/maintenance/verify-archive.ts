@@ -1,18 +1,15 @@
 /** Restores all of a history in memory, and names everything that is corrupt or missing. */
-import { formatHex } from "../../wire/index.ts";
 import { ArchiveReader, UnusableObject } from "../archive/archive-reader.ts";
-import { hasSegment, type Archive } from "../archive/archive.ts";
-import { describeFork, findFork } from "../archive/find-fork.ts";
+import { hasSegment } from "../archive/archive.ts";
+import { findProblems } from "../archive/find-problems.ts";
 import { isKeyMissing } from "../archive/log-content.ts";
 import type { Manifest } from "../archive/manifest-format.ts";
 import { checkBase } from "../archive/read-base.ts";
 import { readSegments } from "../archive/read-logs.ts";
 import {
-  chainFrom,
   describeGap,
   findGaps,
   findKnownEnd,
-  findKnownPoints,
   findRanges,
   pointOfBase,
   usableBases,
@@ -20,7 +17,6 @@ import {
 } from "../archive/recovery-ranges.ts";
 import { isUnavailable } from "../archive/store-failures.ts";
 import { Replay } from "../point-in-time/rebuild-tree.ts";
-import { compareZxids, formatPoint } from "../names/recovery-point.ts";
 import type { ArchiveStore } from "../stores/store.ts";
 
 /**
@@ -75,27 +71,6 @@ export async function verifyArchive(
   return findProblems(reader.archive);
 }
 
-/** Returns a sentence for each problem that the archive shows so far. */
-export function findProblems(archive: Archive): string[] {
-  const fork = findFork(archive);
-  const damage = [...archive.damage.values()].sort((a, b) => compareZxids(a.zxid, b.zxid));
-  return [
-    ...damage.map(
-      ({ name, error }) => `${error.message}${isRedundant(archive, name) ? REDUNDANT : ""}`,
-    ),
-    ...findLosses(archive),
-    ...(fork === null ? [] : [describeFork(archive, fork)]),
-  ];
-}
-
-const REDUNDANT = ". Other segments contain all its transactions, so you can remove it";
-
-function isRedundant(archive: Archive, name: string): boolean {
-  const segment = archive.segments.find((each) => each.name === name && each.old === undefined);
-  if (segment === undefined) return false;
-  return (chainFrom(archive, segment.previous).at(-1)?.last.zxid ?? 0n) >= segment.last.zxid;
-}
-
 /** Reads what no replay has needed: corrupt bases, and segments after holes or in two copies. */
 async function readOthers(reader: ArchiveReader, read: ReadonlySet<string>): Promise<void> {
   const usable = usableBases(reader.archive);
@@ -111,36 +86,4 @@ async function readOthers(reader: ArchiveReader, read: ReadonlySet<string>): Pro
     const isListed = (): boolean => hasSegment(reader.archive, name, first.zxid);
     if (error !== null && isListed()) await reader.reject({ name, zxid: first.zxid, error });
   }
-}
-
-/** Finds transactions that the archive once had, because an object continues or names them. */
-function findLosses(archive: Archive): string[] {
-  const { ensemble, bases, segments, notes, logFrom, damage } = archive;
-  const ends = new Set(segments.map(({ last }) => last.zxid));
-  const damaged = [...damage.values()].map(({ zxid }) => zxid);
-  const has = (zxid: bigint, except?: object): boolean =>
-    zxid <= logFrom ||
-    ends.has(zxid) ||
-    bases.some((base) => base !== except && base.exactFrom === zxid) ||
-    segments.some(({ previous, last }) => previous < zxid && zxid <= last.zxid);
-  const lost = [
-    ...segments.map(({ previous }) => previous).filter((zxid) => !has(zxid)),
-    ...notes.map(({ zxid }) => zxid).filter((zxid) => !has(zxid)),
-    ...bases.flatMap((base) => {
-      const follows = base.lineage?.follows ?? 0n;
-      return has(follows, base) ? [] : [follows];
-    }),
-  ];
-  const known = findKnownPoints(archive);
-  return [...new Set(lost)].sort(compareZxids).flatMap((zxid) => {
-    const before = known.findLast((point) => point.zxid < zxid);
-    // A corrupt object with an unknown end may contain it, and is already reported.
-    const isNamed = [...damage.keys()].some((name, index) => {
-      const isOpen = !segments.some((each) => each.name === name && each.old === undefined);
-      return isOpen && damaged[index]! >= (before?.zxid ?? 0n) && damaged[index]! <= zxid;
-    });
-    if (isNamed) return [];
-    const from = before === undefined ? "" : `after ${formatPoint(before)} and `;
-    return [`'${ensemble}' is missing the transactions ${from}up to ${formatHex(zxid)}`];
-  });
 }

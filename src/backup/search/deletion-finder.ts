@@ -1,15 +1,22 @@
 /**
- * Finds the deletions at and below a path in a history. A recursive deletion is many transactions,
- * children first, so the finder joins those of one session. Its memory grows with the sessions that
- * are open at a time, and not with the history.
+ * Finds the deletions at and below a path in a history. Its memory grows with the sessions that are
+ * open at a time, and not with the history.
  */
-import { OpCode, effectiveParts, parentPath } from "../../wire/index.ts";
-import type { DecodedTxn, SingleTxn } from "../../wire/index.ts";
-import { Tally, type Cause, type Deletion, type Session } from "./deletion.ts";
+import { OpCode, effectiveParts, parentPath, type DecodedTxn } from "../../wire/index.ts";
+import { createdBy, deletedNodes } from "./deleted-nodes.ts";
+import { Tally, commonAncestor, isSoonAfter } from "./deletion.ts";
+import type { Cause, DeletedNode, Deletion, Session } from "./deletion.ts";
 import { EphemeralNodes } from "./ephemeral-nodes.ts";
-import { changeTypeOf, filterTxn, isWithin, type TxnFilter } from "./filter-txn.ts";
+import { filterTxn, isWithin, type TxnFilter } from "./filter-txn.ts";
+import { OpenDeletions } from "./open-deletions.ts";
 
 const OWNED_MAX = 3;
+
+export interface DeletionQuery extends Omit<TxnFilter, "path" | "type"> {
+  readonly limit: number;
+  /** Only these deletions are counted. @default all */
+  readonly accepts?: ((deletion: Deletion) => boolean) | undefined;
+}
 
 export interface Findings {
   /** The last deletion of the node itself, and then the largest ones. */
@@ -18,29 +25,29 @@ export interface Findings {
   readonly count: number;
 }
 
-/** A session, and the deletion that it may continue. */
+/** A session, and the deletions that it may continue. */
 interface Actor {
   readonly session: Session;
-  /** Keyed by ancestor of the searched path. */
+  /** Its runs at the ancestors of the searched path. */
   readonly above: Map<string, Tally>;
-  open?: Deletion | undefined;
+  open?: { readonly cause: Cause; readonly deletions: OpenDeletions } | undefined;
 }
 
 export class DeletionFinder {
+  readonly ephemerals = new EphemeralNodes();
   readonly #path: string;
   readonly #ancestors: string[] = [];
   readonly #filter: TxnFilter;
-  readonly #limit: number;
-  readonly #ephemerals = new EphemeralNodes();
+  readonly #query: DeletionQuery;
   readonly #actors = new Map<bigint, Actor>();
   #largest: Deletion[] = [];
   #ofNode: Deletion | undefined;
   #count = 0;
 
-  constructor(path: string, filter: Omit<TxnFilter, "path" | "type">, limit: number) {
+  constructor(path: string, query: DeletionQuery) {
     this.#path = path;
-    this.#filter = { ...filter, type: ["delete"] };
-    this.#limit = limit;
+    this.#query = query;
+    this.#filter = { ...query, type: ["delete"] };
     for (let at = path; at !== "/"; at = parentPath(at)) this.#ancestors.push(parentPath(at));
   }
 
@@ -48,15 +55,10 @@ export class DeletionFinder {
   add(decoded: DecodedTxn): void {
     const { header, txn } = decoded;
     const actor = this.#actorOf(header.clientId);
-    const whole = this.#ephemerals.complete(decoded);
-    const deleting = filterTxn(whole, this.#filter);
-    for (const part of deleting === null ? [] : effectiveParts(deleting.txn)) {
-      const paths = "paths" in part ? (part.paths ?? []) : "path" in part ? [part.path] : [];
-      for (const path of paths) this.#deleted(actor, causeOf(part, header.cxid), whole, path);
-    }
-    this.#ephemerals.apply(decoded);
-    // A create ends the deletion, so that each release of a lock counts separately.
-    if (effectiveParts(txn).some((part) => this.#isCreation(part))) this.#close(actor);
+    const whole = this.ephemerals.complete(decoded);
+    if (filterTxn(whole, this.#filter) !== null) this.#addDeleted(actor, whole);
+    this.ephemerals.apply(decoded);
+    if (actor.open !== undefined || actor.above.size > 0) this.#addCreated(actor, decoded);
     if (txn.type === OpCode.createSession) {
       actor.session.began = { timeMs: header.timeMs, timeoutMs: txn.timeoutMs };
     } else if (txn.type === OpCode.closeSession) {
@@ -70,8 +72,8 @@ export class DeletionFinder {
   end(): Findings {
     for (const actor of this.#actors.values()) this.#close(actor);
     const first = this.#ofNode === undefined ? [] : [this.#ofNode];
-    const deletions = [...new Set([...first, ...this.#largest])].slice(0, this.#limit);
-    return { deletions, count: this.#count };
+    const deletions = [...new Set([...first, ...this.#largest.sort(bySizeAndAge)])];
+    return { deletions: deletions.slice(0, this.#query.limit), count: this.#count };
   }
 
   #actorOf(id: bigint): Actor {
@@ -80,47 +82,68 @@ export class DeletionFinder {
     return actor;
   }
 
-  #isCreation(part: SingleTxn): boolean {
-    return changeTypeOf(part) === "create" && "path" in part && isWithin(part.path, this.#path);
+  #addDeleted(actor: Actor, decoded: DecodedTxn): void {
+    const nodes = deletedNodes(decoded, this.#path, (path) => this.ephemerals.has(path));
+    const inside = nodes.filter(({ path }) => isWithin(path, this.#path));
+    if (inside.length > 0) {
+      const deletions = this.#openFor(actor, causeOf(decoded));
+      const scope = inside.map(({ path }) => path).reduce(commonAncestor);
+      for (const node of inside) deletions.addDeleted(node, scope);
+    }
+    for (const node of nodes) this.#addAbove(actor, node);
   }
 
-  #deleted(actor: Actor, cause: Cause, decoded: DecodedTxn, path: string): void {
-    const { header } = decoded;
-    const isEphemeral = cause.startsWith("session") || this.#ephemerals.has(path);
-    for (const ancestor of this.#ancestors.filter((each) => isWithin(path, each))) {
-      const earlier = actor.above.get(ancestor);
-      const tally = earlier?.isContinuedBy(header) === true ? earlier : new Tally(header, path);
-      tally.add(header, path, isEphemeral);
-      actor.above.set(ancestor, tally);
-      if (path !== ancestor) continue;
-      actor.above.delete(ancestor);
-      const { open } = actor;
-      if (open !== undefined && tally.first.zxid <= open.tally.first.zxid) open.whole = tally;
+  #addAbove({ above, open }: Actor, node: DeletedNode): void {
+    for (const ancestor of this.#ancestors.filter((each) => isWithin(node.path, each))) {
+      const earlier = above.get(ancestor);
+      const isContinued = earlier !== undefined && isSoonAfter(earlier.last, node.decoded.header);
+      const run = isContinued ? earlier : new Tally(node);
+      run.add(node);
+      above.set(ancestor, run);
+      if (node.path !== ancestor) continue;
+      above.delete(ancestor);
+      for (const deletion of open?.deletions.list() ?? []) {
+        if (run.first.zxid <= deletion.tally.first.zxid) deletion.whole = run;
+      }
     }
-    if (!isWithin(path, this.#path)) return;
-    if (actor.open?.cause !== cause || !actor.open.tally.isContinuedBy(header)) this.#close(actor);
-    const proof = { decoded, path };
-    actor.open ??= {
-      cause,
-      session: actor.session,
-      owned: this.#ephemerals.of(header.clientId, OWNED_MAX),
-      tally: new Tally(header, path),
-      proof,
+  }
+
+  #addCreated({ above, open }: Actor, { txn }: DecodedTxn): void {
+    for (const path of effectiveParts(txn).flatMap((part) => createdBy(part) ?? [])) {
+      if (isWithin(path, this.#path)) open?.deletions.addCreated(path);
+      for (const ancestor of above.keys()) if (isWithin(path, ancestor)) above.delete(ancestor);
+    }
+  }
+
+  #openFor(actor: Actor, cause: Cause): OpenDeletions {
+    if (actor.open?.cause !== cause) this.#close(actor);
+    const { session } = actor;
+    const begin = (tally: Tally): Deletion => {
+      return { cause, session, owned: this.ephemerals.of(session.id, OWNED_MAX), tally };
     };
-    actor.open.tally.add(header, path, isEphemeral);
-    actor.open.proof = proof;
-    if (path === this.#path) this.#ofNode = actor.open;
+    const report = (deletion: Deletion): void => this.#rank(deletion);
+    actor.open ??= { cause, deletions: new OpenDeletions(this.#path, begin, report) };
+    return actor.open.deletions;
   }
 
   #close(actor: Actor): void {
-    if (actor.open === undefined) return;
-    this.#count += 1;
-    this.#largest = [...this.#largest, actor.open].sort(bySizeAndAge).slice(0, this.#limit);
+    for (const deletion of actor.open?.deletions.list() ?? []) this.#rank(deletion);
     actor.open = undefined;
+  }
+
+  #rank(deletion: Deletion): void {
+    const { limit, accepts } = this.#query;
+    if (accepts?.(deletion) === false) return;
+    this.#count += 1;
+    const { root, isRootDeleted, last } = deletion.tally;
+    const isNewest = last.zxid >= (this.#ofNode?.tally.last.zxid ?? 0n);
+    if (root === this.#path && isRootDeleted && isNewest) this.#ofNode = deletion;
+    if (this.#largest.push(deletion) < 2 * limit) return;
+    this.#largest = this.#largest.sort(bySizeAndAge).slice(0, limit);
   }
 }
 
-function causeOf({ type }: SingleTxn, cxid: number): Cause {
+function causeOf({ header: { cxid }, txn: { type } }: DecodedTxn): Cause {
   if (type === OpCode.deleteContainer) return "nodeExpired";
   if (type !== OpCode.closeSession) return "request";
   // Clients number their requests from 1.

@@ -1,4 +1,4 @@
-/** A deletion as `blame` understands it: all nodes that one session has removed in one go. */
+/** A deletion as `blame` understands it: related znodes that one session has removed in one go. */
 import { parentPath, type DecodedTxn, type TxnHeader } from "../../wire/index.ts";
 import { isWithin } from "./filter-txn.ts";
 
@@ -22,33 +22,44 @@ export interface Session {
   endedMs?: number;
 }
 
-/** The nodes that a session has deleted at and below one path, without a long pause. */
+/** A znode that a transaction has deleted. */
+export interface DeletedNode {
+  readonly path: string;
+  readonly decoded: DecodedTxn;
+  /** A transient znode was created by the same transaction, so no client has seen it. */
+  readonly kind: "persistent" | "ephemeral" | "transient";
+}
+
+/** All znodes that a session has deleted at and below one path, from `first` to `last`. */
 export class Tally {
   readonly first: TxnHeader;
   last: TxnHeader;
+  lastNode: DeletedNode;
   /** The lowest node that is at or above all deleted nodes. */
   root: string;
   isRootDeleted = false;
   count = 0;
   ephemeralCount = 0;
+  /** The znodes that an undo returns. */
+  persistentCount = 0;
 
-  constructor(first: TxnHeader, path: string) {
-    this.first = first;
-    this.last = first;
-    this.root = path;
+  /** The node is not counted until it is added. */
+  constructor(node: DeletedNode) {
+    this.first = node.decoded.header;
+    this.last = this.first;
+    this.lastNode = node;
+    this.root = node.path;
   }
 
-  /** Whether a transaction follows soon enough to be a part of the same deletion. */
-  isContinuedBy({ timeMs }: TxnHeader): boolean {
-    return timeMs - this.last.timeMs <= PAUSE_MS_MAX;
-  }
-
-  add(header: TxnHeader, path: string, isEphemeral: boolean): void {
-    while (!isWithin(path, this.root)) this.root = parentPath(this.root);
+  add(node: DeletedNode): void {
+    const { path, decoded, kind } = node;
+    this.root = commonAncestor(this.root, path);
     this.isRootDeleted = path === this.root;
-    this.last = header;
+    this.last = decoded.header;
+    this.lastNode = node;
     this.count += 1;
-    if (isEphemeral) this.ephemeralCount += 1;
+    if (kind === "ephemeral") this.ephemeralCount += 1;
+    if (kind === "persistent") this.persistentCount += 1;
   }
 }
 
@@ -61,6 +72,16 @@ export interface Deletion {
   readonly tally: Tally;
   /** All nodes, if the session went on to delete a node above that path. */
   whole?: Tally;
-  /** The last transaction that deleted a node of `tally`, and that node. */
-  proof: { readonly decoded: DecodedTxn; readonly path: string };
+}
+
+/** Whether a transaction follows another soon enough to be a part of the same deletion. */
+export function isSoonAfter(earlier: TxnHeader, later: TxnHeader): boolean {
+  return later.timeMs - earlier.timeMs <= PAUSE_MS_MAX;
+}
+
+/** Returns the lowest znode that is at or above both. */
+export function commonAncestor(left: string, right: string): string {
+  let ancestor = left;
+  while (!isWithin(right, ancestor)) ancestor = parentPath(ancestor);
+  return ancestor;
 }

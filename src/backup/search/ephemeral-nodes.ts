@@ -36,12 +36,19 @@ export class EphemeralNodes {
       if (part.type === OpCode.closeSession) {
         for (const path of this.of(clientId)) this.#remove(path);
       }
-      if ("ephemeral" in part && part.ephemeral) {
-        this.#remove(part.path);
-        this.#owners.set(part.path, clientId);
-        this.#paths.set(clientId, (this.#paths.get(clientId) ?? new Set<string>()).add(part.path));
-      }
+      if ("ephemeral" in part && part.ephemeral) this.add(part.path, clientId);
     }
+  }
+
+  add(path: string, owner: bigint): void {
+    this.#remove(path);
+    this.#owners.set(path, owner);
+    this.#paths.set(owner, (this.#paths.get(owner) ?? new Set<string>()).add(path));
+  }
+
+  clear(): void {
+    this.#owners.clear();
+    this.#paths.clear();
   }
 
   #remove(path: string): void {

@@ -5,12 +5,16 @@
 import { OpCode, effectiveParts, type DecodedTxn, type SingleTxn } from "../../wire/index.ts";
 import { opTraits, type ChangeType } from "../../wire/index.ts";
 
-/** The conditions that a transaction must meet. Times are in ms since 1970. */
-export interface TxnFilter {
-  readonly path?: string;
-  readonly type?: readonly ChangeType[];
+/** In ms since 1970. Both ends are included. */
+export interface TimeRange {
   readonly since?: number;
   readonly until?: number;
+}
+
+/** The conditions that a transaction must meet. */
+export interface TxnFilter extends TimeRange {
+  readonly path?: string;
+  readonly type?: readonly ChangeType[];
   readonly session?: bigint;
 }
 

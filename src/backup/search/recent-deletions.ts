@@ -1,48 +1,49 @@
-/** Finds the largest deletions near the end of an archive that a restore can undo. */
-import { decodeTxn } from "../../wire/index.ts";
-import { ArchiveReader } from "../archive/archive-reader.ts";
-import { readTransactions } from "../archive/read-history.ts";
-import { findKnownPoints, findRanges } from "../archive/recovery-ranges.ts";
-import type { RecoveryPoint } from "../names/recovery-point.ts";
-import type { ArchiveStore } from "../stores/store.ts";
-import { DeletionFinder } from "./deletion-finder.ts";
+/** Finds the largest deletions near the end of an archive that can be undone, as plain data. */
+import type { DeletionSpan } from "./deletion-span.ts";
+import type { Tally } from "./deletion.ts";
+import { findDeletions } from "./find-deletions.ts";
+import type { History } from "./history.ts";
 
-const DELETIONS_MAX = 8;
-/** Larger than the limit, because session ends rank too and are filtered out afterwards. */
-const CANDIDATES_MAX = 100;
-
-/** The recovery point is that of the first transaction. */
-export interface RecentDeletion extends RecoveryPoint {
+export interface RecentNodes extends DeletionSpan {
   /** The lowest node that is at or above all deleted nodes. */
   readonly root: string;
   readonly nodeCount: number;
-  readonly session: bigint;
+  /** Of the first transaction. */
+  readonly timeMs: number;
 }
 
-/** Returns deletions by clients at and below `path`, newest first. @throws BackupError */
+export interface RecentDeletions {
+  readonly deletions: readonly (RecentNodes & {
+    readonly session: bigint;
+    /** The deletion of a node above the path, which this one is a part of. */
+    readonly partOf: RecentNodes | null;
+  })[];
+  /** Includes those beyond the limit. */
+  readonly count: number;
+  readonly gaps: readonly string[];
+}
+
+export interface RecentSearch {
+  readonly path: string;
+  /** Counts back from the last transaction. */
+  readonly withinMs: number;
+  readonly limit: number;
+}
+
+/** @throws BackupError */
 export async function findRecentDeletions(
-  store: ArchiveStore,
-  ensemble: string,
-  path: string,
-  withinMs: number,
-): Promise<RecentDeletion[]> {
-  const reader = await ArchiveReader.open(store, ensemble);
-  const sinceMs = (findRanges(reader.archive).at(-1)?.to.timeMs ?? 0) - withinMs;
-  const finder = new DeletionFinder(path, { since: sinceMs }, CANDIDATES_MAX);
-  const known = findKnownPoints(reader.archive);
-  const from = known[known.findIndex(({ timeMs }) => timeMs >= sinceMs) - 1]?.zxid;
-  for await (const { payload } of readTransactions(reader, from)) finder.add(decodeTxn(payload));
-  const ranges = findRanges(reader.archive);
-  return finder
-    .end()
-    .deletions.filter(({ cause, tally: { count, ephemeralCount, first } }) => {
-      const isHeld = ranges.some(({ from, to }) => from.zxid < first.zxid && first.zxid <= to.zxid);
-      return cause === "request" && ephemeralCount < count && isHeld;
-    })
-    .slice(0, DELETIONS_MAX)
-    .map(({ session, tally: { root, count, first } }) => {
-      const { zxid, timeMs } = first;
-      return { root, nodeCount: count, session: session.id, zxid, timeMs };
-    })
-    .sort((left, right) => Number(right.zxid - left.zxid));
+  history: History,
+  { path, withinMs, limit }: RecentSearch,
+): Promise<RecentDeletions> {
+  const since = ((await history.listParts()).at(-1)?.toMs ?? 0) - withinMs;
+  const search = { since, limit, undoable: true };
+  const { deletions, count, gaps } = await findDeletions(history, path, search);
+  const shown = deletions.map(({ session, tally, whole }) => {
+    return { ...nodesOf(tally), session: session.id, partOf: whole ? nodesOf(whole) : null };
+  });
+  return { deletions: shown, count, gaps };
+}
+
+function nodesOf({ root, persistentCount: nodeCount, first, last }: Tally): RecentNodes {
+  return { root, nodeCount, first: first.zxid, last: last.zxid, timeMs: first.timeMs };
 }

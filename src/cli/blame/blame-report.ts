@@ -23,6 +23,8 @@ export interface ShownNodes {
   readonly isRootDeleted: boolean;
   readonly nodeCount: number;
   readonly ephemeralCount: number;
+  /** The nodes that an undo returns. */
+  readonly persistentCount: number;
   readonly from: ShownRecoveryPoint;
   readonly to: ShownRecoveryPoint;
 }
@@ -43,7 +45,7 @@ export interface ShownSession {
   readonly id: bigint;
   /** The low byte of the id of the server that opened it. */
   readonly server: number;
-  /** Null if the history does not have it. */
+  /** Null if the search has not found it. */
   readonly began: string | null;
   readonly ended: string | null;
   readonly timeoutMs: number | null;
@@ -54,6 +56,8 @@ export interface BlameContext {
   readonly nowMs: number;
   /** The command that checks the files of the history. */
   readonly verify: string;
+  /** Whether the history goes on after the searched range. */
+  readonly hasLater: boolean;
 }
 
 /** A history whose last transaction is older than this may no longer be written. */
@@ -80,7 +84,7 @@ export function formatBlame(report: BlameReport, context: BlameContext, paint: P
     ...gaps.map((gap) => `${paint("warning", "Warning:")} ${gap}.`),
   );
   const ageMs = searched === null ? 0 : context.nowMs - Date.parse(searched.to.time);
-  if (ageMs > RECENT_MS) {
+  if (ageMs > RECENT_MS && !context.hasLater) {
     lines.push(`This history ends ${formatDuration(ageMs)} ago. Later changes are not in it.`);
   }
   return lines;
@@ -127,10 +131,10 @@ function describeSpan({ from, to }: ShownNodes): string[] {
 
 function describeSession({ id, server, began, ended, timeoutMs }: ShownSession): string[] {
   const timeout = timeoutMs === null ? "" : `, with a timeout of ${formatDuration(timeoutMs)}`;
-  const end = ended === null ? "still open at the end of this history" : `ended ${ended}`;
+  const end = ended === null ? "still open at the end of this search" : `ended ${ended}`;
   return [
     `${formatHex(id)}, opened on server ${server}${timeout}`,
-    `began ${began ?? "before this history"}, ${end}`,
+    `began ${began ?? "before this search"}, ${end}`,
   ];
 }
 
@@ -144,10 +148,12 @@ function describeWho({ id, server, ephemerals }: ShownSession): string[] {
 }
 
 function describeUndo({ undo, partOf, ...own }: ShownDeletion): string[] {
-  const { nodeCount, ephemeralCount } = partOf ?? own;
+  const { persistentCount, ephemeralCount } = partOf ?? own;
   if (undo !== null) return [undo, "Add -s with your servers, and --dry-run to preview."];
-  if (ephemeralCount === nodeCount) return ["Only a client can recreate ephemeral znodes."];
-  return ["This history has no copy of the data from before the deletion."];
+  if (persistentCount > 0)
+    return ["This history has no copy of the data from before the deletion."];
+  if (ephemeralCount > 0) return ["Only a client can recreate ephemeral znodes."];
+  return ["Nothing is lost: the same transaction created these znodes."];
 }
 
 function escape(text: string): string {

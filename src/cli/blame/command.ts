@@ -18,6 +18,7 @@ export function registerBlame(program: Command, deps: CommandDeps): void {
     .argument("<archive>", "backup archive, or a server's dataDir")
     .addArgument(new Argument("<path>", "root of the subtree to search").argParser(parsePath))
     .option("--limit <count>", "maximum number of deletions to print", parseLimit, LIMIT_DEFAULT)
+    .option("--undoable", "only deletions by clients that can be undone")
     .option(...ENSEMBLE_OPTION)
     .action(async (archive: string, path: string, flags: BlameFlags) => {
       const { runBlame } = await import("./run.ts");

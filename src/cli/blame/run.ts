@@ -1,11 +1,12 @@
-/** Runs `ensemble blame`: reads a whole history, and reports the deletions that matter. */
+/** Runs `ensemble blame`: searches a history, and reports the deletions that matter. */
 import { shellWord } from "../../base/index.ts";
-import { DeletionFinder, isServerFolder } from "../../backup/index.ts";
-import type { Deletion, FilteredTxn, Tally, TxnFilter } from "../../backup/index.ts";
-import { OpCode, formatHex, type TxnHeader } from "../../wire/index.ts";
+import { canUndo, findDeletions, formatSpan, isServerFolder } from "../../backup/index.ts";
+import type { Deletion, DeletionSearch, DeletionSpan } from "../../backup/index.ts";
+import type { FilteredTxn, Tally } from "../../backup/index.ts";
+import { OpCode } from "../../wire/index.ts";
 import { toShownPoint } from "../backup/recovery-point-text.ts";
 import { describeTxn, timeText } from "../shared/history/format-txn.ts";
-import { openHistory, type HistoryFlags } from "../shared/history/open-history.ts";
+import { endOf, openHistory, type HistoryFlags } from "../shared/history/open-history.ts";
 import { formatHistoryOptions, formatOption } from "../shared/history/format-options.ts";
 import type { CommandDeps } from "../shared/output/command-deps.ts";
 import { ExitCode } from "../exit-code.ts";
@@ -13,9 +14,7 @@ import { Output, type OutputFlags } from "../shared/output/output.ts";
 import { formatBlame } from "./blame-report.ts";
 import type { BlameReport, ShownDeletion, ShownNodes, ShownSession } from "./blame-report.ts";
 
-export interface BlameFlags extends HistoryFlags, TxnFilter, OutputFlags {
-  readonly limit: number;
-}
+export interface BlameFlags extends HistoryFlags, DeletionSearch, OutputFlags {}
 
 export async function runBlame(
   source: string,
@@ -24,30 +23,24 @@ export async function runBlame(
   deps: CommandDeps,
 ): Promise<void> {
   const output = new Output(flags, deps);
-  const history = await openHistory(source, flags, output);
-  const finder = new DeletionFinder(path, flags, flags.limit);
+  const history = await openHistory(source, flags, endOf(flags), output);
   const onProgress = output.progress.of("Transactions read");
-  const read: { count: number; first?: TxnHeader; last?: TxnHeader } = { count: 0 };
-  const { gaps, damage } = await history.read((decoded) => {
-    finder.add(decoded);
-    read.last = decoded.header;
-    read.first ??= decoded.header;
-    onProgress(++read.count);
-  });
-  const { deletions, count } = finder.end();
-  const undoOf = ({ root, first, count: all, ephemeralCount }: Tally): string | null =>
-    ephemeralCount < all && history.canRecoverBefore(first.zxid)
-      ? undoCommand({ source, root, zxid: first.zxid }, flags)
-      : null;
-  const { first, last } = read;
+  const found = await findDeletions(history, path, flags, onProgress);
+  const { deletions, count, searched, gaps, hasLater } = found;
+  const undoOf = (tally: Tally): string | null => {
+    const { root, first, last } = tally;
+    const undo = { source, root, first: first.zxid, last: last.zxid };
+    return canUndo(history, tally) ? undoCommand(undo, flags) : null;
+  };
   const report: BlameReport = {
     path,
-    searched: first && last ? { from: toShownPoint(first), to: toShownPoint(last) } : null,
-    gaps: [...gaps, ...damage],
+    searched: searched && { from: toShownPoint(searched.from), to: toShownPoint(searched.to) },
+    gaps,
     deletionCount: count,
     deletions: deletions.map((each) => showDeletion(each, undoOf(each.whole ?? each.tally))),
   };
-  const context = { nowMs: deps.clock.wallMs(), verify: await verifyCommand(source, flags) };
+  const verify = await verifyCommand(source, flags);
+  const context = { nowMs: deps.clock.wallMs(), verify, hasLater };
   output.result(report, (result, paint) => formatBlame(result, context, paint));
   if (count === 0) deps.setExitCode(ExitCode.refused);
 }
@@ -70,19 +63,19 @@ async function verifyCommand(source: string, flags: HistoryFlags): Promise<strin
 }
 
 function showDeletion(deletion: Deletion, undo: string | null): ShownDeletion {
-  const { cause, tally, whole, proof } = deletion;
+  const { cause, tally, whole } = deletion;
   return {
     ...showNodes(tally),
     cause,
     session: cause === "nodeExpired" ? null : showSession(deletion),
     partOf: whole === undefined ? null : showNodes(whole),
-    transaction: describeTxn(narrowToPath(proof), false),
+    transaction: describeTxn(narrowToPath(tally.lastNode), false),
     undo,
   };
 }
 
 /** Leaves only the deletion of one node, because a transaction may have thousands. */
-function narrowToPath({ decoded, path }: Deletion["proof"]): FilteredTxn {
+function narrowToPath({ decoded, path }: Tally["lastNode"]): FilteredTxn {
   const { txn } = decoded;
   if (txn.type === OpCode.closeSession) {
     return { ...decoded, txn: { ...txn, paths: [path] }, omitted: (txn.paths?.length ?? 1) - 1 };
@@ -92,10 +85,11 @@ function narrowToPath({ decoded, path }: Deletion["proof"]): FilteredTxn {
   return { ...decoded, txn: { ...txn, txns }, omitted: txn.txns.length - 1 };
 }
 
-function showNodes({ root, isRootDeleted, count, ephemeralCount, first, last }: Tally): ShownNodes {
-  const from = toShownPoint(first);
-  const to = toShownPoint(last);
-  return { root, isRootDeleted, nodeCount: count, ephemeralCount, from, to };
+function showNodes(tally: Tally): ShownNodes {
+  const { root, isRootDeleted, count: nodeCount, ephemeralCount, persistentCount } = tally;
+  const from = toShownPoint(tally.first);
+  const to = toShownPoint(tally.last);
+  return { root, isRootDeleted, nodeCount, ephemeralCount, persistentCount, from, to };
 }
 
 function showSession({ session: { id, began, endedMs }, owned }: Deletion): ShownSession {
@@ -109,20 +103,18 @@ function showSession({ session: { id, began, endedMs }, owned }: Deletion): Show
   };
 }
 
-interface Undo {
+interface Undo extends DeletionSpan {
   /** The archive, or the `dataDir` of a server. */
   readonly source: string;
   readonly root: string;
-  /** The first transaction of the deletion. */
-  readonly zxid: bigint;
 }
 
-/** The command creates the missing nodes as they were before `zxid`, and changes no other node. */
-export function undoCommand({ source, root, zxid }: Undo, flags: HistoryFlags): string {
+/** The command creates the missing nodes as they were when deleted, and changes no other node. */
+export function undoCommand({ source, root, ...span }: Undo, flags: HistoryFlags): string {
   const options = [
     ...formatOption("--archive", source),
     ...formatHistoryOptions(flags),
-    ...formatOption("--before", formatHex(zxid)),
+    ...formatOption("--deletion", formatSpan(span)),
   ];
   const exporting = `ensemble export ${shellWord(root)} ${options.join(" ")}`;
   return `${exporting} | ensemble import - --only-missing`;

@@ -4,14 +4,15 @@
  * and writes the result to another file. ZooKeeper's counterpart is TxnLogToolkit.
  */
 import { chmod, stat } from "node:fs/promises";
-import { isFiltering } from "../../backup/index.ts";
+import { isFiltering, readRange } from "../../backup/index.ts";
 import { isFolder } from "../../config/index.ts";
 import { inspectLogFile, readKeyFile, repairLogFile } from "../../storage/index.ts";
 import type { DiskKeys, InspectedRecord, LogInspection } from "../../storage/index.ts";
 import { PRIVATE_FILE_MODE } from "../../system/files/index.ts";
 import { WireError, decodeTxn, formatHex, payloadZxid, type DecodedTxn } from "../../wire/index.ts";
 import { describeTxn, formatFields } from "../shared/history/format-txn.ts";
-import { describeCorruption, findLogs, isCorrupt, readLogs } from "../shared/history/log-files.ts";
+import { describeCorruption, isCorrupt } from "../shared/history/log-files.ts";
+import { openServerHistory } from "../shared/history/server-history.ts";
 import { TxnPrinter, type PrinterFlags } from "../shared/history/txn-printer.ts";
 import type { Output, OutputFlags } from "../shared/output/output.ts";
 import { InspectError } from "./inspect-error.ts";
@@ -29,22 +30,20 @@ export async function inspectLog(file: string, flags: LogFlags, output: Output):
   if (flags.recover === true && (isFolder(file) || isFiltering(flags))) {
     throw new InspectError("usage", "--recover repairs a whole log: expected a file and no filter");
   }
-  if (isFolder(file)) return dumpFolder(file, keys, flags, output);
+  if (isFolder(file)) return dumpFolder(file, flags, output);
   await requireFileKind(file, "log");
   if (flags.recover !== true) return dump(file, keys, flags, output);
   return output.progress.during("Reading the log", recover(file, keys, flags.yes === true, output));
 }
 
-async function dumpFolder(
-  folder: string,
-  keys: DiskKeys,
-  flags: LogFlags,
-  output: Output,
-): Promise<void> {
+async function dumpFolder(folder: string, flags: LogFlags, output: Output): Promise<void> {
+  const history = await openServerHistory(folder, flags);
   const printer = new TxnPrinter(flags, output);
-  const read = await readLogs(await findLogs(folder), keys, (decoded) => printer.add(decoded));
+  const read = await readRange(history, flags, printer);
   printer.end();
-  if (!isFiltering(flags)) output.remark(`${read.txnCount} transactions in ${read.fileCount} logs`);
+  if (!isFiltering(flags)) {
+    output.remark(`${printer.readCount} transactions in ${read.partCount} logs`);
+  }
   for (const gap of read.gaps) output.remark(gap);
   if (read.damage.length > 0) throw new InspectError("damaged", read.damage.join("\n"));
 }

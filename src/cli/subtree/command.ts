@@ -89,5 +89,10 @@ function registerImport(program: Command, deps: CommandDeps): void {
 function withExportOptions(command: Command): Command {
   command.option("-o, --output <file>", "write to this file instead of standard output");
   addServerFileOptions(command).option(...SNAPSHOT_ONLY_OPTION);
-  return addOutputOptions(addRecoveryTargetOptions(command));
+  const deletion = new Option(
+    "--deletion <zxids>",
+    "only the znodes of this deletion, each as it was when deleted; see blame",
+  );
+  deletion.conflicts(["time", "zxid", "before", "snapshotOnly"]).helpGroup("Recovery target:");
+  return addOutputOptions(addRecoveryTargetOptions(command).addOption(deletion));
 }

@@ -15,6 +15,7 @@ import { KINDS_UNKNOWN, hasNode, tellsKinds } from "../../subtree/index.ts";
 import { formatHex, pathProblem } from "../../wire/index.ts";
 import { chooseEnsemble } from "../backup/choose-ensemble.ts";
 import { openArchiveStore } from "../backup/open-archive-store.ts";
+import { readDeletion } from "../backup/read-deletion.ts";
 import { readDialler, type DiallerFlags } from "../backup/read-dialler.ts";
 import { readTarget, type RecoveryTargetFlags } from "../backup/read-target.ts";
 import { watchStore } from "../backup/watch-store.ts";
@@ -25,6 +26,7 @@ import { writeFile, writeStream } from "./write-lines.ts";
 
 export interface ArchiveExportFlags extends RecoveryTargetFlags {
   readonly output?: string;
+  readonly deletion?: string;
 }
 
 export interface ExportFlags extends ConnectFlags, ArchiveExportFlags, DiallerFlags {
@@ -44,7 +46,7 @@ export async function runExport(
     await runArchiveExport(flags.archive, root, flags, deps);
     return;
   }
-  for (const option of ["time", "zxid", "before", "ensemble"] as const) {
+  for (const option of ["time", "zxid", "before", "deletion", "ensemble"] as const) {
     if (flags[option] === undefined) continue;
     throw new SubtreeError("usage", `--${option} requires --archive`);
   }
@@ -67,6 +69,11 @@ export async function runArchiveExport(
   checkRoot(root);
   const target = readTarget(flags, deps.clock);
   const output = new Output(flags, deps);
+  const { deletion } = flags;
+  if (deletion !== undefined) {
+    await write(await readDeletion(archive, root, { ...flags, deletion }, output), flags, deps);
+    return;
+  }
   if (await isServerFolder(archive)) {
     const { dataLogDir: logSource, snapshotOnly: isSnapshotOnly } = flags;
     const keys = readKeyFile(flags.keyFile);

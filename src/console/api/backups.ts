@@ -1,13 +1,16 @@
 /** The calls of the Backups page. */
 import * as v from "valibot";
-import { returns, type Calls, type Unavailable } from "./call.ts";
+import { nodePath, returns, type Calls, type Unavailable } from "./call.ts";
 
 const zxid = v.pipe(
   v.string(),
   v.regex(/^0x[0-9a-f]{1,16}$/u, "Expected a zxid such as 0x1000002"),
 );
 
-/** A recovery target: the latest point, a time, or right after or before a transaction. */
+/**
+ * A recovery target: the latest point, a time, or right after or before a transaction. Or the
+ * znodes of a deletion from `zxid` to `lastZxid`, each as it was when it was deleted.
+ */
 export const when = v.variant("kind", [
   v.object({ kind: v.literal("latest") }),
   v.object({
@@ -16,6 +19,7 @@ export const when = v.variant("kind", [
   }),
   v.object({ kind: v.literal("zxid"), zxid }),
   v.object({ kind: v.literal("before"), zxid }),
+  v.object({ kind: v.literal("deletion"), zxid, lastZxid: zxid }),
 ]);
 export type RecoveryTargetInput = v.InferInput<typeof when>;
 
@@ -45,7 +49,7 @@ export interface ArchiveSummary {
   readonly warnings: readonly string[];
 }
 
-/** A run of deletions by one session. */
+/** Related znodes that one session has deleted in one go. */
 export interface DeletionView {
   /** The lowest common ancestor of the deleted nodes. */
   readonly path: string;
@@ -54,6 +58,16 @@ export interface DeletionView {
   /** The first transaction, and its time. */
   readonly zxid: string;
   readonly timeMs: number;
+  readonly lastZxid: string;
+}
+
+export interface DeletionList {
+  /** The largest ones, newest first. */
+  readonly deletions: readonly DeletionView[];
+  /** The number of smaller ones that are not listed. */
+  readonly unlisted: number;
+  /** A message for each part of the period that could not be searched. */
+  readonly gaps: readonly string[];
 }
 
 export interface BackupsView extends ArchiveSummary {
@@ -81,7 +95,10 @@ export const backupCalls = {
   backUp: { needs: "edit", input: v.object({}), result: returns<Step<null>>() },
   findDeletions: {
     needs: "look",
-    input: v.object({ hours: v.pipe(v.number(), v.minValue(0), v.maxValue(24 * 7)) }),
-    result: returns<Step<readonly DeletionView[]>>(),
+    input: v.object({
+      hours: v.pipe(v.number(), v.minValue(0), v.maxValue(24 * 7)),
+      path: v.optional(nodePath),
+    }),
+    result: returns<Step<DeletionList>>(),
   },
 } satisfies Calls;

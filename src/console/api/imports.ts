@@ -26,6 +26,8 @@ export interface Counts {
   readonly unchanged: number;
   /** Nodes that stay although the file or the backup does not have them. */
   readonly extra: number;
+  /** Existing nodes that stay although their value or ACL differs. */
+  readonly differing: number;
 }
 
 /** A value or an ACL, as one short line. */
@@ -49,6 +51,10 @@ export interface Comparison extends Counts {
   readonly zxid: string;
   readonly timeMs: number;
   readonly isConsistent: boolean;
+  /** False if the file does not say which znodes are containers or have a TTL. */
+  readonly hasKinds: boolean;
+  /** The first of the `differing` nodes. `after` is what the file or the backup has. */
+  readonly differences: readonly Change[];
   /** The first changes of each type, the most destructive type first. */
   readonly changes: readonly Change[];
   /** The number of changes that are not listed. */
@@ -59,6 +65,11 @@ export interface Comparison extends Counts {
   readonly warnings: readonly string[];
   /** A hash of all changes, including the old and new values. */
   readonly fingerprint: string;
+}
+
+export interface Imported extends Counts {
+  /** The first of the `differing` nodes. */
+  readonly differingPaths: readonly string[];
 }
 
 export interface Exported {
@@ -84,7 +95,7 @@ export const importCalls = {
   importNodes: {
     needs: "edit",
     input: v.object({ ...importRequest.entries, fingerprint: v.string() }),
-    result: returns<Step<Counts>>(),
+    result: returns<Step<Imported>>(),
     logged: ["from", "path", "mode"],
   },
 } satisfies Calls;

@@ -12,14 +12,21 @@ import {
   runInWorker,
   usableBases,
 } from "../../backup/index.ts";
-import type { ArchiverOptions, RecoveryPoint, StoreKeys } from "../../backup/index.ts";
-import { pathAt, subpathIn, type Subtree } from "../../subtree/index.ts";
+import type {
+  ArchiverOptions,
+  RecentSearch,
+  RecoveryPoint,
+  StoreKeys,
+} from "../../backup/index.ts";
+import type { DeletionSpan, RecoveryTarget } from "../../backup/index.ts";
+import { pathAt, type Subtree } from "../../subtree/index.ts";
 import { formatHex, isZooKeeperPath } from "../../wire/index.ts";
-import type { DeletionView, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
+import type { DeletionList, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import { ConsoleError } from "../console-error.ts";
 import type { Backups } from "./backups.ts";
 import { queryLiveIdentity, chooseArchive, chooseHistory } from "./choose-archive.ts";
 import type { ArchiveChoice, LiveIdentity } from "./choose-archive.ts";
+import { listDeletions } from "./list-deletions.ts";
 import { inflateLines, parseSubtree } from "./parse-subtree.ts";
 
 export interface ArchiveOptions extends ArchiverOptions {
@@ -109,32 +116,28 @@ export class ArchiveBackups implements Backups {
     when: RecoveryTargetInput,
     signal: AbortSignal,
   ): Promise<Subtree> => {
-    const { root, store } = this.#options;
-    const place = pathAt(root, path === "/" ? "" : path);
+    const { store } = this.#options;
+    const place = this.#placeOf(path);
     if (isZooKeeperPath(place)) {
       throw new ConsoleError("badInput", `Cannot restore '${path}': it is a reserved path`);
     }
-    const target = "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
-    const request = {
-      ...(await this.#baseRequest()),
-      path: place,
-      target,
-    };
+    const request = { ...(await this.#baseRequest()), path: place, target: targetOf(when) };
     const lines = inflateLines(await runInWorker("export", request, signal));
     return { ...(await parseSubtree(lines, store.title)), path };
   };
 
   readonly findDeletions = async (
+    search: RecentSearch,
     signal: AbortSignal,
-    withinMs: number,
-  ): Promise<DeletionView[]> => {
-    const request = { ...(await this.#baseRequest()), path: this.#options.root, withinMs };
-    const found = await runInWorker("deletions", request, signal);
-    return found.map(({ root, nodeCount, session, zxid, timeMs }) => {
-      const path = pathAt("/", subpathIn(request.path, root) ?? "");
-      return { path, nodeCount, session: formatHex(session), zxid: formatHex(zxid), timeMs };
-    });
+  ): Promise<DeletionList> => {
+    const request = { ...(await this.#baseRequest()), ...search, path: this.#placeOf(search.path) };
+    return listDeletions(await runInWorker("deletions", request, signal), this.#options.root);
   };
+
+  /** Returns the path that the archive has for one of the console. */
+  #placeOf(path: string): string {
+    return pathAt(this.#options.root, path === "/" ? "" : path);
+  }
 
   async #choose(): Promise<
     ArchiveChoice & Pick<LiveIdentity, "zxid"> & { readonly ensemble: string }
@@ -180,6 +183,11 @@ export class ArchiveBackups implements Backups {
     const advice = "To restore from one of them, start the console with --ensemble and its name.";
     return [`This location has only other archives: ${names.join(", ")}. ${advice}`];
   }
+}
+
+function targetOf(when: RecoveryTargetInput): RecoveryTarget | DeletionSpan {
+  if (when.kind === "deletion") return { first: BigInt(when.zxid), last: BigInt(when.lastZxid) };
+  return "zxid" in when ? { ...when, zxid: BigInt(when.zxid) } : when;
 }
 
 function refusal(reason: string): ConsoleError {

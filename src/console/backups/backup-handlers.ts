@@ -11,6 +11,7 @@ import { JobQueue } from "./job-queue.ts";
 import { blocksOf, exportLive, formatSubtree, type Subtree } from "../../subtree/index.ts";
 
 const HOUR_MS = 3_600_000;
+const DELETIONS_MAX = 8;
 /** A description is cached for this multiple of its read time: an archive may be huge. */
 const REUSE_FACTOR = 3;
 
@@ -57,12 +58,12 @@ export const backupHandlers: Handlers<typeof backupCalls & typeof importCalls> =
       return null;
     });
   },
-  async *findDeletions({ hours }, context) {
+  async *findDeletions({ hours, path = "/" }, context) {
     const { ensemble, signal } = context;
     const find = await requireCapability(context, "findDeletions");
     yield* ensemble.part(JobQueue).run(signal, (report) => {
       report("Searching the archive");
-      return find(signal, hours * HOUR_MS);
+      return find({ path, withinMs: hours * HOUR_MS, limit: DELETIONS_MAX }, signal);
     });
   },
   exportNodes,

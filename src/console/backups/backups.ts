@@ -1,6 +1,7 @@
 /** An ensemble's backups, in any store. An unavailable operation holds the reason instead. */
+import type { RecentSearch } from "../../backup/index.ts";
 import type { Subtree } from "../../subtree/index.ts";
-import type { DeletionView, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
+import type { DeletionList, ArchiveSummary, RecoveryTargetInput } from "../api/backups.ts";
 import type { Unavailable } from "../api/call.ts";
 
 export interface Backups {
@@ -12,9 +13,9 @@ export interface Backups {
   readonly read:
     | ((path: string, when: RecoveryTargetInput, signal: AbortSignal) => Promise<Subtree>)
     | Unavailable;
-  /** Returns the largest deletions of the last `withinMs` that are archived, newest first. */
+  /** Returns the largest recent deletions that can be undone. The path is relative, as above. */
   readonly findDeletions:
-    ((signal: AbortSignal, withinMs: number) => Promise<readonly DeletionView[]>) | Unavailable;
+    ((search: RecentSearch, signal: AbortSignal) => Promise<DeletionList>) | Unavailable;
   /** A command or a manifest that replaces all data of the ensemble, for the page to show. */
   readonly fullRestore: string;
 }

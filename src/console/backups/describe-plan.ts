@@ -1,10 +1,11 @@
 /** Describes the plan of an import for the user, and takes its fingerprint. */
 import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { formatCount } from "../../base/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
 import { orNull } from "../../recipes/index.ts";
-import { formatEntry, inBatches, retryRead } from "../../subtree/index.ts";
-import type { ImportPlan, ImportStep, SubtreeNode } from "../../subtree/index.ts";
+import { formatEntry, inBatches, retryRead, subpathIn } from "../../subtree/index.ts";
+import type { ImportPlan, ImportStep, Subtree, SubtreeNode } from "../../subtree/index.ts";
 import type { Change, Comparison, Excerpt } from "../api/imports.ts";
 import { previewOf } from "../tree/node-value.ts";
 
@@ -16,6 +17,7 @@ const ACL_LENGTH_MAX = 500;
 const CONTEXT_LENGTH = 40;
 
 type Content = Pick<SubtreeNode, "data" | "acl"> & Partial<SubtreeNode>;
+type Reader = Pick<EnsembleClient, "getData" | "getAcl">;
 
 /**
  * The fingerprint covers values and not versions. So it stays the same if somebody changes a node
@@ -24,13 +26,10 @@ type Content = Pick<SubtreeNode, "data" | "acl"> & Partial<SubtreeNode>;
  */
 export async function describePlan(
   plan: ImportPlan,
-  client: Pick<EnsembleClient, "getData" | "getAcl">,
+  client: Reader,
 ): Promise<Pick<Comparison, "changes" | "unlisted" | "fingerprint">> {
   const readOld = async ({ type, path }: ImportStep): Promise<Content | undefined> => {
-    if (type === "create" || type === "raise") return undefined;
-    const read = () => Promise.all([client.getData(path), client.getAcl(path)]);
-    const found = await orNull(retryRead(read), "noNode");
-    return found ? { data: found[0].data, acl: found[1].acl } : undefined;
+    return type === "create" || type === "raise" ? undefined : readContent(client, path);
   };
   const listed: Record<Change["type"], Change[]> = {
     delete: [],
@@ -59,6 +58,35 @@ export async function describePlan(
   listed.delete.reverse();
   const changes = Object.values(listed).flat();
   return { changes, unlisted, fingerprint: hash.digest("hex") };
+}
+
+/** Describes the first znodes that a plan keeps although they differ, as the changes it omits. */
+export async function describeDifferences(
+  plan: ImportPlan,
+  { subtree, root }: { readonly subtree: Subtree; readonly root: string },
+  client: Reader,
+): Promise<Change[]> {
+  const { table } = subtree.nodes;
+  const describe = async (path: string): Promise<Change> => {
+    const node = table.nodeAt(table.intern(subpathIn(root, path) ?? ""));
+    const old = await readContent(client, path);
+    const step: ImportStep = isDeepStrictEqual(old?.data, node.data)
+      ? { type: "setAcl", path, node, aversion: 0 }
+      : { type: "setData", path, node, version: 0 };
+    return { type: step.type, path, ...sidesOf(step, old) };
+  };
+  const differences: Change[] = [];
+  const listed = plan.differingPaths().take(LISTED_PER_TYPE_MAX);
+  for await (const paths of inBatches(listed, STEPS_PER_BATCH)) {
+    differences.push(...(await Promise.all(paths.map(describe))));
+  }
+  return differences;
+}
+
+async function readContent(client: Reader, path: string): Promise<Content | undefined> {
+  const read = () => Promise.all([client.getData(path), client.getAcl(path)]);
+  const found = await orNull(retryRead(read), "noNode");
+  return found ? { data: found[0].data, acl: found[1].acl } : undefined;
 }
 
 function sidesOf(step: ImportStep, old: Content | undefined): Pick<Change, "before" | "after"> {

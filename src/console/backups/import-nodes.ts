@@ -6,17 +6,18 @@ import { decodeText, formatCount } from "../../base/index.ts";
 import { compareSubtree, importSubtree } from "../../subtree/index.ts";
 import type { ImportOptions, Subtree } from "../../subtree/index.ts";
 import { formatHex } from "../../wire/index.ts";
-import type { Comparison, Counts, ImportRequest } from "../api/imports.ts";
+import type { Comparison, Counts, ImportRequest, Imported } from "../api/imports.ts";
 import { ConsoleError, toConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
 import { requireCapability } from "./capabilities.ts";
-import { describePlan } from "./describe-plan.ts";
+import { describeDifferences, describePlan } from "./describe-plan.ts";
 import { explainBackupError } from "./explain-backup-error.ts";
 import type { Report } from "./job-queue.ts";
 import { parseSubtree } from "./parse-subtree.ts";
 
 /** The default of `ensemble import`. */
 const RAISE_MAX = 1_000_000;
+const DIFFERING_PATHS_MAX = 8;
 
 export async function compareImport(
   request: ImportRequest,
@@ -27,9 +28,10 @@ export async function compareImport(
   const onProgress = report("Comparing with the servers");
   const client = await context.ensemble.reader();
   const plan = await compareSubtree({ client, subtree, options, onProgress });
-  const { zxid, timeMs, isConsistent } = subtree;
-  const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent };
-  const notes = { keptAcls: plan.keptAcls, warnings: plan.warnings };
+  const { zxid, timeMs, isConsistent, hasKinds } = subtree;
+  const source = { path: options.root, zxid: formatHex(zxid), timeMs, isConsistent, hasKinds };
+  const differences = await describeDifferences(plan, { subtree, root: options.root }, client);
+  const notes = { keptAcls: plan.keptAcls, warnings: plan.warnings, differences };
   return { ...source, ...countsOf(plan), ...notes, ...(await describePlan(plan, client)) };
 }
 
@@ -37,7 +39,7 @@ export async function importNodes(
   request: ImportRequest & { readonly fingerprint: string },
   context: Context,
   report: Report,
-): Promise<Counts> {
+): Promise<Imported> {
   const prepared = await prepare(request, context, report);
   return context.ensemble.changeAs(context.caller.name, async (client) => {
     const call = { ...prepared, client };
@@ -57,7 +59,8 @@ export async function importNodes(
       const state = `Changes made so far: ${formatCount(written)}. Compare again to see the rest`;
       throw new ConsoleError(known.code, `${known.message}. ${state}`);
     }
-    return countsOf(plan);
+    const differingPaths = plan.differingPaths().take(DIFFERING_PATHS_MAX).toArray();
+    return { ...countsOf(plan), differingPaths };
   });
 }
 
@@ -66,8 +69,12 @@ async function prepare(
   context: Context,
   report: Report,
 ): Promise<{ subtree: Subtree; options: ImportOptions }> {
-  const { path, mode, counters } = request;
-  report(`Reading the ${request.from.kind}`);
+  const { from, path, mode, counters } = request;
+  if (mode === "exact" && from.kind === "backup" && from.when.kind === "deletion") {
+    const reason = "it has only the deleted znodes, so all others would be lost";
+    throw new ConsoleError("badInput", `The undo of a deletion cannot delete znodes: ${reason}`);
+  }
+  report(`Reading the ${from.kind}`);
   const subtree = await readSource(request, context);
   const options = {
     root: path ?? subtree.path,
@@ -101,6 +108,6 @@ function* linesOf(text: string): Generator<string> {
   yield text.slice(from);
 }
 
-function countsOf({ created, changed, deleted, unchanged, extra }: Counts): Counts {
-  return { created, changed, deleted, unchanged, extra };
+function countsOf({ created, changed, deleted, unchanged, extra, differing }: Counts): Counts {
+  return { created, changed, deleted, unchanged, extra, differing };
 }

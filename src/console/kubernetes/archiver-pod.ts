@@ -1,10 +1,10 @@
 /**
- * Reads an archive by running `ensemble backup export` in the archiver's pod. That pod has the
- * volume or the keys of the bucket, so the console needs neither.
+ * Reads an archive by running `ensemble backup export` and `blame` in the archiver's pod. That pod
+ * has the volume or the keys of the bucket, so the console needs neither.
  */
 import { createInterface } from "node:readline";
-import { exactNameOf } from "../../backup/index.ts";
-import { withContext } from "../../base/index.ts";
+import { exactNameOf, formatSpan, type RecentDeletions } from "../../backup/index.ts";
+import type { Clock } from "../../base/index.ts";
 import { POD, type KubeObject } from "../../kube/index.ts";
 import { execInPod, type Cluster } from "../../kube/user/index.ts";
 import {
@@ -20,7 +20,9 @@ import { SubtreeParser, type Subtree } from "../../subtree/index.ts";
 import { readAnswer } from "../../system/index.ts";
 import type { RecoveryTargetInput } from "../api/backups.ts";
 import type { Backups } from "../backups/backups.ts";
+import { listDeletions } from "../backups/list-deletions.ts";
 import { ConsoleError } from "../console-error.ts";
+import { parseBlame } from "./blame-output.ts";
 import { withConsoleErrors } from "./cluster-context.ts";
 import { findDenial, type AccessCheck } from "./permissions.ts";
 
@@ -31,6 +33,7 @@ export async function reachArchive(
   { cluster }: ClusterEnsemble,
   { store, schedule }: { readonly store: KubeObject; readonly schedule: KubeObject | undefined },
   may: AccessCheck,
+  clock: Clock,
 ): Promise<Pick<Backups, "read" | "findDeletions">> {
   const unavailable = (reason: string) => {
     const unknown = { unknown: `${reason}. ${FIX}` };
@@ -49,47 +52,77 @@ export async function reachArchive(
   if (refusal !== null) return unavailable(`${refusal}, which is needed to read the archive`);
   const archiver = archiverName(schedule.metadata.name);
   const location = locationOf(spec);
-  const log = `ensemble backup log '${location}' --ensemble ${archive} --deleted`;
-  const inPod = withContext(`kubectl exec -n ${namespace} deploy/${archiver}`, cluster.flags);
+  const run = <Result>(command: PodCommand<Result>, signal: AbortSignal): Promise<Result> =>
+    withConsoleErrors(runInPod(cluster, archiver, command, signal));
   return {
     read: (path, when, signal) => {
-      const args = ["backup", "export", `--ensemble=${archive}`, ...exportOptions(when)];
-      return withConsoleErrors(
-        runExport(cluster, archiver, [...args, "--", location, path], signal),
-      );
+      const options = [`--ensemble=${archive}`, ...exportOptions(when)];
+      return run(exportCommand(["backup", "export", ...options, "--", location, path]), signal);
     },
-    findDeletions: { unknown: `To list deletions: ${inPod} -- ${log}` },
+    findDeletions: async ({ path, withinMs, limit }, signal) => {
+      const since = new Date(clock.wallMs() - withinMs).toISOString();
+      const filter = ["--undoable", `--since=${since}`, `--limit=${limit}`];
+      const args = ["blame", "--json", `--ensemble=${archive}`, ...filter, "--", location, path];
+      return listDeletions(await run(blameCommand(args), signal), "/");
+    },
   };
+}
+
+interface PodCommand<Result> {
+  readonly args: readonly string[];
+  /** Takes a line of the output. */
+  push(line: string): void;
+  /** Returns null if the command has failed. */
+  end(isSuccess: boolean): Result | null;
+}
+
+function exportCommand(args: readonly string[]): PodCommand<Subtree> {
+  const parser = new SubtreeParser("the archiver's export");
+  return {
+    args,
+    push: (line) => parser.push(line),
+    end: (isSuccess) => (isSuccess ? parser.end() : null),
+  };
+}
+
+/** `blame` exits with 1 if it finds nothing, so only its report shows success. */
+function blameCommand(args: readonly string[]): PodCommand<RecentDeletions> {
+  let report: RecentDeletions | null = null;
+  return { args, push: (line) => void (report ??= parseBlame(line)), end: () => report };
 }
 
 function exportOptions(when: RecoveryTargetInput): string[] {
   if (when.kind === "latest") return [];
   if (when.kind === "time") return [`--time=${new Date(when.timeMs).toISOString()}`];
+  if (when.kind === "deletion") {
+    return [`--deletion=${formatSpan({ first: BigInt(when.zxid), last: BigInt(when.lastZxid) })}`];
+  }
   return [`--${when.kind}=${when.zxid}`];
 }
 
-async function runExport(
+async function runInPod<Result>(
   cluster: Cluster,
   archiver: string,
-  args: readonly string[],
+  command: PodCommand<Result>,
   signal: AbortSignal,
-): Promise<Subtree> {
+): Promise<Result> {
   const pods = await cluster.list(POD, backupLabels(archiver));
   const name = pods.find(isRunning)?.metadata.name;
   if (name === undefined) {
     throw new ConsoleError("failed", `The ${archiver} pod is not running. ${FIX}`);
   }
   const place = { pod: name, container: BACKUP_CONTAINER };
-  const { stdout, stderr, result, close } = await execInPod(cluster, place, ["ensemble", ...args]);
+  const words = ["ensemble", ...command.args];
+  const { stdout, stderr, result, close } = await execInPod(cluster, place, words);
   signal.addEventListener("abort", close);
   try {
     signal.throwIfAborted();
-    const parser = new SubtreeParser(archiver);
-    for await (const line of createInterface(stdout)) parser.push(line);
-    if (result.isSuccess) return parser.end();
+    for await (const line of createInterface(stdout)) command.push(line);
+    const outcome = command.end(result.isSuccess);
+    if (outcome !== null) return outcome;
     // Lines of progress may precede the error.
     const reason = /^ensemble: (.*)/msu.exec(await readAnswer(stderr))?.[1]?.trim() ?? "";
-    throw new ConsoleError("failed", reason || `The export in ${name} exited prematurely`);
+    throw new ConsoleError("failed", reason || `The command in ${name} exited prematurely`);
   } finally {
     signal.removeEventListener("abort", close);
     close();

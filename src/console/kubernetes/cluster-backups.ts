@@ -54,7 +54,7 @@ export async function findBackups(
       refusal === null
         ? () => withConsoleErrors(backUp(target, storeName, clock))
         : { unknown: refusal },
-    ...(await reachArchive(target, { store, schedule }, may)),
+    ...(await reachArchive(target, { store, schedule }, may, clock)),
     fullRestore,
   };
 }

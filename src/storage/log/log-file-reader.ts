@@ -37,6 +37,9 @@ export type RecordVisitor = (zxid: bigint, payload: Buffer, end: number) => bool
 /** Bytes that are read at a time, unless a record is larger. */
 export const WINDOW_BYTES = 256 * 1024;
 
+/** Enough for the header of a file and a usual record. */
+const HEAD_BYTES = 4096;
+
 const zeros = Buffer.alloc(WINDOW_BYTES);
 
 /**
@@ -55,6 +58,27 @@ export function scanLogFile(
 }
 
 /**
+ * Returns the first record of `file`, and reads little else; null if it has none.
+ * @throws as `scanLogFile`.
+ */
+export async function readFirstRecord(
+  files: FileOps,
+  file: string,
+  keys: DiskKeys,
+): Promise<Buffer | null> {
+  let first: Buffer | null = null;
+  const take: RecordVisitor = (_, payload) => {
+    first = payload;
+    return false;
+  };
+  const scan = async (view: FileWindow, isHeaderWhole: boolean): Promise<void> => {
+    if (isHeaderWhole) await scanRecords(file, view, take);
+  };
+  await readLogFile(files, file, keys, scan, HEAD_BYTES);
+  return first;
+}
+
+/**
  * Opens `file` and calls `use` with a window at the beginning of the file.
  * @throws StorageError `corrupt-log` when the file is not a log, `io`, or any error that `use`
  * throws.
@@ -64,11 +88,12 @@ export async function readLogFile<T>(
   file: string,
   keys: DiskKeys,
   use: (view: FileWindow, isHeaderWhole: boolean) => Promise<T>,
+  firstBytes = WINDOW_BYTES,
 ): Promise<T> {
   try {
     return await readFile(files, file, async (opened) => {
       const view = new FileWindow(opened, await opened.size());
-      return use(view, await view.isHeaderWhole(file, keys));
+      return use(view, await view.isHeaderWhole(file, keys, firstBytes));
     });
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -184,8 +209,8 @@ export class FileWindow {
    * Loads the beginning of the file. Returns false when its header is cut off or was never written.
    * @throws WireError when the file has the header of another format.
    */
-  async isHeaderWhole(file: string, keys: DiskKeys): Promise<boolean> {
-    await this.moveTo(0, WINDOW_BYTES);
+  async isHeaderWhole(file: string, keys: DiskKeys, firstBytes: number): Promise<boolean> {
+    await this.moveTo(0, firstBytes);
     const head = this.bytes.subarray(0, LOG_HEADER_BYTES);
     const proper = encodeLogHeader();
     if (head.equals(proper)) return true;

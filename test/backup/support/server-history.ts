@@ -90,10 +90,10 @@ export class ServerHistory {
     this.apply({ type: OpCode.create, ...node });
   }
 
-  apply(txn: Txn): void {
+  apply(txn: Txn, clientId = 1n): void {
     this.zxid += 1n;
     this.timeMs += 1000;
-    const header = { clientId: 1n, cxid: 0, zxid: this.zxid, timeMs: this.timeMs, type: txn.type };
+    const header = { clientId, cxid: 0, zxid: this.zxid, timeMs: this.timeMs, type: txn.type };
     this.tree.apply(header, txn);
     const writer = new JuteWriter(256);
     const digest = { version: DIGEST_VERSION, treeDigest: this.tree.digest };

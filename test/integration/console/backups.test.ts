@@ -16,6 +16,7 @@ import {
 } from "../../../src/backup/index.ts";
 import type { EnsembleClient } from "../../../src/client/index.ts";
 import type { ImportRequest } from "../../../src/console/api/imports.ts";
+import { formatHex } from "../../../src/wire/index.ts";
 import { connect } from "../../support/strict-client.ts";
 import { TestEnsemble } from "../../support/ensemble/test-ensemble.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -81,7 +82,12 @@ describeInBrowser("backups", () => {
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "archive-"));
-    const config = { reconfigEnabled: true, tickTime: 2000, "ensemble.id": IDENTITY };
+    const config = {
+      reconfigEnabled: true,
+      extendedTypesEnabled: true,
+      tickTime: 2000,
+      "ensemble.id": IDENTITY,
+    };
     ensemble = await TestEnsemble.start(2, config);
     const servers = ensemble.connectString();
     const begun = Promise.withResolvers<ArchiverEvent>();
@@ -134,6 +140,134 @@ describeInBrowser("backups", () => {
     await expectText(region(page, "Restore"), "Restored /kafka/topics: 5 created");
     expect(await read("/kafka/topics/refunds")).toBe('{"partitions":12,"replicas":3}');
     expect(await read("/kafka/controller")).toBe("2");
+  });
+
+  test("an undo has the writes during its deletion, and names what it keeps", async () => {
+    const admin = await connect(ensemble.connectString());
+    onTestFinished(() => admin.close());
+    for (const path of ["/inv/tmp", "/inv/cfg", "/inv/limit", "/unrelated/a"])
+      await put(path, "v1");
+    await admin.deleteSubtree("/unrelated");
+    await admin.delete("/inv/tmp");
+    await client.setData("/inv/cfg", "v2");
+    await put("/inv/order-7", "paid");
+    await admin.deleteSubtree("/inv");
+    await put("/inv/limit", "default");
+    await untilArchived();
+    const page = await openPage(site, "/backups");
+    await page.getByRole("radio", { name: /^\/unrelated 2 znodes/u }).waitFor();
+    await page.getByRole("radio", { name: /^\/inv 5 znodes/u }).check();
+    expect(await page.getByLabel("Also delete").count()).toBe(0);
+    await page.getByLabel("Continue sequence numbers").uncheck();
+    await button(page, "Compare").click();
+    await expectText(region(page, "Comparison"), counts(3, 0, 0, 2));
+    await expectText(region(page, "Comparison"), "This keeps 1 existing znode whose value or ACL");
+    const kept = page.getByRole("list", { name: "Kept differences" });
+    await expectText(kept, /\/inv\/limit\s+now\s+default.*\s+backup\s+v1/u);
+    await expectAccessible(page);
+    await confirm(page, 3, "Restore");
+    await expectText(region(page, "Restore"), /3 created.*Kept 1 existing .*: \/inv\/limit\./u);
+    const paths = ["/inv/cfg", "/inv/order-7", "/inv/limit", "/unrelated"];
+    expect(await Promise.all(paths.map(read))).toEqual(["v2", "paid", "default", null]);
+  });
+
+  test("the list of deletions omits a restore's own writes, says when it is cut, and filters", async () => {
+    for (let at = 0; at < 10; at++) {
+      await put(`/many/n${at}`);
+      await client.delete(`/many/n${at}`);
+    }
+    await put("/many/.keep");
+    await untilArchived();
+    await client.deleteSubtree("/many");
+    const from = {
+      kind: "backup",
+      when: { kind: "before", zxid: formatHex(client.lastZxidSeen) },
+    } as const;
+    await untilArchived();
+    const restore = { ...latest("/many"), from };
+    const { fingerprint, changes } = await finish(site.call("compareImport", restore));
+    expect(changes.map(({ type }) => type)).toContain("raise");
+    await finish(site.call("importNodes", { ...restore, fingerprint }));
+    await client.sync("/many");
+    await untilArchived();
+    const page = await openPage(site, "/backups");
+    const filter = async (path: string): Promise<void> => {
+      await page.getByLabel("Filter by path").fill(path);
+      await page.keyboard.press("Enter");
+    };
+    await filter("/many/");
+    await expectText(region(page, "Restore"), "omits 3 others");
+    const list = page.getByRole("radiogroup", { name: "Deletions" });
+    expect(await list.innerText()).not.toContain("/.n");
+    await filter("/many/n0");
+    await expectText(list, /^\/many\/n0\s+1 znode/u);
+    expect(await region(page, "Restore").innerText()).not.toContain("omits");
+    await filter("many");
+    await expectText(page.getByRole("alert"), "path");
+  });
+
+  test("a time after the archive's end is not called the latest recovery point", async () => {
+    const page = await openPage(site, "/backups");
+    await page.getByLabel("A point in time").check();
+    await expectText(region(page, "Restore"), "This is the latest recovery point.");
+    await page.getByLabel("Time", { exact: true }).fill("2099-02-03T04:05:06");
+    await expectText(region(page, "Restore"), "This time is after the end of the archive");
+    expect(await region(page, "Restore").innerText()).not.toContain("latest recovery point");
+  });
+
+  /** Opens the import dialog with these lines, and compares. */
+  const compareFile = async (page: Page, text: string): Promise<void> => {
+    await button(page, "Import…").click();
+    const file = { name: "nodes.jsonl", mimeType: "", buffer: Buffer.from(text) };
+    await page.getByLabel("A file from").setInputFiles(file);
+    await button(page, "Compare").click();
+  };
+  const exportFile = async (page: Page): Promise<string> => {
+    const downloading = page.waitForEvent("download");
+    await button(page, "Export").click();
+    return readFileSync(await (await downloading).path(), "utf8");
+  };
+
+  test("on a laptop, the confirmation of a long import is in view", async () => {
+    const paths = Array.from({ length: 20 }, (_, at) => `/long/n${at}`);
+    for (const path of paths) await put(path, "old");
+    const page = await openPage(site, "/tree/long", { viewport: { width: 1280, height: 800 } });
+    const text = await exportFile(page);
+    await Promise.all(paths.map((path) => client.setData(path, "new")));
+    await compareFile(page, text);
+    for (const control of [page.getByLabel("Type that number"), button(page, "Import")]) {
+      const { x, y, width, height } = (await control.boundingBox())!;
+      const centre = [x + width / 2, y + height / 2] as const;
+      const isOnTop = await control.evaluate(
+        (own, at) => own === document.elementFromPoint(...at),
+        centre,
+      );
+      expect([isOnTop, y + height < 800]).toEqual([true, true]);
+    }
+    await expectAccessible(page);
+    await confirm(page, 20, "Import");
+    await expectText(page.getByRole("dialog"), "Imported /long: 0 created, 20 changed");
+  });
+
+  test("export and import keep containers and TTLs, or say that the file lacks them", async () => {
+    await put("/typed");
+    await client.create("/typed/box", "", { mode: "container" });
+    await client.create("/typed/lease", "", { mode: "persistentWithTtl", ttlMs: 3_600_000 });
+    const page = await openPage(site, "/tree/typed");
+    const text = await exportFile(page);
+    await client.deleteSubtree("/typed", { keepRoot: true });
+    await compareFile(page, text);
+    await confirm(page, 2, "Import");
+    await expectText(page.getByRole("dialog"), "Imported /typed: 2 created");
+    await button(page, "Close").click();
+    expect(await exportFile(page)).toMatch(/"kind":"container".*\n.*"kind":"ttl","ttlMs":3600000/u);
+
+    await client.deleteSubtree("/typed", { keepRoot: true });
+    await compareFile(page, text.replace('"kinds":true', '"kinds":false'));
+    await expectText(
+      region(page, "Comparison"),
+      "Container and TTL znodes are created as persistent",
+    );
   });
 
   test("an export comes back as Windows saves it, and a stale plan is refused", async () => {
@@ -229,9 +363,14 @@ describeInBrowser("backups", () => {
       untilArchived(),
     ]);
     const found = await finish(other.call("findDeletions", { hours: 1 }));
-    expect(found).toMatchObject([{ path: "/old", nodeCount: 2 }]);
-    const from = { kind: "backup", when: { kind: "before", zxid: found[0]!.zxid } } as const;
-    const { changes } = await finish(other.call("compareImport", { ...latest("/"), from }));
+    expect(found).toMatchObject({ deletions: [{ path: "/old", nodeCount: 2 }], unlisted: 0 });
+    const below = await finish(other.call("findDeletions", { hours: 1, path: "/old/a" }));
+    expect(below).toEqual(found);
+    const { zxid, lastZxid } = found.deletions[0]!;
+    const from = { kind: "backup", when: { kind: "deletion", zxid, lastZxid } } as const;
+    const undo = { ...latest("/old"), from };
+    await expect(other.call("compareImport", undo)).rejects.toThrow("cannot delete znodes");
+    const { changes } = await finish(other.call("compareImport", { ...undo, mode: "missing" }));
     expect(changes.map(({ path }) => path)).toEqual(["/old", "/old/a"]);
   });
 

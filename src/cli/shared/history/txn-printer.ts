@@ -9,9 +9,10 @@ export interface PrinterFlags extends TxnFilter {
 }
 
 export class TxnPrinter {
+  /** Set if the filter asks for znodes, which the end of a session may not list. */
+  readonly ephemerals: EphemeralNodes | undefined;
   readonly #flags: PrinterFlags;
   readonly #output: Output;
-  readonly #ephemerals = new EphemeralNodes();
   readonly #onProgress: (done: number) => void;
   #readCount = 0;
   #printedCount = 0;
@@ -19,9 +20,15 @@ export class TxnPrinter {
   #lastMs = 0;
 
   constructor(flags: PrinterFlags, output: Output) {
+    const asksForNodes = flags.path !== undefined || flags.type !== undefined;
+    this.ephemerals = asksForNodes ? new EphemeralNodes() : undefined;
     this.#flags = flags;
     this.#output = output;
     this.#onProgress = output.progress.of("Transactions read");
+  }
+
+  get readCount(): number {
+    return this.#readCount;
   }
 
   /** Takes the next transaction. Returns a promise if the reader of the output is behind. */
@@ -29,9 +36,8 @@ export class TxnPrinter {
     this.#readCount += 1;
     this.#lastMs = decoded.header.timeMs;
     this.#firstMs ??= this.#lastMs;
-    const asksForNodes = this.#flags.path !== undefined || this.#flags.type !== undefined;
-    const whole = asksForNodes ? this.#ephemerals.complete(decoded) : decoded;
-    if (asksForNodes) this.#ephemerals.apply(decoded);
+    const whole = this.ephemerals?.complete(decoded) ?? decoded;
+    this.ephemerals?.apply(decoded);
     const filtered = filterTxn(whole, this.#flags);
     this.#onProgress(this.#readCount);
     if (filtered === null) return undefined;

@@ -18,10 +18,13 @@ const badges: Readonly<Record<Change["type"], readonly [look: string, text: stri
   raise: ["", "counter"],
 };
 
-export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element {
+interface Props {
+  readonly of: Comparison;
+  readonly source: "file" | "backup" | "deletion";
+}
+
+export function ComparisonView({ of, source }: Props): JSX.Element {
   const { created, changed, deleted, unchanged, extra, changes, unlisted } = of;
-  const [from, setFrom] = useState(0);
-  const rows = changes.slice(from, from + PAGE_LENGTH);
   const counts = [
     ["good", created, "to create"],
     ["warn", changed, "to change"],
@@ -38,12 +41,24 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
         ))}
       </ul>
       <p class="weak">
-        Compared <Plain text={of.path} /> with its state at <Time ms={of.timeMs} /> ({of.zxid}).
+        Compared <Plain text={of.path} /> with{" "}
+        {source === "deletion" ? (
+          "the deleted znodes, each as it was when it was deleted."
+        ) : (
+          <>
+            its state at <Time ms={of.timeMs} /> ({of.zxid}).
+          </>
+        )}
         {extra > 0 && ` This keeps ${countOf(extra, "znode")} found only on the servers.`}
         {unlisted > 0 && ` The list omits ${countOf(unlisted, "change")}.`}
       </p>
       {!of.isConsistent && (
         <p class="note warn">The export may be inconsistent due to concurrent writes.</p>
+      )}
+      {!of.hasKinds && created > 0 && (
+        <p class="note warn">
+          The file has no znode types. Container and TTL znodes are created as persistent.
+        </p>
       )}
       {of.keptAcls > 0 && (
         <p class="note warn">
@@ -56,21 +71,55 @@ export function ComparisonView({ of }: { readonly of: Comparison }): JSX.Element
       {changes.length === 0 ? (
         <p class="note">No changes with these options.</p>
       ) : (
-        <ul class="backup-changes" aria-label="Changes">
-          {rows.map(({ type, path, before, after }) => (
-            <li>
-              <span class={`badge ${badges[type][0]}`}>{badges[type][1]}</span>
-              <span class="mono">
-                <Plain text={path} />
-              </span>
-              <Side name="now" of={before} />
-              <Side name="after" of={after} />
-            </li>
-          ))}
-        </ul>
+        <ChangeList label="Changes" changes={changes} newName="after" />
       )}
-      <Pager list={{ from, total: changes.length, rows: PAGE_LENGTH }} onMove={setFrom} />
+      {of.differing > 0 && (
+        <>
+          <p class="note warn">
+            This keeps {describeDiffering(of.differing)}.
+            {of.differing > of.differences.length &&
+              ` The first ${of.differences.length} are listed.`}{" "}
+            To replace such znodes, choose to overwrite.
+          </p>
+          <ChangeList
+            label="Kept differences"
+            changes={of.differences}
+            newName={source === "file" ? "file" : "backup"}
+          />
+        </>
+      )}
     </section>
+  );
+}
+
+function describeDiffering(count: number): string {
+  return `${countOf(count, "existing znode")} whose value or ACL differs`;
+}
+
+function ChangeList(props: {
+  readonly label: string;
+  readonly changes: readonly Change[];
+  /** What to call the side that the servers do not have now. */
+  readonly newName: string;
+}): JSX.Element {
+  const { label, changes, newName } = props;
+  const [from, setFrom] = useState(0);
+  return (
+    <>
+      <ul class="backup-changes" aria-label={label}>
+        {changes.slice(from, from + PAGE_LENGTH).map(({ type, path, before, after }) => (
+          <li>
+            <span class={`badge ${badges[type][0]}`}>{badges[type][1]}</span>
+            <span class="mono">
+              <Plain text={path} />
+            </span>
+            <Side name="now" of={before} />
+            <Side name={newName} of={after} />
+          </li>
+        ))}
+      </ul>
+      <Pager list={{ from, total: changes.length, rows: PAGE_LENGTH }} onMove={setFrom} />
+    </>
   );
 }
 
@@ -113,15 +162,21 @@ export function Outcome(props: {
   readonly of: NonNullable<Import["outcome"]>;
   readonly onLeave?: () => void;
 }): JSX.Element {
-  const { path, created, changed, deleted } = props.of;
+  const { path, created, changed, deleted, differing, differingPaths } = props.of;
   const counts = Object.entries({ created, changed, deleted }).map(([word, count]) => {
     return `${formatCount(count)} ${word}`;
   });
   const note = useRef<HTMLParagraphElement | null>(null);
   useEffect(() => note.current?.focus(), []);
   return (
-    <p ref={note} class="note good" tabIndex={-1}>
+    <p ref={note} class={`note ${differing > 0 ? "warn" : "good"}`} tabIndex={-1}>
       {props.verb} <Plain text={path} />: {counts.join(", ")}.{" "}
+      {differing > 0 && (
+        <>
+          Kept {describeDiffering(differing)}: <Plain text={differingPaths.join(", ")} />
+          {differing > differingPaths.length && " and others"}.{" "}
+        </>
+      )}
       <a href={hrefOf("tree", path)} onClick={props.onLeave}>
         Show it in the tree
       </a>

@@ -33,9 +33,12 @@ export function ImportDialog({
   const job = useImport(request);
   const { comparison, outcome } = job;
   const action = comparison ? (
-    <Button look={comparison.deleted > 0 ? "danger" : "primary"} blockedBy={job.blockedBy}>
-      Import
-    </Button>
+    <>
+      <Confirmation job={job} />
+      <Button look={comparison.deleted > 0 ? "danger" : "primary"} blockedBy={job.blockedBy}>
+        Import
+      </Button>
+    </>
   ) : (
     <Button look="primary" blockedBy={request === null ? "Choose a file first" : null}>
       Compare
@@ -70,8 +73,7 @@ export function ImportDialog({
         />
         <ImportSettingsFields source="file" settings={settings} onChange={setSettings} />
       </fieldset>
-      {comparison && <ComparisonView of={comparison} />}
-      <Confirmation job={job} />
+      {comparison && <ComparisonView of={comparison} source="file" />}
       {(job.isComparing || job.isWriting) && <JobProgress step={job.step} />}
       {outcome && <Outcome verb="Imported" of={outcome} onLeave={onClose} />}
       <Problem of={failure ?? job.failure} />

@@ -31,20 +31,22 @@ export type ImportSettings = Pick<ImportRequest, "mode" | "counters">;
 
 export function ImportSettingsFields(props: {
   readonly settings: ImportSettings;
-  readonly source: "file" | "backup";
+  /** A deletion lacks the znodes that it has spared, so none may be deleted for that reason. */
+  readonly source: "file" | "backup" | "deletion";
   readonly onChange: (settings: ImportSettings) => void;
 }): JSX.Element {
   const { settings, source, onChange } = props;
+  const modes = [
+    ["missing", "Only create the missing znodes"],
+    ["overwrite", "Also overwrite values and ACLs that differ"],
+    ["exact", `Also delete znodes that the ${source} does not have`],
+  ] as const;
   return (
     <div class="backup-options">
       <Options<ImportSettings["mode"]>
         label="Existing znodes"
         value={settings.mode}
-        options={[
-          ["missing", "Only create the missing znodes"],
-          ["overwrite", "Also overwrite values and ACLs that differ"],
-          ["exact", `Also delete znodes that the ${source} does not have`],
-        ]}
+        options={modes.filter(([mode]) => mode !== "exact" || source !== "deletion")}
         onChange={(mode) => onChange({ ...settings, mode })}
       />
       <Checkbox

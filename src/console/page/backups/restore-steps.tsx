@@ -10,7 +10,7 @@ import { ExportButton } from "./export-button.tsx";
 import { Warnings } from "./archive-summary.tsx";
 import { JobProgress } from "./job.tsx";
 import { ImportSettingsFields, Options, type ImportSettings } from "./options.tsx";
-import { useImport, type Import } from "./use-import.ts";
+import { pinTarget, useImport, type Import } from "./use-import.ts";
 import { TargetStep, type TargetChoice } from "./target-step.tsx";
 
 export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Element {
@@ -28,10 +28,14 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
       : { from: { kind: "backup", when }, path, ...settings };
   }, [when, path, settings]);
   const job = useImport(request);
+  const source = target.way === "deletion" ? "deletion" : "backup";
   const missingInput =
     (when === null && "Choose a recovery target first") || (path === "" && "Enter a path first");
   const choose = (chosen: TargetChoice, deleted?: string): void => {
     setTarget(chosen);
+    if (chosen.way === "deletion" && settings.mode === "exact") {
+      setSettings({ ...settings, mode: "missing" });
+    }
     if (deleted !== undefined) setPath(deleted);
   };
   return (
@@ -41,7 +45,7 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
       </Step>
       <Step title="What" isLocked={job.isWriting} onSubmit={job.compare}>
         <PathField path={path} onChange={setPath} />
-        <ImportSettingsFields source="backup" settings={settings} onChange={setSettings} />
+        <ImportSettingsFields source={source} settings={settings} onChange={setSettings} />
       </Step>
       <Step title="Compare" isLocked={job.isWriting} onSubmit={job.compare}>
         <div class="row">
@@ -52,15 +56,15 @@ export function RestoreSteps({ view }: { readonly view: BackupsView }): JSX.Elem
           >
             Compare
           </Button>
-          {job.comparison ? (
-            <ExportButton path={path} when={{ kind: "zxid", zxid: job.comparison.zxid }} />
+          {job.comparison && when ? (
+            <ExportButton path={path} when={pinTarget(when, job.comparison)} />
           ) : (
             <span class="weak">This changes nothing.</span>
           )}
         </div>
         {job.isComparing && <JobProgress step={job.step} />}
         <Problem of={job.failure} />
-        {job.comparison && <ComparisonView of={job.comparison} />}
+        {job.comparison && <ComparisonView of={job.comparison} source={source} />}
       </Step>
       <Step title="Restore" onSubmit={job.write}>
         <LastStep view={view} job={job} />

@@ -1,12 +1,9 @@
 /** The first step of a restore: a deletion, a time or a backup. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { countOf } from "../../../base/index.ts";
 import type { BackupsView, RecoveryTargetInput } from "../../api/backups.ts";
-import { Button } from "../kit/button.tsx";
-import { UnavailableReason, Plain, Problem, Time } from "../kit/text.tsx";
-import { useCall } from "../kit/use-call.ts";
-import { JobProgress, doneOf } from "./job.tsx";
+import { UnavailableReason, Time } from "../kit/text.tsx";
+import { DeletionPicker } from "./deletion-picker.tsx";
 import { Options } from "./options.tsx";
 
 export interface TargetChoice {
@@ -53,52 +50,15 @@ function zxidOf({ when }: TargetChoice): string | undefined {
 }
 
 function Deletions({ view: { cannot }, target, onChange }: Props): JSX.Element {
-  const [hours, setHours] = useState(24);
-  const search = useCall("findDeletions", cannot.findDeletions === null ? { hours } : null);
   if (cannot.findDeletions !== null)
     return <UnavailableReason value={{ unknown: cannot.findDeletions }} />;
-  const found = search.isCurrent ? doneOf(search.result) : undefined;
   return (
-    <>
-      <div class="row">
-        <label>
-          Largest deletions in the archive's last
-          <select value={hours} onChange={(event) => setHours(Number(event.currentTarget.value))}>
-            <option value={1}>hour</option>
-            <option value={24}>day</option>
-            <option value={168}>week</option>
-          </select>
-        </label>
-        <Button onClick={search.reload}>Search again</Button>
-      </div>
-      {!found && !search.failure && <JobProgress step={search.result} />}
-      <Problem of={search.failure} />
-      {found?.length === 0 && (
-        <p class="note">No client has deleted a persistent znode in this period.</p>
-      )}
-      {found && found.length > 0 && (
-        <Options
-          label="Deletions"
-          look="backup-picks"
-          value={found.find(({ zxid }) => zxid === zxidOf(target))}
-          options={found.map((deletion) => [
-            deletion,
-            <>
-              <strong class="mono">
-                <Plain text={deletion.path} />
-              </strong>{" "}
-              {countOf(deletion.nodeCount, "znode")}
-              <span class="weak">
-                <Time ms={deletion.timeMs} /> by session {deletion.session}
-              </span>
-            </>,
-          ])}
-          onChange={({ zxid, path }) =>
-            onChange({ ...target, when: { kind: "before", zxid } }, path)
-          }
-        />
-      )}
-    </>
+    <DeletionPicker
+      chosenZxid={zxidOf(target)}
+      onChoose={({ zxid, lastZxid, path }) => {
+        onChange({ ...target, when: { kind: "deletion", zxid, lastZxid } }, path);
+      }}
+    />
   );
 }
 
@@ -111,9 +71,14 @@ function TimeChoice({ view: { ranges }, target, onChange }: Props): JSX.Element 
   const timeMs = when?.kind === "time" ? when.timeMs : toMs;
   // A half-typed date must stay in its field.
   const [typed, setTyped] = useState<string | null>(null);
-  const choose = (ms: number, text: string | null = null): void => {
+  const type = (text: string): void => {
+    const ms = new Date(text).getTime();
     setTyped(text);
     onChange({ ...target, when: ms >= 0 ? { kind: "time", timeMs: ms } : null });
+  };
+  const slide = (ms: number): void => {
+    setTyped(null);
+    onChange({ ...target, when: ms < toMs ? { kind: "time", timeMs: ms } : { kind: "latest" } });
   };
   const local = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000);
   const isMissing = ranges.every((range) => timeMs < range.fromMs || timeMs > range.toMs);
@@ -126,7 +91,7 @@ function TimeChoice({ view: { ranges }, target, onChange }: Props): JSX.Element 
           aria-label="Recovery target"
           aria-valuetext={new Date(timeMs).toLocaleString()}
           {...{ min: fromMs, max: toMs, step: 1000, value: timeMs }}
-          onInput={(event) => choose(Number(event.currentTarget.value))}
+          onInput={(event) => slide(Number(event.currentTarget.value))}
         />
         <label>
           <input
@@ -134,13 +99,18 @@ function TimeChoice({ view: { ranges }, target, onChange }: Props): JSX.Element 
             step={1}
             aria-label="Time"
             value={typed ?? local.toISOString().slice(0, 19)}
-            onInput={({ currentTarget: { value } }) => choose(new Date(value).getTime(), value)}
+            onInput={(event) => type(event.currentTarget.value)}
           />
           <span class="weak">{Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
         </label>
       </div>
       {isMissing && timeMs < toMs && <p class="note warn">The archive does not cover this time.</p>}
-      {timeMs >= toMs && when && <p class="weak">This is the latest recovery point.</p>}
+      {timeMs > toMs && (
+        <p class="note warn">
+          This time is after the end of the archive, <Time ms={toMs} />.
+        </p>
+      )}
+      {when?.kind === "latest" && <p class="weak">This is the latest recovery point.</p>}
     </>
   );
 }

@@ -1,8 +1,8 @@
 /** The state of an import or restore: compare, confirm, write. A changed request resets it. */
 import { useLayoutEffect, useState } from "preact/hooks";
 import { countOf } from "../../../base/index.ts";
-import type { Step } from "../../api/backups.ts";
-import type { Comparison, Counts, ImportRequest } from "../../api/imports.ts";
+import type { RecoveryTargetInput, Step } from "../../api/backups.ts";
+import type { Comparison, Counts, ImportRequest, Imported } from "../../api/imports.ts";
 import type { Failure } from "../kit/request.ts";
 import { announce } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
@@ -12,7 +12,7 @@ export interface Import {
   readonly comparison: Comparison | undefined;
   /** The number of nodes that would be created, changed or deleted. */
   readonly affected: number;
-  readonly outcome: (Counts & { readonly path: string }) | undefined;
+  readonly outcome: (Imported & { readonly path: string }) | undefined;
   readonly step: Step<unknown> | undefined;
   readonly isComparing: boolean;
   readonly isWriting: boolean;
@@ -57,12 +57,11 @@ export function useImport(request: ImportRequest | null): Import {
   };
   const write = async (): Promise<void> => {
     if (request === null || comparison === undefined || blockedBy !== null) return;
-    const { path, zxid, fingerprint } = comparison;
-    // Pin the compared zxid, because the latest recovery point may have moved.
+    const { path, fingerprint } = comparison;
     const from: ImportRequest["from"] =
       request.from.kind === "file"
         ? request.from
-        : { kind: "backup", when: { kind: "zxid", zxid } };
+        : { kind: "backup", when: pinTarget(request.from.when, comparison) };
     setStep(undefined);
     const counts = doneOf(await writing.run({ ...request, from, path, fingerprint }, setStep));
     setShown(counts === undefined ? {} : { outcome: { ...counts, path } });
@@ -80,6 +79,11 @@ export function useImport(request: ImportRequest | null): Import {
     compare: () => void compare(),
     write: () => void write(),
   };
+}
+
+/** Returns the target that was compared, because the latest recovery point may have moved. */
+export function pinTarget(when: RecoveryTargetInput, { zxid }: Comparison): RecoveryTargetInput {
+  return when.kind === "deletion" ? when : { kind: "zxid", zxid };
 }
 
 function countAffected({ created, changed, deleted }: Counts): number {

@@ -1,0 +1,65 @@
+/** The console on Kubernetes, with the commands of the archiver's pod run on a local archive. */
+import { Exec } from "@kubernetes/client-node";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { FolderStore } from "../../src/backup/index.ts";
+import { registerBackup, registerBlame, registerSubtree } from "../../src/cli/index.ts";
+import { reachArchive } from "../../src/console/kubernetes/archiver-pod.ts";
+import { OpCode } from "../../src/wire/index.ts";
+import { ArchivedHistory } from "../backup/support/archived-history.ts";
+import { runCommands } from "../cli/support/run-commands.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+/** Returns the console's view of an archive in which `/app` was deleted while `/app/b` changed. */
+async function openPod() {
+  const folder = temporaryFolder();
+  const history = new ArchivedHistory(new FolderStore(folder));
+  await history.addBase();
+  for (const [at, path] of ["/app", "/app/a", "/app/b"].entries())
+    history.create(path, Math.max(1, at));
+  history.commit({ type: OpCode.delete, path: "/app/a" });
+  history.skewMs -= 59_000;
+  history.commit({ type: OpCode.setData, path: "/app/b", data: Buffer.from("v2"), version: 1 }, 2n);
+  history.skewMs -= 59_000;
+  for (const path of ["/app/b", "/app"]) history.commit({ type: OpCode.delete, path });
+  await history.addSegment(1, 7);
+  const exec = vi.spyOn(Exec.prototype, "exec").mockImplementation(async (...call) => {
+    const [, , , command, stdout, stderr, , , onStatus] = call;
+    const words = [command].flat().map((word) => (word === "/archive" ? folder : word));
+    const registers = [registerBackup, registerSubtree, registerBlame];
+    const { lines, error, exitCode } = await runCommands(registers, words.slice(1));
+    onStatus?.({ status: error === undefined && exitCode === 0 ? "Success" : "Failure" });
+    stdout?.end(lines.join("\n"));
+    stderr?.end(error instanceof Error ? `ensemble: ${error.message}` : "");
+    return { on: vi.fn(), close: vi.fn() } as never;
+  });
+  onTestFinished(() => exec.mockRestore());
+  const metadata = { name: "nightly" };
+  const cluster = {
+    list: async () => [{ metadata, status: { phase: "Running" } }],
+    explain: (_: unknown, work: unknown) => work,
+  };
+  const store = { spec: { recipients: [], volume: { claimName: "backups" } } };
+  const objects = { store, schedule: { metadata, status: { archive: "demo" } } };
+  const clock = { wallMs: () => history.timeMs, monotonicMs: () => 0 };
+  const reached = reachArchive({ cluster } as never, objects as never, async () => true, clock);
+  const { read, findDeletions } = await reached;
+  if ("unknown" in read || "unknown" in findDeletions) throw new Error("The pod is unavailable");
+  const { signal } = new AbortController();
+  const find = (path: string) => findDeletions({ path, withinMs: 3_600_000, limit: 8 }, signal);
+  return { find, read, signal };
+}
+
+test("a deletion is listed, also by a path within it, and read as it was deleted", async () => {
+  const { find, read, signal } = await openPod();
+  const zxids = { zxid: "0x100000004", lastZxid: "0x100000007" };
+  const deletions = [{ path: "/app", nodeCount: 3, session: "0x1", ...zxids }];
+  expect(await find("/")).toMatchObject({ deletions, unlisted: 0, gaps: [] });
+  expect(await find("/app/b")).toMatchObject({ deletions });
+  const { nodes } = await read("/app", { kind: "deletion", ...zxids }, signal);
+  expect(Array.from(nodes, ({ data }) => String(data))).toEqual(["/app", "/app/a", "v2"]);
+});
+
+test("no deletion is an empty list, and a failed search is an error", async () => {
+  const { find } = await openPod();
+  expect(await find("/other")).toEqual({ deletions: [], unlisted: 0, gaps: [] });
+  await expect(find("no path")).rejects.toThrow("Expected a znode path");
+});
