@@ -70,7 +70,7 @@ export interface SearchStep {
 export interface DeletionPlan {
   readonly nodes: number;
   readonly ephemerals: number;
-  /** A hash that identifies exactly this set of nodes. */
+  /** A hash that identifies exactly these nodes, with the versions of their values and ACLs. */
   readonly fingerprint: string;
 }
 

@@ -1,14 +1,19 @@
-/** Deletes a subtree, provided that it still has exactly the nodes that the user has agreed to. */
+/** Deletes a subtree, provided that it is still as it was when the user agreed. */
 import { createHash } from "node:crypto";
 import { formatCount } from "../../base/index.ts";
 import type { EnsembleClient } from "../../client/index.ts";
-import { deleteInBatches, scanSubtree, type ScannedNode } from "../../recipes/index.ts";
+import { scanSubtree, type ScannedNode } from "../../recipes/index.ts";
+import { batchSteps } from "../../subtree/index.ts";
 import { isPermanent } from "../../wire/index.ts";
 import type { DeletionPlan } from "../api/tree.ts";
 import { ConsoleError, toConsoleError } from "../console-error.ts";
 import type { Context } from "../handler.ts";
 
-const BATCH_MAX = 1000;
+interface Deletion {
+  readonly type: "delete";
+  readonly path: string;
+  readonly version: number;
+}
 
 export async function previewDeletion(
   { path }: { readonly path: string },
@@ -23,44 +28,51 @@ export async function deleteNodes(
 ): Promise<{ deleted: number }> {
   return ensemble.changeAs(caller.name, async (client) => {
     await client.sync(path);
-    const { paths, plan } = await planDeletion(client, path, signal);
+    const { steps, plan } = await planDeletion(client, path, signal);
     if (plan.fingerprint !== fingerprint) {
       const message = "Nothing was deleted: the subtree has changed since it was counted";
       throw new ConsoleError("conflict", message);
     }
     let deleted = 0;
     try {
-      for await (const done of deleteInBatches(client, paths, BATCH_MAX)) deleted = done;
+      for (const batch of batchSteps(steps)) {
+        if (batch.type === "multi") await client.multi(batch.ops);
+        deleted += batch.changeCount;
+      }
     } catch (error) {
       const known = toConsoleError(error);
       if (known === null) throw error;
-      const progress = `${formatCount(deleted)} of ${formatCount(paths.length)} znodes`;
-      throw new ConsoleError(known.code, `${known.message}. ${progress} were deleted`);
+      const progress = `${formatCount(deleted)} of ${formatCount(steps.length)} znodes`;
+      const isChanged = known.code === "conflict" || known.code === "notFound";
+      const reason = isChanged ? "The subtree has changed during the deletion" : known.message;
+      const code = isChanged ? "conflict" : known.code;
+      throw new ConsoleError(code, `${reason}. ${progress} were deleted`);
     }
     return { deleted };
   });
 }
 
-/** The paths are in the order of their deletion. */
+/** The steps have children before their parents. */
 async function planDeletion(
   client: EnsembleClient,
   root: string,
   signal: AbortSignal,
-): Promise<{ paths: string[]; plan: DeletionPlan }> {
+): Promise<{ steps: Deletion[]; plan: DeletionPlan }> {
   if (root === "/" || isPermanent(client.chroot + root)) {
     throw new ConsoleError("badInput", `Cannot delete '${root}': it is a reserved path`);
   }
-  const paths: string[] = [];
+  const steps: Deletion[] = [];
   let ephemerals = 0;
   let sum = 0n;
   const visit = ({ path, stat }: ScannedNode): void => {
-    paths.push(path);
+    steps.push({ type: "delete", path, version: stat.version });
     if (stat.ephemeralOwner !== 0n) ephemerals += 1;
+    const state = `${stat.czxid} ${stat.mzxid} ${stat.aversion} ${path}`;
     // A sum, because each server lists children in its own order.
-    sum += createHash("sha256").update(`${stat.czxid}${path}`).digest().readBigUInt64BE();
+    sum += createHash("sha256").update(state).digest().readBigUInt64BE();
   };
   const scan = scanSubtree(client, { root, action: "delete", visit });
   while ((await scan.next()).done !== true) signal.throwIfAborted();
-  const plan = { nodes: paths.length, ephemerals, fingerprint: sum.toString(36) };
-  return { paths: paths.reverse(), plan };
+  const plan = { nodes: steps.length, ephemerals, fingerprint: sum.toString(36) };
+  return { steps: steps.reverse(), plan };
 }

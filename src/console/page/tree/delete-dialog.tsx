@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { countOf, formatCount } from "../../../base/index.ts";
+import type { DeletionPlan } from "../../api/tree.ts";
 import { hrefOf, navigate } from "../kit/address.ts";
 import { Button } from "../kit/button.tsx";
 import { Dialog } from "../kit/dialog.tsx";
@@ -17,13 +18,18 @@ export function DeleteDialog({
   path: string;
   onClose: () => void;
 }): JSX.Element {
-  const { result: plan, failure, reload } = useCall("previewDeletion", { path });
+  const { result: counted, failure, reload } = useCall("previewDeletion", { path });
+  // After a failure, the user must confirm a new count.
+  const [refused, setRefused] = useState<DeletionPlan>();
+  const plan = counted === refused ? undefined : counted;
   const [typed, setTyped] = useState("");
   const deleting = useAction("deleteNodes");
   const remove = async (): Promise<void> => {
     if (plan === undefined) return;
     const done = await deleting.run({ path, fingerprint: plan.fingerprint });
     if (done === undefined) {
+      setRefused(plan);
+      setTyped("");
       reload();
       return;
     }
