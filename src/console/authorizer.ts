@@ -15,7 +15,7 @@ export interface TokenCheck {
 
 export interface Authorizer extends TokenCheck {
   /**
-   * Runs for each call, and periodically during a stream.
+   * Runs for each call, and again for each turn of its answer.
    *
    * @param key - `namespace/name` from the address of the page; null if it names no ensemble.
    * @throws ConsoleError `notLoggedIn`, `notAllowed` or `notFound`.

@@ -2,11 +2,12 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nullLogger as logger } from "../../src/base/index.ts";
 import { calls } from "../../src/console/api/calls.ts";
-import { acceptToken } from "../../src/console/authorizer.ts";
+import { acceptToken, type Authorizer } from "../../src/console/authorizer.ts";
 import { EnsembleContext, createTokenAuthorizer, startConsole } from "../../src/console/index.ts";
 import { systemTimers } from "../../src/system/index.ts";
 import { Perms, openAcl } from "../../src/wire/index.ts";
 import { startLocal } from "../server/support/local-server.ts";
+import { ConsoleAddress } from "../integration/console/support/console-process.ts";
 import { askAdmin } from "../support/clients/admin-client.ts";
 import { connect } from "../support/strict-client.ts";
 
@@ -21,8 +22,8 @@ const LOOKS = [
   ...["searchNames", "previewDeletion"],
 ];
 
-async function start({ serverPort = 0, isRelay = false } = {}) {
-  const state = { lacks: {}, nowMs: 0 };
+async function start({ serverPort = 0, isRelay = false, turnMs = 500 } = {}) {
+  const state = { name: "ada", lacks: {}, nowMs: 0 };
   const clock = { ...systemTimers, wallMs: () => state.nowMs };
   const target = { find: vi.fn(), options: {}, doctor: "" };
   const open = () => (serverPort === 0 ? expect.unreachable() : connect(`${host}:${serverPort}`));
@@ -32,14 +33,13 @@ async function start({ serverPort = 0, isRelay = false } = {}) {
     target,
     connect: open,
   });
-  const admission = {
-    ensemble,
-    get caller() {
-      return { name: "ada", lacks: state.lacks };
-    },
+  const authorizer = () => {
+    const caller = { name: state.name, lacks: state.lacks };
+    return createTokenAuthorizer("token", { ensemble, caller });
   };
+  const admit: Authorizer["admit"] = (token, key) => authorizer().admit(token, key);
   const relay = { ...acceptToken("token"), token: vi.fn(), lacks: {}, send: vi.fn() };
-  const gate = isRelay ? relay : createTokenAuthorizer("token", admission);
+  const gate = isRelay ? relay : { ...acceptToken("token"), admit };
   const running = await startConsole({
     host,
     port: 0,
@@ -48,6 +48,7 @@ async function start({ serverPort = 0, isRelay = false } = {}) {
     page: {},
     clock,
     logger,
+    turnMs,
   });
   onTestFinished(() => running.close().then(() => ensemble.release()));
   // No call accepts `null`, so status 400 shows that a caller has passed all access checks.
@@ -58,17 +59,13 @@ async function start({ serverPort = 0, isRelay = false } = {}) {
       body: Buffer.from(JSON.stringify(input)),
     });
   const status = async (...args: Parameters<typeof post>) => (await post(...args)).statusCode;
-  const follow = async (name: string, input: object) => {
-    const request = {
-      method: "POST",
-      headers: { ...JSON_TYPE, ...TOKEN },
-      body: JSON.stringify(input),
-    };
-    const { body } = await fetch(`http://${host}:${running.port}/api/${name}`, request);
-    const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
-    return async () => (await reader?.read())?.value ?? "";
+  const site = new ConsoleAddress(`http://${host}:${running.port}/#token=token`);
+  /** Returns the last line of a response. */
+  const ask = async (name: string, input: object): Promise<object> => {
+    const lines = (await post(name, TOKEN, input)).body.toString().trim().split("\n");
+    return JSON.parse(lines.at(-1) ?? "") as object;
   };
-  return { state, post, status, follow };
+  return { state, post, status, site, ask, ensemble };
 }
 
 test.for([false, true])("every route needs the token (relay: %s)", async (isRelay) => {
@@ -79,6 +76,7 @@ test.for([false, true])("every route needs the token (relay: %s)", async (isRela
     for (const headers of [{}, { authorization: "Bearer wrong" }])
       expect(await status(name, headers), name).toBe(401);
   }
+  expect(await status("resume", {}, { ticket: "" })).toBe(401);
 });
 
 test("another origin or host name is refused", async () => {
@@ -115,55 +113,97 @@ test.for<{ lacks: object; relayed: string; allowed: string[] }>([
 
 test("views hide values and password hashes from a user who may only look", async () => {
   const { root, port } = await startLocal();
-  const { state, follow } = await start({ serverPort: port });
+  const { state, site } = await start({ serverPort: port });
   const acl = [...openAcl, { perms: Perms.read, id: { scheme: "digest", id: "ada:secret" } }];
   await root.create("/lock", "secret", { acl });
   const contender = "/lock/_c_00000000-0000-0000-0000-000000000000-lock-0000000000";
   await root.create(contender, "secret", { mode: "ephemeral" });
-  for (const [name, input] of Object.entries({
-    followRows: { open: ["/"], selected: "/", from: 0, count: 9 },
-    followNode: { path: "/lock" },
-    followRecipe: { path: "/lock", activeFrom: 0, waitingFrom: 0 },
-  })) {
+  for (const look of [
+    () => site.first("followRows", { open: ["/"], selected: "/", from: 0, count: 9 }),
+    () => site.first("followNode", { path: "/lock" }),
+    () => site.first("followRecipe", { path: "/lock", activeFrom: 0, waitingFrom: 0 }),
+  ]) {
     state.lacks = {};
-    expect(await (await follow(name, input))(), name).toContain("secret");
+    expect(JSON.stringify(await look())).toContain("secret");
     state.lacks = { read: "no", edit: "no" };
-    expect(await (await follow(name, input))(), name).not.toContain("secret");
+    expect(JSON.stringify(await look())).not.toContain("secret");
   }
 });
 
-test.for(["look", "read"])("a stream ends when '%s' is revoked", async (right) => {
+test.for([
+  [{ lacks: { look: "revoked" } }, "revoked"],
+  [{ lacks: { read: "revoked" } }, "revoked"],
+  [{ name: "bob" }, "The login or the ensemble has changed"],
+] as const)("a stream ends when its caller becomes %j", async ([change, message]) => {
   const { root, port } = await startLocal();
-  const { state, follow } = await start({ serverPort: port });
-  const intervals = vi.spyOn(globalThis, "setInterval");
-  onTestFinished(() => intervals.mockRestore());
-  const next = await follow("followNode", { path: "/" });
-  await next();
-  state.lacks = { [right]: "revoked" };
-  for (const [tick] of intervals.mock.calls) tick();
+  const { state, ask, post } = await start({ serverPort: port, turnMs: 1 });
+  const ticket = await ask("followNode", { path: "/" });
+  Object.assign(state, change);
   await root.setData("/", "secret");
-  expect((await next()).trim() || (await next())).toContain("revoked");
+  const rest = (await post("resume", TOKEN, ticket)).body.toString();
+  expect(rest).toContain(message);
+  expect(rest).not.toContain("secret");
+});
+
+test("a ticket is valid once", async () => {
+  const { port } = await startLocal();
+  const { ask } = await start({ serverPort: port, turnMs: 1 });
+  const ticket = await ask("followNode", { path: "/" });
+  expect(await ask("resume", ticket)).toHaveProperty("ticket");
+  expect(await ask("resume", ticket)).toMatchObject({ failure: { code: "notServing" } });
+});
+
+test("a change goes on between its turns, and a refused turn says so", async () => {
+  const { root, port } = await startLocal();
+  const { state, ask, ensemble } = await start({ serverPort: port, turnMs: 1 });
+  const released = Promise.withResolvers<undefined>();
+  vi.spyOn(ensemble, "changeAs").mockImplementation(async (_, change) => {
+    await released.promise;
+    return change(root);
+  });
+  const node = { value: { encoding: "text", content: "" }, isSequential: false, isOpen: true };
+  const kept = await ask("createNode", { path: "/kept", ...node });
+  const refused = await ask("createNode", { path: "/refused", ...node });
+  released.resolve(undefined);
+  await expect.poll(() => root.exists("/refused")).not.toBeNull();
+  expect(await ask("resume", kept)).toEqual({ result: { path: "/kept" } });
+  state.lacks = { look: "Revoked" };
+  expect(await ask("resume", refused)).toMatchObject({
+    failure: { message: "Revoked. The change may have been applied: check before retrying" },
+  });
 });
 
 test("a deletion or an import needs the fingerprint of its preview", async () => {
   const { root, port } = await startLocal();
-  const { post } = await start({ serverPort: port });
+  const { site } = await start({ serverPort: port, turnMs: 1 });
   await root.create("/a", "");
-  const exported = (await post("exportNodes", TOKEN, { path: "/a", when: null })).body
-    .toString()
-    .trim();
-  const texts = exported
-    .split("\n")
-    .map((line) => (JSON.parse(line) as { result: { text?: string } }).result.text);
+  const exported = await Array.fromAsync(site.stream("exportNodes", { path: "/a", when: null }));
   const order = {
     from: { kind: "file", name: "a" },
-    content: btoa(texts.join("")),
+    content: btoa(exported.map((line) => ("text" in line ? line.text : "")).join("")),
     mode: "exact",
     counters: false,
-  };
+  } as const;
   await root.create("/a/new", "");
-  for (const name of ["deleteNodes", "importNodes"]) {
-    const { body } = await post(name, TOKEN, { ...order, path: "/a", fingerprint: "stale" });
-    expect(body.toString(), name).toContain('"conflict"');
+  for (const name of ["deleteNodes", "importNodes"] as const) {
+    const change = site.call(name, { ...order, path: "/a", fingerprint: "stale" });
+    await expect(change, name).rejects.toMatchObject({ code: "conflict" });
   }
+});
+
+test("a value that changes after the last check stops a deletion", async () => {
+  const { root, port } = await startLocal();
+  const { site, ensemble } = await start({ serverPort: port });
+  await root.create("/a/b", "old", { parents: "persistent" });
+  const { fingerprint } = await site.call("previewDeletion", { path: "/a" });
+  const multi = root.multi.bind(root);
+  vi.spyOn(ensemble, "changeAs").mockImplementation((_, change) => change(root));
+  vi.spyOn(root, "multi").mockImplementationOnce(async (ops) => {
+    await root.setData("/a/b", "new");
+    return multi(ops);
+  });
+  await expect(site.call("deleteNodes", { path: "/a", fingerprint })).rejects.toThrow(
+    "The subtree has changed during the deletion. 0 of 2 znodes were deleted",
+  );
+  expect((await root.getData("/a/b")).data?.toString()).toBe("new");
 });

@@ -17,6 +17,7 @@ import { askSettings } from "../../src/console/settings/ask-settings.ts";
 import { Listings } from "../../src/console/tree/listings.ts";
 import { systemTimers as clock } from "../../src/system/index.ts";
 import { someStat } from "../client/support/server-bytes.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 
 const host = "127.0.0.1";
 
@@ -32,7 +33,7 @@ test("shutdown waits for a running change, but not for a stalled upload", async 
   const gate = createTokenAuthorizer("token", admission);
   const admit = vi.spyOn(gate, "admit");
   const options = { host, port: 0, publicUrls: [], gate, page: {}, clock, logger: nullLogger };
-  const running = await startConsole(options);
+  const running = await startConsole({ ...options, turnMs: DEADLINE_MS });
   const url = `http://${host}:${running.port}/api/deleteNodes`;
   const headers = { Authorization: "Bearer token", "Content-Type": "application/json" };
   const stalled = request(url, { method: "POST", headers }).on("error", () => undefined);

@@ -15,6 +15,7 @@ import {
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { eventually } from "../support/eventually.ts";
 import { findFreePorts } from "../support/processes/ports.ts";
+import { ConsoleAddress } from "./console/support/console-process.ts";
 import { CommandRun } from "./support/command-run.ts";
 import { statusOf } from "./support/status-of.ts";
 
@@ -122,12 +123,11 @@ test("the console writes only to the named ensemble", async () => {
   const [[port], before] = [await findFreePorts(1), await otherZxid()];
   const web = run("console", (await tunnel([1])).address, "--port", String(port));
   onTestFinished(() => void web.child.kill());
-  const [, token] = await web.match(/token=(\S+)\s/u);
-  const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const node = { value: { encoding: "text", content: "" }, isSequential: true, isOpen: true };
-  const request = { method: "POST", headers, body: JSON.stringify({ path: "/n", ...node }) };
+  const [, address = ""] = await web.match(/(http:\S+token=\S+)\s/u);
+  const site = new ConsoleAddress(address);
+  const value = { encoding: "text", content: "" } as const;
   for (let count = 0; count < 12; count++) {
-    expect((await fetch(`http://127.0.0.1:${port}/api/createNode`, request)).status).toBe(200);
+    await site.call("createNode", { path: "/n", value, isSequential: true, isOpen: true });
   }
   expect(await otherZxid()).toBe(before);
 });

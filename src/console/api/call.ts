@@ -51,7 +51,8 @@ export type FailureCode =
   | "notServing"
   | "failed";
 
-/** One line of a response. A failure is the last line. */
+/** One line of a response. A failure ends the call; with a ticket, `resume` continues it. */
 export type Line<Result> =
   | { readonly result: Result }
+  | { readonly ticket: string }
   | { readonly failure: { readonly code: FailureCode; readonly message: string } };

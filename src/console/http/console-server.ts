@@ -6,14 +6,16 @@ import express from "express";
 import type { Express, NextFunction, Request, Response } from "express";
 import { object, string } from "valibot";
 import type { Clock, Logger } from "../../base/index.ts";
+import type { Line } from "../api/call.ts";
 import { calls } from "../api/calls.ts";
-import { ConsoleError, toConsoleError } from "../console-error.ts";
+import { ConsoleError } from "../console-error.ts";
 import type { Authorizer } from "../authorizer.ts";
-import { endWithFailure, writeResult } from "./response.ts";
+import { Answers } from "./answers.ts";
+import { failureLine, writeLine } from "./response.ts";
 import { guardOrigin } from "./guard-origin.ts";
 import { Logins } from "./logins.ts";
 import { awaitRelayedBody, relayCall, withRelayedDenials, type Relay } from "./relay.ts";
-import { isCallName, readInput, runCall } from "./run-call.ts";
+import { isCallName, readInput, resumeCall, runCall } from "./run-call.ts";
 import { servePage, type PageFiles } from "./serve-page.ts";
 
 export interface ConsoleOptions {
@@ -24,6 +26,8 @@ export interface ConsoleOptions {
   readonly page: PageFiles;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** How long one response may keep its connection. @default 500 */
+  readonly turnMs?: number;
 }
 
 export interface RunningConsole {
@@ -33,17 +37,20 @@ export interface RunningConsole {
 }
 
 const CALL_PATH = /^(?:\/ensembles\/([a-z0-9-]+\/[a-z0-9][a-z0-9.-]*))?\/api\/(\w+)$/u;
+const TURN_MS = 500;
 const LOGIN_BYTES_MAX = 32_000;
 
 /** @throws the system's error if it cannot listen. */
 export async function startConsole(options: ConsoleOptions): Promise<RunningConsole> {
   const changes = new Map<Request, Promise<void>>();
-  const server = createServer(createApp(options, changes));
+  const answers = new Answers(options.turnMs ?? TURN_MS);
+  const server = createServer(createApp(options, changes, answers));
   await once(server.listen(options.port, options.host), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     async close() {
       server.close();
+      answers.close();
       while (changes.size > 0) {
         // A change begins only after its upload, and a closed server has no request timeout.
         for (const request of changes.keys()) if (!request.complete) request.destroy();
@@ -54,7 +61,11 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
   };
 }
 
-function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>): Express {
+function createApp(
+  options: ConsoleOptions,
+  changes: Map<Request, Promise<void>>,
+  answers: Answers,
+): Express {
   const { gate, logger } = options;
   const logins = new Logins(options.clock);
   const requireToken = (request: Request): string => {
@@ -69,16 +80,16 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
     const { token } = await readInput(schema, { request, response }, LOGIN_BYTES_MAX);
     await gate.check(token);
     logins.begin(token, request, response);
-    await respond(response, {});
+    await respond(response, { result: {} });
   });
   app.post("/api/logout", async (request, response) => {
     logins.end(request, response);
-    await respond(response, {});
+    await respond(response, { result: {} });
   });
   // The API server rewrites the links in HTML that it passes on, so a relay gets the page as data.
   app.post("/api/page", async (request, response) => {
     await gate.check(requireToken(request));
-    await respond(response, options.page);
+    await respond(response, { result: options.page });
   });
   app.post(CALL_PATH, async (request, response) => {
     const [, key = null, name = ""] = CALL_PATH.exec(request.path) ?? [];
@@ -86,13 +97,15 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
       await gate.check(requireToken(request));
       await relayCall(gate, request, response);
     } else if (key === null && name === "ensembles" && gate.list !== undefined) {
-      await respond(response, await gate.list(requireToken(request)));
+      await respond(response, { result: await gate.list(requireToken(request)) });
     } else {
-      if (!isCallName(name)) throw new ConsoleError("notFound", `Unknown call '${name}'`);
       const admit = async () => {
         return withRelayedDenials(await gate.admit(requireToken(request), key), request);
       };
-      const running = runCall(name, { request, response, logger, admit });
+      const exchange = { request, response, logger, answers, admit };
+      if (name === "resume") return resumeCall(exchange);
+      if (!isCallName(name)) throw new ConsoleError("notFound", `Unknown call '${name}'`);
+      const running = runCall(name, exchange);
       if (calls[name].needs === "edit") changes.set(request, running);
       await running.finally(() => changes.delete(request));
     }
@@ -100,17 +113,13 @@ function createApp(options: ConsoleOptions, changes: Map<Request, Promise<void>>
   app.get(/^\//u, servePage(options.page));
   // Express recognises an error handler by its four parameters.
   app.use(async (error: unknown, request: Request, response: Response, _next: NextFunction) => {
-    const known = toConsoleError(error);
-    if (known === null) logger.error("Call failed", { path: request.path, error });
-    const message = "Internal error. See the console's log";
-    await awaitRelayedBody(request);
-    endWithFailure(response, known ?? new ConsoleError("failed", message));
+    await respond(response, failureLine(error, request.path, logger));
   });
   return app;
 }
 
-async function respond(response: Response, result: object): Promise<void> {
+async function respond(response: Response, line: Line<unknown>): Promise<void> {
   await awaitRelayedBody(response.req);
-  await writeResult(response, result);
+  writeLine(response, line);
   response.end();
 }

@@ -47,7 +47,7 @@ export async function relayCall(relay: Relay, request: Request, response: Respon
   }
 }
 
-/** Returns the only result of a call without input. @throws ConsoleError */
+/** Returns the only result of a call without input, which must not need a second turn. @throws ConsoleError */
 export async function callViaRelay(
   relay: Relay,
   path: string,
@@ -60,6 +60,7 @@ export async function callViaRelay(
       throw unreachable("truncated response", cause);
     });
   if ("result" in line) return line.result;
+  if ("ticket" in line) throw unreachable("no immediate response");
   throw new ConsoleError(line.failure.code, line.failure.message);
 }
 

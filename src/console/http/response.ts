@@ -1,8 +1,8 @@
 /** Writes the response to a call: one JSON line per result, and one for a failure. */
 import type { Response } from "express";
-import { hideSecrets } from "../../base/index.ts";
+import { hideSecrets, type Logger } from "../../base/index.ts";
 import type { FailureCode, Line } from "../api/call.ts";
-import type { ConsoleError } from "../console-error.ts";
+import { toConsoleError } from "../console-error.ts";
 
 const statusCodes: Readonly<Record<FailureCode, number>> = {
   badInput: 400,
@@ -14,29 +14,22 @@ const statusCodes: Readonly<Record<FailureCode, number>> = {
   notServing: 503,
 };
 
-/** Resolves when the response has drained or closed. */
-export async function writeResult(response: Response, result: unknown): Promise<void> {
-  if (writeLine(response, 200, { result }) || response.destroyed) return;
-  await new Promise<void>((resolve) => {
-    const finish = (): void => {
-      response.off("drain", finish).off("close", finish);
-      resolve();
-    };
-    response.on("drain", finish).on("close", finish);
-  });
+/** Returns the line for an error. A bug is logged instead of shown. */
+export function failureLine(error: unknown, path: string, logger: Logger): Line<never> {
+  const known = toConsoleError(error);
+  if (known !== null) return { failure: { code: known.code, message: hideSecrets(known.message) } };
+  logger.error("Call failed", { path, error });
+  return { failure: { code: "failed", message: "Internal error. See the console's log" } };
 }
 
-export function endWithFailure(response: Response, { code, message }: ConsoleError): void {
-  writeLine(response, statusCodes[code], { failure: { code, message: hideSecrets(message) } });
-  response.end();
-}
-
-function writeLine(response: Response, status: number, line: Line<unknown>): boolean {
-  if (response.writableEnded || response.destroyed) return true;
+/** The first line decides the status. */
+export function writeLine(response: Response, line: Line<unknown>): void {
+  if (response.writableEnded || response.destroyed) return;
   if (!response.headersSent) {
+    const status = "failure" in line ? statusCodes[line.failure.code] : 200;
     response.status(status).type("application/x-ndjson");
     // The second header keeps nginx from holding back the lines of a stream.
     response.set({ "Cache-Control": "no-store", "X-Accel-Buffering": "no" });
   }
-  return response.write(`${JSON.stringify(line)}\n`);
+  response.write(`${JSON.stringify(line)}\n`);
 }

@@ -193,6 +193,7 @@ const CONSOLE: Rows = {
     "access",
   ),
   "/api/page": call("page"),
+  resume: call("resume", () => ({ ticket: "" })),
   // Only a console for a cluster has it, and test/cluster/charts-console.test.ts checks that one.
   ensembles: row(askingConsole("/api/ensembles", "absent")),
   ...each("/api/logout /", (path) => row(askingConsole(path))),

@@ -87,6 +87,16 @@ export const samplingTraffic: Probe = async (visit) => {
   return answers;
 };
 
+async function readConsole({ body }: Response, path: string): Promise<string> {
+  let text = "";
+  for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+    text += chunk;
+    // A call may stream until the page leaves.
+    if (path.startsWith("/api/") && text.includes("}\n")) break;
+  }
+  return text;
+}
+
 /** Asks the console, with no token and with a wrong one. The insider has the printed one. */
 export function askingConsole(
   path: string,
@@ -101,11 +111,10 @@ export function askingConsole(
       const post = { method: "POST", headers, body: JSON.stringify(inputOf(visit, token)) };
       const response = await fetch(origin + base + path, path.startsWith("/api/") ? post : {});
       if (kind === "guarded" && response.status !== 401) answers.push(ACCESS);
-      let text = "";
-      for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
-        text += chunk;
-        // A call may stream until the page leaves.
-        if (path.startsWith("/api/") && text.includes("}\n")) break;
+      let text = await readConsole(response, path);
+      while (text.startsWith('{"ticket"')) {
+        const next = await fetch(`${origin}${base}/api/resume`, { ...post, body: text });
+        text = await readConsole(next, path);
       }
       const isUnknown = text.includes("Unknown call");
       if (kind === undefined ? !response.ok : isUnknown !== (kind === "absent"))

@@ -31,7 +31,7 @@ export async function* request<Name extends CallName>(
   signal?: AbortSignal,
 ): AsyncGenerator<Result<Name>> {
   try {
-    yield* post<Result<Name>>(`${BASE}/api/${name}`, input, signal);
+    yield* resultsOf<Result<Name>>(`${BASE}/api`, name, input, signal);
   } catch (error) {
     const { code, message } = Failure.of(error);
     if (code === "notLoggedIn") dispatchEvent(new CustomEvent(LOGIN_NEEDED, { detail: message }));
@@ -42,15 +42,35 @@ export async function* request<Name extends CallName>(
 /** Sends a request that belongs to no ensemble, and returns its last result. */
 export async function requestOwn<Value>(name: string, input: object): Promise<Value | undefined> {
   let last: Value | undefined;
-  for await (const result of post<Value>(`/api/${name}`, input)) last = result;
+  for await (const result of resultsOf<Value>("/api", name, input)) last = result;
   return last;
 }
 
-async function* post<Value>(url: string, input: unknown, signal?: AbortSignal) {
+/** Follows an answer through its turns. A new call overtakes the turns that wait for a connection. */
+async function* resultsOf<Value>(api: string, name: string, input: unknown, signal?: AbortSignal) {
+  let turn: AsyncIterable<Line<Value>> | null = post(`${api}/${name}`, input, "high", signal);
+  while (turn !== null) {
+    const lines: AsyncIterable<Line<Value>> = turn;
+    turn = null;
+    for await (const line of lines) {
+      if ("result" in line) yield line.result;
+      else if ("ticket" in line) turn = post(`${api}/resume`, line, "low", signal);
+      else throw new Failure(line.failure.code, line.failure.message);
+    }
+  }
+}
+
+async function* post<Value>(
+  url: string,
+  input: unknown,
+  priority: RequestPriority,
+  signal?: AbortSignal,
+): AsyncGenerator<Line<Value>> {
   const response = await fetch(url, {
     method: "POST",
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(input),
+    priority,
     signal: signal ?? null,
   });
   if (response.body === null) return;
@@ -60,13 +80,8 @@ async function* post<Value>(url: string, input: unknown, signal?: AbortSignal) {
     const [first = "", ...more] = read.value.split("\n");
     const lines = [rest + first, ...more];
     rest = lines.pop() ?? "";
-    for (const text of lines.filter(Boolean)) yield resultOf(JSON.parse(text) as Line<Value>);
+    for (const text of lines.filter(Boolean)) yield JSON.parse(text) as Line<Value>;
   }
   // A proxy has answered.
   if (!response.ok) throw new Error(response.statusText);
-}
-
-function resultOf<Value>(line: Line<Value>): Value {
-  if ("result" in line) return line.result;
-  throw new Failure(line.failure.code, line.failure.message);
 }

@@ -17,7 +17,7 @@ const transientCodes: readonly Failure["code"][] = ["notServing", "unreachable",
 
 /**
  * Sends the call whenever its input changes, and again after a transient failure. A hidden tab
- * ends its streams, because a browser has only six connections to a host.
+ * ends its streams, so that it costs the ensemble nothing.
  *
  * @param input - null sends nothing.
  * @param everyMs - the pause before the call is repeated. A stream needs none.

@@ -29,17 +29,13 @@ export class ConsoleAddress {
     name: Name,
     input: InputOf<AllCalls[Name]>,
   ): AsyncGenerator<Result<Name>> {
-    const response = await fetch(`${this.origin}${this.base}/api/${name}`, {
-      method: "POST",
-      headers: { authorization: `Bearer ${this.token}`, "content-type": "application/json" },
-      body: JSON.stringify(input),
-    });
-    let rest = "";
-    for await (const text of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
-      const lines = (rest + text).split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines.filter(Boolean).map((it) => JSON.parse(it) as Line<Result<Name>>)) {
+    let next: [call: string, input: unknown] | null = [name, input];
+    while (next !== null) {
+      const response = await this.#post(...next);
+      next = null;
+      for await (const line of linesOf<Result<Name>>(response)) {
         if ("result" in line) yield line.result;
+        else if ("ticket" in line) next = ["resume", line];
         else throw Object.assign(new Error(), line.failure, { status: response.status });
       }
     }
@@ -57,6 +53,23 @@ export class ConsoleAddress {
     for await (const result of this.stream(name, input)) results.push(result);
     if (results.length === 0) throw new Error(`${name} has no result`);
     return results[results.length - 1]!;
+  }
+
+  #post(call: string, input: unknown): Promise<Response> {
+    return fetch(`${this.origin}${this.base}/api/${call}`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${this.token}`, "content-type": "application/json" },
+      body: JSON.stringify(input),
+    });
+  }
+}
+
+async function* linesOf<Value>({ body }: Response): AsyncGenerator<Line<Value>> {
+  let rest = "";
+  for await (const text of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines.filter(Boolean)) yield JSON.parse(line) as Line<Value>;
   }
 }
 
