@@ -19,6 +19,11 @@ export function Button({ children, onClick, look, needs, blockedBy, label }: Pro
   const { lacks } = useSession();
   const id = useId();
   const reason = (needs && lacks[needs]) ?? blockedBy ?? null;
+  const click = (event: Event): void => {
+    // `onClick` may render a submit button into this element before the browser acts on the click.
+    if (reason !== null || onClick !== undefined) event.preventDefault();
+    if (reason === null) onClick?.();
+  };
   return (
     <span class="hinted">
       <button
@@ -27,7 +32,7 @@ export function Button({ children, onClick, look, needs, blockedBy, label }: Pro
         aria-label={label}
         aria-disabled={reason !== null}
         aria-describedby={reason === null ? undefined : id}
-        onClick={(event) => (reason === null ? onClick?.() : event.preventDefault())}
+        onClick={click}
       >
         {children}
       </button>

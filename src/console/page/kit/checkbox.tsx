@@ -1,8 +1,8 @@
 /** A checkbox with its label. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 
 interface Props {
-  readonly label: string;
+  readonly label: ComponentChildren;
   readonly isOn: boolean;
   readonly onChange: (isOn: boolean) => void;
 }

@@ -17,23 +17,31 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
+interface Found extends SearchStep {
+  readonly root: string;
+}
+
 export function TreeSearch({ selected, onVisit, children }: Props): JSX.Element {
   const mayRead = useSession().lacks.read === undefined;
   const [text, setText] = useState("");
   const [inValues, setInValues] = useState(false);
   const [onlyBelow, setOnlyBelow] = useState(false);
-  const [found, setFound] = useState<SearchStep | null>(null);
+  const [found, setFound] = useState<Found | null>(null);
+  // A click on a result selects it, which must not move the search.
+  const [pinned, setPinned] = useState<string | null>(null);
+  const scope = pinned ?? selected;
   const search = useAction(inValues ? "searchValues" : "searchNames");
   const submit = (event: Event): void => {
     event.preventDefault();
     if (text === "") return;
-    const root = onlyBelow ? selected : "/";
-    let all: SearchStep = { matches: [], visited: 0, denied: 0, end: null };
+    const root = onlyBelow ? scope : "/";
+    if (onlyBelow) setPinned(root);
+    let all: Found = { root, matches: [], visited: 0, denied: 0, end: null };
     setFound(all);
     void search.run({ path: root, text }, (step) => {
-      all = { ...step, matches: [...all.matches, ...step.matches] };
+      all = { ...step, root, matches: [...all.matches, ...step.matches] };
       setFound(all);
-      if (step.end !== null) announce(summarise(all));
+      if (step.end !== null) announce(summarise(all, false));
     });
   };
   const edit = (edited: string): void => {
@@ -41,6 +49,11 @@ export function TreeSearch({ selected, onVisit, children }: Props): JSX.Element 
     if (edited !== "") return;
     search.stop();
     setFound(null);
+    setPinned(null);
+  };
+  const limit = (isOn: boolean): void => {
+    setOnlyBelow(isOn);
+    setPinned(null);
   };
   return (
     <>
@@ -50,9 +63,13 @@ export function TreeSearch({ selected, onVisit, children }: Props): JSX.Element 
         <div class="row scope" hidden={text === ""}>
           {mayRead && <Checkbox label="Also in values" isOn={inValues} onChange={setInValues} />}
           <Checkbox
-            label="Only below the selected znode"
+            label={
+              <span>
+                Only below <Plain text={scope} />
+              </span>
+            }
             isOn={onlyBelow}
-            onChange={setOnlyBelow}
+            onChange={limit}
           />
         </div>
       </form>
@@ -62,15 +79,27 @@ export function TreeSearch({ selected, onVisit, children }: Props): JSX.Element 
         </a>
       )}
       <Problem of={search.failure} />
-      {found === null ? children : <Results found={found} onVisit={onVisit} />}
+      {found === null ? (
+        children
+      ) : (
+        <Results found={found} isRunning={search.isRunning} onVisit={onVisit} />
+      )}
     </>
   );
 }
 
-function Results({ found, onVisit }: { found: SearchStep; onVisit: () => void }): JSX.Element {
+interface ResultsProps {
+  readonly found: Found;
+  readonly isRunning: boolean;
+  readonly onVisit: () => void;
+}
+
+function Results({ found, isRunning, onVisit }: ResultsProps): JSX.Element {
   return (
     <section class="results" aria-label="Results">
-      <p class="weak">{summarise(found)}</p>
+      <p class="weak">
+        <Plain text={summarise(found, isRunning)} />
+      </p>
       <ul>
         {found.matches.map(({ path, excerpt }) => (
           <li>
@@ -85,9 +114,11 @@ function Results({ found, onVisit }: { found: SearchStep; onVisit: () => void })
   );
 }
 
-function summarise({ matches, visited, denied, end }: SearchStep): string {
+function summarise({ root, matches, visited, denied, end }: Found, isRunning: boolean): string {
   const count = `${countOf(matches.length, "match", "matches")} in ${countOf(visited, "znode")}`;
-  const ends = { complete: ".", enough: ". There are more: narrow the search.", none: " so far." };
+  const place = root === "/" ? "" : ` below ${root}`;
+  const none = isRunning ? " so far." : ". The search was stopped.";
+  const ends = { complete: ".", enough: ". There are more: narrow the search.", none };
   const closed = denied === 0 ? "" : ` ACLs hide ${countOf(denied, "znode")}.`;
-  return count + ends[end ?? "none"] + closed;
+  return count + place + ends[end ?? "none"] + closed;
 }
