@@ -122,12 +122,14 @@ describeInBrowser("the tree", () => {
     expect(await read(path)).toBe('{"mode":"first"}');
     await expectAccessible(second);
     await second.emulateMedia({ colorScheme: "dark" });
+    await button(second, "Overwrite version 1").scrollIntoViewIfNeeded();
     await takePicture(second, "two-editors");
     // The text also survives a look at another node.
     await second.getByRole("treeitem", { name: "limits" }).click();
     await second.goBack();
-    await button(second, "Rebase my edit on version 1").click();
-    await button(second, "Save if still version 1").click();
+    await expectText(value(second), "This cannot be merged with your edit");
+    expect(await button(second, "Merge").isDisabled()).toBe(true);
+    await button(second, "Overwrite version 1").click();
     await expectText(value(first), /version 2.*"second"/su);
 
     const audit = join(ensemble.member(1).dataFolder, "zookeeper_audit.log");

@@ -7,6 +7,8 @@ import { Checkbox } from "../kit/checkbox.tsx";
 import { Dialog } from "../kit/dialog.tsx";
 import { UnavailableReason, Plain, Problem, announce, isUnknown } from "../kit/text.tsx";
 import { useAction } from "../kit/use-action.ts";
+import { Conflict, isOutdated, type Revision } from "./conflict.tsx";
+import { mergeAcls } from "./merge.ts";
 
 const PERMS = Object.entries({ c: "create", d: "delete", r: "read", w: "write", a: "admin" });
 const EXAMPLES = new Map([
@@ -22,80 +24,122 @@ interface Props {
   readonly onSaved: () => void;
 }
 
+interface ReadAcl extends Revision {
+  readonly acl: readonly AclEntry[];
+}
+
 export function AclSection({ node, onSaved }: Props): JSX.Element {
-  const [read, setRead] = useState<NodeView | null>(null);
-  const { acl } = node;
+  const [opened, setOpened] = useState<ReadAcl | null>(null);
+  const { path, acl, created, aclVersion: version } = node;
   const closed = isUnknown(acl) ? acl.unknown : null;
+  const present = isUnknown(acl) ? null : { acl, created, version };
   return (
     <section class="stack part" aria-label="ACL">
       <div class="row">
         <h3 class="grow">ACL</h3>
-        <Button needs="edit" blockedBy={closed} onClick={() => setRead(node)}>
+        <Button needs="edit" blockedBy={closed} onClick={() => setOpened(present)}>
           Edit ACL…
         </Button>
       </div>
-      {isUnknown(acl) ? (
-        <UnavailableReason value={acl} />
-      ) : (
-        acl.map(({ scheme, id, perms }) => (
-          <div class="row">
-            <code>
-              <Plain text={`${scheme}:${id}`} />
-            </code>
-            {PERMS.map(
-              ([letter, name]) => perms.includes(letter) && <span class="badge">{name}</span>,
-            )}
-          </div>
-        ))
+      {isUnknown(acl) ? <UnavailableReason value={acl} /> : <Entries acl={acl} />}
+      {opened && (
+        <AclDialog {...{ path, opened, present, onSaved }} onClose={() => setOpened(null)} />
       )}
-      {read && <AclDialog node={read} onSaved={onSaved} onClose={() => setRead(null)} />}
     </section>
   );
 }
 
-function AclDialog({ node, onSaved, onClose }: Props & { onClose: () => void }): JSX.Element {
-  const [acl, setAcl] = useState(isUnknown(node.acl) ? [] : node.acl);
-  const saving = useAction("setAcl");
-  const save = async (): Promise<void> => {
-    const { path, created, aclVersion: version } = node;
-    if ((await saving.run({ path, created, version, acl: [...acl] })) === undefined) return;
+function Entries({ acl }: Pick<ReadAcl, "acl">): JSX.Element {
+  return (
+    <>
+      {acl.map(({ scheme, id, perms }) => (
+        <div class="row">
+          <code>
+            <Plain text={`${scheme}:${id}`} />
+          </code>
+          {PERMS.map(
+            ([letter, name]) => perms.includes(letter) && <span class="badge">{name}</span>,
+          )}
+        </div>
+      ))}
+    </>
+  );
+}
+
+interface DialogProps {
+  readonly path: string;
+  /** The ACL when the dialog was opened. */
+  readonly opened: ReadAcl;
+  /** Null if it can no longer be read. */
+  readonly present: ReadAcl | null;
+  readonly onSaved: () => void;
+  readonly onClose: () => void;
+}
+
+function AclDialog({ path, opened, present, onSaved, onClose }: DialogProps): JSX.Element {
+  const [read, setRead] = useState(opened);
+  const [acl, setAcl] = useState(opened.acl);
+  const { run, stop, isRunning, failure } = useAction("setAcl");
+  const save = async ({ created, version }: Revision): Promise<void> => {
+    if ((await run({ path, created, version, acl: [...acl] })) === undefined) return;
     announce("The ACL is saved");
     onSaved();
     onClose();
+  };
+  const theirs = present && !isRunning && isOutdated(read, present, failure) ? present : null;
+  const merged = theirs && mergeAcls({ base: read.acl, mine: acl, theirs: theirs.acl });
+  const adopt = (edited: readonly AclEntry[], base: ReadAcl): void => {
+    stop();
+    setAcl(edited);
+    setRead(base);
+    announce("Merged. Review the ACL, and save it");
   };
   const isOpen = acl.some(({ scheme, perms }) => scheme === "world" && perms.includes("a"));
   return (
     <Dialog
       title={
         <>
-          ACL of <Plain text={node.path} />
+          ACL of <Plain text={path} />
         </>
       }
       onClose={onClose}
-      onSubmit={() => void save()}
+      onSubmit={() => void save(read)}
       actions={
-        <Button look="primary" blockedBy={saving.isRunning ? "Saving" : null}>
-          Save if still version {node.aclVersion}
+        <Button look="primary" blockedBy={isRunning ? "Saving" : null}>
+          Save if still version {read.version}
         </Button>
       }
     >
-      {acl.map((entry, index) => (
-        <EntryFields
-          entry={entry}
-          number={index + 1}
-          onEdit={(edited) => setAcl(edited ? acl.with(index, edited) : acl.toSpliced(index, 1))}
-        />
-      ))}
-      <Button onClick={() => setAcl([...acl, { scheme: "digest", id: "", perms: "r" }])}>
-        Add an entry
-      </Button>
+      <fieldset class="stack" disabled={isRunning}>
+        {acl.map((entry, index) => (
+          <EntryFields
+            entry={entry}
+            number={index + 1}
+            onEdit={(edited) => setAcl(edited ? acl.with(index, edited) : acl.toSpliced(index, 1))}
+          />
+        ))}
+        <Button onClick={() => setAcl([...acl, { scheme: "digest", id: "", perms: "r" }])}>
+          Add an entry
+        </Button>
+      </fieldset>
       {!isOpen && (
         <p class="note warn">
           Only identities with the admin permission can change this ACL again. You may lock the
           console out.
         </p>
       )}
-      <Problem of={saving.failure} />
+      <Problem of={failure} />
+      {theirs && (
+        <Conflict
+          subject="ACL"
+          read={read}
+          present={theirs}
+          onMerge={merged && (() => adopt(merged, theirs))}
+          onOverwrite={() => void save(theirs)}
+        >
+          <Entries acl={theirs.acl} />
+        </Conflict>
+      )}
     </Dialog>
   );
 }

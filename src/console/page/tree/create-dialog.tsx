@@ -38,28 +38,30 @@ export function CreateDialog(props: { parent: string; onClose: () => void }): JS
         </Button>
       }
     >
-      <label class="field">
-        Name
-        <input
-          required
-          spellcheck={false}
-          onInput={(event) => setName(event.currentTarget.value)}
+      <fieldset class="stack" disabled={creating.isRunning}>
+        <label class="field">
+          Name
+          <input
+            required
+            spellcheck={false}
+            onInput={(event) => setName(event.currentTarget.value)}
+          />
+        </label>
+        <label class="field">
+          Value
+          <textarea
+            rows={5}
+            spellcheck={false}
+            onInput={(event) => setContent(event.currentTarget.value)}
+          />
+        </label>
+        <Checkbox label="Append a sequence number" isOn={isSequential} onChange={setSequential} />
+        <Checkbox
+          label="Open to anyone, instead of the parent's ACL"
+          isOn={isOpen}
+          onChange={setOpen}
         />
-      </label>
-      <label class="field">
-        Value
-        <textarea
-          rows={5}
-          spellcheck={false}
-          onInput={(event) => setContent(event.currentTarget.value)}
-        />
-      </label>
-      <Checkbox label="Append a sequence number" isOn={isSequential} onChange={setSequential} />
-      <Checkbox
-        label="Open to anyone, instead of the parent's ACL"
-        isOn={isOpen}
-        onChange={setOpen}
-      />
+      </fieldset>
       <Problem of={creating.failure} />
     </Dialog>
   );

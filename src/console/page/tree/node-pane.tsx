@@ -12,6 +12,7 @@ import { useCall } from "../kit/use-call.ts";
 import { AclSection } from "./acl-section.tsx";
 import { CreateDialog } from "./create-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
+import { useDrafts } from "./drafts.ts";
 import { ancestorsOf, nameOf } from "./node-path.ts";
 import { ValueSection } from "./value-section.tsx";
 
@@ -38,6 +39,7 @@ export function NodePane({ path }: { readonly path: string }): JSX.Element {
         )}
       </div>
       <Problem of={failure} />
+      <FailedSaves shown={path} />
       {node === null && (
         <p class="note">This znode does not exist. It appears here when it does.</p>
       )}
@@ -46,6 +48,24 @@ export function NodePane({ path }: { readonly path: string }): JSX.Element {
       {node !== undefined && <ValueSection path={path} node={node} onSaved={reload} />}
       {node && <AclSection node={node} onSaved={reload} />}
       {node && <StatSection node={node} />}
+    </>
+  );
+}
+
+/** A save may fail after the user has gone on to another node. */
+function FailedSaves({ shown }: { readonly shown: string }): JSX.Element {
+  const failed = [...useDrafts()].filter(([path, { failure }]) => failure && path !== shown);
+  return (
+    <>
+      {failed.map(([path]) => (
+        <p key={path} class="problem" role="alert">
+          Saving{" "}
+          <a href={hrefOf("tree", path)}>
+            <Plain text={path} />
+          </a>{" "}
+          failed. Your edit is still there.
+        </p>
+      ))}
     </>
   );
 }

@@ -1,13 +1,14 @@
 /** Shows a node's value, and edits it with optimistic locking. */
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { NodeView } from "../../api/tree.ts";
 import { Button } from "../kit/button.tsx";
 import { useSession } from "../kit/session.ts";
 import { UnavailableReason, Problem, announce, isUnknown } from "../kit/text.tsx";
-import { useAction } from "../kit/use-action.ts";
 import { useShortcut } from "../kit/use-shortcut.ts";
-import { useDraft, type Draft } from "./drafts.ts";
+import { Conflict, isOutdated } from "./conflict.tsx";
+import { saveDraft, setDraft, useDrafts, type Draft } from "./drafts.ts";
+import { mergeValues } from "./merge.ts";
 import { jsonError } from "./value-forms.ts";
 import { ValueView } from "./value-view.tsx";
 
@@ -21,17 +22,24 @@ interface Props {
 }
 
 export function ValueSection({ path, node, onSaved }: Props): JSX.Element | null {
-  const [draft, setDraft] = useDraft(path);
+  const drafts = useDrafts();
+  const draft = drafts.get(path);
   const section = useRef<HTMLElement | null>(null);
   const read = readOf(node);
   const mayEdit = useSession().lacks.edit === undefined;
   const edit = (): void => {
-    if (mayEdit && read !== null && draft === undefined) setDraft({ value: read.value, read });
+    if (mayEdit && read !== null && draft === undefined)
+      setDraft(path, { value: read.value, read });
   };
   useShortcut("e", edit);
-  const end = (): void => {
-    setDraft(undefined);
+  const discard = (): void => {
+    setDraft(path, undefined);
     section.current?.focus();
+  };
+  const save = async (replaced?: Draft["read"]): Promise<void> => {
+    await saveDraft(path, replaced);
+    onSaved();
+    if (!drafts.has(path)) section.current?.focus();
   };
   if (node === null && draft === undefined) return null;
   const shown = draft?.read ?? read;
@@ -48,7 +56,15 @@ export function ValueSection({ path, node, onSaved }: Props): JSX.Element | null
           </Button>
         )}
       </div>
-      {draft && <Editor {...{ path, draft, setDraft, onSaved }} present={read} onEnd={end} />}
+      {draft && (
+        <Editor
+          path={path}
+          draft={draft}
+          present={read}
+          onSave={(replaced) => void save(replaced)}
+          onDiscard={discard}
+        />
+      )}
       {!draft &&
         node &&
         (isUnknown(node.value) ? (
@@ -60,34 +76,31 @@ export function ValueSection({ path, node, onSaved }: Props): JSX.Element | null
   );
 }
 
-interface EditorProps extends Omit<Props, "node"> {
+interface EditorProps {
+  readonly path: string;
   readonly draft: Draft;
-  readonly setDraft: (draft: Draft) => void;
   readonly present: Draft["read"] | null;
-  readonly onEnd: () => void;
+  readonly onSave: (replaced?: Draft["read"]) => void;
+  readonly onDiscard: () => void;
 }
 
-function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps): JSX.Element {
-  const { value, read } = draft;
-  const saving = useAction("setValue");
+function Editor({ path, draft, present, onSave, onDiscard }: EditorProps): JSX.Element {
+  const { value, read, failure, isSaving = false } = draft;
   const field = useRef<HTMLTextAreaElement | null>(null);
   useLayoutEffect(() => {
     // Focus only a new (untouched) draft, so that old drafts do not steal focus from the tree.
     if (value === read.value) field.current?.focus();
   }, []);
-  const save = async (): Promise<void> => {
-    if (saving.isRunning) return;
-    const saved = await saving.run({ path, created: read.created, version: read.version, value });
-    if (saved === undefined) return;
-    announce(`Saved as version ${saved.version}`);
-    onSaved();
-    onEnd();
+  const theirs = present && !isSaving && isOutdated(read, present, failure) ? present : null;
+  const merged = useMemo(() => {
+    return theirs && mergeValues({ base: read.value, mine: value, theirs: theirs.value });
+  }, [read.value, value, theirs?.value]);
+  const adopt = (edited: Draft): void => {
+    setDraft(path, edited);
+    announce("Merged. Review the value, and save it");
+    field.current?.focus();
   };
-  const isStale = present?.created !== read.created || present.version !== read.version;
-  const rebase = (newer: Draft["read"]): void => {
-    saving.stop();
-    setDraft({ value, read: newer });
-  };
+  const blockedBy = isSaving ? "Saving" : null;
   const syntaxError = jsonError(read.value.content) === null ? jsonError(value.content) : null;
   return (
     <>
@@ -98,31 +111,35 @@ function Editor({ path, draft, setDraft, present, onSaved, onEnd }: EditorProps)
         spellcheck={false}
         value={value.content}
         onInput={({ currentTarget }) => {
-          setDraft({ read, value: { ...value, content: currentTarget.value } });
+          setDraft(path, { ...draft, value: { ...value, content: currentTarget.value } });
         }}
         onKeyDown={(event) => {
-          if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void save();
+          if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) onSave();
         }}
       />
+      <div class="row">
+        <Button look="primary" blockedBy={blockedBy} onClick={() => onSave()}>
+          {isSaving ? "Saving…" : `Save if still version ${read.version}`}
+        </Button>
+        <Button blockedBy={blockedBy} onClick={onDiscard}>
+          Discard
+        </Button>
+      </div>
       {syntaxError !== null && (
         <p class="note warn">The value is no longer valid JSON: {syntaxError}</p>
       )}
-      <Problem of={saving.failure} />
-      {isStale && present !== null && !saving.isRunning && (
-        <div class="note warn stack">
-          <p role="status">The value changed while you were editing:</p>
-          <ValueView value={present.value} />
-          <Button onClick={() => rebase(present)}>
-            Rebase my edit on version {present.version}
-          </Button>
-        </div>
+      <Problem of={failure} />
+      {theirs && (
+        <Conflict
+          subject="value"
+          read={read}
+          present={theirs}
+          onMerge={merged && (() => adopt({ value: merged, read: theirs }))}
+          onOverwrite={() => onSave(theirs)}
+        >
+          <ValueView value={theirs.value} />
+        </Conflict>
       )}
-      <div class="row">
-        <Button look="primary" onClick={() => void save()}>
-          Save if still version {read.version}
-        </Button>
-        <Button onClick={onEnd}>Discard</Button>
-      </div>
     </>
   );
 }
