@@ -47,7 +47,7 @@ export async function relayCall(relay: Relay, request: Request, response: Respon
   }
 }
 
-/** Returns the only result of a call without input, which must not need a second turn. @throws ConsoleError */
+/** Returns the only result of a call without input that takes one turn. @throws ConsoleError */
 export async function callViaRelay(
   relay: Relay,
   path: string,

@@ -46,7 +46,7 @@ export async function requestOwn<Value>(name: string, input: object): Promise<Va
   return last;
 }
 
-/** Follows an answer through its turns. A new call overtakes the turns that wait for a connection. */
+/** Follows an answer through its turns. New calls overtake those that wait to resume. */
 async function* resultsOf<Value>(api: string, name: string, input: unknown, signal?: AbortSignal) {
   let turn: AsyncIterable<Line<Value>> | null = post(`${api}/${name}`, input, "high", signal);
   while (turn !== null) {

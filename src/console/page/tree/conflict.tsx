@@ -42,7 +42,7 @@ export function Conflict(props: Props): JSX.Element {
         </p>
       )}
       <div class="row">
-        {/* It stays when a newer version cannot be merged, so that Overwrite never takes its place. */}
+        {/* Always shown, so that Overwrite never moves under the pointer. */}
         <Button blockedBy={onMerge ? null : "The changes overlap"} onClick={() => onMerge?.()}>
           Merge into my edit
         </Button>
