@@ -204,7 +204,10 @@ test("a search of a time range finds what a read of the whole history finds", as
     const since = START_MS + start * 1000;
     const query = { since, until: since + length * 1000, limit: 1000 };
     const finder = new DeletionFinder("/", query);
-    await history.read(WHOLE, (decoded) => void finder.add(decoded));
+    await history.read(WHOLE, (decoded) => {
+      finder.add(decoded);
+      return true;
+    });
     const { deletions, count } = await findDeletions(history, "/", query);
     expect({ deletions, count }).toEqual(finder.end());
   });

@@ -1,5 +1,5 @@
 /** The console on Kubernetes, with the commands of the archiver's pod run on a local archive. */
-import { Exec } from "@kubernetes/client-node";
+import { Exec, V1Status } from "@kubernetes/client-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FolderStore } from "../../src/backup/index.ts";
 import { registerBackup, registerBlame, registerSubtree } from "../../src/cli/index.ts";
@@ -26,7 +26,8 @@ async function openPod() {
     const words = [command].flat().map((word) => (word === "/archive" ? folder : word));
     const registers = [registerBackup, registerSubtree, registerBlame];
     const { lines, error, exitCode } = await runCommands(registers, words.slice(1));
-    onStatus?.({ status: error === undefined && exitCode === 0 ? "Success" : "Failure" });
+    const status = error === undefined && exitCode === 0 ? "Success" : "Failure";
+    onStatus?.(Object.assign(new V1Status(), { status }));
     stdout?.end(lines.join("\n"));
     stderr?.end(error instanceof Error ? `ensemble: ${error.message}` : "");
     return { on: vi.fn(), close: vi.fn() } as never;

@@ -24,7 +24,8 @@ export class ArchiveHistory implements History {
     return chainFrom(this.#reader.archive, 0n, true).map((segment) => {
       const { previous, first, last, old, bytes } = segment;
       const times = [first, last, ...(old?.turns ?? [])].map(({ timeMs }) => timeMs);
-      const [fromMs, toMs] = [Math.min(...times), Math.max(...times)];
+      const fromMs = Math.min(...times);
+      const toMs = Math.max(...times);
       return { after: previous, upTo: last.zxid, fromMs, toMs, bytes };
     });
   }

@@ -14,6 +14,6 @@ export function formatSpan({ first, last }: DeletionSpan): string {
 export function parseSpan(text: string): DeletionSpan | null {
   const [, from, to = from] = /^(0x[0-9a-f]{1,16})(?:-(0x[0-9a-f]{1,16}))?$/iu.exec(text) ?? [];
   if (from === undefined || to === undefined) return null;
-  const [first, last] = [BigInt(from), BigInt(to)];
-  return first <= last ? { first, last } : null;
+  const span = { first: BigInt(from), last: BigInt(to) };
+  return span.first <= span.last ? span : null;
 }

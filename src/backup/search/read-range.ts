@@ -39,7 +39,8 @@ export async function readRange(
   const { ephemerals, wantsOwners = false } = reader;
   const parts = await history.listParts();
   const [from, to] = findIndexes(parts, range);
-  const [earlier, later] = [parts.slice(0, from), parts.slice(to)];
+  const earlier = parts.slice(0, from);
+  const later = parts.slice(to);
   const span = { after: earlier.at(-1)?.upTo ?? WHOLE.after, upTo: later[0]?.after };
   const start = parts[from]?.after ?? span.after;
   const snapshots = ephemerals === undefined ? [] : await history.listSnapshots();
@@ -89,8 +90,11 @@ async function loadEphemerals(
   found.sort((left, right) => compareZxids(left.czxid, right.czxid));
   ephemerals.clear();
   if (isWhole === true) for (const { path, owner } of found) ephemerals.add(path, owner);
-  if (upTo > after)
-    await history.read({ after, upTo }, (decoded) => void ephemerals.apply(decoded));
+  if (upTo <= after) return;
+  await history.read({ after, upTo }, (decoded) => {
+    ephemerals.apply(decoded);
+    return true;
+  });
 }
 
 /**

@@ -71,10 +71,9 @@ export async function readFirstRecord(
     first = payload;
     return false;
   };
-  const scan = async (view: FileWindow, isHeaderWhole: boolean): Promise<void> => {
-    if (isHeaderWhole) await scanRecords(file, view, take);
-  };
-  await readLogFile(files, file, keys, scan, HEAD_BYTES);
+  await withWindow(files, file, async (view) => {
+    if (await view.isHeaderWhole(file, keys, HEAD_BYTES)) await scanRecords(file, view, take);
+  });
   return first;
 }
 
@@ -83,17 +82,25 @@ export async function readFirstRecord(
  * @throws StorageError `corrupt-log` when the file is not a log, `io`, or any error that `use`
  * throws.
  */
-export async function readLogFile<T>(
+export function readLogFile<T>(
   files: FileOps,
   file: string,
   keys: DiskKeys,
   use: (view: FileWindow, isHeaderWhole: boolean) => Promise<T>,
-  firstBytes = WINDOW_BYTES,
+): Promise<T> {
+  return withWindow(files, file, async (view) => {
+    return use(view, await view.isHeaderWhole(file, keys, WINDOW_BYTES));
+  });
+}
+
+async function withWindow<T>(
+  files: FileOps,
+  file: string,
+  use: (view: FileWindow) => Promise<T>,
 ): Promise<T> {
   try {
     return await readFile(files, file, async (opened) => {
-      const view = new FileWindow(opened, await opened.size());
-      return use(view, await view.isHeaderWhole(file, keys, firstBytes));
+      return use(new FileWindow(opened, await opened.size()));
     });
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
