@@ -4,11 +4,13 @@ import type { Value } from "../../src/console/api/tree.ts";
 import { mergeAcls, mergeValues } from "../../src/console/page/tree/merge.ts";
 import { fc } from "../support/seeded-fast-check.ts";
 
+type Case = [name: string, base: string, mine: string, theirs: string, merged: string | null];
+
 const text = (content: string): Value => ({ encoding: "text", content });
 const merge = (base: string, mine: string, theirs: string): string | null =>
   mergeValues({ base: text(base), mine: text(mine), theirs: text(theirs) })?.content ?? null;
 
-test.each([
+test.for<Case>([
   ["neighbouring lines", "a=1\nb=1", "a=2\nb=1", "a=1\nb=2", "a=2\nb=2"],
   ["an insertion and a deletion", "a\nb\nc\n", "x\na\nb\nc\n", "a\nb\n", "x\na\nb\n"],
   ["a change that both made", "a\nb\nc", "x\nb\nc", "x\nb\ny", "x\nb\ny"],
@@ -20,7 +22,7 @@ test.each([
   ["two insertions at one place", "a\n", "a\nb\n", "a\nc\n", null],
   ["two values for an empty one", "", "a", "b", null],
   ["a result that is not JSON", "[\n \n\n \n]", "[1\n \n\n \n]", "[\n \n\n \n2]", null],
-])("%s", (_, base, mine, theirs, merged) => {
+])("%s", ([, base, mine, theirs, merged]) => {
   expect(merge(base, mine, theirs)).toBe(merged);
   expect(merge(base, theirs, mine)).toBe(merged);
 });
@@ -62,13 +64,13 @@ test("binary values are not merged, and new line endings are kept", () => {
   });
 });
 
-test.each([
+test.for<Case>([
   ["two additions", "a:r", "a:r b:r", "a:r c:w", "a:r c:w b:r"],
   ["a revocation and another change", "a:r b:r", "a:rw b:r", "a:r", "a:rw"],
   ["the same permissions in another order", "a:r", "a:wr", "a:rw", "a:rw"],
   ["a change to a revoked identity", "a:r b:r", "a:r b:rw", "a:r", null],
   ["two changes to one identity", "a:r", "a:rw", "a:r a:d", null],
-])("ACLs: %s", (_, base, mine, theirs, merged) => {
+])("ACLs: %s", ([, base, mine, theirs, merged]) => {
   const parse = (acl: string) =>
     acl.split(" ").map((entry) => ({ scheme: "sasl", id: entry[0]!, perms: entry.slice(2) }));
   const found = mergeAcls({ base: parse(base), mine: parse(mine), theirs: parse(theirs) });

@@ -98,7 +98,8 @@ function diff(base: readonly string[], edited: readonly string[]): Hunk[] {
   const before = base.slice(head, base.length - tail);
   const after = edited.slice(head, edited.length - tail);
   const hunks: Hunk[] = [];
-  let [row, column] = [0, 0];
+  let row = 0;
+  let column = 0;
   const end = [before.length, after.length] as const;
   for (const [keptRow, keptColumn] of [...findCommon(before, after), end]) {
     if (keptRow > row || keptColumn > column) {
@@ -127,7 +128,7 @@ function* findCommon(
           : Math.max(lengthFrom(row + 1, column), lengthFrom(row, column + 1));
     }
   }
-  for (let [row, column] = [0, 0]; row < before.length && column < after.length;) {
+  for (let row = 0, column = 0; row < before.length && column < after.length;) {
     if (before[row] === after[column]) yield [row++, column++];
     else if (lengthFrom(row + 1, column) >= lengthFrom(row, column + 1)) row += 1;
     else column += 1;
