@@ -66,7 +66,7 @@ export class SubtreeTable {
   }
 
   setData(row: number, data: Buffer | null): void {
-    this.#nodes.memory.setData(row, encodeData(data));
+    this.#nodes.setData(row, encodeData(data));
   }
 
   subpathAt(row: number): string {

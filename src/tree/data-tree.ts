@@ -230,8 +230,13 @@ export class DataTree implements SnapshotSource {
 
   /** Returns the number of nodes below `path`, at any depth. */
   descendantCount(path: string): number {
-    const node = this.table.get(path);
-    return node === undefined ? 0 : this.table.descendants.of(node.row);
+    return Math.max(0, this.table.sizeOf(path).count - 1);
+  }
+
+  /** Returns the usage of a tenant's subtree. Unlike in ZooKeeper's quotas, its paths count too. */
+  usageOf(path: string): { count: number; bytes: number; ownedBytes: number } {
+    const { count, pathBytes, dataBytes, ownedBytes } = this.table.sizeOf(path);
+    return { count, bytes: pathBytes + dataBytes, ownedBytes };
   }
 
   /**

@@ -7,8 +7,6 @@
  *
  * A change counts only for the innermost quota above it. The root cannot have a quota. The preparer
  * checks whether a change is within the limits.
- *
- * The limits of a tenant are not in the tree. Its usage is only in memory, and includes the paths.
  */
 import { baseName, parentPath } from "../wire/index.ts";
 import { pathHeapBytes } from "./nodes/footprint.ts";
@@ -17,7 +15,6 @@ import type { PathKey } from "./nodes/path-key.ts";
 import type { ZNode } from "./nodes/znode.ts";
 import { quotaValue, formatQuotaValues, parseQuotaValues } from "./quota-values.ts";
 import type { QuotaValues } from "./quota-values.ts";
-import { SubtreeSizes, type SubtreeSize } from "./subtree-sizes.ts";
 
 const QUOTA_FOLDER = "/zookeeper/quota/";
 const LIMITS_NAME = "zookeeper_limits";
@@ -31,7 +28,6 @@ export interface QuotaNodes {
 }
 
 export class Quotas {
-  readonly sizes: SubtreeSizes;
   readonly #tree: QuotaNodes;
   readonly #paths = new Set<string>();
   /** The lengths that these paths have or had, so that a deep path is not hashed at each level. */
@@ -40,7 +36,6 @@ export class Quotas {
 
   constructor(tree: QuotaNodes) {
     this.#tree = tree;
-    this.sizes = new SubtreeSizes(tree.nodes);
   }
 
   /** Paths that have a quota. */
@@ -54,12 +49,7 @@ export class Quotas {
 
   /** False if a change at `path` neither counts for a quota nor changes one. */
   mayConcern(path: PathKey): boolean {
-    return this.#paths.size > 0 || path.isSystem || !this.sizes.isEmpty;
-  }
-
-  /** Returns the size of a tenant's subtree. It is too low while a large one is first counted. */
-  sizeOf(top: string): Readonly<SubtreeSize> {
-    return this.sizes.of(top);
+    return this.#paths.size > 0 || path.isSystem;
   }
 
   /** Returns the path of the innermost quota that a node at `path` counts for. */
@@ -82,21 +72,21 @@ export class Quotas {
   }
 
   /** Counts a node that was added to the tree. */
-  created(path: string, dataLength: number, row: number): void {
+  created(path: string, dataLength: number): void {
     if (isQuotaPath(path)) this.#createdQuotaNode(path);
-    this.#count(path, row, 1, dataLength);
+    this.#count(path, 1, dataLength);
   }
 
   /** Counts a node that was removed from the tree. */
-  deleted(path: string, dataLength: number, row: number): void {
+  deleted(path: string, dataLength: number): void {
     const limited = limitedPath(path);
     if (limited !== null && this.#paths.delete(limited)) this.#heapBytes -= quotaHeapBytes(limited);
-    this.#count(path, row, -1, -dataLength);
+    this.#count(path, -1, -dataLength);
   }
 
   /** Counts the `bytes` by which a node's data has grown. */
-  grew(path: string, bytes: number, row: number): void {
-    this.#count(path, row, 0, bytes);
+  grew(path: string, bytes: number): void {
+    this.#count(path, 0, bytes);
   }
 
   /** Finds the quotas of a tree that was loaded, and counts their usage. */
@@ -121,8 +111,7 @@ export class Quotas {
     else if (baseName(path) === STATS_NAME) this.#recount(subjectOf(path));
   }
 
-  #count(path: string, row: number, count: number, bytes: number): void {
-    this.sizes.changed(path, row, count, bytes);
+  #count(path: string, count: number, bytes: number): void {
     const limited = this.innermost(path);
     if (limited === undefined) return;
     const stats = this.#tree.nodes.get(quotaNode(limited, STATS_NAME));
@@ -136,14 +125,9 @@ export class Quotas {
   #recount(path: string): void {
     const stats = this.#tree.nodes.get(quotaNode(path, STATS_NAME));
     if (stats === undefined) return;
-    let count = 0;
-    let bytes = 0;
-    for (const node of this.#tree.nodes.walk(path)) {
-      count += 1;
-      bytes += node.dataLength;
-    }
+    const { count, dataBytes } = this.#tree.nodes.sizeOf(path);
     const values: QuotaValues = new Map();
-    values.set("count", BigInt(count)).set("bytes", BigInt(bytes));
+    values.set("count", BigInt(count)).set("bytes", BigInt(dataBytes));
     this.#write(stats, values);
   }
 

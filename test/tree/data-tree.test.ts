@@ -1,5 +1,4 @@
-import { describe, expect, test, vi } from "vitest";
-import { seededRandom } from "../../src/base/index.ts";
+import { describe, expect, test } from "vitest";
 import { DataTree, isDue, type TreeListener } from "../../src/tree/index.ts";
 import { statOf } from "../../src/tree/nodes/znode.ts";
 import { ErrorCode, OpCode, WireError, CONTAINER_OWNER, openAcl } from "../../src/wire/index.ts";
@@ -244,35 +243,6 @@ describe("DataTree", () => {
     expect(tree.descendantCount("/a")).toBe(2);
     expect(tree.descendantCount("/")).toBe(tree.nodeCount - 2);
     expect(tree.descendantCount("/none")).toBe(0);
-  });
-
-  test("keeps all descendant counts exact through changes, replays and a snapshot", () => {
-    const random = seededRandom(7);
-    const pick = (count: number): number => Math.floor(random.next() * count);
-    const expectExact = (tree: DataTree): void => {
-      for (const { path } of tree.table.walk("/"))
-        expect(tree.descendantCount(path), path).toBe([...tree.table.walk(path)].length - 1);
-    };
-    let tree = new DataTree();
-    let nodeCountMax = 0;
-    for (let zxid = 1; zxid <= 3000; zxid++) {
-      const path = Array.from({ length: 1 + pick(5) }, () => `/${"aü"[pick(2)]!}`).join("");
-      // As in a replay, the node may exist, lack a parent, or be deleted with its children.
-      apply(tree, zxid, pick(8) > 0 ? create(path, -1) : { type: OpCode.delete, path });
-      nodeCountMax = Math.max(nodeCountMax, tree.nodeCount);
-      if (pick(300) === 0) tree = copyTree(tree);
-      if (pick(20) === 0) expectExact(tree);
-    }
-    expect(nodeCountMax).toBeGreaterThan(20);
-  });
-
-  test("counts descendants without a walk", () => {
-    const tree = new DataTree();
-    apply(tree, 1, create("/a", 1));
-    for (let index = 0; index < 1000; index++) apply(tree, 2 + index, create(`/a/${index}`, -1));
-    const reads = vi.spyOn(tree.table.memory, "get");
-    expect(tree.descendantCount("/a")).toBe(1000);
-    expect(reads.mock.calls.length).toBeLessThan(20);
   });
 
   test("writes the configuration without a transaction and without a change to the digest", () => {

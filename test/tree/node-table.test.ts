@@ -64,7 +64,7 @@ describe.each([1, 2, 3])("NodeTable, seed %i,", (seed) => {
       if (node === undefined || entry === undefined || twins.pick(2) === 0) twins.toggle(path);
       else {
         entry.data = twins.someData();
-        table.memory.setData(node.row, encodeData(entry.data));
+        table.setData(node.row, encodeData(entry.data));
         node.writeData(actual);
         expected.writeBuffer(entry.data);
       }

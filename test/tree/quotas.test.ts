@@ -1,5 +1,5 @@
 /** Tests of quotas: the usage that is counted, and the requests that the leader refuses. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { randomInt, seededRandom } from "../../src/base/index.ts";
 import type { QuotaExcess } from "../../src/tree/index.ts";
 import { ErrorCode, OpCode } from "../../src/wire/index.ts";
@@ -60,6 +60,21 @@ describe("The usage of a quota", () => {
     rig.run(OpCode.create, createBody("/ab", { data: "not below it" }));
     expect(usage(rig, "/a")).toBe("count=1,bytes=5");
     expect(rig.mismatches).toEqual([]);
+  });
+
+  test("costs the same to count for any number of existing nodes", () => {
+    const readsFor = (count: number): number => {
+      const rig = new LeaderRig();
+      rig.run(OpCode.create, createBody("/a"));
+      for (let at = 1; at < count; at++)
+        rig.run(OpCode.create, createBody(`/a/${at}`, { data: "xy" }));
+      const reads = vi.spyOn(rig.tree.table.memory, "get");
+      setQuota(rig, "/a", "count=10,bytes=100");
+      expect(usage(rig, "/a")).toBe(`count=${count},bytes=${2 * (count - 1)}`);
+      expect(rig.mismatches).toEqual([]);
+      return reads.mock.calls.length;
+    };
+    expect(readsFor(2000)).toBeLessThan(readsFor(20) + 20);
   });
 
   test("counts only for the innermost quota, until that one is deleted", () => {

@@ -128,10 +128,18 @@ test("the quota counts names, and writes that are not applied yet", () => {
   expect(types).toEqual([OpCode.create, OpCode.create, OpCode.create, OpCode.error]);
   rig.applyAll();
   const size = { count: 4, bytes: 5 + 3 * 106, ownedBytes: 0 };
-  expect([rig.tree, copyTree(rig.tree)].map(({ quotas }) => quotas.sizeOf("/shop"))).toEqual([
-    size,
-    size,
-  ]);
+  expect([rig.tree, copyTree(rig.tree)].map((tree) => tree.usageOf("/shop"))).toEqual([size, size]);
+});
+
+test("a quota over many existing znodes holds from the first write on", () => {
+  const { create, grant } = open({}, { hasRoot: false });
+  grant(null);
+  create("/shop", {});
+  for (let at = 1000; at < 3000; at++) create(`/shop/${at}`, {}, { data: "x" });
+  grant({ adopt: true, znodes: 2002 });
+  expect([create("/shop/a"), create("/shop/b")]).toEqual([0, quotaExceeded]);
+  grant({ adopt: true, bytes: 5 + 2000 * 11 + 2 * 7 });
+  expect([create("/shop/bc"), create("/shop/b")]).toEqual([quotaExceeded, 0]);
 });
 
 test("a full tenant can shrink, and a failed multi takes no room", () => {
@@ -149,7 +157,7 @@ test("a full tenant can shrink, and a failed multi takes no room", () => {
   rig.run(OpCode.closeSession, Buffer.alloc(0));
   grant({ bytes: 10 });
   expect([set(82), set(40)]).toEqual([quotaExceeded, 0]);
-  expect(rig.tree.quotas.sizeOf("/shop")).toEqual({ count: 2, bytes: 52, ownedBytes: 0 });
+  expect(rig.tree.usageOf("/shop")).toEqual({ count: 2, bytes: 52, ownedBytes: 0 });
 });
 
 test("a write checks and changes its own znode, not the tenant's root", () => {

@@ -147,7 +147,7 @@ export class TenantShares implements MemoryShares<TenantShare> {
   }
 
   #leftByData({ path, bytes }: TenantShare): number {
-    const size = this.#options.tree().quotas.sizeOf(path);
+    const size = this.#options.tree().usageOf(path);
     return bytes - size.count * NODE_BYTES - size.bytes - size.ownedBytes;
   }
 

@@ -527,11 +527,6 @@ export class RequestProcessor implements ReplicaListener, ClientGate {
     const options = { skipAcl, namespaces, clickHouse, requestBytesMax, hasWrites: false };
     warnOfLargeNodes(this.replica.tree, requestBytesMax, this.#options.logger);
     const { live, auth } = this.#options.config;
-    // These quotas hold from the first write on. A tenant that comes later is counted in steps.
-    for (const { path } of auth.tenancy?.tenants ?? []) this.replica.tree.quotas.sizeOf(path);
-    this.replica.tree.quotas.sizes.runSteps = (steps) => {
-      this.#options.steps.run(steps).catch((error: unknown) => this.failed(error));
-    };
     const inheritingPaths = () => [
       ...live.inheritingPaths,
       ...(auth.tenancy?.tenants ?? []).flatMap(({ acl, path }) => (acl === "Open" ? [] : path)),

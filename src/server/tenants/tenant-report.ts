@@ -33,7 +33,7 @@ export function* reportTenants(
     const root = tree.getNode(path);
     const limits = rules.get(ruleOfTenant(name));
     const usage = accounts.usageByRule.get(ruleOfTenant(name));
-    const { count, bytes } = tree.quotas.sizeOf(path);
+    const { count, bytes } = tree.usageOf(path);
     yield {
       ...{ name, path, acl },
       // A revision is reported once it is in force, and SASL has its passwords on this server too.

@@ -19,7 +19,7 @@ export const Field = {
   aclIndex: STAT_ROW_BYTES,
   sizeClass: STAT_ROW_BYTES + 4,
   slot: STAT_ROW_BYTES + 8,
-  /** The row of the `Family` fields; `NO_ROW` until the node gets a child. */
+  /** The row of the `Family` fields. Until the node gets a child, minus the row of its parent. */
   family: STAT_ROW_BYTES + 12,
   nextSibling: STAT_ROW_BYTES + 16,
   /** The first child has the last one here. */
@@ -38,12 +38,22 @@ export const Family = {
   firstChild: 8,
   /** The row of the node's own parent; `NO_ROW` for the root. */
   parent: 12,
-  /** See `DescendantCounts`. */
-  descendantCount: 16,
 } as const;
 export type Family = (typeof Family)[keyof typeof Family];
 
-const FAMILY_BYTES = 20;
+/** A sum over nodes; see `SubtreeSizes`. */
+export interface SubtreeSize {
+  count: number;
+  pathBytes: number;
+  dataBytes: number;
+  /** The further footprint of ephemeral, container and TTL nodes. */
+  ownedBytes: number;
+}
+
+/** Offsets of the size below a parent, after its `Family` fields. Bytes can exceed 32 bits. */
+const Below = { count: 16, pathBytes: 20, dataBytes: 28, ownedBytes: 36 } as const;
+
+const FAMILY_BYTES = 44;
 const SERIAL_AT = STAT_ROW_BYTES + 32;
 const ROW_BYTES = SERIAL_AT + 8;
 
@@ -77,13 +87,14 @@ export class NodeMemory implements KeyedRows<PathKey> {
     for (const buffer of [...this.rows.buffers, ...this.#source.buffers]) buffer.transfer(0);
   }
 
-  /** Returns the row of a new node, whose stat and links are all 0. Copies path and data. */
-  allocate(path: PathKey, data: EncodedData): number {
+  /** Returns the row of a new node, whose stat and other links are 0. Copies path and data. */
+  allocate(path: PathKey, data: EncodedData, parent: number): number {
     const row = this.rows.take();
     const view = this.rows.pageOf(row);
     const at = this.rows.offsetOf(row);
     for (let done = 0; done < SERIAL_AT; done += 8) view.setFloat64(at + done, 0, true);
     view.setFloat64(at + SERIAL_AT, ++this.#lastSerial, true);
+    view.setInt32(at + Field.family, 0 - parent, true);
     const page = this.#takeSlot(row, classOf(path.length, data));
     path.writeTo(page.view, this.#at);
     const dataAt = this.#at + 4 + path.length;
@@ -94,7 +105,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
 
   free(row: number): void {
     const family = this.get(row, Field.family);
-    if (family !== NO_ROW) this.#families.free(family);
+    if (family > NO_ROW) this.#families.free(family);
     this.#freeSlot(this.get(row, Field.sizeClass), this.get(row, Field.slot));
     this.rows.pageOf(row).setFloat64(this.rows.offsetOf(row) + SERIAL_AT, 0, true);
     this.rows.free(row);
@@ -110,17 +121,18 @@ export class NodeMemory implements KeyedRows<PathKey> {
 
   getFamily(row: number, field: Family): number {
     const family = this.get(row, Field.family);
-    if (family === NO_ROW) return 0;
+    if (family <= NO_ROW) return 0;
     return this.#families.pageOf(family).getInt32(this.#families.offsetOf(family) + field, true);
   }
 
   setFamily(row: number, field: Family, value: number): void {
     const present = this.get(row, Field.family);
-    const family = present === NO_ROW ? this.#families.take() : present;
+    const family = present > NO_ROW ? present : this.#families.take();
     const view = this.#families.pageOf(family);
     const at = this.#families.offsetOf(family);
-    if (present === NO_ROW) {
+    if (present <= NO_ROW) {
       for (let done = 0; done < FAMILY_BYTES; done += 4) view.setInt32(at + done, 0);
+      view.setInt32(at + Family.parent, 0 - present, true);
       this.set(row, Field.family, family);
     }
     view.setInt32(at + field, value, true);
@@ -132,6 +144,39 @@ export class NodeMemory implements KeyedRows<PathKey> {
     const view = this.#families.pageOf(family);
     const at = this.#families.offsetOf(family) + field;
     view.setInt32(at, view.getInt32(at, true) + change, true);
+  }
+
+  /** Returns `NO_ROW` for the root. */
+  parentOf(row: number): number {
+    const family = this.get(row, Field.family);
+    return family > NO_ROW ? this.getFamily(row, Family.parent) : 0 - family;
+  }
+
+  sizeBelow(row: number): SubtreeSize {
+    const family = this.get(row, Field.family);
+    if (family <= NO_ROW) return emptySize();
+    const view = this.#families.pageOf(family);
+    const at = this.#families.offsetOf(family);
+    return {
+      count: view.getInt32(at + Below.count, true),
+      pathBytes: view.getFloat64(at + Below.pathBytes, true),
+      dataBytes: view.getFloat64(at + Below.dataBytes, true),
+      ownedBytes: view.getFloat64(at + Below.ownedBytes, true),
+    };
+  }
+
+  /** Adds to the size below `parent` and below each of its ancestors. */
+  addSizeBelow(parent: number, { count, pathBytes, dataBytes, ownedBytes }: SubtreeSize): void {
+    for (let row = parent; row !== NO_ROW;) {
+      const family = this.get(row, Field.family);
+      const view = this.#families.pageOf(family);
+      const at = this.#families.offsetOf(family);
+      view.setInt32(at + Below.count, view.getInt32(at + Below.count, true) + count, true);
+      addFloat(view, at + Below.pathBytes, pathBytes);
+      addFloat(view, at + Below.dataBytes, dataBytes);
+      addFloat(view, at + Below.ownedBytes, ownedBytes);
+      row = view.getInt32(at + Family.parent, true);
+    }
   }
 
   /** Returns a number that grows with each new node and is never reused; 0 for a free row. */
@@ -270,6 +315,14 @@ export class NodeMemory implements KeyedRows<PathKey> {
     const moved = this.#slabs[sizeClass]!.free(slot);
     if (moved !== NO_ROW) this.set(moved, Field.slot, slot);
   }
+}
+
+export function emptySize(): SubtreeSize {
+  return { count: 0, pathBytes: 0, dataBytes: 0, ownedBytes: 0 };
+}
+
+function addFloat(view: DataView, at: number, change: number): void {
+  view.setFloat64(at, view.getFloat64(at, true) + change, true);
 }
 
 function classOf(pathBytes: number, data: EncodedData): number {

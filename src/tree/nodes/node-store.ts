@@ -67,7 +67,7 @@ export class NodeStore {
     this.quotas = new Quotas({
       nodes: this.nodes,
       rewrite: (node, data) => {
-        this.#bytes += this.nodes.memory.setData(node.row, encodeData(data));
+        this.#bytes += this.nodes.setData(node.row, encodeData(data));
       },
     });
   }
@@ -101,7 +101,7 @@ export class NodeStore {
     created.setNew(ephemeralOwner, stamp);
     created.aclIndex = aclIndex;
     this.#countIn(path, created, dataLengthOf(op));
-    if (this.quotas.mayConcern(path)) this.quotas.created(path.text, dataLengthOf(op), created.row);
+    if (this.quotas.mayConcern(path)) this.quotas.created(path.text, dataLengthOf(op));
     this.#notify(EventType.nodeCreated, path, stamp, this.aclOf(created));
     this.#notify(EventType.nodeChildrenChanged, parentPath, stamp, this.aclOf(parent));
     return created;
@@ -134,10 +134,10 @@ export class NodeStore {
   setData(path: PathKey, data: EncodedData, version: number, stamp: ChangeStamp): ZNode | number {
     const node = this.nodes.find(path);
     if (node === undefined) return ErrorCode.noNode;
-    const growth = this.nodes.memory.setData(node.row, data);
+    const growth = this.nodes.setData(node.row, data);
     node.contentCrc = contentChecksum(path, node.pathCrc, data);
     this.#bytes += growth;
-    if (this.quotas.mayConcern(path)) this.quotas.grew(path.text, growth, node.row);
+    if (this.quotas.mayConcern(path)) this.quotas.grew(path.text, growth);
     node.setModified(version, stamp);
     this.#refreshDigest(node);
     this.#notify(EventType.nodeDataChanged, path, stamp, this.aclOf(node));
@@ -222,8 +222,7 @@ export class NodeStore {
   }
 
   #countOwned(path: PathKey, node: ZNode, count: 1 | -1): void {
-    const { sizes } = this.quotas;
-    if (!sizes.isEmpty) sizes.ownedChanged(path.text, node.row, count);
+    this.nodes.sizes.countOwner(node.row, count, path.units);
     if (node.kind === NodeKind.ttl)
       this.listener?.ttlNodeChanged?.(count === 1 ? "created" : "deleted");
   }
@@ -252,7 +251,7 @@ export class NodeStore {
     this.#bytes -= path.units + dataLength;
     this.digest.replace(node.digest, 0);
     this.nodes.remove(parent, node);
-    if (this.quotas.mayConcern(path)) this.quotas.deleted(path.text, dataLength, node.row);
+    if (this.quotas.mayConcern(path)) this.quotas.deleted(path.text, dataLength);
   }
 
   #notify(type: EventType, path: PathKey, stamp: ChangeStamp, acl: readonly Acl[]): void {

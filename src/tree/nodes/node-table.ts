@@ -4,27 +4,25 @@
  *
  * Invariant: every node but the root is in the index, and in its parent's list of children.
  */
-import { encodeData, type EncodedData } from "../../wire/index.ts";
+import { dataLengthOf, encodeData, type EncodedData } from "../../wire/index.ts";
 import { Listings } from "../reads/listings.ts";
 import { ChildCursor } from "./child-cursor.ts";
-import { DescendantCounts } from "./descendant-counts.ts";
 import { SPARE_INDEX_BYTES, SPARE_ROW_BYTES } from "./footprint.ts";
 import { HashIndex } from "./hash-index.ts";
-import { Family, Field, NodeMemory } from "./node-memory.ts";
+import { Family, Field, NodeMemory, type SubtreeSize } from "./node-memory.ts";
 import { PathKey, hashSecret } from "./path-key.ts";
 import { NO_ROW } from "./stat-pages.ts";
+import { SubtreeSizes } from "./subtree-sizes.ts";
 import { ZNode } from "./znode.ts";
 
 export class NodeTable {
   readonly memory: NodeMemory;
   readonly listings: Listings;
-  readonly descendants: DescendantCounts;
+  readonly sizes: SubtreeSizes;
   readonly #index: HashIndex<PathKey>;
   readonly #secret = hashSecret();
   /** For paths that are given as text. */
   readonly #key = new PathKey();
-  readonly #parentKey = new PathKey();
-  readonly #grandparentKey = new PathKey();
   /** Hash and row of each node that was loaded and is not in the index yet. */
   readonly #loaded: number[] = [];
   #root: ZNode | undefined;
@@ -35,7 +33,7 @@ export class NodeTable {
   constructor(reads353 = false) {
     this.memory = new NodeMemory(reads353);
     this.listings = new Listings(this.memory);
-    this.descendants = new DescendantCounts(this.memory);
+    this.sizes = new SubtreeSizes(this.memory);
     this.#index = new HashIndex(this.memory);
   }
 
@@ -68,6 +66,11 @@ export class NodeTable {
   /** Returns the nodes whose path and data have more than `bytes`, without a walk. */
   longerThan(bytes: number): ZNode[] {
     return this.memory.rowsLongerThan(bytes).map((row) => new ZNode(this, row));
+  }
+
+  /** Returns the size of the subtree at `path`, with its top, without a walk. */
+  sizeOf(path: string): SubtreeSize {
+    return this.sizes.of(this.get(path));
   }
 
   hashOf(path: PathKey): number {
@@ -116,30 +119,29 @@ export class NodeTable {
   }
 
   #place(path: PathKey, parent: ZNode | null, data: EncodedData): ZNode {
-    const node = new ZNode(this, this.memory.allocate(path, data));
+    const node = new ZNode(this, this.memory.allocate(path, data, parent?.row ?? NO_ROW));
     this.memory.set(node.row, Field.pathHash, path.hash(this.#secret));
     if (++this.#size > this.#sizeMax) this.#sizeMax = this.#size;
     if (parent === null) return (this.#root = node);
-    if (this.memory.get(parent.row, Field.family) === NO_ROW) this.#beginFamily(parent.row, path);
     this.listings.adding(parent.row);
     this.#link(parent.row, node.row);
-    this.#countChild(parent.row, path.length, 1);
+    this.#countChild(parent.row, 1, path.length, dataLengthOf(data));
     return node;
   }
 
-  /** A leaf does not know its parent, so that is looked up when it gets its first child. */
-  #beginFamily(row: number, child: PathKey): void {
-    const path = this.#parentKey.setParentOf(child);
-    const parent = path.isRoot ? undefined : this.find(this.#grandparentKey.setParentOf(path));
-    this.memory.setFamily(row, Family.parent, parent?.row ?? NO_ROW);
+  /** Copies `data` into the node. Returns by how many bytes its data has grown. */
+  setData(row: number, data: EncodedData): number {
+    const growth = this.memory.setData(row, data);
+    if (growth !== 0) this.sizes.countGrowth(row, growth);
+    return growth;
   }
 
   /** Removes a node, which must have no children. */
-  remove(parent: ZNode, { row, pathHash }: ZNode): void {
+  remove(parent: ZNode, { row, pathHash, dataLength }: ZNode): void {
     this.#index.remove(pathHash, row);
     this.listings.removing(parent.row, row);
     this.#unlink(parent.row, row);
-    this.#countChild(parent.row, this.memory.pathBytesOf(row), -1);
+    this.#countChild(parent.row, -1, this.memory.pathBytesOf(row), dataLength);
     this.memory.free(row);
     this.#size -= 1;
   }
@@ -188,9 +190,9 @@ export class NodeTable {
     memory.set(next === NO_ROW ? first : next, Field.previousSibling, previous);
   }
 
-  #countChild(parent: number, pathBytes: number, sign: 1 | -1): void {
+  #countChild(parent: number, sign: 1 | -1, pathBytes: number, dataBytes: number): void {
     const { memory } = this;
-    this.descendants.count(parent, sign);
+    this.sizes.countChild(parent, sign, pathBytes, dataBytes);
     const nameBytes = 4 + pathBytes - (memory.pathBytesOf(parent) + 1);
     memory.addToFamily(parent, Family.childCount, sign);
     memory.addToFamily(parent, Family.nameBytes, sign * nameBytes);

@@ -139,10 +139,10 @@ export class Limits {
 
   /** A tenant's quota is always enforced. One that is above it can still shrink. */
   #fitsTenant(path: PathKey, count: number, bytes: number): boolean {
-    const tenant = this.#tenants?.ownerOf(path);
+    const tenant = count > 0 || bytes > 0 ? this.#tenants?.ownerOf(path) : undefined;
     if (tenant === undefined) return true;
     const more = { count, bytes: count * path.length + bytes };
-    const size = this.#tree.quotas.sizeOf(tenant.path);
+    const size = this.#tree.usageOf(tenant.path);
     const pending = this.#ofTenants.of(tenant.path);
     for (const unit of ["count", "bytes"] as const) {
       const used = size[unit] + pending[unit] + more[unit];

@@ -58,7 +58,7 @@ export class NodeStore {
     this.quotas = new Quotas({
       nodes: this.nodes,
       rewrite: (node, data) => {
-        this.#bytes += this.nodes.memory.setData(node.row, encodeData(data));
+        this.#bytes += this.nodes.setData(node.row, encodeData(data));
       },
     });
   }
@@ -93,7 +93,7 @@ export class NodeStore {
     created.setNew(ephemeralOwner, stamp);
     created.aclIndex = aclIndex;
     this.#countIn(path, created, data);
-    this.quotas.created(path, data?.length ?? 0, created.row);
+    this.quotas.created(path, data?.length ?? 0);
     if (this.listener !== undefined) {
       const parentAcl = this.aclOf(parent);
       this.listener.changed(EventType.nodeCreated, path, stamp.zxid, this.aclOf(created));
@@ -136,10 +136,10 @@ export class NodeStore {
   ): ZNode | undefined {
     const node = this.nodes.get(path);
     if (node === undefined) return undefined;
-    const growth = this.nodes.memory.setData(node.row, encodeData(data));
+    const growth = this.nodes.setData(node.row, encodeData(data));
     this.#refreshChecksum(path, node);
     this.#bytes += growth;
-    this.quotas.grew(path, growth, node.row);
+    this.quotas.grew(path, growth);
     node.mtimeMs = stamp.timeMs;
     node.mzxid = stamp.zxid;
     node.version = version;
@@ -213,7 +213,7 @@ export class NodeStore {
     this.#bytes -= path.length + dataLength;
     this.digest.replace(node.digest, 0);
     this.nodes.remove(parent, node);
-    this.quotas.deleted(path, dataLength, node.row);
+    this.quotas.deleted(path, dataLength);
   }
 
   #refreshChecksum(path: string, node: ZNode): void {
