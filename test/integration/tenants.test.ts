@@ -10,6 +10,7 @@ import * as clusters from "../../src/operator/inspect/cluster-state.ts";
 import { MemberPorts } from "../../src/operator/inspect/reach-members.ts";
 import { readStatus } from "../../src/operator/inspect/read-status.ts";
 import { enableAdminServers } from "../support/clients/admin-client.ts";
+import { DEADLINE_MS } from "../support/deadline.ts";
 import { TestEnsemble } from "../support/ensemble/test-ensemble.ts";
 import { PageBlocks } from "../support/page-blocks.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
@@ -276,6 +277,26 @@ describe("problems", () => {
     // Such as a digest mismatch after the writes of the tests above.
     expect((await status()).alerts.map(({ alert }) => alert)).not.toContain("EnsembleTreesDiffer");
   });
+});
+
+test("a server with a stale file tells a SASL client that its password is revoked", async () => {
+  const [stale] = await ensemble.followers();
+  const others = ensemble.ids.filter((id) => id !== stale);
+  const withPassword = (password: string) => `${TENANTS}lab.path=/lab\nlab.password=${password}\n`;
+  const logIn = async (id: number, password: string) => {
+    const sasl = { mechanism: "digest-md5", user: "lab", password } as const;
+    await using client = await connect(ensemble.connectString(id), { sasl, followMembers: false });
+    return await client.getData("/lab");
+  };
+  setTenants(withPassword("leaked"));
+  await vi.waitFor(() => logIn(stale, "leaked"), { timeout: DEADLINE_MS });
+  setTenants(withPassword("new"), others);
+  await vi.waitFor(
+    () => expect(logIn(stale, "leaked")).rejects.toMatchObject({ code: "authFailed" }),
+    { timeout: DEADLINE_MS },
+  );
+  await logIn(others[0], "new");
+  setTenants(TENANTS);
 });
 
 test("the page on tenants works", async () => {

@@ -1,6 +1,7 @@
 /** How a learner follows the recorded rules: which logins count, and which sessions end. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { DigestMd5Initiator } from "../../src/auth/index.ts";
 import { MISSING_TENANTS, parseTenancy, rulesOfFile } from "../../src/config/index.ts";
 import { RecordWriter } from "../../src/server/tenants/record-writer.ts";
 import { RECORD_ACL, decodeRules, encodeRules } from "../../src/server/tenants/rules-record.ts";
@@ -19,6 +20,14 @@ function logIn(client: ScriptedClient, password: string): void {
   client.request(Xid.auth, OpCode.auth, (writer) =>
     writeAuthPacket(writer, { scheme: "digest", auth: Buffer.from(`shop:${password}`) }),
   );
+}
+
+/** The server's verdict is reply 2. */
+function logInBySasl(client: ScriptedClient, password: string): void {
+  const initiator = new DigestMd5Initiator("shop", password, "nonce");
+  client.request(1, OpCode.sasl, (writer) => writer.writeBuffer(initiator.start()));
+  const response = initiator.step(client.lastBody!.readBuffer()!);
+  client.request(2, OpCode.sasl, (writer) => writer.writeBuffer(response));
 }
 
 /** The server has no file. The rules come from the other voters. */
@@ -209,6 +218,65 @@ test("a SASL client whose password only other servers have is passed on, and not
   };
   expect(isPassedOn("shop", "typo")).toBe(true);
   expect([isPassedOn("shop", "old"), isPassedOn("other", "typo")]).toEqual([false, false]);
+});
+
+/** The rules have the password "old". The server has just loaded a file with another. */
+function startWithOtherFile(lines = "") {
+  const parts = start(lines);
+  const { server, pass } = parts;
+  Object.assign(server.processor.authenticator.settings, { tenantsFile: fileWith("other") });
+  pass(0);
+  server.commitAll();
+  const client = server.clientWithSession();
+  const isOpen = () => server.processor.sessions.connectionOf(client.sessionId)?.isOpen === true;
+  const verdict = () => client.received.find((reply) => reply.startsWith("reply 2"));
+  return { ...parts, client, isOpen, verdict };
+}
+
+test.each([
+  ["", "reply 2: authFailed", false],
+  ["allowSaslFailedClients=true", "reply 2", true],
+])("SASL fails with a password that only a stale file has, with %j", (lines, reply, staysOpen) => {
+  const { client, pass, isOpen, verdict, tenantsOf, setPassword } = startWithOtherFile(lines);
+  pass(2000);
+  logInBySasl(client, "other");
+  expect([verdict(), client.lastBody?.readBuffer(), isOpen()]).toEqual([reply, null, staysOpen]);
+  setPassword("other");
+  pass(0);
+  expect(tenantsOf(client) ?? 0).toBe(0);
+});
+
+test.each([
+  ["takes effect", "reply 2", 1],
+  ["stays in the minority", "reply 2: authFailed", 0],
+])("SASL with a new file's password is answered when that %s", (_, reply, tenantCount) => {
+  const { client, pass, verdict, tenantsOf, setPassword } = startWithOtherFile();
+  logInBySasl(client, "other");
+  client.getData(3, "/");
+  pass(100);
+  expect(client.received.at(-1)).toBe("reply 1");
+  if (tenantCount > 0) setPassword("other");
+  else pass(2000);
+  pass(0);
+  expect([verdict(), tenantsOf(client) ?? 0]).toEqual([reply, tenantCount]);
+  expect(client.received.includes("reply 3")).toBe(tenantCount > 0);
+});
+
+test("a server that may have missed new rules passes such a SASL client on", () => {
+  const { server, client, pass, isOpen, verdict } = startWithOtherFile();
+  logInBySasl(client, "other");
+  Object.assign(server.processor.replica, { isServing: false });
+  pass(2000);
+  expect([verdict(), isOpen()]).toEqual([undefined, false]);
+});
+
+test("SASL succeeds at once if another file has the same password", () => {
+  const { server, tenantsOf } = start();
+  const tenantsFile = parseTenancy("shop.path=/shop\nshop.password=old\nshop.znodes=5", "tenants");
+  Object.assign(server.processor.authenticator.settings, { tenantsFile });
+  const client = server.clientWithSession();
+  logInBySasl(client, "old");
+  expect([client.received.at(-1), tenantsOf(client)]).toEqual(["reply 2", 1]);
 });
 
 test("only the removal of an Enforced tenant revokes its sessions", () => {

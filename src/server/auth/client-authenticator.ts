@@ -37,6 +37,16 @@ export interface AuthReply {
   readonly isWithheld?: true;
 }
 
+/** A SASL login with a password that this server's file has, but the rules in force do not. */
+export interface DisputedLogin {
+  /**
+   * Call once the file is no longer about to take effect.
+   *
+   * @param hasQuorum - false if this server may have missed a change of the rules.
+   */
+  decide(hasQuorum: boolean): AuthReply;
+}
+
 /** Optional authentication mechanisms, present only if configured. */
 export interface Logins {
   readonly kerberos?: KerberosLogins | undefined;
@@ -123,14 +133,8 @@ export class ClientAuthenticator {
 
   /** Logs a failed SASL authentication, and returns the answer to the client. */
   refuseSasl(reason: string, remoteAddress: string, user = ""): AuthReply {
-    if (this.tenants.lacksPasswordOf(user)) {
-      const refusal = {
-        scheme: "sasl",
-        reason: `this server's file lacks a password of '${user}'`,
-      };
-      this.#logger.warn("SASL authentication failed", { remote: remoteAddress, ...refusal });
-      return { err: ErrorCode.authFailed, isLast: true, isWithheld: true, refusal };
-    }
+    if (this.tenants.lacksPasswordOf(user))
+      return this.withholdSasl(`this server's file lacks a password of '${user}'`, remoteAddress);
     const { requiredSchemes, allowSaslFailedClients } = this.settings;
     const isRequired = requiredSchemes?.has("sasl") === true;
     const isTolerated = allowSaslFailedClients && !isRequired;
@@ -140,6 +144,13 @@ export class ClientAuthenticator {
     if (isTolerated) return { err: ErrorCode.ok, token: null, isLast: false, refusal };
     const err = isRequired ? ErrorCode.sessionClosedRequireSaslAuth : ErrorCode.authFailed;
     return { err, token: null, isLast: true, refusal };
+  }
+
+  /** The same for a password that another server may accept. A refusal would end the session. */
+  withholdSasl(reason: string, remoteAddress: string): AuthReply {
+    const refusal = { scheme: "sasl", reason };
+    this.#logger.warn("SASL authentication failed", { remote: remoteAddress, ...refusal });
+    return { err: ErrorCode.authFailed, isLast: true, isWithheld: true, refusal };
   }
 }
 
@@ -223,7 +234,7 @@ export class Identity {
    *
    * @throws WireError when the request cannot be read.
    */
-  answer(type: number, reader: JuteReader): AuthReply | Promise<AuthReply> | null {
+  answer(type: number, reader: JuteReader): AuthReply | DisputedLogin | Promise<AuthReply> | null {
     return type === OpCode.sasl
       ? this.#answerSasl(readSaslToken(reader))
       : this.#answerAuth(readAuthPacket(reader));
@@ -265,24 +276,34 @@ export class Identity {
     return { err: ErrorCode.ok, isLast: false };
   }
 
-  #answerSasl(message: Buffer): AuthReply {
-    if (this.#sasl === undefined) this.#sasl = this.#authenticator.beginSasl();
+  #answerSasl(message: Buffer): AuthReply | DisputedLogin {
+    const authenticator = this.#authenticator;
+    if (this.#sasl === undefined) this.#sasl = authenticator.beginSasl();
     // A null token tells the client that no mechanism is configured.
     if (this.#sasl === null) return { err: ErrorCode.ok, token: null, isLast: false };
     const step = this.#sasl.step(message);
     if (step.kind === "failed")
-      return this.#authenticator.refuseSasl(step.reason, this.#remoteAddress, this.#sasl.user);
-    if (step.kind === "accepted") {
-      const { settings, tenants } = this.#authenticator;
-      const { password = "" } = this.#sasl;
-      const isJaasUser = settings.saslPasswords?.get(step.user) === password;
-      const isTenant = !isJaasUser && tenants.passwordsOf(step.user).includes(password);
-      const proofs = password === "" ? [] : [passwordProof(`${step.user}:${password}`)];
-      if (!this.#add(isTenant ? proofs : [...saslIds(step.user, settings), ...proofs])) {
-        return { ...tooMany("sasl"), token: null };
-      }
-    }
-    return { err: ErrorCode.ok, token: step.token, isLast: false };
+      return authenticator.refuseSasl(step.reason, this.#remoteAddress, this.#sasl.user);
+    const success = { err: ErrorCode.ok, token: step.token, isLast: false };
+    if (step.kind !== "accepted") return success;
+    const { settings, tenants } = authenticator;
+    const { password = "" } = this.#sasl;
+    const isJaasUser = settings.saslPasswords?.get(step.user) === password;
+    const isTenant = !isJaasUser && tenants.passwordsOf(step.user).includes(password);
+    const proofs = password === "" ? [] : [passwordProof(`${step.user}:${password}`)];
+    const accept = (): AuthReply =>
+      this.#add(isTenant ? proofs : [...saslIds(step.user, settings), ...proofs])
+        ? success
+        : { ...tooMany("sasl"), token: null };
+    if (!isTenant || !tenants.isOverruled(proofs)) return accept();
+    const reason = `the tenants in force lack the password of '${step.user}' in this server's file`;
+    const decide = (hasQuorum: boolean): AuthReply => {
+      if (!tenants.isOverruled(proofs)) return accept();
+      return hasQuorum
+        ? authenticator.refuseSasl(reason, this.#remoteAddress)
+        : authenticator.withholdSasl(reason, this.#remoteAddress);
+    };
+    return { decide };
   }
 
   /** Returns false, and adds nothing, if there is no room. */

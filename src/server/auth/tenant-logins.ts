@@ -64,6 +64,13 @@ export class TenantLogins {
     return namesBy(tenantsFile && rulesOfFile(tenantsFile)) !== namesBy(tenancy);
   }
 
+  /** Whether the rules in force come from another file, and grant nothing for these proofs. */
+  isOverruled(proofs: readonly Id[]): boolean {
+    const { tenancy, tenantsFile } = this.#settings;
+    const isOwn = tenancy?.fileHash === (tenantsFile && rulesOfFile(tenantsFile).fileHash);
+    return !isOwn && grantsFor(proofs, tenancy).length === 0;
+  }
+
   /** Whether a session with these marks has lost a tenant, and must end. */
   isRevoked(marks: readonly string[]): boolean {
     const { marks: valid } = indexOf(this.#settings.tenancy);

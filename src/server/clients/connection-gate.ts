@@ -54,7 +54,10 @@ export interface ConnectionGate<Connection> {
   /** Undefined unless reads are linearizable. */
   readonly readRounds?: { join(connection: Connection): ReadRound } | undefined;
   /** Undefined on a server that takes no writes. */
-  readonly tenants?: { identified(connection: Connection): void };
+  readonly tenants?: {
+    identified(connection: Connection): void;
+    afterFile(connection: Connection, proceed: (hasQuorum: boolean) => void): void;
+  };
   /** Undefined on a server whose sessions own nothing. */
   readonly closes?: Pick<SessionCloses, "admit">;
   /** @default no limit */

@@ -36,12 +36,17 @@ export function answerLogin<Connection extends Client>(
 ): void {
   const { identity, frames, meter } = client;
   const tenantCount = identity.tenants.length;
-  frames.after(identity.answer(type, body), (answer) => {
+  const finish = (answer: AuthReply | null): void => {
     if (identity.tenants.length > tenantCount) meter.recount();
     reportLogin(client, reports, answer);
     if (answer === null || answer.isWithheld) client.destroy();
     else sendAnswer(client, xid, answer);
     if (answer?.isLast === false) reports.tenants?.identified(client);
+  };
+  frames.after(identity.answer(type, body), (answer) => {
+    if (answer === null || !("decide" in answer)) finish(answer);
+    else if (reports.tenants === undefined) finish(answer.decide(true));
+    else reports.tenants.afterFile(client, (hasQuorum) => finish(answer.decide(hasQuorum)));
   });
 }
 

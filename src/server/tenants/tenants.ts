@@ -29,6 +29,8 @@ export interface TenantsOptions extends Omit<TenantSessionsOptions, "writer"> {
   route(submission: Submission): void;
 }
 
+type Proceed = (hasQuorum: boolean) => void;
+
 export class Tenants {
   readonly sessions: TenantSessions;
   readonly #options: TenantsOptions;
@@ -41,7 +43,7 @@ export class Tenants {
   #hasServed = false;
   #pendingUntilMs = -Infinity;
   /** Clients whose login the pending file would judge differently, and how long each can wait. */
-  readonly #held = new Map<ClientConnection, number>();
+  readonly #held = new Map<ClientConnection, { untilMs: number; proceed: Proceed | undefined }>();
 
   constructor(options: TenantsOptions) {
     const writer = new RecordWriter((submission) => options.route(submission));
@@ -66,11 +68,17 @@ export class Tenants {
   identified(connection: ClientConnection): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#noteFile(nowMs);
-    if (this.#isPending(nowMs) && connection.identity.isDisputed) {
-      this.#held.set(connection, nowMs + connection.timeoutMs / 4);
-      connection.frames.hold(PauseReason.tenants);
-    }
+    if (this.#isPending(nowMs) && connection.identity.isDisputed) this.#hold(connection, nowMs);
     this.sessions.bind(connection);
+  }
+
+  /** Calls `proceed` when this server's file is not about to take effect. The client waits. */
+  afterFile(connection: ClientConnection, proceed: Proceed): void {
+    const { clock, replica } = this.#options;
+    const nowMs = clock.monotonicMs();
+    this.#noteFile(nowMs);
+    if (this.#isPending(nowMs)) this.#hold(connection, nowMs, proceed);
+    else proceed(replica.isServing);
   }
 
   /** Call when service begins, also in read-only mode, before any request is handled. */
@@ -117,12 +125,19 @@ export class Tenants {
     return (this.#file && rulesOfFile(this.#file).fileHash) !== this.#rules.recorded?.fileHash;
   }
 
+  #hold(connection: ClientConnection, nowMs: number, proceed?: Proceed): void {
+    this.#held.set(connection, { untilMs: nowMs + connection.timeoutMs / 4, proceed });
+    connection.frames.hold(PauseReason.tenants);
+  }
+
   #release(nowMs: number): void {
     const isPending = this.#isPending(nowMs);
-    for (const [connection, untilMs] of [...this.#held]) {
+    for (const [connection, { untilMs, proceed }] of [...this.#held]) {
       if (isPending && nowMs < untilMs) continue;
       this.#held.delete(connection);
-      if (this.sessions.mayGoOn(connection)) connection.frames.release(PauseReason.tenants);
+      if (!this.sessions.mayGoOn(connection)) continue;
+      if (connection.isOpen) proceed?.(this.#options.replica.isServing);
+      if (!this.#held.has(connection)) connection.frames.release(PauseReason.tenants);
     }
   }
 

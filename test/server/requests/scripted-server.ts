@@ -235,6 +235,8 @@ export class ScriptedClient {
    * "event dataChanged /a", "closed".
    */
   readonly received: string[] = [];
+  /** What the last reply has after its header. */
+  lastBody: JuteReader | undefined;
   readonly #server: ScriptedServer;
   readonly #socket = new EventEmitter();
   readonly #connection: ClientConnection;
@@ -397,6 +399,7 @@ export class ScriptedClient {
       reader.readInt(); // the state of the session
       return `event ${type} ${reader.readString() ?? ""}`;
     }
+    this.lastBody = reader;
     return `reply ${xid}${err === ErrorCode.ok ? "" : `: ${errorCodeName(err)}`}`;
   }
 }
