@@ -214,6 +214,7 @@ export {
 export { TxnView } from "./txn-view.ts";
 export { RequestView } from "./request-view.ts";
 export { OPEN_ACL_VIEW, type Operation } from "./operations.ts";
+export { copyWords } from "./copy-words.ts";
 export { copyData, dataLengthOf, encodeData, type EncodedData } from "./encoded-data.ts";
 export { decodeString } from "./recent-strings.ts";
 export { writeMultiHeader } from "./multi.ts";

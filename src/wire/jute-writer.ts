@@ -4,6 +4,7 @@
  * connection appends replies to it during a turn, and then calls `sendTo`.
  */
 import { Block } from "./block-pool.ts";
+import { copyWords } from "./copy-words.ts";
 
 const INITIAL_BYTES = 512;
 /** Size of the blocks that `take` cuts its results from. */
@@ -92,22 +93,14 @@ export class JuteWriter {
   writeBytesOf(source: DataView, from: number, to: number): void {
     const count = to - from;
     const at = this.#grow(count);
-    // A loop is faster for a few bytes, because it needs no second view of them.
     if (count > 256) {
       this.#buffer.set(new Uint8Array(source.buffer, source.byteOffset + from, count), at);
-      return;
-    }
-    const view = this.#view;
-    if (count < 8) {
+    } else if (count >= 4) {
+      copyWords(source, from, this.#view, at, count);
+    } else {
       for (let done = 0; done < count; done++)
-        view.setUint8(at + done, source.getUint8(from + done));
-      return;
+        this.#view.setUint8(at + done, source.getUint8(from + done));
     }
-    // Optimised code makes no bigints here. The last step overlaps the one before it.
-    for (let done = 0; done < count - 8; done += 8) {
-      view.setBigInt64(at + done, source.getBigInt64(from + done, true), true);
-    }
-    view.setBigInt64(at + count - 8, source.getBigInt64(to - 8, true), true);
   }
 
   writeBuffer(value: Buffer | null): void {

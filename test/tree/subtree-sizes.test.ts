@@ -76,7 +76,7 @@ test("ancestors are visited once for many siblings, and not for data of the same
   const tree = new DataTree();
   const paths = ["/a", "/b", "/a/1", "/b/1"];
   for (const path of paths) create(tree, path, Buffer.from("x"));
-  const visits = vi.spyOn(tree.table.memory, "addSizeBelow");
+  const visits = vi.spyOn(tree.table.memory, "addSize");
   for (const path of paths)
     apply(tree, { type: OpCode.setData, path, data: Buffer.from("y"), version: 1 });
   for (let index = 2; index < 100; index++) create(tree, `/a/${index}`);

@@ -5,7 +5,8 @@
  *
  * Any change of one record may move another, so no view of a record may be kept.
  */
-import { copyData, dataLengthOf, type EncodedData, type JuteWriter } from "../../wire/index.ts";
+import { copyData, copyWords, dataLengthOf } from "../../wire/index.ts";
+import type { EncodedData, JuteWriter } from "../../wire/index.ts";
 import { crc32UpdateView } from "../crc32.ts";
 import type { KeyedRows } from "./hash-index.ts";
 import { PageAllocator, type Page } from "./page-allocator.ts";
@@ -19,7 +20,7 @@ export const Field = {
   aclIndex: STAT_ROW_BYTES,
   sizeClass: STAT_ROW_BYTES + 4,
   slot: STAT_ROW_BYTES + 8,
-  /** The row of the `Family` fields. Until the node gets a child, minus the row of its parent. */
+  /** The row of the `Family` fields. Until the node gets a child, minus that of its parent's. */
   family: STAT_ROW_BYTES + 12,
   nextSibling: STAT_ROW_BYTES + 16,
   /** The first child has the last one here. */
@@ -36,8 +37,8 @@ export const Family = {
   /** Bytes that the children's names take as string fields. */
   nameBytes: 4,
   firstChild: 8,
-  /** The row of the node's own parent; `NO_ROW` for the root. */
-  parent: 12,
+  /** The family of the node's own parent; `NO_ROW` for the root. */
+  above: 12,
 } as const;
 export type Family = (typeof Family)[keyof typeof Family];
 
@@ -94,7 +95,7 @@ export class NodeMemory implements KeyedRows<PathKey> {
     const at = this.rows.offsetOf(row);
     for (let done = 0; done < SERIAL_AT; done += 8) view.setFloat64(at + done, 0, true);
     view.setFloat64(at + SERIAL_AT, ++this.#lastSerial, true);
-    view.setInt32(at + Field.family, 0 - parent, true);
+    if (parent !== NO_ROW) view.setInt32(at + Field.family, -this.#familyOf(parent), true);
     const page = this.#takeSlot(row, classOf(path.length, data));
     path.writeTo(page.view, this.#at);
     const dataAt = this.#at + 4 + path.length;
@@ -125,17 +126,10 @@ export class NodeMemory implements KeyedRows<PathKey> {
     return this.#families.pageOf(family).getInt32(this.#families.offsetOf(family) + field, true);
   }
 
+  /** Sets a field of a node that has a family. */
   setFamily(row: number, field: Family, value: number): void {
-    const present = this.get(row, Field.family);
-    const family = present > NO_ROW ? present : this.#families.take();
-    const view = this.#families.pageOf(family);
-    const at = this.#families.offsetOf(family);
-    if (present <= NO_ROW) {
-      for (let done = 0; done < FAMILY_BYTES; done += 4) view.setInt32(at + done, 0);
-      view.setInt32(at + Family.parent, 0 - present, true);
-      this.set(row, Field.family, family);
-    }
-    view.setInt32(at + field, value, true);
+    const family = this.get(row, Field.family);
+    this.#families.pageOf(family).setInt32(this.#families.offsetOf(family) + field, value, true);
   }
 
   /** Adds to a field of a node that has a family. */
@@ -146,10 +140,10 @@ export class NodeMemory implements KeyedRows<PathKey> {
     view.setInt32(at, view.getInt32(at, true) + change, true);
   }
 
-  /** Returns `NO_ROW` for the root. */
-  parentOf(row: number): number {
+  /** Returns the family of the node's parent; `NO_ROW` for the root. */
+  familyAbove(row: number): number {
     const family = this.get(row, Field.family);
-    return family > NO_ROW ? this.getFamily(row, Family.parent) : 0 - family;
+    return family > NO_ROW ? this.getFamily(row, Family.above) : 0 - family;
   }
 
   sizeBelow(row: number): SubtreeSize {
@@ -165,17 +159,18 @@ export class NodeMemory implements KeyedRows<PathKey> {
     };
   }
 
-  /** Adds to the size below `parent` and below each of its ancestors. */
-  addSizeBelow(parent: number, { count, pathBytes, dataBytes, ownedBytes }: SubtreeSize): void {
-    for (let row = parent; row !== NO_ROW;) {
-      const family = this.get(row, Field.family);
-      const view = this.#families.pageOf(family);
-      const at = this.#families.offsetOf(family);
-      view.setInt32(at + Below.count, view.getInt32(at + Below.count, true) + count, true);
-      addFloat(view, at + Below.pathBytes, pathBytes);
-      addFloat(view, at + Below.dataBytes, dataBytes);
-      addFloat(view, at + Below.ownedBytes, ownedBytes);
-      row = view.getInt32(at + Family.parent, true);
+  /** Adds to the size of a family, and of all above it. */
+  addSize(first: number, { count, pathBytes, dataBytes, ownedBytes }: SubtreeSize): void {
+    const families = this.#families;
+    for (let family = first; family !== NO_ROW;) {
+      const view = families.pageOf(family);
+      const at = families.offsetOf(family);
+      if (count !== 0)
+        view.setInt32(at + Below.count, view.getInt32(at + Below.count, true) + count, true);
+      if (pathBytes !== 0) addFloat(view, at + Below.pathBytes, pathBytes);
+      if (dataBytes !== 0) addFloat(view, at + Below.dataBytes, dataBytes);
+      if (ownedBytes !== 0) addFloat(view, at + Below.ownedBytes, ownedBytes);
+      family = view.getInt32(at + Family.above, true);
     }
   }
 
@@ -264,16 +259,14 @@ export class NodeMemory implements KeyedRows<PathKey> {
     let at = writer.length;
     const out = writer.reserve(this.getFamily(parent, Family.nameBytes));
     let child = this.getFamily(parent, Family.firstChild);
-    for (; child !== NO_ROW; child = this.get(child, Field.nextSibling)) {
-      const { view } = this.#locate(child);
+    while (child !== NO_ROW) {
+      const rowView = this.rows.pageOf(child);
+      const rowAt = this.rows.offsetOf(child);
+      child = rowView.getInt32(rowAt + Field.nextSibling, true);
+      const { view } = this.#locateAt(rowView, rowAt);
       const length = view.getInt32(this.#at) - skipBytes;
-      // The four bytes before the name are copied too, so that a last word can overlap them.
-      const from = this.#at + skipBytes;
-      let done = 4;
-      for (; done + 8 <= 4 + length; done += 8)
-        out.setBigInt64(at + done, view.getBigInt64(from + done, true), true);
-      if (done < length) out.setInt32(at + done, view.getInt32(from + done, true), true);
-      out.setInt32(at + length, view.getInt32(from + length, true), true);
+      // The four bytes before the name are copied too, so that a short name fills a word.
+      copyWords(view, this.#at + skipBytes, out, at, 4 + length);
       out.setInt32(at, length);
       at += 4 + length;
     }
@@ -293,10 +286,25 @@ export class NodeMemory implements KeyedRows<PathKey> {
     return crc32UpdateView(ofPath, view, dataAt + 4, fieldEnd(view, dataAt));
   }
 
+  /** Gives the node a family if it has none. */
+  #familyOf(row: number): number {
+    const present = this.get(row, Field.family);
+    if (present > NO_ROW) return present;
+    const family = this.#families.take();
+    const view = this.#families.pageOf(family);
+    const at = this.#families.offsetOf(family);
+    for (let done = 0; done < FAMILY_BYTES; done += 4) view.setInt32(at + done, 0);
+    view.setInt32(at + Family.above, 0 - present, true);
+    this.set(row, Field.family, family);
+    return family;
+  }
+
   /** Returns the page of a node's record, and sets `#at`. */
   #locate(row: number): Page {
-    const view = this.rows.pageOf(row);
-    const at = this.rows.offsetOf(row);
+    return this.#locateAt(this.rows.pageOf(row), this.rows.offsetOf(row));
+  }
+
+  #locateAt(view: DataView, at: number): Page {
     const slab = this.#slabs[view.getInt32(at + Field.sizeClass, true)]!;
     const slot = view.getInt32(at + Field.slot, true);
     this.#at = slab.offsetOf(slot);

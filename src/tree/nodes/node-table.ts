@@ -125,7 +125,8 @@ export class NodeTable {
     if (parent === null) return (this.#root = node);
     this.listings.adding(parent.row);
     this.#link(parent.row, node.row);
-    this.#countChild(parent.row, 1, path.length, dataLengthOf(data));
+    this.#countChild(parent.row, path.length, 1);
+    this.sizes.countNode(node.row, 1, path.length, dataLengthOf(data));
     return node;
   }
 
@@ -141,7 +142,9 @@ export class NodeTable {
     this.#index.remove(pathHash, row);
     this.listings.removing(parent.row, row);
     this.#unlink(parent.row, row);
-    this.#countChild(parent.row, -1, this.memory.pathBytesOf(row), dataLength);
+    const pathBytes = this.memory.pathBytesOf(row);
+    this.#countChild(parent.row, pathBytes, -1);
+    this.sizes.countNode(row, -1, pathBytes, dataLength);
     this.memory.free(row);
     this.#size -= 1;
   }
@@ -190,9 +193,8 @@ export class NodeTable {
     memory.set(next === NO_ROW ? first : next, Field.previousSibling, previous);
   }
 
-  #countChild(parent: number, sign: 1 | -1, pathBytes: number, dataBytes: number): void {
+  #countChild(parent: number, pathBytes: number, sign: 1 | -1): void {
     const { memory } = this;
-    this.sizes.countChild(parent, sign, pathBytes, dataBytes);
     const nameBytes = 4 + pathBytes - (memory.pathBytesOf(parent) + 1);
     memory.addToFamily(parent, Family.childCount, sign);
     memory.addToFamily(parent, Family.nameBytes, sign * nameBytes);

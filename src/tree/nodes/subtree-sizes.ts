@@ -9,8 +9,8 @@ import type { ZNode } from "./znode.ts";
 
 export class SubtreeSizes {
   readonly #memory: NodeMemory;
-  /** The parent of the latest changes, and their sum, which no size includes yet. */
-  #parent = NO_ROW;
+  /** The family of the latest changes, and their sum, which no size includes yet. */
+  #family = NO_ROW;
   readonly #change = emptySize();
 
   constructor(memory: NodeMemory) {
@@ -29,9 +29,9 @@ export class SubtreeSizes {
     return size;
   }
 
-  /** Counts a new child, or one that is about to be freed. So `#parent` is never a free row. */
-  countChild(parent: number, sign: 1 | -1, pathBytes: number, dataBytes: number): void {
-    const change = this.#changeBelow(parent);
+  /** Counts a new node, or one that is about to be freed. So `#family` is never a free one. */
+  countNode(row: number, sign: 1 | -1, pathBytes: number, dataBytes: number): void {
+    const change = this.#changeAbove(row);
     change.count += sign;
     change.pathBytes += sign * pathBytes;
     change.dataBytes += sign * dataBytes;
@@ -39,22 +39,23 @@ export class SubtreeSizes {
 
   /** Counts the owner of a node that is new, or about to be removed. */
   countOwner(row: number, sign: 1 | -1, pathUnits: number): void {
-    this.#changeBelow(this.#memory.parentOf(row)).ownedBytes += sign * ownedFootprint(pathUnits);
+    this.#changeAbove(row).ownedBytes += sign * ownedFootprint(pathUnits);
   }
 
   countGrowth(row: number, dataBytes: number): void {
-    this.#changeBelow(this.#memory.parentOf(row)).dataBytes += dataBytes;
+    this.#changeAbove(row).dataBytes += dataBytes;
   }
 
-  #changeBelow(parent: number): SubtreeSize {
-    if (parent !== this.#parent) this.#carry(parent);
+  #changeAbove(row: number): SubtreeSize {
+    const family = this.#memory.familyAbove(row);
+    if (family !== this.#family) this.#carry(family);
     return this.#change;
   }
 
-  #carry(nextParent: number): void {
+  #carry(nextFamily: number): void {
     const change = this.#change;
-    this.#memory.addSizeBelow(this.#parent, change);
+    this.#memory.addSize(this.#family, change);
     change.count = change.pathBytes = change.dataBytes = change.ownedBytes = 0;
-    this.#parent = nextParent;
+    this.#family = nextFamily;
   }
 }
