@@ -35,25 +35,27 @@ export interface TenantSharesOptions {
   readonly usageOf: (rule: string) => Usage | undefined;
 }
 
-/** Returns each tenant's share: its `bytes` first, and then the overhead of its `znodes`. */
+/**
+ * Gives each tenant a guaranteed part, and as much of its further claim as the reserved share has
+ * room for. The quotas' `bytes` are guaranteed if all fit the limit, and else only the least share.
+ */
 export function divideMemory({ tenants }: TenancyRules, limitBytes: number): TenantShare[] {
   const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
   const least = (limitBytes * EQUAL_SHARE) / tenants.length;
-  const quotas = tenants.map(({ bytes = 0 }) => bytes);
-  const budget = limitBytes * RESERVED_SHARE_MAX;
-  const left = Math.max(0, budget - sum(quotas));
-  const extras = tenants.map(({ bytes = 0, znodes = 0 }) =>
-    Math.max(znodes * NODE_BYTES, least - bytes),
+  const quotasFit = sum(tenants.map(({ bytes = 0 }) => bytes)) <= limitBytes;
+  const parts = tenants.map(({ name, path, bytes = 0, znodes = 0 }) =>
+    quotasFit
+      ? { name, path, guaranteed: bytes, claim: Math.max(znodes * NODE_BYTES, least - bytes) }
+      : { name, path, guaranteed: least, claim: bytes },
   );
-  const extraFactor = left >= sum(extras) ? 1 : left / sum(extras);
-  // One generous quota must not take the others' least share.
-  const shrinkFactor = (budget - limitBytes * EQUAL_SHARE) / sum(quotas);
-  const spareBytes = limitBytes - sum(quotas);
-  return tenants.map(({ name, path }, at) => {
-    const quota = quotas[at]!;
-    const floor = Math.min(least, spareBytes / tenants.length + quota);
-    const fitting = Math.max(floor, quota + extraFactor * extras[at]!);
-    const bytes = spareBytes >= 0 ? fitting : least + shrinkFactor * quota;
+  const allGuaranteed = sum(parts.map(({ guaranteed }) => guaranteed));
+  const allClaims = sum(parts.map(({ claim }) => claim));
+  const room = Math.max(0, limitBytes * RESERVED_SHARE_MAX - allGuaranteed);
+  const granted = room >= allClaims ? 1 : room / allClaims;
+  const spareEach = (limitBytes - allGuaranteed) / tenants.length;
+  return parts.map(({ name, path, guaranteed, claim }) => {
+    // One generous quota must not take the others' least share.
+    const bytes = Math.max(guaranteed + granted * claim, Math.min(least, guaranteed + spareEach));
     return { name, path, rule: ruleOfTenant(name), bytes: Math.floor(bytes) };
   });
 }
