@@ -12,9 +12,13 @@ export interface BackoffRange {
   readonly maxMs: number;
 }
 
-/** Returns the wait in milliseconds after `failures` failures in a row, at least one. */
-export function backoffMs(random: Random, range: BackoffRange, failures: number): number {
+/**
+ * Returns the wait in milliseconds after `failures` failures in a row, at least one.
+ *
+ * @param random - null for a wait without a random part.
+ */
+export function backoffMs(random: Random | null, range: BackoffRange, failures: number): number {
   // 2 ** 1024 is Infinity, which Math.min() accepts.
   const baseMs = Math.min(range.maxMs, range.minMs * 2 ** (failures - 1));
-  return baseMs * (1 + random.next() / 2);
+  return baseMs * (1 + (random?.next() ?? 0) / 2);
 }

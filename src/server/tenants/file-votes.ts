@@ -5,6 +5,7 @@
  */
 import type { Clock, Logger } from "../../base/index.ts";
 import type { TenancyRules } from "../../config/index.ts";
+import { backoffMs } from "../../system/index.ts";
 import { TENANCY_PATH, type ZNode } from "../../tree/index.ts";
 import { Voters } from "../../zab/index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -13,8 +14,7 @@ import { NO_FILE, RECORD_ACL, encodeRules, findRecord } from "./rules-record.ts"
 import { hasClosedSubtree, pathOfVote, succeed } from "./rules-record.ts";
 
 /** A failed write is repeated ever more slowly: ZooKeeper and 0.6.0 refuse it as leaders. */
-const RETRY_MIN_MS = 1000;
-const RETRY_MAX_MS = 60_000;
+const BACKOFF = { minMs: 1000, maxMs: 60_000 };
 /** A new record has its first vote by then. */
 const FIRST_VOTE_MS = 5000;
 const DELETED_PER_STEP_MAX = 200;
@@ -43,7 +43,7 @@ interface Step {
 
 export class FileVotes {
   readonly #options: FileVotesOptions;
-  #last: { key: string; retryAtMs: number; delayMs: number } | undefined;
+  #last: { key: string; retryAtMs: number; attempts: number } | undefined;
 
   constructor(options: FileVotesOptions) {
     this.#options = options;
@@ -64,8 +64,8 @@ export class FileVotes {
     }
     const isRepeated = step.key === last?.key;
     if (isRepeated && nowMs < last.retryAtMs) return;
-    const delayMs = isRepeated ? Math.min(2 * last.delayMs, RETRY_MAX_MS) : RETRY_MIN_MS;
-    this.#last = { key: step.key, retryAtMs: nowMs + delayMs, delayMs };
+    const attempts = isRepeated ? last.attempts + 1 : 1;
+    this.#last = { key: step.key, retryAtMs: nowMs + backoffMs(null, BACKOFF, attempts), attempts };
     step.run();
   }
 

@@ -1,8 +1,9 @@
-/** Sends a server's own writes below `/zookeeper/tenants` to the leader. Nobody gets a reply. */
+/** Sends a server's own writes for its tenants to the leader. Nobody gets a reply. */
 import { CreateMode, JuteWriter, OpCode, type Acl } from "../../wire/index.ts";
 import {
   writeCreateRequest,
   writePathVersionRequest,
+  writeSetAclRequest,
   writeSetDataRequest,
 } from "../../wire/index.ts";
 import type { Submission } from "../clients/pending-requests.ts";
@@ -10,7 +11,7 @@ import type { Submission } from "../clients/pending-requests.ts";
 /** The cxid of these writes. No result is recorded for a negative one. */
 export const TENANCY_CXID = -119;
 
-export const SUPER = [{ scheme: "super", id: "" }];
+const SUPER = [{ scheme: "super", id: "" }];
 
 /** Only superusers pass it, and every leader accepts it. */
 const CLOSED: readonly Acl[] = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
@@ -35,6 +36,10 @@ export class RecordWriter {
 
   setData(path: string, data: Buffer, version: number): void {
     this.#send(0n, OpCode.setData, (out) => writeSetDataRequest(out, { path, data, version }));
+  }
+
+  setAcl(path: string, acl: readonly Acl[], version: number): void {
+    this.#send(0n, OpCode.setACL, (out) => writeSetAclRequest(out, { path, acl, version }));
   }
 
   delete(path: string): void {

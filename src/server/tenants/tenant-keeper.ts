@@ -7,10 +7,9 @@
 import type { Clock } from "../../base/index.ts";
 import type { TenancyRules, TenantRule } from "../../config/index.ts";
 import { NodeKind, correctedAcl, stateOfTenant, type DataTree } from "../../tree/index.ts";
-import { ErrorCode, JuteWriter, OpCode, Perms, openAcl, parentPath } from "../../wire/index.ts";
-import { writeCreateRequest, writeSetAclRequest } from "../../wire/index.ts";
+import { Perms, openAcl, parentPath } from "../../wire/index.ts";
 import type { Replica } from "../replica/replica.ts";
-import { SUPER } from "./record-writer.ts";
+import type { RecordWriter } from "./record-writer.ts";
 
 /** The work of one step: about a millisecond's, and few enough writes for clients to wait for. */
 const EXAMINED_MAX = 2000;
@@ -25,7 +24,7 @@ const READABLE = [{ perms: Perms.read, id: { scheme: "world", id: "anyone" } }];
 export class TenantKeeper {
   readonly #replica: Replica;
   readonly #clock: Clock;
-  readonly #writer = new JuteWriter(256);
+  readonly #writer: RecordWriter;
   /** What `#checked` and `#round` are about. */
   #term: readonly [leader: object, tree: DataTree, tenancy: TenancyRules] | undefined;
   readonly #checked = new Set<TenantRule>();
@@ -35,12 +34,13 @@ export class TenantKeeper {
   #awaitedZxid = 0n;
   #nextStepMs = 0;
 
-  constructor(replica: Replica, clock: Clock) {
+  constructor(replica: Replica, writer: RecordWriter, clock: Clock) {
+    this.#writer = writer;
     this.#replica = replica;
     this.#clock = clock;
   }
 
-  /** @param tenancy - the recorded rules. */
+  /** @param tenancy - the recorded rules; undefined unless this server leads the sessions. */
   tick(nowMs: number, tenancy: TenancyRules | undefined): void {
     if (nowMs < this.#nextStepMs) return;
     this.#nextStepMs = nowMs + STEP_MS;
@@ -57,11 +57,15 @@ export class TenantKeeper {
   }
 
   #begin(term: readonly [object, DataTree, TenancyRules]): void {
+    this.#awaitProposals();
+    [this.#term, this.#round, this.#nextRoundMs] = [term, undefined, 0];
+    this.#checked.clear();
+  }
+
+  #awaitProposals(): void {
     const nextZxid = this.#replica.peer.leader?.nextZxid ?? 0n;
     // The first zxid of an epoch has no transaction before it.
     this.#awaitedZxid = BigInt.asUintN(32, nextZxid) > 1n ? nextZxid - 1n : 0n;
-    [this.#term, this.#round, this.#nextRoundMs] = [term, undefined, 0];
-    this.#checked.clear();
   }
 
   #work({ tenants }: TenancyRules): void {
@@ -73,6 +77,7 @@ export class TenantKeeper {
       if (next.done === true) this.#round = undefined;
       else done[next.value] += 1;
     }
+    if (done.proposed > 0) this.#awaitProposals();
     this.#nextRoundMs = this.#clock.monotonicMs() + RETRY_MS;
   }
 
@@ -90,14 +95,8 @@ export class TenantKeeper {
     const parent = this.#replica.tree.getNode(parentPath(path));
     if (parent === undefined) yield* this.#create(parentPath(path), READABLE);
     else if (parent.kind === NodeKind.ephemeral) return;
-    writeCreateRequest(this.#writer, {
-      path,
-      data: Buffer.alloc(0),
-      acl,
-      flags: 0,
-      ttlMs: undefined,
-    });
-    yield this.#propose(OpCode.create);
+    this.#writer.create(path, Buffer.alloc(0), acl);
+    yield "proposed";
   }
 
   *#check(tenant: TenantRule): Generator<"examined" | "proposed"> {
@@ -115,25 +114,14 @@ export class TenantKeeper {
         continue;
       }
       isClean = false;
-      writeSetAclRequest(this.#writer, { path: node.path, acl, version: node.aversion });
-      yield this.#propose(OpCode.setACL);
+      this.#writer.setAcl(node.path, acl, node.aversion);
+      yield "proposed";
     }
     const stored = rootAcl();
     if (!isClean || stored === undefined) return;
     const acl = correctedAcl(tenant, stored, true);
     if (acl === null) return void this.#checked.add(tenant);
-    writeSetAclRequest(this.#writer, { path: tenant.path, acl, version: -1 });
-    yield this.#propose(OpCode.setACL);
-  }
-
-  /** Proposes the request in `#writer` with session 0, which belongs to no client. */
-  #propose(type: number): "proposed" {
-    const zxid = this.#replica.peer.leader?.nextZxid;
-    const body = this.#writer.takeCopy();
-    if (zxid === undefined) return "proposed";
-    this.#awaitedZxid = zxid;
-    const request = { sessionId: 0n, cxid: 0, authInfo: SUPER, type, body, zxid };
-    this.#replica.propose({ ...request, timeMs: this.#clock.wallMs() }, ErrorCode.ok);
-    return "proposed";
+    this.#writer.setAcl(tenant.path, acl, -1);
+    yield "proposed";
   }
 }

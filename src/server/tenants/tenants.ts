@@ -52,7 +52,7 @@ export class Tenants {
     this.sessions = new TenantSessions({ ...options, writer });
     this.#rules = new RulesInForce(options.logger);
     this.#votes = new FileVotes({ ...options, writer });
-    this.#keeper = new TenantKeeper(options.replica, options.clock);
+    this.#keeper = new TenantKeeper(options.replica, writer, options.clock);
   }
 
   /** Whether this server's file is the one in force; null while no rules are recorded. */
@@ -111,7 +111,7 @@ export class Tenants {
     const isRecorded = this.#rules.recorded !== undefined;
     if (this.sessions.step(nowMs, isRecorded)) this.#options.replica.schedule();
     if (this.#held.size > 0) this.#release(nowMs);
-    this.#keeper.tick(nowMs, this.#rules.recorded);
+    this.#keeper.tick(nowMs, this.#options.sessions.leading && this.#rules.recorded);
   }
 
   #noteFile(nowMs: number): void {
