@@ -5,12 +5,14 @@
 import { describe, expect, test } from "vitest";
 import { assert } from "../src/base/index.ts";
 import { readTextLines } from "../src/cli/shared/read-text-lines.ts";
-import { parseServerConfig, parseTenancy } from "../src/config/index.ts";
+import { findRevocations, parseServerConfig, parseTenancy } from "../src/config/index.ts";
 import { jsonLines } from "../src/kube/json-lines.ts";
 import { parseEnsemble } from "../src/operator/api/parse-ensemble.ts";
+import { succeed } from "../src/server/tenants/rules-record.ts";
 import { parseKeys } from "../src/storage/index.ts";
 import * as snappy from "../src/storage/snapshots/snappy-stream-format.ts";
 import { SubtreeParser } from "../src/subtree/index.ts";
+import { DataTree } from "../src/tree/index.ts";
 import { WatchTable } from "../src/tree/reads/watches.ts";
 import {
   EventType,
@@ -233,6 +235,23 @@ const FILES: Case[] = [
     (n) => {
       const text = linesOf(n, (i) => `t${i}.path=/teams/t${i}\nt${i}.identity=x509:CN=t${i}, O=a`);
       return () => parseTenancy(text, "f");
+    },
+  ],
+  [
+    "tenants of a reload",
+    300,
+    (n) => {
+      const read = (password: string) => {
+        const text = linesOf(n, (i) => `t${i}.path=/t${i}\nt${i}.password=${password}`);
+        const settings = "dataDir=/data\nclientPort=2181\nensemble.tenants.file=/tenants";
+        return parseServerConfig(settings, "f", (file) => (file === "/tenants" ? text : null));
+      };
+      const before = read("old").auth.tenancy;
+      return () => {
+        const next = read("new").auth.tenancy!;
+        expect(findRevocations(before, next)).toHaveLength(n);
+        return succeed(before, next, new DataTree());
+      };
     },
   ],
   [

@@ -278,6 +278,33 @@ test("a revoked password loses all its sessions, also with creates in flight", a
   expect(await root.exists("/teams/bank/lock")).not.toBeNull();
 });
 
+test("an empty file is refused at a reload, and neither opens the root nor ends a session", async () => {
+  const { open, whenStates, server, tenantsFile, edit } = await start(`closeRoot=true\n${SHOP}`);
+  await whenStates("Ready");
+  const shop = await open(digest("shop:one"));
+  await shop.create("/shop/lock", "", { mode: "ephemeral" });
+  writeFileSync(tenantsFile, "");
+  expect(() => server.reload()).toThrow("the file has no entries");
+  await refused((await open()).create("/own"));
+  expect((await edit(`closeRoot=true\n${SHOP}`)).applied).toEqual([]);
+  expect(await shop.exists("/shop/lock")).not.toBeNull();
+});
+
+test("listquota says where a tenant's quota is shown", async () => {
+  const { whenStates, port } = await start(`${SHOP}shop.znodes=5`);
+  await whenStates("Ready");
+  const run = new CommandRun(
+    temporaryFolder(),
+    "shell",
+    "-s",
+    `127.0.0.1:${port}`,
+    "listquota",
+    "/shop",
+  );
+  expect(await run.exit).toBe(0);
+  expect(run.output).toContain("'ensemble status' shows the quotas of tenants");
+});
+
 test("a session survives if the same edit grants another of its logins", async () => {
   const { open, edit, whenStates, root } = await start(SHOP);
   await whenStates("Ready");
