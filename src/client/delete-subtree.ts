@@ -9,6 +9,7 @@ import type { DeleteSubtreeOptions, RequestOptions } from "./client-options.ts";
 import { retryTransient } from "./retry.ts";
 import type { ChildrenAndStat } from "./replies.ts";
 import type { TransactionOp } from "./transaction.ts";
+import { walkAll } from "./walk-subtree.ts";
 import { ZkError, hasCode } from "./zk-error.ts";
 
 /** What the deletion needs of a client. */
@@ -50,6 +51,33 @@ export async function deleteSubtree(
   await deletion.remove(children.filter((path) => !isZooKeeperPath(client.chroot + path)));
 }
 
+/** Splits `paths` into the deletions of one transaction each. */
+export function* deletionBatches(
+  { chroot }: Pick<DeletingClient, "chroot">,
+  paths: readonly string[],
+  { nodesMax, bytesMax }: { readonly nodesMax: number; readonly bytesMax: number },
+): Generator<string[]> {
+  let batch: string[] = [];
+  let bytes = 0;
+  for (const path of paths) {
+    const opBytes = OP_BYTES + Buffer.byteLength(chroot + path);
+    if (batch.length === nodesMax || (batch.length > 0 && bytes + opBytes > bytesMax)) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(path);
+    bytes += opBytes;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Nodes to delete, none of which is below another. */
+interface Step {
+  readonly paths: readonly string[];
+  /** Whether their children have been listed, and deleted by earlier steps. */
+  readonly isEmptied: boolean;
+}
+
 class Deletion {
   readonly options: RequestOptions;
   readonly #client: DeletingClient;
@@ -62,19 +90,10 @@ class Deletion {
   }
 
   /** Deletes these nodes with their descendants. */
-  async remove(paths: readonly string[]): Promise<void> {
-    for (let at = 0; at < paths.length;) {
-      const batch = this.#batchAt(paths, at);
-      try {
-        await this.#removeBatch(batch);
-        at += batch.length;
-      } catch (error) {
-        // The client or the server has a lower limit for a request or its reply.
-        const isTooLarge = hasCode(error, "badArguments", "marshallingError");
-        if (!isTooLarge || batch.length === 1 || this.#nodesMax === 1) throw error;
-        this.#nodesMax = Math.ceil(Math.min(batch.length, this.#nodesMax) / 4);
-      }
-    }
+  remove(paths: readonly string[]): Promise<void> {
+    // A step is a batch itself, and must wait for the steps below it.
+    const options = { order: "depthFirst", batchMax: 1 } as const;
+    return walkAll(this.#split({ paths, isEmptied: false }), (step) => this.#visit(step), options);
   }
 
   /** Returns the paths of a node's children; null when the node is gone. */
@@ -93,24 +112,35 @@ class Deletion {
     return retryTransient(this.#client, limits, attempt);
   }
 
-  #batchAt(paths: readonly string[], at: number): string[] {
-    const batch: string[] = [];
-    let bytes = 0;
-    for (const path of paths.slice(at, at + this.#nodesMax)) {
-      bytes += OP_BYTES + Buffer.byteLength(this.#client.chroot + path);
-      if (bytes > BATCH_BYTES_MAX && batch.length > 0) break;
-      batch.push(path);
-    }
-    return batch;
+  /** Returns steps that each fit in a transaction. */
+  #split({ paths, isEmptied }: Step): Step[] {
+    const limits = { nodesMax: this.#nodesMax, bytesMax: BATCH_BYTES_MAX };
+    const batches = deletionBatches(this.#client, paths, limits);
+    return Array.from(batches, (batch) => ({ paths: batch, isEmptied }));
   }
 
-  async #removeBatch(batch: readonly string[]): Promise<void> {
-    if (await this.#deleteTogether(batch)) return;
-    const children = await Promise.all(batch.map((path) => this.childrenOf(path)));
-    await this.remove(children.flatMap((paths) => paths ?? []));
-    const left = batch.filter((_, at) => children[at] !== null);
-    if (await this.#deleteTogether(left)) return;
-    for (const path of await this.#deleteEach(left)) await this.#deleteContended(path);
+  /** Returns the steps that remain to delete the nodes of `step`. */
+  async #visit(step: Step): Promise<Step[]> {
+    const { paths, isEmptied } = step;
+    if (paths.length > this.#nodesMax) return this.#split(step);
+    try {
+      if (await this.#deleteTogether(paths)) return [];
+      if (!isEmptied) return await this.#descend(paths);
+      for (const path of await this.#deleteEach(paths)) await this.#deleteContended(path);
+      return [];
+    } catch (error) {
+      // The client or the server has a lower limit for a request or its reply.
+      const isTooLarge = hasCode(error, "badArguments", "marshallingError");
+      if (!isTooLarge || paths.length === 1 || this.#nodesMax === 1) throw error;
+      this.#nodesMax = Math.ceil(Math.min(paths.length, this.#nodesMax) / 4);
+      return this.#split(step);
+    }
+  }
+
+  async #descend(paths: readonly string[]): Promise<Step[]> {
+    const children = await Promise.all(paths.map((path) => this.childrenOf(path)));
+    const below = this.#split({ paths: children.flatMap((list) => list ?? []), isEmptied: false });
+    return [...below, { paths: paths.filter((_, at) => children[at] !== null), isEmptied: true }];
   }
 
   /** Deletes a node below which others keep creating, or gives up after a session timeout. */

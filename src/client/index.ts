@@ -25,6 +25,7 @@ export type {
   WatchOptions,
 } from "./client-options.ts";
 export { EnsembleClient, connect } from "./client.ts";
+export { deletionBatches } from "./delete-subtree.ts";
 export { digestAcl } from "./digest-acl.ts";
 export { EventStream } from "./event-stream.ts";
 export { endOf, failureKind } from "./failure-kind.ts";

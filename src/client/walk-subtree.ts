@@ -1,45 +1,121 @@
-/** Walks a subtree of a running ensemble. The caller decides what is read of each node. */
+/**
+ * The walker of all subtrees of a running ensemble. It pipelines a bounded batch of visits at a
+ * time. The caller decides what a node is, and what is read or written there.
+ */
 
-export interface WalkOptions {
-  /** With `roundRobin`, parents take turns, so that a huge one does not hide all others. */
+export interface WalkOptions<Node = unknown> {
+  /**
+   * `depthFirst` keeps the fewest nodes waiting. With `roundRobin`, parents take turns, so that a
+   * huge one does not hide all others.
+   */
   readonly order?: "breadthFirst" | "depthFirst" | "roundRobin";
   /** The most visits that run at the same time. */
   readonly batchMax?: number;
+  /** How many visits a costly one counts as. A batch ends with the visit that fills it. */
+  readonly weightOf?: (node: Node) => number;
   readonly nodesMax?: number;
 }
 
-/**
- * Visits parents before their children. After each batch, it yields the children that were found,
- * and the numbers of visited and known nodes.
- *
- * @param visit - returns the children to go on with.
- */
+/** Returns the children to go on with. */
+type Visit<Node> = (node: Node) => Promise<readonly Node[]>;
+
+/** Visits parents before their children. Yields the visited and known nodes' numbers after each batch. */
 export async function* walkSubtree<Node>(
   roots: readonly Node[],
-  visit: (node: Node) => Promise<readonly Node[]>,
-  { order = "breadthFirst", batchMax = 250, nodesMax = Infinity }: WalkOptions = {},
-): AsyncGenerator<{ found: Node[]; done: number; known: number }, void, undefined> {
-  // The lists from `head` on have the unvisited children of one parent each, last first.
-  const lists = [roots.toReversed()];
-  let head = 0;
+  visit: Visit<Node>,
+  options: WalkOptions<Node> = {},
+): AsyncGenerator<{ done: number; known: number }, void, undefined> {
+  const { order = "breadthFirst", batchMax = 250, weightOf, nodesMax = Infinity } = options;
+  const waiting = new Frontier<Node>(order);
+  waiting.add([roots]);
   let done = 0;
   let known = roots.length;
   while (done < Math.min(known, nodesMax)) {
     const batch: Node[] = [];
-    for (; batch.length < batchMax && done < Math.min(known, nodesMax); done++) {
-      const siblings = lists[head]!;
-      batch.push(siblings[siblings.length - 1]!);
-      siblings.pop();
-      if (siblings.length === 0) head++;
-      else if (order === "roundRobin") lists.push(lists[head++]!);
+    for (let weight = 0; weight < batchMax && done < Math.min(known, nodesMax); done++) {
+      const node = waiting.take();
+      batch.push(node);
+      weight += weightOf?.(node) ?? 1;
     }
     const children = await Promise.all(batch.map((node) => visit(node)));
-    const added = children.filter(({ length }) => length > 0).map((list) => list.toReversed());
-    const later = order === "depthFirst" ? lists.splice(0).slice(head) : [];
-    if (order === "depthFirst") head = 0;
-    for (const list of added.concat(later)) lists.push(list);
-    const found = children.flatMap((list) => list);
-    known += found.length;
-    yield { found, done, known };
+    waiting.add(children);
+    for (const { length } of children) known += length;
+    yield { done, known };
+  }
+}
+
+/** Walks to the end, for a caller that needs no progress. */
+export async function walkAll<Node>(
+  roots: readonly Node[],
+  visit: Visit<Node>,
+  options: WalkOptions<Node>,
+): Promise<void> {
+  const walk = walkSubtree(roots, visit, options);
+  while ((await walk.next()).done !== true);
+}
+
+/**
+ * Yields the children of each node, as a recursion would that visits one node at a time. It reads
+ * ahead by at most one batch for each level. A visit that has failed throws in its turn.
+ */
+export async function* walkInOrder<Node>(
+  root: Node,
+  visit: Visit<Node>,
+): AsyncGenerator<readonly Node[], void, undefined> {
+  interface Entry {
+    readonly node: Node;
+    result?: { readonly children: readonly Entry[] } | { readonly error: unknown };
+  }
+  const visitEntry = async (entry: Entry): Promise<readonly Entry[]> => {
+    try {
+      const children = (await visit(entry.node)).map((node) => ({ node }));
+      entry.result = { children };
+      return children;
+    } catch (error) {
+      entry.result = { error };
+      return [];
+    }
+  };
+  const due: Entry[] = [{ node: root }];
+  const walk = walkSubtree([...due], visitEntry, { order: "depthFirst" });
+  for (let entry = due[0]; entry !== undefined; entry = due.at(-1)) {
+    if (entry.result === undefined) {
+      await walk.next();
+      continue;
+    }
+    if ("error" in entry.result) throw entry.result.error;
+    const { children } = entry.result;
+    due.pop();
+    for (const child of children.toReversed()) due.push(child);
+    yield children.map(({ node }) => node);
+  }
+}
+
+/** The nodes that wait for their visit, as one list of siblings for each parent. */
+class Frontier<Node> {
+  readonly #order: WalkOptions["order"];
+  /** The next list is the last, and so is the next node of a list. */
+  #next: Node[][] = [];
+  /** The lists that follow those, in their order. */
+  #later: Node[][] = [];
+
+  constructor(order: WalkOptions["order"]) {
+    this.#order = order;
+  }
+
+  add(lists: readonly (readonly Node[])[]): void {
+    const added = lists.filter(({ length }) => length > 0).map((list) => list.toReversed());
+    if (this.#order === "depthFirst") for (const list of added.reverse()) this.#next.push(list);
+    else for (const list of added) this.#later.push(list);
+  }
+
+  /** A node must be waiting. */
+  take(): Node {
+    if (this.#next.length === 0) [this.#next, this.#later] = [this.#later.reverse(), []];
+    const siblings = this.#next.pop()!;
+    const node = siblings.pop()!;
+    if (siblings.length > 0)
+      (this.#order === "roundRobin" ? this.#later : this.#next).push(siblings);
+    return node;
   }
 }

@@ -1,10 +1,10 @@
 /** Reads and deletes subtrees with pipelined requests. A scan is not a consistent snapshot. */
-import { ZkError, type EnsembleClient } from "../client/index.ts";
+import { ZkError, deletionBatches, type EnsembleClient } from "../client/index.ts";
 import { walkSubtree } from "../client/walk-subtree.ts";
 import { joinPath, type Stat } from "../wire/index.ts";
 import { orNull } from "./retry.ts";
 
-/** The most path bytes in a batch, well below the size of a request that servers accept. */
+/** The most bytes in a batch, well below the size of a request that servers accept. */
 const BATCH_BYTES_MAX = 512 * 1024;
 
 export interface ScannedNode {
@@ -66,27 +66,13 @@ export async function* deleteInBatches(
   paths: readonly string[],
   batchMax: number,
 ): AsyncGenerator<number, void, undefined> {
+  const limits = { nodesMax: batchMax, bytesMax: BATCH_BYTES_MAX };
   let done = 0;
-  for (const batch of batchesOf(paths, batchMax)) {
+  for (const batch of deletionBatches(client, paths, limits)) {
     await deleteBatch(client, batch);
     done += batch.length;
     yield done;
   }
-}
-
-function* batchesOf(paths: readonly string[], batchMax: number): Generator<string[]> {
-  let batch: string[] = [];
-  let bytes = 0;
-  for (const path of paths) {
-    const pathBytes = Buffer.byteLength(path);
-    if (batch.length === batchMax || (batch.length > 0 && bytes + pathBytes > BATCH_BYTES_MAX)) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(path);
-    bytes += pathBytes;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 async function deleteBatch(client: EnsembleClient, paths: readonly string[]): Promise<void> {

@@ -1,10 +1,10 @@
 /**
  * Visits a node and everything below it, in the order of zkCli's `ls -R`: all children of a node,
- * then everything below the first child, and so on. The children of a node are read after the visit
- * to the node, so the visited nodes may never have existed all at the same time.
+ * then everything below the first child, and so on. The visited nodes may never have existed all at
+ * the same time.
  */
 import type { EnsembleClient, ReadOptions } from "../../client/index.ts";
-import { walkSubtree } from "../../client/walk-subtree.ts";
+import { walkInOrder } from "../../client/walk-subtree.ts";
 import { orNull } from "../../recipes/index.ts";
 import { joinPath } from "../../wire/index.ts";
 
@@ -22,10 +22,16 @@ export async function* walkTree(
 ): AsyncGenerator<string, void, undefined> {
   await client.getData(path, options);
   yield path;
-  const list = async (parent: string): Promise<string[]> => {
-    const listed = await orNull(client.getChildren(parent, options), "noNode");
-    return listed?.children.map((name) => joinPath(parent, name)).sort() ?? [];
-  };
-  const walk = walkSubtree([path], list, { order: "depthFirst", batchMax: 1 });
-  for await (const { found } of walk) yield* found;
+  const list = (parent: string): Promise<string[]> => childPaths(client, parent, options);
+  for await (const children of walkInOrder(path, list)) yield* children;
+}
+
+/** Returns the paths of a node's children in order of name; none if the node is gone. */
+export async function childPaths(
+  client: EnsembleClient,
+  parent: string,
+  options: ReadOptions = {},
+): Promise<string[]> {
+  const listed = await orNull(client.getChildren(parent, options), "noNode");
+  return listed?.children.map((name) => joinPath(parent, name)).sort() ?? [];
 }

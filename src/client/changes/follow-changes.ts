@@ -8,7 +8,7 @@ import type { ChangesOptions, RequestOptions } from "../client-options.ts";
 import type { AclAndStat, ChildrenAndStat, DataAndStat } from "../replies.ts";
 import { wantsStoredOwner } from "../stored-owner.ts";
 import { checkPath } from "../transaction.ts";
-import { walkSubtree } from "../walk-subtree.ts";
+import { walkAll } from "../walk-subtree.ts";
 import { hasCode } from "../zk-error.ts";
 import { ChangeSource, FOLLOW } from "./change-source.ts";
 
@@ -48,8 +48,14 @@ export const snapshotSink = Symbol("snapshotSink");
 
 type Sink = (change: Change) => void;
 
-/** Parents with more children are listed one at a time, so that few paths are in memory. */
-const CHILDREN_MAX = 100;
+/** A listing counts as a visit for each so many children, so that few paths are in memory. */
+const CHILDREN_PER_VISIT = 100;
+
+/** A node to read, or with `numChildren`, a node to list. */
+interface Step {
+  readonly path: string;
+  readonly numChildren?: number;
+}
 
 /** @throws ZkError `badArguments`, at once. */
 export function followChanges(
@@ -138,31 +144,32 @@ async function readNodes(
   sink: Sink,
 ): Promise<boolean> {
   let hasHidden = false;
-  const attempt = (read: (path: string) => Promise<string[]>) => async (path: string) => {
+  const read = async (path: string): Promise<Step[]> => {
+    if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
+    const reads = [client.getData(path, options), client.getAcl(path, options)] as const;
+    const [{ data, stat }, { acl }] = await Promise.all(reads);
+    const { version, ephemeralOwner, numChildren } = stat;
+    sink({ type: "create", path, data, version, acl, ephemeralOwner });
+    return numChildren === 0 ? [] : [{ path, numChildren }];
+  };
+  const list = async (path: string): Promise<Step[]> => {
+    const { children } = await client.getChildren(path, options);
+    return children.map((name) => ({ path: joinPath(path, name) }));
+  };
+  const visit = async ({ path, numChildren }: Step): Promise<Step[]> => {
     try {
-      return await source.withRetry(() => read(path));
+      return await source.withRetry(() => (numChildren === undefined ? read(path) : list(path)));
     } catch (error) {
       hasHidden ||= hasCode(error, "noAuth");
       if (hasCode(error, "noNode", "noAuth")) return [];
       throw error;
     }
   };
-  const list = async (path: string): Promise<string[]> =>
-    (await client.getChildren(path, options)).children.map((name) => joinPath(path, name));
-  const wide: string[] = [];
-  const visit = attempt(async (path) => {
-    if (isZooKeeperPath(caller.chroot.toServer(path))) return [];
-    const reads = [client.getData(path, options), client.getAcl(path, options)] as const;
-    const [{ data, stat }, { acl }] = await Promise.all(reads);
-    const { version, ephemeralOwner, numChildren } = stat;
-    sink({ type: "create", path, data, version, acl, ephemeralOwner });
-    if (numChildren > CHILDREN_MAX) wide.push(path);
-    return numChildren === 0 || numChildren > CHILDREN_MAX ? [] : list(path);
+  await walkAll([{ path: root }], visit, {
+    order: "depthFirst",
+    batchMax: caller.batchMax,
+    weightOf: ({ numChildren = 1 }) => Math.ceil(numChildren / CHILDREN_PER_VISIT),
   });
-  const order = { order: "depthFirst", batchMax: caller.batchMax } as const;
-  const walk = (paths: string[]) => Array.fromAsync(walkSubtree(paths, visit, order), () => null);
-  await walk([root]);
-  for (const parent of wide) await walk(await attempt(list)(parent));
   return hasHidden;
 }
 

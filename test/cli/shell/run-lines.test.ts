@@ -37,7 +37,7 @@ describe("runCommand()", () => {
     const shell = await bench();
     const data = Buffer.concat([int(-1), statBytes()]);
     const gone = ErrorCode.noNode;
-    await run(shell, "ls -R /", data, children("b", "a"), children("x"), children(), gone);
+    await run(shell, "ls -R /", data, children("b", "a"), children("x"), gone, children());
     expect(shell.printed).toEqual(["/", "/a", "/b", "/a/x"]);
   });
 

@@ -1,9 +1,10 @@
 /** `setAcl`: replaces the access control list of a node, or of every node in a subtree. */
-import { ZkError } from "../../../client/index.ts";
+import { ZkError, hasCode } from "../../../client/index.ts";
+import { walkAll } from "../../../client/walk-subtree.ts";
 import { parseAcl } from "../acl-text.ts";
 import { statIfWanted } from "../format-stat.ts";
 import { versionOf, wordAt, type ShellCommand } from "../shell-command.ts";
-import { walkTree } from "../walk-tree.ts";
+import { childPaths } from "../walk-tree.ts";
 
 export const setAcl: ShellCommand = {
   name: "setAcl",
@@ -24,17 +25,22 @@ export const setAcl: ShellCommand = {
     }
     let changed = 0;
     let failure: ZkError | undefined;
-    for await (const found of walkTree(client, path)) {
-      try {
-        await client.setAcl(found, acl, version);
-        changed += 1;
-      } catch (error) {
-        if (!(error instanceof ZkError) || error.code === "connectionLoss") throw error;
-        // A failure at one node does not stop the change of the others.
-        if (failure !== undefined) remark(failure.message);
-        failure = error;
-      }
-    }
+    /** A failure at one node does not stop the change of the others. */
+    const note = (error: unknown): [] => {
+      if (!(error instanceof ZkError) || client.hasEnded) throw error;
+      if (hasCode(error, "connectionLoss", "sessionExpired")) throw error;
+      if (error.path === failure?.path) return [];
+      if (failure !== undefined) remark(failure.message);
+      failure = error;
+      return [];
+    };
+    const visit = async (node: string): Promise<string[]> => {
+      // The server answers the listing after the change, which may be what allows it.
+      const change = client.setAcl(node, acl, version).then(() => (changed += 1), note);
+      const [, children] = await Promise.all([change, childPaths(client, node).catch(note)]);
+      return children;
+    };
+    await walkAll([path], visit, { order: "depthFirst" });
     if (failure !== undefined) throw failure;
     show({ path, changed });
   },
