@@ -19,7 +19,7 @@ export interface WalkOptions<Node = unknown> {
 /** Returns the children to go on with. */
 type Visit<Node> = (node: Node) => Promise<readonly Node[]>;
 
-/** Visits parents before their children. Yields the visited and known nodes' numbers after each batch. */
+/** Visits parents before their children. After each batch, it counts visited and known nodes. */
 export async function* walkSubtree<Node>(
   roots: readonly Node[],
   visit: Visit<Node>,

@@ -36,7 +36,7 @@ export type Change =
       readonly acl: readonly Acl[];
       /** The session of an ephemeral node; 0 for other nodes. */
       readonly ephemeralOwner: bigint;
-      /** Internal, and only on request: the owner as it is stored, which marks containers and TTLs. */
+      /** Internal, and only on request: the stored owner, which marks containers and TTLs. */
       readonly storedOwner?: bigint;
     }
   | {
