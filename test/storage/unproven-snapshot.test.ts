@@ -8,7 +8,7 @@ import { ArchivedHistory } from "../backup/support/archived-history.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { openStorage } from "./support/storage-world.ts";
 
-test("the two newest histories are kept, and the server is not quarantined", async () => {
+test("every history is kept, and the server is not quarantined", async () => {
   const [folder, history] = [temporaryFolder(), new ArchivedHistory()];
   const storage = await openStorage(folder, { keepsFiles: true });
   await storage.recover(new TreeRecovery(), 0);
@@ -23,7 +23,10 @@ test("the two newest histories are kept, and the server is not quarantined", asy
   await storage.close();
   const reopened = await openStorage(folder);
   expect((await reopened.recover(new TreeRecovery(), 0)).lastZxid).toBe(history.zxid);
-  expect([reopened.unprovenCount, reopened.isQuarantined]).toEqual([2, false]);
+  expect([reopened.unprovenCount, reopened.isQuarantined]).toEqual([3, false]);
+  expect(readdirSync(path.join(folder, "version-2", "given-up-unproven-1"))).toContain(
+    "log.100000002",
+  );
   expect(readdirSync(path.join(folder, "version-2", "given-up-unproven-3"))).toEqual([
     "log.100000006",
     "set-aside.json",
@@ -55,20 +58,22 @@ test("a move that was interrupted is finished at the next start", async () => {
   await reopened.close();
 });
 
-test("only the three newest histories that were given up are kept", async () => {
+test("no history that was given up is removed, also not with the oldest corrupt one", async () => {
   const folder = temporaryFolder();
   const storage = await openStorage(folder, { keepsFiles: true });
-  for (let epoch = 1; epoch <= 4; epoch++) {
+  for (let epoch = 1; epoch <= 8; epoch++) {
     await storage.recover(new TreeRecovery(), 0);
     await storage.saveAcceptedEpoch(epoch);
     await storage.saveCurrentEpoch(epoch);
-    await storage.quarantine({ message: "Superseded", isGivenUp: true });
+    await storage.quarantine({ message: "A test", isGivenUp: epoch <= 4 });
   }
   await storage.close();
   const names = readdirSync(path.join(folder, "version-2"));
   expect(names.filter((name) => name.startsWith("given-up-"))).toEqual([
+    "given-up-1",
     "given-up-2",
     "given-up-3",
     "given-up-4",
   ]);
+  expect(storage.quarantineCount).toBe(3);
 });

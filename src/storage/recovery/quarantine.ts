@@ -27,9 +27,12 @@ const GIVEN_UP = "given-up-";
 const UNPROVEN = "given-up-unproven-";
 const PLAN_NAME = "given-up-unproven-next";
 
-/** How many of the newest directories are kept. A whole resync has followed each older one. */
-const UNPROVEN_MAX = 2;
-const KEPT_MAX = 3;
+/**
+ * How many corrupt histories are kept, because a faulty machine produces them without end. A quorum
+ * that did not need this disk has replaced each older one. A history that was given up may have
+ * writes that no quorum has, so only a user removes it.
+ */
+const DAMAGED_MAX = 3;
 
 /** Larger than any mark. */
 const MARK_BYTES_MAX = 64;
@@ -111,18 +114,17 @@ export class Quarantine {
     this.#logger.warn("The leader's snapshot may not continue this history: old files set aside", {
       folder: this.#home.fileOf(name),
     });
-    await this.#removeOldest(UNPROVEN, UNPROVEN_MAX);
+    await this.recount();
   }
 
-  async #removeOldest(prefix: string, keptCount: number): Promise<void> {
-    const numbers = [...(await this.#numbers(prefix))].sort((left, right) => right - left);
-    for (const number of numbers.slice(keptCount)) {
-      const paths = this.#folders.map((folder) => folder.fileOf(`${prefix}${number}`));
+  async #removeOldestDamaged(): Promise<void> {
+    const numbers = [...(await this.#numbers(DAMAGED))].sort((left, right) => right - left);
+    for (const number of numbers.slice(DAMAGED_MAX)) {
+      const paths = this.#folders.map((folder) => folder.fileOf(`${DAMAGED}${number}`));
       this.#logger.warn("Removing the oldest data that was set aside", { folder: paths[0] });
       // A directory that cannot be removed must not stop the server.
       await Promise.allSettled(paths.map((path) => rm(path, { recursive: true })));
     }
-    await this.recount();
   }
 
   /** Continues a quarantine that the previous process did not finish. */
@@ -212,7 +214,8 @@ export class Quarantine {
     const isLost = await this.#isAcceptedEpochLost();
     await this.#move(name, (file) => isHistoryFile(file) || (isLost && file === "acceptedEpoch"));
     await this.#home.replaceText(MARK_NAME, `moved ${name}\n`);
-    await this.#removeOldest(this.#isGivenUp ? GIVEN_UP : DAMAGED, KEPT_MAX);
+    if (!this.#isGivenUp) await this.#removeOldestDamaged();
+    await this.recount();
   }
 }
 
