@@ -118,8 +118,8 @@ const TABLE = {
       TooFewClones: {
         status: "False",
         meaning:
-          "Some PVCs of a new ensemble are clones, but no majority. Seed the others too, or " +
-          "delete the clones.",
+          "Some PVCs of a new ensemble are clones or bound by hand, but no majority. Seed the " +
+          "others too, or delete these.",
       },
       Paused: { status: "False", meaning: PAUSED },
       Hibernated: { status: "False", meaning: HIBERNATED },

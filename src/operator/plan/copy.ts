@@ -51,15 +51,18 @@ export function planTooFewClones(
   view: EnsembleView,
   founders: readonly number[],
 ): EnsembleStep | null {
-  const { clonedClaims = [] } = view.observed;
+  const { clonedClaims: all = [] } = view.observed;
+  // Volumes that may be empty must not complete the majority of one that has data.
+  const certain = all.filter(({ mayBeEmpty }) => !mayBeEmpty);
+  const clonedClaims = certain.length > 0 ? certain : all;
   const others = founders.filter((sid) => clonedClaims.every((claim) => claim.sid !== sid));
   if (clonedClaims.length === 0 || isMajority(founders.length - others.length, founders.length))
     return null;
   const names = clonedClaims.map(({ name }) => name).join(", ");
   const reason =
-    `Too few PVCs have cloned data: ${names}. ${nameMembers(view, others)} would start empty. ` +
-    "To keep the data, create their PVCs from a snapshot too; one snapshot can seed all. " +
-    `To start empty, delete ${names}`;
+    `Too few PVCs have existing data: ${names}. ${nameMembers(view, others)} would ` +
+    "start empty. To keep the data, create their PVCs from a snapshot too, or see " +
+    `'ensemble docs kubernetes/copies'. To start empty, delete ${names}`;
   return { action: { kind: "wait" }, reason, progress: "TooFewClones" };
 }
 

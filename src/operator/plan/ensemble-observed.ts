@@ -286,6 +286,8 @@ export interface ObservedMember {
 export interface ClonedClaim {
   readonly name: string;
   readonly sid: number;
+  /** True if the only sign of data is that a user has chosen its volume. */
+  readonly mayBeEmpty: boolean;
 }
 
 export interface EnsembleObserved {

@@ -166,6 +166,8 @@ test.each([
   ["a data source", "data-zk-1", CLONE],
   ["a reference to one", "data-zk-1", { spec: { dataSourceRef: SNAPSHOT } }],
   ["a mark", "data-zk-1", { metadata: { annotations: { "ensemble.dev/ensemble-uid": "other" } } }],
+  ["a volume that a user has named", "data-zk-1", { spec: { volumeName: "retained" } }],
+  ["a selector", "data-zk-1", { spec: { selector: { matchLabels: { disk: "retained" } } } }],
   ["an ordinal that no member has", "data-zk-4", CLONE],
 ])("one claim with %s keeps it from forming until that is deleted", async (_, name, fields) => {
   world = await World.open();
@@ -191,9 +193,24 @@ test("too few clones become a copy once a majority is seeded, with restarts", as
   expect(status().recovery?.copiedFrom).toEqual(SOURCE);
 });
 
+test("claims that are all bound by hand form it, but make no majority for a clone", async () => {
+  world = await World.open();
+  const bind = (name: string) => createClaim(name, { spec: { volumeName: name } });
+  createClaim("data-zk-0", CLONE);
+  for (const name of ["data-zk-1", "data-zk-2"]) bind(name);
+  begin();
+  await expectHeld("data-zk-0");
+  await world.stopOperators();
+  world.server.remove(CLAIMS, "data-zk-0");
+  bind("data-zk-0");
+  world.startOperator();
+  await world.until(() => status().phase === "Running");
+});
+
 test("it forms with empty claims, beside clones of others, and without one member", async () => {
   world = await World.open();
-  createClaim("data-zk-0");
+  const annotations = { "pv.kubernetes.io/bound-by-controller": "yes" };
+  createClaim("data-zk-0", { spec: { volumeName: "provisioned" }, metadata: { annotations } });
   for (const name of ["data-other-0", "data-zk-1-0"]) createClaim(name, CLONE);
   world.cluster.nodeOf = (pod) => (pod === "zk-2" ? null : undefined);
   begin();

@@ -6,7 +6,11 @@ import type { CopySource } from "../../desired/member-orders.ts";
 import { annotationsOf, isBeingDeleted } from "../../objects/cluster-reader.ts";
 import { HOME } from "../../objects/resources.ts";
 import type { ClonedClaim } from "../../plan/ensemble-observed.ts";
+import { volumeNameOf } from "../children/kept-volumes.ts";
 import { readMarks } from "./claim-marks.ts";
+
+/** Kubernetes sets this annotation when it fills in a claim's `volumeName`. */
+const BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller";
 
 /** Returns the ensembles other than `home` that the objects were made for. */
 export function findCopySources(
@@ -28,7 +32,7 @@ export function findCopySources(
   );
 }
 
-/** Returns the members' data claims that have a data source or a mark. No watch has bare ones. */
+/** Returns the members' data claims that ask for existing data. No watch has bare ones. */
 export async function readClonedClaims(
   ensemble: Ensemble,
   client: KubeClient,
@@ -39,11 +43,18 @@ export async function readClonedClaims(
     const sid = memberIdOf(name);
     if (sid === null || name !== `data-${podName(ensemble, sid)}` || isBeingDeleted(claim))
       return [];
-    const { dataSource, dataSourceRef } = (claim["spec"] ?? {}) as Readonly<
-      Record<string, unknown>
-    >;
-    return (dataSource ?? dataSourceRef ?? readMarks(claim).ensembleUid) === null
-      ? []
-      : { name, sid };
+    const { dataSource, dataSourceRef } = specOf(claim);
+    const isClone = (dataSource ?? dataSourceRef ?? readMarks(claim).ensembleUid) !== null;
+    return isClone || isBoundByHand(claim) ? { name, sid, mayBeEmpty: !isClone } : [];
   });
+}
+
+/** Whether a user has chosen the claim's volume, as for one that was retained or restored. */
+function isBoundByHand(claim: KubeObject): boolean {
+  const isNamed = volumeNameOf(claim) !== "" && !(BOUND_BY_CONTROLLER in annotationsOf(claim));
+  return isNamed || specOf(claim)["selector"] !== undefined;
+}
+
+function specOf(claim: KubeObject): Readonly<Record<string, unknown>> {
+  return (claim["spec"] ?? {}) as Readonly<Record<string, unknown>>;
 }
