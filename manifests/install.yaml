@@ -3096,9 +3096,7 @@ spec:
                         description: The restorable time ranges; the last ten, if there are gaps.
                         x-kubernetes-list-type: atomic
                   maxItems: 500
-                  description: >-
-                    The latest archives of new Ensembles, then those of this namespace, then the
-                    newest.
+                  description: Those of this namespace first, and of these the latest ones; then the newest.
                   x-kubernetes-list-type: atomic
                 newEnsembles:
                   type: array
@@ -3116,6 +3114,14 @@ spec:
                   maxItems: 500
                   description: The Ensembles of its schedules that had not started when it was listed.
                   x-kubernetes-list-type: atomic
+                omittedLatest:
+                  type: integer
+                  description: The number of this namespace's latest archives that are not in the list.
+                  format: int64
+                unidentified:
+                  type: integer
+                  description: The number of directories that are unreadable, or name no servers.
+                  format: int64
                 listedTime:
                   type: string
                   maxLength: 64

@@ -45,7 +45,7 @@ export const ARCHIVE_ENDS = optionalStringMap(
 
 export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
   archives: listOf(
-    "The latest archives of new Ensembles, then those of this namespace, then the newest.",
+    "Those of this namespace first, and of these the latest ones; then the newest.",
     {
       archive: longLine("Its name, for spec.archive of a restore."),
       namespace: longLine("The namespace of the Ensemble that was archived, if that is known."),
@@ -62,6 +62,8 @@ export const STORE_STATUS = statusOf("Listing, Listed, NotListed or Refused.", {
     name: longLine("The name of the Ensemble."),
     omitted: int64("The number of its latest archives that do not fit into the list."),
   }),
+  omittedLatest: int64("The number of this namespace's latest archives that are not in the list."),
+  unidentified: int64("The number of directories that are unreadable, or name no servers."),
   listedTime: time("When the archives were listed."),
   triedTime: time("When a listing was last attempted."),
   triedFor: longLine("A digest of the store and its users at that time."),

@@ -11,7 +11,7 @@ import { readStatus } from "../objects/phase-status.ts";
 import type { RefusedRestore } from "../plan/ensemble-wanted.ts";
 import type { BackupTools } from "./backup-context.ts";
 import { readOwner } from "./backup-object.ts";
-import { findArchivesOf, findOrphans } from "./orphaned-archive.ts";
+import { describeUnidentified, findArchivesOf, findOrphans } from "./orphaned-archive.ts";
 import { SAME_FILE_MS, isListingCurrent } from "./reconcile-store.ts";
 import { STORE } from "./resources.ts";
 
@@ -43,18 +43,22 @@ function checkStoreOf(schedule: KubeObject, tools: BackupTools): RefusedRestore 
   const { name, namespace, spec } = readOwner<ScheduleSpec>(schedule);
   const title = `EnsembleBackupStore ${spec.store}`;
   const store = tools.cache.get(STORE, { namespace, name: spec.store });
-  const { newEnsembles }: StoreStatus =
+  const { newEnsembles, unidentified }: StoreStatus =
     store && isListingCurrent(store, tools) ? readStatus(store) : {};
   const omitted = newEnsembles?.find((one) => one.name === spec.ensemble)?.omitted;
-  if (omitted === undefined) {
+  const consent = `delete EnsembleBackupSchedule ${name} until the Ensemble is ready`;
+  if (omitted === undefined || unidentified === undefined) {
     const problem =
       `Waiting for a listing of ${title}, which may have this Ensemble's data` +
-      `${describeFailure(store)}. To start empty without it, delete EnsembleBackupSchedule ` +
-      `${name} until the Ensemble is ready`;
+      `${describeFailure(store)}. To start empty without it, ${consent}`;
     return { problem, isPending: true };
   }
   const orphans = findOrphans(findArchivesOf(schedule, tools.cache) ?? [], spec);
-  if (orphans.length === 0 && omitted === 0) return null;
+  if (orphans.length === 0 && omitted === 0) {
+    if (unidentified === 0) return null;
+    const advice = `Repair the store, or set spec.bootstrap.restore. To start empty, ${consent}`;
+    return { problem: `${describeUnidentified(spec.store, unidentified)}. ${advice}` };
+  }
   const kept = [
     ...orphans,
     ...(omitted === 0 ? [] : [`the ${omitted} that the store's status omits`]),
@@ -62,7 +66,7 @@ function checkStoreOf(schedule: KubeObject, tools: BackupTools): RefusedRestore 
   const problem =
     `${title} has data of ${namespace}/${spec.ensemble}, so the Ensemble does not start empty. ` +
     `To restore it, set spec.bootstrap.restore.store to ${spec.store}. To start empty and keep ` +
-    `${kept.join(", ")}, delete EnsembleBackupSchedule ${name} until the Ensemble is ready. ` +
+    `${kept.join(", ")}, ${consent}. ` +
     "To let it expire, list it in the schedule's spec.retention.formerArchives, beside " +
     "spec.retention.all";
   return { problem };

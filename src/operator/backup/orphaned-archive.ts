@@ -12,14 +12,19 @@ import { isBootstrapping, readRecord, sourceOf } from "../plan/record.ts";
 import { readOwner } from "./backup-object.ts";
 import { STORE } from "./resources.ts";
 
+function readStoreOf(schedule: KubeObject, cache: ObjectCache): StoreStatus {
+  const { namespace, spec } = readOwner<ScheduleSpec>(schedule);
+  const store = cache.get(STORE, { namespace, name: spec.store });
+  return store ? readStatus(store) : {};
+}
+
 /** Returns the listed archives with the name of a schedule's Ensemble; undefined if not listed. */
 export function findArchivesOf(
   schedule: KubeObject,
   cache: ObjectCache,
 ): ArchiveStatus[] | undefined {
   const { namespace, spec } = readOwner<ScheduleSpec>(schedule);
-  const store = cache.get(STORE, { namespace, name: spec.store });
-  const { archives }: StoreStatus = store ? readStatus(store) : {};
+  const { archives } = readStoreOf(schedule, cache);
   return archives?.filter((one) => one.namespace === namespace && one.ensemble === spec.ensemble);
 }
 
@@ -31,6 +36,27 @@ export function findOrphans(
   const expiring = retention.formerArchives?.map(folderOf) ?? [];
   return archives.flatMap(({ archive, latest }) =>
     latest === true && !expiring.includes(folderOf(archive)) ? archive : [],
+  );
+}
+
+/** Says that a store has directories of which no listing can tell whose data they hold. */
+export function describeUnidentified(store: string, count: number): string {
+  const folders = count === 1 ? "1 directory that is" : `${count} directories that are`;
+  return (
+    `EnsembleBackupStore ${store} has ${folders} unreadable or of unknown origin, and may ` +
+    "hold this Ensemble's data: see the store's status"
+  );
+}
+
+/** Returns why a listing that shows no orphan does not rule one out; null if it does. */
+function findBlindSpot(store: string, { unidentified, omittedLatest }: StoreStatus): string | null {
+  if (unidentified === undefined || omittedLatest === undefined)
+    return "Waiting for the store's next listing";
+  if (unidentified > 0) return describeUnidentified(store, unidentified);
+  if (omittedLatest === 0) return null;
+  return (
+    `The status of EnsembleBackupStore ${store} omits ${omittedLatest} of this namespace's ` +
+    "latest archives. Run 'ensemble backup list' to see all"
   );
 }
 
@@ -55,6 +81,9 @@ export function describeOrphanedArchive(
   }
   const orphans = findOrphans(earlier, spec);
   if (orphans[0] === undefined) {
+    const blindSpot = findBlindSpot(spec.store, readStoreOf(schedule, cache));
+    if (blindSpot !== null)
+      return { type, status: "Unknown", reason: "ListingIncomplete", message: blindSpot };
     const reason = earlier.length > 0 && sourceOf(recovery) !== null ? "Restored" : "None";
     return { type, status: "False", reason, message: "No archive is left behind" };
   }

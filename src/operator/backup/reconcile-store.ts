@@ -102,18 +102,20 @@ function findNewEnsembles(store: KubeObject, tools: BackupTools): KubeObject[] {
     .slice(0, LIST_LENGTH_MAX);
 }
 
-/** Returns how many latest archives are omitted, for each Ensemble that a Job has counted. */
+/** Returns how many latest archives are omitted: of the namespace, and of each new Ensemble. */
 function countOmitted(
   job: KubeObject,
-  { archives, latestCounts = [] }: StoreListing,
-): StoreStatus["newEnsembles"] {
+  { archives, latestCounts = [], nearLatestCount }: StoreListing,
+) {
   const names = annotationsOf(job)[NEW_ENSEMBLES]?.split(",");
-  const near = archives.filter(({ namespace }) => namespace === job.metadata.namespace);
-  return names?.flatMap((name, index) => {
+  const near = archives.filter((one) => one.namespace === job.metadata.namespace && one.latest);
+  const newEnsembles = names?.flatMap((name, index) => {
     const count = latestCounts[index];
-    const shown = near.filter(({ ensemble, latest }) => ensemble === name && latest === true);
+    const shown = near.filter(({ ensemble }) => ensemble === name);
     return count === undefined ? [] : { name, omitted: count - shown.length };
   });
+  const omittedLatest = nearLatestCount === undefined ? undefined : nearLatestCount - near.length;
+  return { omittedLatest, newEnsembles };
 }
 
 /** A placeholder without user and group ids, so that a listing sets no wrong volume ownership. */
@@ -147,7 +149,8 @@ async function follow(
   if (status.triedTime === triedTime) return remove();
   const listing = parseListing(resultOf(pod) ?? "");
   if (listing !== null) {
-    const found = { archives: listing.archives, newEnsembles: countOmitted(job, listing) };
+    const { archives, unidentified } = listing;
+    const found = { archives, unidentified, ...countOmitted(job, listing) };
     const facts = { ...found, listedTime: triedTime, triedTime, triedFor };
     return { report: { phase: "Listed", message: describe(listing), facts } };
   }

@@ -21,12 +21,16 @@ export interface PodRefusal {
 type ListedArchive = ArchiveStatus & { readonly start?: string };
 
 export interface StoreListing {
-  /** The latest of new Ensembles first, then those of the pod's namespace, then the newest. */
+  /** Those that a new Ensemble or a schedule may lack come first. */
   readonly archives: readonly ListedArchive[];
   /** Histories that did not fit. */
   readonly omitted: number;
   /** For each new Ensemble that the pod was given: its latest histories, omitted or not. */
   readonly latestCounts?: readonly number[] | undefined;
+  /** The latest histories of the pod's namespace, omitted or not. */
+  readonly nearLatestCount?: number | undefined;
+  /** Directories that may hold any Ensemble's data: they are unreadable, or name no servers. */
+  readonly unidentified?: number | undefined;
   /** About the first directory that cannot be read. */
   readonly warning?: string | undefined;
   readonly refusal?: PodRefusal | undefined;
@@ -36,7 +40,7 @@ export interface StoreListing {
 type Entry = readonly [string, string, HistorySummary["spans"], number, number, string?];
 
 /** The first line. The operator of 0.6.0 requires `entries`, which is always empty. */
-type Head = Pick<StoreListing, "omitted" | "latestCounts" | "refusal"> & {
+type Head = Omit<StoreListing, "archives" | "warning"> & {
   readonly entries: readonly [];
 };
 
@@ -60,10 +64,15 @@ export function formatListing(
   const newHomes = newEnsembles.map((name) => `${namespace}/${name}`);
   const isAwaited = ([, owner, , isLatest]: Entry): number =>
     newHomes.includes(owner) ? isLatest : 0;
-  const isNear = ([, owner]: Entry): number => Number(owner.startsWith(`${namespace}/`));
   const endOf = ([, , spans]: Entry): number => spans.at(-1)?.[1] ?? 0;
   const homes = new Set(found.histories.map(homeOf));
-  const latest = [...homes].flatMap((home) => findLatest(home, found.histories));
+  const latestOf = new Map([...homes].map((home) => [home, findLatest(home, found.histories)]));
+  const latest = [...latestOf.values()].flat();
+  const countLatest = (home: string): number => latestOf.get(home)?.length ?? 0;
+  const isNear = (home: string): boolean => home.startsWith(`${namespace}/`);
+  // Of several latest histories of one name, all but one are orphans.
+  const rankOf = ([, owner, , isLatest]: Entry): number =>
+    isNear(owner) ? 1 + isLatest * Math.min(countLatest(owner), 2) : 0;
   const all = found.histories
     .map((one) =>
       toEntry(one, latest.includes(one), refusal && describeStart(one, found.histories)),
@@ -71,16 +80,17 @@ export function formatListing(
     .sort(
       (left, right) =>
         isAwaited(right) - isAwaited(left) ||
-        isNear(right) - isNear(left) ||
+        rankOf(right) - rankOf(left) ||
         endOf(right) - endOf(left),
     );
   const message = refusal?.message.slice(0, REFUSAL_LENGTH_MAX) ?? "";
   const head: Head = {
     entries: [],
     omitted: all.length,
-    ...(newHomes.length > 0 && {
-      latestCounts: newHomes.map((home) => latest.filter((one) => homeOf(one) === home).length),
-    }),
+    ...(newHomes.length > 0 && { latestCounts: newHomes.map(countLatest) }),
+    nearLatestCount: latest.map(homeOf).filter(isNear).length,
+    unidentified:
+      found.warnings.length + found.histories.filter(({ members }) => members.length === 0).length,
     refusal: refusal && { ...refusal, message: "" },
   };
   const warning = found.warnings[0]?.slice(0, WARNING_LENGTH_MAX) ?? "";
@@ -93,7 +103,7 @@ export function formatListing(
 export function parseListing(text: string): StoreListing | null {
   const [head, message, warning, ...rest] = text.split("\n").map(parseJson);
   try {
-    const { omitted, latestCounts, refusal } = head as Head;
+    const { omitted, latestCounts, nearLatestCount, unidentified, refusal } = head as Head;
     if (!Number.isInteger(omitted)) return null;
     const entries = rest.filter((entry) => entry !== undefined) as Entry[];
     const words = typeof message === "string" ? message : CUT_OFF;
@@ -101,6 +111,8 @@ export function parseListing(text: string): StoreListing | null {
       omitted: omitted - entries.length,
       archives: entries.map(toStatus),
       ...(latestCounts && { latestCounts }),
+      nearLatestCount,
+      unidentified,
       ...(refusal && { refusal: { ...refusal, message: words } }),
       ...(typeof warning === "string" && warning !== "" && { warning }),
     };

@@ -1029,6 +1029,32 @@ test.each([
   },
 );
 
+/** More histories than a listing holds, each the latest of its name, and newer than `OWN`. */
+const crowdIn = (namespace: string) =>
+  Array.from({ length: 200 }, (_, index) => ({
+    ...OWN,
+    name: String(index).padStart(36, "0"),
+    members: [`n${index}-0.n${index}-members.${namespace}.svc.cluster.local:2888`],
+    spans: [[2e12, 2e12]] as const,
+  }));
+const WRITTEN = { ...OWN, name: "uid-1" };
+
+test.each([
+  ["True", "an old orphan among many", [...crowdIn("default"), WRITTEN, OWN], []],
+  ["Unknown", "an orphan that is omitted", [...crowdIn("default"), OWN], []],
+  ["False", "many archives of another namespace", [...crowdIn("other"), WRITTEN], []],
+  ["Unknown", "an unreadable directory", [WRITTEN], ["uid-0: permission denied"]],
+  ["True", "an orphan and an unreadable directory", [WRITTEN, OWN], ["x: permission denied"]],
+])("OrphanedArchive is %s with %s", async (status, _, histories, warnings) => {
+  await open();
+  create("EnsembleBackupSchedule", "zk", SCHEDULE);
+  await endListing(0, formatListing({ histories, warnings }, "default"));
+  await pass(20);
+  const { conditions } = get("ensemblebackupschedules", "zk")["status"] as { conditions: Json[] };
+  expect(conditions.at(-1)).toMatchObject({ type: "OrphanedArchive", status });
+  expect(conditions.at(-1)?.["reason"]).not.toBe("Pending");
+});
+
 function textOf(plural: string, name: string): string {
   return JSON.stringify(fixture.server.get(plural, name) ?? {});
 }

@@ -39,6 +39,13 @@ async function expectHeld(rig: BackupWorld): Promise<void> {
   expect(rig.server.all("statefulsets")).toEqual([]);
 }
 
+async function expectUnidentified(rig: BackupWorld): Promise<void> {
+  await rig.world.until(() => rig.world.condition("Stalled") === "True/RestoreRefused");
+  await rig.pass(2);
+  expect(messageOf(rig)).toContain("1 directory that is unreadable or of unknown origin");
+  expect(rig.server.all("statefulsets")).toEqual([]);
+}
+
 describe.each([false, true])("with restarts of the operator: %s", (restarts) => {
   test("it waits beside its archive, and restores it once the spec asks for that", async () => {
     const rig = await begin([historyOf("zk")], restarts);
@@ -46,6 +53,15 @@ describe.each([false, true])("with restarts of the operator: %s", (restarts) => 
     rig.want({ bootstrap: { restore: { store: "zk" } } });
     await rig.whenReady();
     expect([rig.backups.taken, rig.world.members().foundings]).toEqual([rig.backups.end, 0]);
+  });
+
+  test("it waits beside an unreadable directory, until that proves to be another's", async () => {
+    const rig = await begin([historyOf("other")], restarts);
+    rig.backups.warnings = ["closed: permission denied"];
+    await expectUnidentified(rig);
+    rig.backups.warnings = [];
+    await rig.pass(600);
+    await rig.whenReady();
   });
 
   test("it starts empty once the schedule gives up the oldest of many archives", async () => {
@@ -89,6 +105,13 @@ test("it waits if the archives of another new Ensemble fill the listing", async 
   expect(messageOf(rig)).toContain("keep the 1 that the store's status omits");
   await rig.whenPhase("", "fresh", "Running");
   for (const name of ["busy", "zk"]) expect(rig.server.get("statefulsets", name)).toBeUndefined();
+});
+
+test("it waits beside an archive that names no servers, until the schedule is deleted", async () => {
+  const rig = await begin([{ ...historyOf("zk"), members: [] }]);
+  await expectUnidentified(rig);
+  rig.server.remove("ensemblebackupschedules", "zk");
+  await rig.whenReady();
 });
 
 test("a suspended schedule that follows it in the same file counts", async () => {

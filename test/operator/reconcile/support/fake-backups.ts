@@ -31,6 +31,8 @@ export class FakeBackups {
   firstId = 1;
   /** The histories in a listing of the store; null while a listing does not end. */
   listed: HistorySummary[] | null = [];
+  /** Why a listing cannot read some directories. */
+  warnings: string[] = [];
   /** Whether the archive grows between any two looks at it. */
   isGrowing = false;
   /** Whether members that wait for a restore pod cannot reach it. */
@@ -151,10 +153,9 @@ export class FakeBackups {
     const end = (message: string) => ({
       containerStatuses: [{ name: "backup", state: { terminated: { exitCode: 0, message } } }],
     });
-    if (command === "summary" && this.listed !== null)
-      return end(
-        formatListing({ histories: this.listed, warnings: [] }, "default", undefined, names),
-      );
+    const { listed: histories, warnings } = this;
+    if (command === "summary" && histories !== null)
+      return end(formatListing({ histories, warnings }, "default", undefined, names));
     if (command === "create" && serves) return end(JSON.stringify({ ensemble: "a", zxid: "0x5" }));
     const containerStatuses = [
       { name: "backup", state: { running: {} }, lastState: this.lastState },
