@@ -5,8 +5,8 @@
  *
  * The scheduler holds no requests: a flow that is refused keeps them, and offers them again.
  *
- * Invariant: the share of a waiting flow is in `#queue` or `#yielding`, or has requests in flight and
- * is in `#windowed`. While `#queue` has a member, a turn is due.
+ * Invariant: the share of a waiting flow is in `#queue` or `#yielding`, or has requests in flight
+ * and is in `#windowed`. While `#queue` has a member, a turn is due.
  */
 import { OpCode } from "../../wire/index.ts";
 import { FairQueue, VirtualClock } from "./fair-queue.ts";
